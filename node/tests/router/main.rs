@@ -27,6 +27,7 @@ mod image_copies;
 mod images;
 mod import_archives;
 mod import_files;
+mod import_people;
 mod imports;
 mod limits;
 mod lists;

@@ -18,7 +18,7 @@ Created at,Lineitem quantity,Lineitem name,Lineitem price,Lineitem sku,Billing N
 #1001,ada@example.com,,,,,,,,,,2024-03-01 23:30:00 -0400,1,Gone,5.00,GONE,,,\n\
 #1002,new@example.com,paid,unfulfilled,EUR,10.00,2.00,1.00,13.00,,0.00,2024-03-03 10:00:00 +0000,1,Tea,10.00,OLD-1,New,US,0.00\n\
 #1003,ada@example.com,voided,unfulfilled,EUR,10.00,0.00,0.00,10.00,,0.00,2024-03-04 10:00:00 +0000,1,Tea,10.00,OLD-1,Ada,DE,0.00\n\
-#1004,ada@example.com,paid,unfulfilled,EUR,10.00,0.00,0.00,10.00,,0.00,04.03.24 10:00,1,Tea,10.00,OLD-1,Ada,DE,0.00\n";
+#1004,ada@example.com,paid,unfulfilled,EUR,10.00,0.00,0.00,10.00,,0.00,04/03/2024 10:00,1,Tea,10.00,OLD-1,Ada,DE,0.00\n";
 
 async fn get(harness: &Harness, path: &str) -> Value {
     harness.admin(&format!("GET /admin/v1/{path}"), &[], "").await.expect(200)

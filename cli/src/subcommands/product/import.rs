@@ -12,6 +12,7 @@ use shopnode_api_types::Page;
 use shopnode_api_types::change::RecordChange;
 use shopnode_api_types::job::{JobAccepted, JobView, JobsQuery};
 use shopnode_files::import::{ContentKind, Decimal, MAX_FILE_BYTES};
+use shopnode_files::rule_sheet::DateOrder;
 use shopnode_files::spreadsheet::Encoding;
 use shopnode_operations::{self as op, Operation};
 
@@ -75,6 +76,10 @@ struct Options {
     #[arg(long, value_name = "SIGN", value_parser = word::<Decimal>)]
     decimal: Option<Decimal>,
 
+    /// How to read dates such as 01/02/2027 in a file of orders, if all are ambiguous: day-first or month-first
+    #[arg(long, value_name = "ORDER", value_parser = word::<DateOrder>)]
+    date_order: Option<DateOrder>,
+
     /// How long to wait for the job, in seconds (0: print the job id and exit immediately)
     #[arg(long, value_name = "SECONDS", default_value_t = 3600, value_parser = clap::value_parser!(u64).range(0..=86_400))]
     wait: u64,
@@ -90,6 +95,7 @@ struct ImportQuery {
     keep_stock: bool,
     encoding: Option<Encoding>,
     decimal: Option<Decimal>,
+    date_order: Option<DateOrder>,
     copy_images: Option<bool>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     keep_file: bool,
@@ -123,6 +129,7 @@ impl Options {
             keep_stock,
             encoding: self.encoding,
             decimal: self.decimal,
+            date_order: self.date_order,
             copy_images: self.copy_images,
             keep_file: self.preview,
             // Older nodes reject this parameter.

@@ -11,6 +11,7 @@ use shop::job::{JobError, Progress};
 use shop::settings::settings;
 use shop::user::Scope;
 use shop::version::STOREFRONT_SINCE;
+use shopnode_api_types::pricing::ShopZone;
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::{
     ContentFile, ContentKind, Hints, ImportQuery, MAX_CONTENT_BYTES, Plan, Shop, Step,
@@ -48,14 +49,21 @@ pub(super) fn check(call: &Call, kind: ContentKind) -> Result<(), Problem> {
     Ok(())
 }
 
-pub(super) async fn read(mut file: File, kind: ContentKind, hints: Hints) -> Result<ContentFile, Problem> {
+pub(super) async fn read(
+    call: &Call,
+    mut file: File,
+    kind: ContentKind,
+    hints: Hints,
+) -> Result<ContentFile, Problem> {
     if file.metadata().map_err(store_failed)?.len() > MAX_CONTENT_BYTES {
         let detail = format!("the file is larger than {} MiB: split it", MAX_CONTENT_BYTES >> 20);
         return Err(Problem::new(Code::InvalidValue, detail));
     }
+    let zone = call.read(|view| Ok(settings(view)?.time_zone)).await?.value;
+    let zone = zone.as_deref().and_then(ShopZone::named).unwrap_or_default();
     let read = spawn_blocking(move || {
         file.rewind()?;
-        ContentFile::of(file, kind, hints)
+        ContentFile::of(file, kind, hints, zone)
     });
     read.await.map_err(io::Error::other).and_then(|read| read).map_err(store_failed)
 }

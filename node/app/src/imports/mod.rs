@@ -46,7 +46,12 @@ pub use undo::undo_import;
 const MAX_NAME_CHARS: usize = 200;
 
 fn hints_of(query: &ImportQuery, headers: &HeaderMap) -> Hints {
-    Hints { encoding: query.encoding, charset: charset(headers), decimal: query.decimal }
+    Hints {
+        encoding: query.encoding,
+        charset: charset(headers),
+        decimal: query.decimal,
+        date_order: query.date_order,
+    }
 }
 
 fn charset(headers: &HeaderMap) -> Option<Encoding> {
@@ -139,7 +144,7 @@ async fn start(
     if let Some(kind) = kind {
         digest.update(format!("{kind:?}"));
         let kept = keep_file.then(|| file.try_clone()).transpose().map_err(store_failed)?;
-        let file = content::read(file, kind, hints).await?;
+        let file = content::read(call, file, kind, hints).await?;
         return start_job(call, place, digest.finalize().into(), create(file.count() as u32), |job| {
             content::run(job, file, query, kept)
         })

@@ -13,6 +13,7 @@ use super::handle::Clashes;
 use super::rows::{Next, Rows, hashed};
 use super::woocommerce::{Converted, Layout};
 use super::{list, systems};
+use crate::rule_sheet::DateOrder;
 use crate::spreadsheet::{Encoding, Spreadsheet, Unreadable, unreadable};
 
 /// How to read the file where it does not say so itself.
@@ -25,6 +26,8 @@ pub struct Hints {
     /// The `charset` of the media type.
     pub charset: Option<Encoding>,
     pub decimal: Option<Decimal>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub date_order: Option<DateOrder>,
 }
 
 /// The results of the first pass through a file.

@@ -11,6 +11,7 @@ use storage::{Fault, Read, ReadBytes, Span};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{ContentKind, Decimal, Hints};
+use crate::rule_sheet::DateOrder;
 use crate::spreadsheet::Encoding;
 
 /// The largest file that the shop keeps after a dry run. Every node stores it.
@@ -37,6 +38,10 @@ pub struct ImportQuery {
     /// `1.234` is more than a thousand.
     #[param(inline)]
     pub decimal: Option<Decimal>,
+    /// How to read a date such as `01/02/2027` in a file of orders. Required only if all its dates are ambiguous.
+    #[param(inline)]
+    #[schema(inline)]
+    pub date_order: Option<DateOrder>,
     /// Whether a job copies the shop's images from other hosts into the shop after the import. Default: true, unless the
     /// storefront's `access` is `off`.
     pub copy_images: Option<bool>,

@@ -1,6 +1,6 @@
 //! Reads dates and times as spreadsheets save them, in the user's locale.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use shop::input;
 use shop::time::Timestamp;
 use shopnode_api_types::pricing::ShopZone;
@@ -23,7 +23,7 @@ const EXPECTED: &str =
     "expected a date or a time, like 2027-01-31, 31.01.2027 09:00 or 2027-01-31T09:00:00+01:00";
 
 /// How to read a date like `01/02/2027`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DateOrder {
     DayFirst,
@@ -31,7 +31,8 @@ pub enum DateOrder {
 }
 
 /// Reads the dates of one file.
-pub(super) struct Dates {
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Dates {
     /// The user's choice, and what the file's dates show.
     chosen: Option<DateOrder>,
     shown: Option<DateOrder>,
@@ -41,7 +42,7 @@ pub(super) struct Dates {
 }
 
 impl Dates {
-    pub(super) fn of<'a>(
+    pub(crate) fn of<'a>(
         chosen: Option<DateOrder>,
         zone: ShopZone,
         cells: impl Iterator<Item = &'a str>,
@@ -52,7 +53,7 @@ impl Dates {
         Self { chosen, shown, zone, assumes_zone: false }
     }
 
-    pub(super) fn read(&mut self, cell: &str) -> Result<Timestamp, String> {
+    pub(crate) fn read(&mut self, cell: &str) -> Result<Timestamp, String> {
         if let Ok(time) = cell.parse() {
             return Ok(time);
         }
@@ -74,7 +75,7 @@ impl Dates {
     }
 
     /// Returns what was assumed, for people.
-    pub(super) fn note(&self) -> Option<String> {
+    pub(crate) fn note(&self) -> Option<String> {
         self.assumes_zone
             .then(|| format!("times without a zone are read as {}", self.zone.name().unwrap_or("UTC")))
     }

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 
 pub use self::cell::{Kind, money};
 pub use self::date::DateOrder;
-use self::date::Dates;
+pub(crate) use self::date::Dates;
 pub use self::rows::PriceRow;
 use shop::input;
 use shop::rejection::Rejection;

@@ -9,11 +9,13 @@ use shop::past_order::{
 };
 use shop::user::normalize_email;
 use shop::{Command, Currency, Money, Private, Timestamp, catalog, input};
+use shopnode_api_types::pricing::ShopZone;
 use storage::{Fault, Read, View};
 
 use super::table::{Column, Item, Row};
 use super::{ContentFile, Plan, Step};
-use crate::import::{minor_units, units};
+use crate::import::{Notes, minor_units, units};
+use crate::rule_sheet::{DateOrder, Dates};
 
 const NUMBER: Column = &["Name"];
 const CREATED_AT: Column = &["Created at"];
@@ -63,6 +65,12 @@ pub(super) const REQUIRED: usize = 10;
 /// The most lines of an order, and of a command.
 const MAX_LINES: usize = 500;
 const MAX_QUANTITY: i64 = 1_000_000;
+const MAX_CODE_BYTES: usize = 100;
+const MAX_NAME_BYTES: usize = 200;
+const MAX_TITLE_BYTES: usize = 255;
+/// How many stored orders with the same number are compared. Each store of the other system may have one.
+const MAX_WITH_ONE_NUMBER: usize = 20;
+const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// The line of the file, the column and the cause.
 type Failure = (u32, Column, String);
@@ -75,7 +83,11 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
             return Ok(());
         }
     };
-    let known = view.get::<PastOrders>(&order.id)?;
+    warn_of_changes(file, item, row, &order, &mut plan.notes);
+    let known = stored(view, &order)?;
+    if let Some(known) = &known {
+        (order.id, order.created_at) = (known.id, known.created_at);
+    }
     for (position, line) in order.lines.iter_mut().enumerate() {
         let sku = line.sku.as_ref().and_then(|sku| sku.parse().ok());
         let earlier = known
@@ -91,7 +103,7 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
         let skip = |error| {
             plan.notes.warn(row.line, file.name(EMAIL), format!("this cell is treated as empty: {error}"))
         };
-        let name = file.value(row, BUYER).map(|name| cut(&name, 200));
+        let name = file.value(row, BUYER).map(|name| cut(&name, MAX_NAME_BYTES));
         Some(Private(Buyer { email: normalize_email(&typed).map_err(skip).ok()?, name }))
     });
     if buyer.is_none() && known.as_ref() == Some(&order) {
@@ -143,17 +155,15 @@ fn read<'a>(file: &ContentFile, item: &'a Item) -> Result<(&'a Row, PastOrder), 
             .map(|amount| Money::new(amount, currency))
             .map_err(|detail| (row.line, column, detail)),
     };
-    let time = |column| {
-        let expected = "expected a time like 2026-10-30 01:22:49 -0400: use the file as it was exported";
-        timestamp(file.text(row, column)).ok_or_else(|| fail(column, expected))
-    };
+    let time =
+        |column| file.dates.clone().read(file.text(row, column)).map_err(|detail| (row.line, column, detail));
     let line = |row: &Row| {
         let quantity = units(file.text(row, QUANTITY), file.decimal)
             .ok()
             .filter(|units| (0..=MAX_QUANTITY).contains(units));
         Ok(PastLine {
-            title: cut(&file.value(row, TITLE).unwrap_or_default(), 255),
-            sku: file.value(row, SKU).map(|sku| cut(&sku, 100)),
+            title: cut(&file.value(row, TITLE).unwrap_or_default(), MAX_TITLE_BYTES),
+            sku: file.value(row, SKU).map(|sku| cut(&sku, MAX_CODE_BYTES)),
             product_id: None,
             quantity: quantity.ok_or((
                 row.line,
@@ -167,7 +177,8 @@ fn read<'a>(file: &ContentFile, item: &'a Item) -> Result<(&'a Row, PastOrder), 
     let expected =
         "expected paid, pending, authorized, partially_paid, partially_refunded, refunded, voided or expired";
     let payment_status = serde_json::from_value(status.into()).map_err(|_| fail(PAYMENT, expected))?;
-    let (number, created_at) = (cut(&file.value(row, NUMBER).unwrap_or_default(), 100), time(CREATED_AT)?);
+    let (number, created_at) =
+        (cut(&file.value(row, NUMBER).unwrap_or_default(), MAX_CODE_BYTES), time(CREATED_AT)?);
     let (subtotal, shipping, tax, total) =
         (money(row, SUBTOTAL)?, money(row, SHIPPING)?, money(row, TAX)?, money(row, TOTAL)?);
     if tax.amount > total.amount {
@@ -199,7 +210,7 @@ fn read<'a>(file: &ContentFile, item: &'a Item) -> Result<(&'a Row, PastOrder), 
             .find_map(|column| input::country(file.text(row, column)))
             .map(str::to_owned),
         lines: item.rows().map(line).collect::<Result<_, Failure>>()?,
-        discount_code: file.value(row, CODE).map(|code| cut(&code, 100)),
+        discount_code: file.value(row, CODE).map(|code| cut(&code, MAX_CODE_BYTES)),
         discount: money(row, DISCOUNT)?,
         subtotal,
         shipping,
@@ -211,12 +222,62 @@ fn read<'a>(file: &ContentFile, item: &'a Item) -> Result<(&'a Row, PastOrder), 
     Ok((row, order))
 }
 
-fn timestamp(text: &str) -> Option<Timestamp> {
-    let exported = jiff::Timestamp::strptime("%Y-%m-%d %H:%M:%S %z", text).ok();
-    exported
-        .and_then(|at| at.as_millisecond().try_into().ok())
-        .map(Timestamp::from_millis)
-        .or_else(|| text.parse().ok())
+/// Finds out how the file writes dates.
+pub(super) fn dates(file: &ContentFile, order: Option<DateOrder>, zone: ShopZone) -> Dates {
+    let cells = file
+        .items
+        .iter()
+        .flat_map(|item| [CREATED_AT, CANCELED_AT].map(|column| file.text(&item.first, column)));
+    let mut dates = Dates::of(order, zone, cells.clone());
+    // This shows whether a time needs the shop's zone. Errors are reported with their orders.
+    for cell in cells.filter(|cell| !cell.is_empty()) {
+        let _ = dates.read(cell);
+    }
+    dates
+}
+
+/// Returns the order as an earlier import has stored it. A spreadsheet may have dropped the seconds and the zone of its time.
+fn stored(view: &View<'_>, order: &PastOrder) -> Result<Option<PastOrder>, Fault> {
+    if let Some(same) = view.get::<PastOrders>(&order.id)? {
+        return Ok(Some(same));
+    }
+    let found = past_order::queries::list(view, None, Some(&order.number), None, MAX_WITH_ONE_NUMBER)?;
+    Ok(found.items.into_iter().find(|other| {
+        other.total == order.total
+            && other.created_at.millis().abs_diff(order.created_at.millis()) <= DAY_MILLIS
+    }))
+}
+
+/// Warns of each value that the order does not have as the file states it.
+fn warn_of_changes(file: &ContentFile, item: &Item, row: &Row, order: &PastOrder, notes: &mut Notes) {
+    let mut warn = |column: Column, detail: &str| {
+        notes.warn(row.line, file.name(column), input::refused(file.text(row, column), detail));
+    };
+    let refunded = minor_units(file.text(row, REFUNDED), order.total.currency, file.decimal);
+    if refunded.is_ok_and(|amount| amount > order.total.amount) {
+        warn(REFUNDED, "the refund is more than the total, so only the total counts as refunded");
+    }
+    if order.fulfilment_status == PastFulfilment::Unfulfilled
+        && !["", "unfulfilled"].contains(&file.text(row, FULFILMENT).to_lowercase().as_str())
+    {
+        warn(FULFILMENT, "a past order cannot have this status, so it counts as unfulfilled");
+    }
+    for column in [SHIP_TO, BILL_TO] {
+        if file.value(row, column).is_some_and(|text| input::country(&text).is_none()) {
+            notes.warn(
+                row.line,
+                file.name(column),
+                "this cell is treated as empty: expected a country, like DE",
+            );
+        }
+    }
+    let of_order = [(row, NUMBER, MAX_CODE_BYTES), (row, CODE, MAX_CODE_BYTES), (row, BUYER, MAX_NAME_BYTES)];
+    let of_lines = item.rows().flat_map(|row| [(row, TITLE, MAX_TITLE_BYTES), (row, SKU, MAX_CODE_BYTES)]);
+    for (row, column, max_bytes) in of_order.into_iter().chain(of_lines) {
+        if file.value(row, column).is_some_and(|text| text.len() > max_bytes) {
+            notes.warn(row.line, file.name(column), format!("this text is truncated to {max_bytes} bytes"));
+        }
+    }
 }
 
 /// The same order gets the same id in every import.

@@ -8,12 +8,14 @@ use shop::catalog::Slug;
 use shop::input::{self, refused};
 use shop::job::JobError;
 use shop::rejection::Rejection;
+use shopnode_api_types::pricing::ShopZone;
 use shopnode_api_types::storefront::redirect_key;
 
-use super::{ContentKind, error};
+use super::{ContentKind, error, orders};
 use crate::export::unprotect;
 use crate::import::handle::Handle;
 use crate::import::{Decimal, Hints, Notes, systems};
+use crate::rule_sheet::Dates;
 use crate::spreadsheet::{Spreadsheet, Unreadable, unreadable};
 
 /// Shopify allows a shop this many redirects.
@@ -38,6 +40,7 @@ pub struct ContentFile {
     header: Vec<String>,
     pub(super) items: Vec<Item>,
     pub(super) decimal: Option<Decimal>,
+    pub(super) dates: Dates,
     /// How the file was read, unless it is CSV in UTF-8.
     pub read_as: Option<String>,
     /// The reasons why nothing of the file can be imported.
@@ -75,12 +78,17 @@ fn names(header: &StringRecord) -> Vec<String> {
 impl ContentFile {
     /// # Errors
     /// If the disk fails.
-    pub fn of(file: impl Read + Seek, kind: ContentKind, hints: Hints) -> io::Result<Self> {
-        let (header, items, errors) = Default::default();
-        let mut read = Self { kind, header, items, decimal: hints.decimal, read_as: None, errors };
+    pub fn of(file: impl Read + Seek, kind: ContentKind, hints: Hints, zone: ShopZone) -> io::Result<Self> {
+        let (header, items, dates, errors) = Default::default();
+        let mut read = Self { kind, header, items, decimal: hints.decimal, dates, read_as: None, errors };
         if let Err(cause) = read.read(file, hints) {
             let Unreadable { row, detail } = cause.downcast::<Unreadable>()?;
             (read.items, read.errors) = (Vec::new(), vec![error(row, "", detail)]);
+        }
+        if kind == ContentKind::Orders {
+            read.dates = orders::dates(&read, hints.date_order, zone);
+            let notes = read.read_as.take().into_iter().chain(read.dates.note());
+            read.read_as = notes.reduce(|first, second| format!("{first}; {second}"));
         }
         Ok(read)
     }

@@ -1,0 +1,62 @@
+//! Customers and past orders as real exports have them.
+
+use serde_json::{Value, json};
+
+use super::commerce::{import_of, selling};
+use crate::Harness;
+
+const ORDER_COLUMNS: &str = "Name;Email;Financial Status;Fulfillment Status;Currency;Subtotal;Taxes;Total;Created at;\
+Lineitem quantity;Lineitem name;Lineitem price;Refunded Amount;Phone";
+
+async fn shop(version: u32) -> Harness {
+    let harness = selling().await;
+    harness.core.active_version.store(version, std::sync::atomic::Ordering::Relaxed);
+    harness
+}
+
+async fn get(harness: &Harness, path: &str) -> Value {
+    harness.admin(&format!("GET /admin/v1/{path}"), &[], "").await.expect(200)
+}
+
+/// `counts` are the items that are created, updated, unchanged and refused.
+async fn import(harness: &Harness, file: &str, kind: &str, key: u8, counts: [u64; 4]) -> Value {
+    let job = import_of(file, harness, &format!("?kind={kind}"), &format!("idempotency-key: {key}")).await;
+    let found =
+        ["created", "updated", "unchanged", "failed"].map(|name| job["progress"][name].as_u64().unwrap());
+    assert_eq!(found, counts, "{job:#}");
+    job
+}
+
+fn warned_columns(job: &Value) -> Value {
+    job["warnings"].as_array().unwrap().iter().map(|warning| warning["column"].clone()).collect()
+}
+
+#[tokio::test]
+async fn each_changed_value_of_an_order_gets_a_warning() {
+    let file = format!(
+        "{ORDER_COLUMNS}\n#1002;ada@example.com;refunded;restocked;EUR;100.00;0.00;100.00;2025-09-25 14:30:00 +0200;1;Lamp;100.00;100.40;"
+    );
+    let job = import(&shop(10).await, &file, "orders", 1, [1, 0, 0, 0]).await;
+    assert_eq!(warned_columns(&job), json!(["Refunded Amount", "Fulfillment Status"]));
+}
+
+#[tokio::test]
+async fn a_date_from_a_spreadsheet_is_in_the_shops_time_zone() {
+    let harness = shop(10).await;
+    harness
+        .admin("PATCH /admin/v1/settings", &["if-match: *"], r#"{"time_zone": "Europe/Berlin"}"#)
+        .await
+        .expect(200);
+    let file = |number: u32, date: &str| {
+        format!(
+            "{ORDER_COLUMNS}\n#{number};ada@example.com;paid;fulfilled;EUR;20.00;0.00;20.00;{date};1;Mug;20.00;;"
+        )
+    };
+    import(&harness, &file(1, "25/09/2025 14:30"), "orders", 1, [1, 0, 0, 0]).await;
+    import(&harness, &file(1, "2025-09-25 14:30:41 +0200"), "orders", 2, [0, 0, 1, 0]).await;
+    import(&harness, &file(2, "01/02/2025 14:30"), "orders", 3, [0, 0, 0, 1]).await;
+    import(&harness, &file(2, "01/02/2025 14:30"), "orders&date_order=day-first", 4, [1, 0, 0, 0]).await;
+    let orders = get(&harness, "past-orders").await;
+    let times = [0_usize, 1].map(|at| &orders["data"][at]["created_at"].as_str().unwrap()[..16]);
+    assert_eq!(times, ["2025-09-25T12:30", "2025-02-01T13:30"]);
+}
