@@ -17,6 +17,16 @@ pub enum Phone {
     Nobody,
 }
 
+impl Phone {
+    /// Returns the number in E.164 form, if it is complete.
+    pub fn number(self) -> Option<String> {
+        match self {
+            Self::Number(number) => Some(number),
+            Self::Local | Self::Nobody => None,
+        }
+    }
+}
+
 /// The fewest digits of a local number within a town.
 const MIN_DIGITS: usize = 5;
 

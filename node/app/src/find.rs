@@ -168,9 +168,9 @@ fn of_order(id: OrderId, order: &Order) -> Match {
 }
 
 fn of_customer(id: CustomerId, customer: &Customer) -> Match {
-    let CustomerView { name, email, .. } = CustomerView::for_staff(id, customer);
-    let [name, email] = [name, email].map(|text| text.map(|text| text.reveal().clone()));
-    titled(MatchType::Customer, id, name.or_else(|| email.clone()).unwrap_or_default(), email)
+    let CustomerView { name, email, phone, .. } = CustomerView::for_staff(id, customer);
+    let [name, contact] = [name, email.or(phone)].map(|text| text.map(|text| text.reveal().clone()));
+    titled(MatchType::Customer, id, name.or_else(|| contact.clone()).unwrap_or_default(), contact)
 }
 
 fn of_product(id: ProductId, product: Product, text: &str) -> Match {

@@ -165,7 +165,10 @@ impl Nameable for LocationId {
 
 impl Nameable for CustomerId {
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
-        let Ok(email) = normalize_email(name) else { return Ok(Vec::new()) };
+        let Ok(email) = normalize_email(name) else {
+            let Some(number) = shopnode_api_types::phone(name, None).number() else { return Ok(Vec::new()) };
+            return Ok(Vec::from_iter(view.get::<user::CustomersByPhone>(&number)?));
+        };
         let filter = user::Filter { email: Some(email), ..user::Filter::default() };
         Ok(user::customers(view, &filter, None, MAX_LISTED)?.items.into_iter().map(|(id, _)| id).collect())
     }

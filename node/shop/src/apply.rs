@@ -331,6 +331,12 @@ fn version_of_fields(command: &Command) -> u32 {
         {
             return crate::version::RECEIVABLES_SINCE;
         }
+        // An update never removes an email address.
+        Command::User(crate::user::Command::CreateCustomer(create))
+            if create.personal.reveal().email.is_empty() =>
+        {
+            return crate::version::PHONE_CUSTOMERS_SINCE;
+        }
         Command::Broker(crate::broker::Command::CreateJob(job))
             if job.kind == crate::job::JobKind::TestRestore =>
         {

@@ -55,6 +55,7 @@ prefixes! {
     API_KEYS = 0x31;
     CUSTOMERS = 0x32;
     CUSTOMERS_BY_EMAIL = 0x33;
+    CUSTOMERS_BY_PHONE = 0xe7;
     SIGNING_KEYS = 0x34;
     CUSTOMERS_BY_OWNER = 0x35;
     SIGN_IN_CODES = 0x36;

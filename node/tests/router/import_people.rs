@@ -5,6 +5,8 @@ use serde_json::{Value, json};
 use super::commerce::{import_of, selling};
 use crate::Harness;
 
+const CUSTOMERS: &str = "First Name,Last Name,Email,Default Address Country Code,Phone,Accepts SMS Marketing\n\
+Nora,Example,,,'+447700900123,yes\n,,,,+49 30 901820,no\n";
 const ORDER_COLUMNS: &str = "Name;Email;Financial Status;Fulfillment Status;Currency;Subtotal;Taxes;Total;Created at;\
 Lineitem quantity;Lineitem name;Lineitem price;Refunded Amount;Phone";
 
@@ -59,4 +61,59 @@ async fn a_date_from_a_spreadsheet_is_in_the_shops_time_zone() {
     let orders = get(&harness, "past-orders").await;
     let times = [0_usize, 1].map(|at| &orders["data"][at]["created_at"].as_str().unwrap()[..16]);
     assert_eq!(times, ["2025-09-25T12:30", "2025-02-01T13:30"]);
+}
+
+async fn page(harness: &Harness, path: &str) -> String {
+    let page = harness.admin(&format!("GET /console/{path}"), &[], "").await;
+    assert_eq!(page.status, 200, "{}", page.text);
+    page.text
+}
+
+#[tokio::test]
+async fn a_customer_with_only_a_phone_number_is_imported_and_managed() {
+    let harness = shop(10).await;
+    import(&harness, CUSTOMERS, "customers", 1, [2, 0, 0, 0]).await;
+    import(&harness, CUSTOMERS, "customers", 2, [0, 0, 2, 0]).await;
+    let nora = get(&harness, "customers/%2B447700900123").await;
+    assert_eq!(
+        json!([nora["email"], nora["phone"], nora["internal"]["marketing"]["sms"]]),
+        json!([null, "+447700900123", true])
+    );
+    let path = format!("customers/{}", nora["id"].as_str().unwrap());
+    let order =
+        format!("{ORDER_COLUMNS}\n#1;;paid;;EUR;20.00;0.00;20.00;2025-09-25;1;Mug;20.00;;+447700900123");
+    import(&harness, &order, "orders", 3, [1, 0, 0, 0]).await;
+    assert_eq!(get(&harness, "past-orders").await["data"][0]["customer_id"], nora["id"]);
+
+    let (list, own) = (page(&harness, "customers").await, page(&harness, &path).await);
+    assert!(list.contains("4930901820") && !list.contains("Erased customer"), "{list}");
+    assert!(own.contains("Erase personal data") && !own.contains("mailto:"), "{own}");
+    assert!(page(&harness, &format!("{path}/export")).await.contains("Mug"));
+    for (patch, status) in [
+        (r#"{"internal": {"note": "Call first"}}"#, 204),
+        (r#"{"phone": null}"#, 422),
+        (r#"{"phone": "+49 30 901820"}"#, 409),
+    ] {
+        harness.admin(&format!("PATCH /admin/v1/{path}"), &["if-match: *"], patch).await.expect(status);
+    }
+
+    let later = CUSTOMERS.replace("Example,", "Example,nora@example.com");
+    import(&harness, &later, "customers", 4, [0, 1, 1, 0]).await;
+    import(&harness, CUSTOMERS, "customers", 5, [0, 0, 2, 0]).await;
+    assert_eq!(get(&harness, &path).await["email"], "nora@example.com");
+    harness.admin("POST /admin/v1/customers/%2B4930901820/erase", &[], "").await.expect(204);
+    harness.admin("GET /admin/v1/customers/%2B4930901820", &[], "").await.expect(404);
+}
+
+#[tokio::test]
+async fn a_customer_with_only_a_phone_number_waits_for_the_upgrade() {
+    let job = import(&shop(9).await, CUSTOMERS, "customers", 1, [0, 0, 0, 2]).await;
+    assert!(job["errors"].to_string().contains("active version 10"), "{job:#}");
+}
+
+#[tokio::test]
+async fn a_country_without_a_street_gets_a_warning() {
+    let file = "Email,Default Address Country Code\nomar@example.com,AU\n";
+    let job = import(&shop(10).await, file, "customers", 1, [1, 0, 0, 0]).await;
+    assert_eq!(warned_columns(&job), json!(["Default Address Country Code"]));
 }

@@ -87,8 +87,8 @@ pub fn one(customer: &CustomerView) -> Vec<Table> {
 }
 
 fn email(customer: &CustomerView) -> Cell {
-    customer
-        .email
-        .as_ref()
-        .map_or_else(|| Cell::text("(erased)").tone(Tone::Faint), |email| Cell::text(email.reveal()))
+    match customer.erased_at {
+        Some(_) => Cell::text("(erased)").tone(Tone::Faint),
+        None => Cell::maybe(customer.email.as_ref().map(Private::reveal)),
+    }
 }

@@ -83,14 +83,15 @@ pub fn preview(read: &dyn ReadBytes, command: &Command) -> Result<Vec<RecordChan
 }
 
 fn customer(object: String, before: Option<&Personal>, after: &Personal) -> RecordChange {
-    let document = |Personal { name, phone, addresses, details, internal, .. }: &Personal| {
+    let document = |Personal { email, name, phone, addresses, details, internal, .. }: &Personal| {
         let InternalDetails { tags, note, marketing, .. } = internal;
-        json!({"name": name, "phone": phone, "addresses": addresses, "company": details.company, "tags": tags, "note": note, "marketing": marketing})
+        let email = (!email.is_empty()).then_some(email);
+        json!({"email": email, "name": name, "phone": phone, "addresses": addresses, "company": details.company, "tags": tags, "note": note, "marketing": marketing})
     };
     RecordChange::new(
         "customer",
         object,
-        after.email.clone(),
+        after.email_address().or(after.phone.as_ref()).cloned().unwrap_or_default(),
         &before.map_or(Value::Null, document),
         &document(after),
     )

@@ -17,6 +17,10 @@ use super::{AddressWarning, Purchases};
 use crate::user::address::{read_address, read_email, read_phone};
 use crate::{Checks, Cursor, Limit, Sort, from_value, item, merge_patch};
 
+/// The number identifies such a customer, so it must be complete.
+pub const NEEDS_PHONE: &str =
+    "a customer without an email address needs a phone number with its country code, like +49 30 901820";
+
 /// The body of `POST /store/v1/customers`. The body of `PATCH` is a merge patch of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -41,15 +45,24 @@ pub struct CustomerInput {
 impl CustomerInput {
     /// The command that creates it on behalf of this client.
     pub fn command(self, owner: Option<ClientId>) -> Result<CreateCustomer, Rejection> {
-        Ok(CreateCustomer { owner, personal: self.personal(None, Checks::new())? })
+        Ok(CreateCustomer { owner, personal: self.personal(None, false, Checks::new())? })
     }
 
     /// Values that are unchanged from `before` stay as stored, even if they fail the current validation
-    /// rules.
-    fn personal(self, before: Option<&Personal>, mut checks: Checks) -> Result<Private<Personal>, Rejection> {
-        let email = match self.email.into_inner() {
-            typed if before.is_some_and(|before| before.email == typed) => typed,
-            typed => read_email(&mut checks, "/email", &typed),
+    /// rules. `may_lack_email` applies to a new customer.
+    fn personal(
+        self,
+        before: Option<&Personal>,
+        may_lack_email: bool,
+        mut checks: Checks,
+    ) -> Result<Private<Personal>, Rejection> {
+        let typed = self.email.into_inner();
+        let has_only_phone =
+            typed.is_empty() && before.map_or(may_lack_email, |before| before.email.is_empty());
+        let email = if has_only_phone || before.is_some_and(|before| before.email == typed) {
+            typed
+        } else {
+            read_email(&mut checks, "/email", &typed)
         };
         let kept = before.map_or(&[][..], |before| &before.addresses);
         let typed = self.addresses.into_inner();
@@ -78,7 +91,15 @@ impl CustomerInput {
             phone
         } else {
             let country = addresses.first().map(|address| address.country.as_str());
-            phone.map(|typed| read_phone(&mut checks, "/phone", &typed, country))
+            if has_only_phone {
+                let number = phone.and_then(|typed| crate::phone(&typed, country).number());
+                if number.is_none() {
+                    checks.fail("/phone", NEEDS_PHONE);
+                }
+                number
+            } else {
+                phone.map(|typed| read_phone(&mut checks, "/phone", &typed, country))
+            }
         };
         let details = read_buyer_details(self.details.into_inner(), &mut checks);
         if details.purchase_order.is_some() {
@@ -117,7 +138,7 @@ pub fn patch_customer(
         id,
         client,
         if_revision: current.revision,
-        personal: patched.personal(Some(personal), Checks::new())?,
+        personal: patched.personal(Some(personal), false, Checks::new())?,
     })
 }
 
@@ -125,7 +146,7 @@ pub fn patch_customer(
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerPatch {
-    /// Required for a new customer. Changing it ends the customer's sessions.
+    /// Required for a new customer without `phone`, and below active version 10. Changing it ends the customer's sessions.
     #[schema(value_type = Option<String>, format = "email", max_length = 254, example = "ada@example.com")]
     pub email: Option<Private<String>>,
     #[schema(value_type = Option<String>, max_length = 200)]
@@ -176,9 +197,27 @@ impl CustomerPatch {
         let mut checks = Checks::new();
         check_terms(&terms, &mut checks);
         check_internal_details(&internal, &mut checks);
-        let missing = || Rejection::at(Code::InvalidValue, "/email", "a customer needs an email address");
-        let own = CustomerInput { email: email.ok_or_else(missing)?, name, phone, addresses, details };
-        Ok(Private(Personal { terms, internal, ..own.personal(before, checks)?.into_inner() }))
+        if email.is_none() && before.is_some_and(|before| !before.email.is_empty()) {
+            return Err(Rejection::at(
+                Code::InvalidValue,
+                "/email",
+                "an email address can be changed, but not removed",
+            ));
+        }
+        if email.is_none() && phone.is_none() {
+            return Err(Rejection::at(
+                Code::InvalidValue,
+                "/email",
+                "a customer needs an email address or a phone number",
+            ));
+        }
+        let may_lack_email = email.is_none();
+        let own = CustomerInput { email: email.unwrap_or_default(), name, phone, addresses, details };
+        Ok(Private(Personal {
+            terms,
+            internal,
+            ..own.personal(before, may_lack_email, checks)?.into_inner()
+        }))
     }
 }
 
@@ -188,6 +227,7 @@ pub struct CustomerView {
     pub id: CustomerId,
     /// The client that created the customer.
     pub client_id: Option<ClientId>,
+    /// Null if the customer has only a phone number, or was erased.
     #[schema(value_type = Option<String>)]
     pub email: Option<Private<String>>,
     #[schema(value_type = Option<String>)]
@@ -230,7 +270,7 @@ impl CustomerView {
         Self {
             id,
             client_id: customer.owner,
-            email: wrapped(personal.map(|personal| &personal.email)),
+            email: wrapped(personal.and_then(Personal::email_address)),
             name: wrapped(personal.and_then(|personal| personal.name.as_ref())),
             phone: wrapped(personal.and_then(|personal| personal.phone.as_ref())),
             addresses: Private(personal.map_or_else(Vec::new, |personal| personal.addresses.clone())),

@@ -116,7 +116,11 @@ pub async fn export_person(
     .await
 }
 
-async fn whole_customer(call: &Call, id: CustomerId) -> Result<CustomerExport, Problem> {
+/// Returns all data about a customer, with all their orders.
+///
+/// # Errors
+/// `limit_reached`, and as [`export_customer`].
+pub async fn whole_customer(call: &Call, id: CustomerId) -> Result<CustomerExport, Problem> {
     let page = |cursor| export_customer(call, id, ExportQuery { limit: Limit::new(BATCH_SIZE), cursor });
     let mut whole = page(None).await?.value;
     while let Some(cursor) = whole.orders.next_cursor.take() {

@@ -101,8 +101,9 @@ async fn import(
         // Without a majority, the import cannot write either.
         let _ = job.app.core.barrier(Consistency::Linearizable, None, Instant::now() + LATEST_WITHIN).await;
         let (read, base) = (Arc::clone(&file), job.app.public_base.clone());
+        let active_version = job.app.health.active_version();
         let plan = job.app.read_local(move |view| {
-            Ok(read.plan(view, &Shop { currency: settings(view)?.currency, base }, first)?)
+            Ok(read.plan(view, &Shop { currency: settings(view)?.currency, base, active_version }, first)?)
         });
         let Plan { steps, unchanged, has_foreign_images: has_more, mut notes } = plan.await?.value;
         has_foreign_images |= has_more;

@@ -21,6 +21,8 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/console/customers/new", record::create, op::AddCustomer)
         .get("/console/customers/{id}", record::show, op::GetAnyCustomer)
         .post("/console/customers/{id}", record::save, op::PatchAnyCustomer)
+        .get("/console/customers/{id}/export", privacy::export_by_id, op::ExportCustomer)
+        .post("/console/customers/{id}/erase", privacy::erase_by_id, op::EraseCustomer)
         .get("/console/customers/privacy", privacy::show, op::ExportPerson)
         .post("/console/customers/privacy", privacy::look_up, op::ExportPerson.rights().changes_nothing())
         .get("/console/customers/privacy/export", privacy::export, op::ExportPerson)

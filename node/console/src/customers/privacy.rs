@@ -3,12 +3,14 @@
 use axum::response::{IntoResponse, Response};
 use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE};
 use serde_json::{Value, json};
+use shop::ids::CustomerId;
 use shop::user::{Scope, normalize_email};
 use shop::{Code, Private};
 use shopnode_api_types::user::{CustomersQuery, PrivacyRequest};
-use shopnode_app::customer::privacy::{erase_person, export_person, named_on_invoices_until};
+use shopnode_app::customer::erase_customer;
+use shopnode_app::customer::privacy::{erase_person, export_person, named_on_invoices_until, whole_customer};
 use shopnode_app::lists::list_customers;
-use shopnode_gateway::Problem;
+use shopnode_gateway::{PathId, Problem};
 
 use super::LIST;
 use super::record::find_guest;
@@ -56,7 +58,15 @@ async fn found(page: &Page, email: String) -> Result<Value, Problem> {
 
 pub async fn export(page: Page) -> Result<Response, Problem> {
     let data = export_person(&page.call, page.query(&[])?).await?.value;
-    let text = serde_json::to_string_pretty(&data);
+    download(serde_json::to_string_pretty(&data))
+}
+
+/// Exports a customer who has no email address to look up.
+pub async fn export_by_id(page: Page, PathId(id): PathId<CustomerId>) -> Result<Response, Problem> {
+    download(serde_json::to_string_pretty(&whole_customer(&page.call, id).await?))
+}
+
+fn download(text: serde_json::Result<String>) -> Result<Response, Problem> {
     let text = text.map_err(|_| Problem::new(Code::Internal, "the data has no JSON form"))?;
     let headers = [
         (CONTENT_TYPE, "application/json"),
@@ -79,4 +89,14 @@ pub async fn erase(page: Page, form: Form) -> Response {
         Ok(done(notice.as_deref().unwrap_or(LIST), "erased"))
     };
     form.submit(erased, screen(&page, form.text("email"))).await
+}
+
+/// Erases a customer who has no email address to look up.
+pub async fn erase_by_id(page: Page, PathId(id): PathId<CustomerId>, form: Form) -> Response {
+    let erased = async {
+        let kept_until = erase_customer(&form.call, id, None).await?.invoices_kept_until;
+        let notice = kept_until.map(|day| format!("{LIST}/privacy?kept_until={day}"));
+        Ok(done(notice.as_deref().unwrap_or(LIST), "erased"))
+    };
+    form.submit(erased, super::record::show(page, PathId(id))).await
 }

@@ -231,6 +231,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::REPLIES_BY_EPOCH,
         tables::CUSTOMERS_BY_EMAIL,
         tables::CUSTOMERS_BY_OWNER,
+        tables::CUSTOMERS_BY_PHONE,
         tables::SIGN_IN_CODES,
         tables::SIGN_IN_CODES_BY_ADDRESS,
         tables::ACCOUNT_MAILS,

@@ -47,7 +47,7 @@ storage::versioned!(Customer, 1);
 /// The personal data of a customer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Personal {
-    /// Normalised before it is proposed: see `user::http`.
+    /// Normalised before it is proposed: see `user::http`. Empty if the customer has only a phone number.
     pub email: String,
     pub name: Option<String>,
     pub phone: Option<String>,
@@ -60,10 +60,17 @@ pub struct Personal {
 
 extended!(Personal: email name [phone: details terms] addresses; internal since 9);
 
+impl Personal {
+    /// Returns the email address, unless the customer has only a phone number.
+    pub fn email_address(&self) -> Option<&String> {
+        (!self.email.is_empty()).then_some(&self.email)
+    }
+}
+
 /// The maximum number of addresses that a customer has.
 pub const MAX_ADDRESSES: usize = 20;
 
-/// Updates the index of metadata for a customer whose personal data changes.
+/// Updates the indexes of phone numbers and metadata for a customer whose personal data changes.
 pub(super) fn relist(
     tx: &mut Txn<'_>,
     id: CustomerId,
@@ -71,6 +78,7 @@ pub(super) fn relist(
     after: Option<&Private<Personal>>,
 ) -> Result<(), Fault> {
     let both = [before, after].map(|personal| personal.map(Private::reveal));
+    super::by_phone::relist(tx, id, both[0], both[1])?;
     let [before, after] = both.map(|personal| personal.map(|personal| &personal.details.metadata));
     metadata::relist(tx, Holder::Customer, id.0, before, after)?;
     let [before, after] = both.map(|personal| personal.map(|personal| &personal.internal.metadata));

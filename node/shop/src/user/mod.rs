@@ -5,6 +5,7 @@
 
 mod account_mail;
 mod address;
+mod by_phone;
 mod client;
 pub(crate) mod commands;
 mod customer;
@@ -20,6 +21,7 @@ mod sign_in;
 
 pub use account_mail::{AccountMail, AccountMails, account_mails};
 pub use address::Address;
+pub use by_phone::CustomersByPhone;
 pub use client::{ApiKey, ApiKeys, Client, Clients, MAX_KEYS_PER_CLIENT, SigningKey, SigningKeys};
 pub use commands::*;
 pub use customer::{Customer, Customers, CustomersByEmail, CustomersByOwner, MAX_ADDRESSES, Personal};

@@ -99,6 +99,7 @@ fn every_table_s_value_has_golden_bytes() {
         user::ApiKeys,
         user::Customers,
         user::CustomersByEmail,
+        user::CustomersByPhone,
         user::CustomersByOwner,
         user::SigningKeys,
         user::SignInCodes,

@@ -38,6 +38,7 @@ mod outside_accounts;
 mod passkeys;
 mod past_orders;
 mod payments;
+mod phone_customers;
 mod places;
 mod pricing;
 mod providers;
@@ -130,6 +131,7 @@ const LOGS: [(&str, Script); 50] = [
     ("from7_receivables", receivables::play),
     ("from7_ledger", ledger::play),
     ("from7_payments", payments::play),
+    ("from7_phone_customers", phone_customers::play),
     ("from7_past_orders", past_orders::play),
     ("from7_webhooks", webhooks::play),
     ("from7_webhook_headers", webhooks::play_headers),

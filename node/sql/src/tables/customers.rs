@@ -39,7 +39,7 @@ table! {
         created_at TEXT = customer.created_at,
         updated_at TEXT = customer.updated_at,
         erased_at TEXT = customer.erased_at,
-        email TEXT [CustomersRead] = personal.map(|personal| &personal.email),
+        email TEXT [CustomersRead] = personal.and_then(Personal::email_address),
         name TEXT [CustomersRead] = personal.and_then(|personal| personal.name.as_ref()),
         phone TEXT [CustomersRead] = personal.and_then(|personal| personal.phone.as_ref()),
         company TEXT [CustomersRead] = personal.and_then(|personal| personal.details.company.as_ref()),

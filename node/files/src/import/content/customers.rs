@@ -3,21 +3,25 @@
 //! An empty cell keeps the shop's value. No message repeats a cell, because staff who may not see customers can read the job.
 
 use serde_json::{Value, json};
+use shop::ids::CustomerId;
 use shop::rejection::Rejection;
-use shop::user::{Address, Customers, CustomersByEmail, Personal, normalize_email};
-use shopnode_api_types::user::{CustomerPatch, read_address, read_phone};
+use shop::user::{
+    Address, Customer, Customers, CustomersByEmail, CustomersByPhone, Personal, normalize_email,
+};
+use shop::version::PHONE_CUSTOMERS_SINCE;
+use shopnode_api_types::user::{CustomerPatch, NEEDS_PHONE, read_address, read_phone};
 use shopnode_api_types::{Checks, from_value};
 use storage::{Fault, Read, View};
 
 use super::table::{Column, Item, Row};
-use super::{ContentFile, Plan};
+use super::{ContentFile, Plan, Shop};
 use crate::import::amount::{ROUNDED, is_rounded};
 use crate::import::{Notes, truth};
 
 const EMAIL: Column = &["Email", "Email address", "E-mail"];
 const FIRST_NAME: Column = &["First Name"];
 const LAST_NAME: Column = &["Last Name"];
-const PHONE: Column = &["Phone"];
+pub(super) const PHONE: Column = &["Phone"];
 const BY_EMAIL: Column = &["Accepts Email Marketing", "Accepts Marketing"];
 const BY_SMS: Column = &["Accepts SMS Marketing"];
 const NOTE: Column = &["Note"];
@@ -67,25 +71,40 @@ const FIELDS: [(&str, Column); 13] = [
     ("/address", LINE1),
 ];
 
-pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut Plan) -> Result<(), Fault> {
+pub(super) fn plan(
+    file: &ContentFile,
+    view: &View<'_>,
+    shop: &Shop,
+    item: &Item,
+    plan: &mut Plan,
+) -> Result<(), Fault> {
     let row = &item.first;
+    let typed = Some(file.text(row, EMAIL)).filter(|typed| !typed.is_empty());
     if let Some(other) = item.rows().nth(1) {
+        let (column, what) = if typed.is_some() { (EMAIL, "email address") } else { (PHONE, "phone number") };
         plan.notes.fail(
             other.line,
-            file.name(EMAIL),
-            format!("row {} has the same email address: remove one of them", row.line),
+            file.name(column),
+            format!("row {} has the same {what}: remove one of them", row.line),
         );
         return Ok(());
     }
-    let email = normalize_email(file.text(row, EMAIL));
-    let Ok(email) = email.map_err(|error| plan.notes.fail(row.line, file.name(EMAIL), error.to_string()))
+    let email = match typed {
+        Some(typed) => normalize_email(typed).map(Some).map_err(|error| (EMAIL, error.to_string())),
+        None if number(file, row).is_none() => Err((PHONE, NEEDS_PHONE.to_owned())),
+        None if shop.active_version < PHONE_CUSTOMERS_SINCE => {
+            let detail = format!(
+                "a customer without an email address needs active version {PHONE_CUSTOMERS_SINCE}: finish the upgrade first"
+            );
+            Err((EMAIL, detail))
+        }
+        None => Ok(None),
+    };
+    let Ok(email) = email.map_err(|(column, detail)| plan.notes.fail(row.line, file.name(column), detail))
     else {
         return Ok(());
     };
-    let known = match view.get::<CustomersByEmail>(&(email.clone(), None))? {
-        Some(id) => view.get::<Customers>(&id)?.map(|customer| (id, customer)),
-        None => None,
-    };
+    let known = find(file, view, row, email.as_deref())?;
     let before = known.as_ref().and_then(|(_, customer)| customer.personal.clone());
     let errors = plan.notes.error_count;
     let patch = Reader { file, row, notes: &mut plan.notes }
@@ -105,6 +124,42 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
         Err(rejection) => file.refuse(row, without_values(rejection), &FIELDS, &mut plan.notes),
     }
     Ok(())
+}
+
+/// Returns the number that identifies a customer without an email address.
+pub(super) fn number(file: &ContentFile, row: &Row) -> Option<String> {
+    file.phone(row, PHONE, shop::input::country(file.text(row, COUNTRY)))
+}
+
+fn full_name(file: &ContentFile, row: &Row) -> Option<String> {
+    let names =
+        Vec::from_iter([FIRST_NAME, LAST_NAME].into_iter().filter_map(|column| file.value(row, column)));
+    Some(names.join(" ")).filter(|name| !name.is_empty())
+}
+
+/// Finds a row's customer by email address, or else by phone number.
+fn find(
+    file: &ContentFile,
+    view: &View<'_>,
+    row: &Row,
+    email: Option<&str>,
+) -> Result<Option<(CustomerId, Customer)>, Fault> {
+    if let Some(email) = email
+        && let Some(id) = view.get::<CustomersByEmail>(&(email.to_owned(), None))?
+    {
+        return Ok(view.get::<Customers>(&id)?.map(|customer| (id, customer)));
+    }
+    let Some(number) = number(file, row) else { return Ok(None) };
+    let Some(id) = view.get::<CustomersByPhone>(&number)? else { return Ok(None) };
+    // A new email address can sign in to the account, and people may share a phone. So the name must match too.
+    let is_same = |known: &Personal| {
+        email.is_none()
+            || (known.email.is_empty() && known.name.is_some() && known.name == full_name(file, row))
+    };
+    let found = view.get::<Customers>(&id)?;
+    let found =
+        found.filter(|customer| customer.personal.as_ref().is_some_and(|known| is_same(known.reveal())));
+    Ok(found.map(|customer| (id, customer)))
 }
 
 fn without_values(mut rejection: Rejection) -> Rejection {
@@ -130,10 +185,8 @@ impl Reader<'_> {
     }
 
     /// Returns a merge patch of the customer.
-    fn patch(&mut self, email: String, before: Option<&Personal>) -> Value {
-        let names =
-            Vec::from_iter([FIRST_NAME, LAST_NAME].into_iter().filter_map(|column| self.value(column)));
-        let name = Some(names.join(" ")).filter(|name| !name.is_empty());
+    fn patch(&mut self, email: Option<String>, before: Option<&Personal>) -> Value {
+        let name = full_name(self.file, self.row);
         let (mut addresses, mut internal) =
             before.map(|before| (before.addresses.clone(), before.internal.clone())).unwrap_or_default();
         let address = self.address(name.clone());
@@ -151,8 +204,9 @@ impl Reader<'_> {
         if truth(self.file.text(self.row, TAX_EXEMPT)) == Some(true) && !has_exemption {
             self.warn(TAX_EXEMPT, "a tax exemption needs its country or state: add it to the customer");
         }
-        let mut patch = json!({"email": email, "addresses": addresses, "internal": internal});
-        for (member, value) in [("name", name), ("phone", self.phone(PHONE))] {
+        let mut patch = json!({"addresses": addresses, "internal": internal});
+        let phone = if email.is_some() { self.phone(PHONE) } else { number(self.file, self.row) };
+        for (member, value) in [("email", email), ("name", name), ("phone", phone)] {
             value.into_iter().for_each(|value| patch[member] = value.into());
         }
         self.value(COMPANY).into_iter().for_each(|company| patch["details"] = json!({"company": company}));
@@ -191,8 +245,13 @@ impl Reader<'_> {
         Some(phone)
     }
 
-    /// Shopify keeps addresses that have only a country. They are of no use.
+    /// Shopify keeps addresses that have only a country. An address in this shop needs a street.
     fn address(&mut self, name: Option<String>) -> Option<Address> {
+        if self.value(LINE1).is_none() {
+            let parts = [COUNTRY, REGION, CITY, ZIP, LINE2, ADDRESS_PHONE];
+            let stated = parts.into_iter().find(|column| self.value(column).is_some())?;
+            self.warn(stated, "the address is not imported, because it has no street");
+        }
         let typed = Address {
             line1: self.value(LINE1)?,
             name: name.or(self.value(COMPANY)).unwrap_or_default(),

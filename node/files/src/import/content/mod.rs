@@ -61,6 +61,7 @@ pub struct Shop {
     pub currency: Currency,
     /// The shop's own URL.
     pub base: String,
+    pub active_version: u32,
 }
 
 /// What importing some items does.
@@ -117,7 +118,7 @@ impl ContentFile {
         for item in items {
             match self.kind {
                 ContentKind::Redirects => {}
-                ContentKind::Customers => customers::plan(self, view, item, &mut plan)?,
+                ContentKind::Customers => customers::plan(self, view, shop, item, &mut plan)?,
                 ContentKind::Orders => orders::plan(self, view, item, &mut plan)?,
                 ContentKind::Pages => pages::plan(self, view, item, &mut plan)?,
                 ContentKind::Collections => collections::plan(self, view, shop, item, &mut plan)?,

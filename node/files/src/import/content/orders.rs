@@ -7,7 +7,7 @@ use shop::ids::PastOrderId;
 use shop::past_order::{
     self, Buyer, PastFulfilment, PastLine, PastOrder, PastOrders, PastPayment, PutPastOrders,
 };
-use shop::user::normalize_email;
+use shop::user::{CustomersByPhone, normalize_email};
 use shop::{Command, Currency, Money, Private, Timestamp, catalog, input};
 use shopnode_api_types::pricing::ShopZone;
 use storage::{Fault, Read, View};
@@ -29,6 +29,7 @@ const QUANTITY: Column = &["Lineitem quantity"];
 const PRICE: Column = &["Lineitem price"];
 const SKU: Column = &["Lineitem sku"];
 const EMAIL: Column = &["Email"];
+const PHONE: Column = &["Phone"];
 const FULFILMENT: Column = &["Fulfillment Status"];
 const SHIPPING: Column = &["Shipping"];
 const DISCOUNT: Column = &["Discount Amount"];
@@ -38,7 +39,7 @@ const CANCELED_AT: Column = &["Cancelled at"];
 const BUYER: Column = &["Billing Name"];
 const SHIP_TO: Column = &["Shipping Country"];
 const BILL_TO: Column = &["Billing Country"];
-pub(super) const COLUMNS: [Column; 21] = [
+pub(super) const COLUMNS: [Column; 22] = [
     NUMBER,
     CREATED_AT,
     PAYMENT,
@@ -51,6 +52,7 @@ pub(super) const COLUMNS: [Column; 21] = [
     PRICE,
     SKU,
     EMAIL,
+    PHONE,
     FULFILMENT,
     SHIPPING,
     DISCOUNT,
@@ -106,6 +108,14 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
         let name = file.value(row, BUYER).map(|name| cut(&name, MAX_NAME_BYTES));
         Some(Private(Buyer { email: normalize_email(&typed).map_err(skip).ok()?, name }))
     });
+    if buyer.is_none() && order.customer_id.is_none() && file.value(row, PHONE).is_some() {
+        let number = file.phone(row, PHONE, order.country.as_deref());
+        order.customer_id = number.map(|number| view.get::<CustomersByPhone>(&number)).transpose()?.flatten();
+        if order.customer_id.is_none() {
+            let detail = "the order gets no customer, because none was added with only this phone number: import the customers first";
+            plan.notes.warn(row.line, file.name(PHONE), detail);
+        }
+    }
     if buyer.is_none() && known.as_ref() == Some(&order) {
         plan.unchanged += 1;
         return Ok(());

@@ -11,8 +11,9 @@ use shop::rejection::Rejection;
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_api_types::storefront::redirect_key;
 
-use super::{ContentKind, error, orders};
+use super::{ContentKind, customers, error, orders};
 use crate::export::unprotect;
+use crate::import::amount::is_rounded;
 use crate::import::handle::Handle;
 use crate::import::{Decimal, Hints, Notes, systems};
 use crate::rule_sheet::Dates;
@@ -107,7 +108,8 @@ impl ContentFile {
             self.decimal = Some(Decimal::Point);
         }
         let mut rows = sheet.rows(file)?;
-        let missing = columns[..required].iter().filter(|column| !self.has(column));
+        let has_phones = self.kind == ContentKind::Customers && self.has(customers::PHONE);
+        let missing = columns[..required].iter().filter(|column| !self.has(column) && !has_phones);
         self.errors =
             missing.map(|column| error(rows.number, column[0], "this required column is missing")).collect();
         let (mut places, mut count, mut cells) = (BTreeMap::<String, usize>::new(), 0, 0);
@@ -123,6 +125,7 @@ impl ContentFile {
                 (ContentKind::Redirects, from) if !from.is_empty() && !from.contains('?') => {
                     redirect_key(from)
                 }
+                (ContentKind::Customers, "") => customers::number(self, &row).unwrap_or_default(),
                 (_, handle) => handle.to_lowercase(),
             };
             match places.get(&key).and_then(|at| self.items.get_mut(*at)).filter(|_| !key.is_empty()) {
@@ -174,6 +177,12 @@ impl ContentFile {
         Some(input::line(text)).filter(|text| !text.is_empty())
     }
 
+    /// Returns a cell's phone number in E.164 form, if it is complete.
+    pub(super) fn phone(&self, row: &Row, column: Column, country: Option<&str>) -> Option<String> {
+        let typed = self.value(row, column).filter(|typed| !is_rounded(typed))?;
+        shopnode_api_types::phone(&typed, country).number()
+    }
+
     /// Sets a value from its cell, if the file has the column. An empty cell removes the value.
     pub(super) fn set(&self, value: &mut Option<String>, row: &Row, column: Column) {
         if self.has(column) {
@@ -204,7 +213,7 @@ impl ContentFile {
                     "",
                     "the row has more fields than the header: check for an unquoted comma",
                 );
-            } else if self.text(row, key).is_empty() {
+            } else if self.text(row, key).is_empty() && self.kind != ContentKind::Customers {
                 notes.fail(row.line, self.name(key), "this cell must not be empty");
             } else if !["", "MERGE", "NEW", "UPDATE", "REPLACE"].contains(&command.to_uppercase().as_str()) {
                 notes.fail(

@@ -20,7 +20,11 @@ fn shop() -> Harness {
 /// Returns the number of items that were written, and the place of each error and warning.
 fn import(harness: &mut Harness, kind: ContentKind, text: &str) -> (u32, Vec<String>) {
     let file = ContentFile::of(Cursor::new(text), kind, Hints::default(), Default::default()).unwrap();
-    let shop = Shop { currency: Currency::EUR, base: "https://shop.example".to_owned() };
+    let shop = Shop {
+        currency: Currency::EUR,
+        base: "https://shop.example".to_owned(),
+        active_version: harness.active_version,
+    };
     let (mut written, mut notes) = (0, file.errors.clone());
     for first in (0..file.count()).step_by(file.batch_size()) {
         let plan = file.plan(&harness.view(), &shop, first).unwrap();

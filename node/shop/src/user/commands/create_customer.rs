@@ -12,6 +12,7 @@ use crate::tables::Present;
 use crate::user::customer::relist;
 use crate::user::{
     Customer, Customers, CustomersByEmail, CustomersByOwner, Event, Outcome, Personal, UnprovenCustomers,
+    by_phone,
 };
 use crate::version::{SIGN_IN_SINCE, UNVERIFIED_ACCOUNTS_SINCE};
 
@@ -41,6 +42,7 @@ impl Execute for CreateCustomer {
             );
             return Err(rejection.into());
         }
+        by_phone::check_free(ctx.tx, None, self.personal.reveal())?;
         let id = create(ctx, self.owner, self.personal.clone())?;
         if is_unproven && ctx.active_version >= SIGN_IN_SINCE {
             ctx.tx.insert::<UnprovenCustomers>(&id, &Present)?;
@@ -67,7 +69,9 @@ pub(crate) fn create(
         personal: Some(personal),
     };
     ctx.tx.insert::<Customers>(&id, &customer)?;
-    ctx.tx.put::<CustomersByEmail>(&by_email, &id)?;
+    if !by_email.0.is_empty() {
+        ctx.tx.put::<CustomersByEmail>(&by_email, &id)?;
+    }
     ctx.tx.insert::<CustomersByOwner>(&(owner, id), &Present)?;
     ctx.emit(crate::Event::User(Event::CustomerCreated { customer: id }));
     Ok(id)

@@ -11,7 +11,7 @@ use crate::rejection::{Halt, Rejection};
 use crate::user::customer::relist;
 use crate::user::email_change::{changes_of, free, remove_change};
 use crate::user::sign_in::end_all_sessions;
-use crate::user::{Customer, Customers, CustomersByEmail, Event, Outcome, Personal};
+use crate::user::{Customer, Customers, CustomersByEmail, Event, Outcome, Personal, by_phone};
 
 /// Replaces a customer's personal data with the result of a merge patch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,6 +37,7 @@ impl Execute for UpdateCustomer {
         if before == self.personal {
             return Ok(Outcome::Customer { id: self.id, revision: customer.revision }.into());
         }
+        by_phone::check_free(ctx.tx, Some(self.id), self.personal.reveal())?;
         let (old, new) = (&before.reveal().email, &self.personal.reveal().email);
         if old != new {
             let key = (new.clone(), customer.owner);
