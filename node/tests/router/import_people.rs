@@ -117,3 +117,13 @@ async fn a_country_without_a_street_gets_a_warning() {
     let job = import(&shop(10).await, file, "customers", 1, [1, 0, 0, 0]).await;
     assert_eq!(warned_columns(&job), json!(["Default Address Country Code"]));
 }
+
+#[tokio::test]
+async fn the_lists_of_customers_and_orders_lead_to_their_import() {
+    let harness = shop(10).await;
+    for kind in ["customers", "orders"] {
+        let path = format!("imports?kind={kind}");
+        assert!(page(&harness, kind).await.contains(&path), "{kind}");
+        assert!(page(&harness, &path).await.contains(&format!("value=\"{kind}\" selected")), "{kind}");
+    }
+}
