@@ -127,3 +127,11 @@ async fn the_lists_of_customers_and_orders_lead_to_their_import() {
         assert!(page(&harness, &path).await.contains(&format!("value=\"{kind}\" selected")), "{kind}");
     }
 }
+
+#[tokio::test]
+async fn an_import_of_customers_is_not_called_a_product_import() {
+    let harness = shop(10).await;
+    import(&harness, "Email\nada@example.com\n", "customers", 1, [1, 0, 0, 0]).await;
+    let jobs = page(&harness, "jobs").await;
+    assert!(jobs.contains(">import<") && !jobs.contains("product import"), "{jobs}");
+}

@@ -12,7 +12,7 @@ pub fn list(jobs: &[JobView]) -> Table {
     for job in jobs {
         table.row(vec![
             Cell::of(job.id),
-            Cell::word(&job.kind),
+            kind(job),
             Cell::word(&job.status),
             Cell::number(job.progress.done),
             Cell::number(job.progress.total),
@@ -27,8 +27,7 @@ pub fn list(jobs: &[JobView]) -> Table {
 pub fn one(job: &JobView) -> Vec<Table> {
     let progress = job.progress;
     let counted = |what: &str| Cell::text(format!("{} of {} {what}", progress.done, progress.total));
-    let mut lines =
-        vec![("job", Cell::of(job.id)), ("kind", Cell::word(&job.kind)), ("status", Cell::word(&job.status))];
+    let mut lines = vec![("job", Cell::of(job.id)), ("kind", kind(job)), ("status", Cell::word(&job.status))];
     match job.kind {
         JobKind::ProductImport => lines.extend([
             ("dry run", Cell::text(if job.dry_run { "yes: nothing was written" } else { "no" })),
@@ -76,6 +75,11 @@ pub fn places(what: &'static str, told: &[JobError]) -> Table {
         table.row(vec![row, Cell::text(column), Cell::text(detail)]);
     }
     table
+}
+
+/// The API calls every import `product_import`, whatever its file contains.
+fn kind(job: &JobView) -> Cell {
+    if job.kind == JobKind::ProductImport { Cell::text("import") } else { Cell::word(&job.kind) }
 }
 
 fn details_only(what: &'static str, errors: &[JobError]) -> Table {

@@ -28,7 +28,7 @@ table!(
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum JobKind {
-    /// A product import from a CSV file.
+    /// An import of any file, not only of products. The import with the same id says what the file contains.
     ProductImport,
     /// A backup of the state to a file.
     Backup,
