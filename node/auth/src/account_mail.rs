@@ -9,6 +9,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 use shop::ids::AccountMailId;
 use shop::order::{Order, Recipient};
+use shop::user::is_same_email;
 use shopnode_base::language::Language;
 use shopnode_base::secrets::{DerivedKey, Purpose, SealError, SealKey};
 
@@ -75,7 +76,7 @@ impl AccountMail {
             last_day: None,
             message,
             recipient: name,
-            sender: address.filter(|_| to != buyer.email).map(|address| address.name.clone()),
+            sender: address.filter(|_| !is_same_email(&to, &buyer.email)).map(|address| address.name.clone()),
         };
         Some(Self { to, language, message })
     }

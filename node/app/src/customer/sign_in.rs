@@ -6,7 +6,7 @@ use shop::ids::{CustomerId, SessionId};
 use shop::private::Private;
 use shop::user::{
     CODE_MILLIS, EndSessions, NETWORK_BYTES, Outcome, RequestSignInCode, SESSION_MILLIS, SignIn,
-    WhichSessions,
+    WhichSessions, is_same_email,
 };
 use shopnode_api_types::user::{SignInCodeInput, SignInInput};
 use shopnode_auth::{CODE_DIGITS, Device, Message, Principal, code_of};
@@ -45,7 +45,8 @@ pub async fn send_code(
     fresh.copy_from_slice(&random[..16]);
     fresh[..NETWORK_BYTES].copy_from_slice(&keys.sign_in.network_tag(address.0));
     number.copy_from_slice(&random[16..24]);
-    let is_known = previous.as_ref().is_some_and(|previous| previous.is_known && previous.email == email);
+    let is_known =
+        previous.as_ref().is_some_and(|previous| previous.is_known && is_same_email(&previous.email, &email));
     let device = Device { id: previous.map_or(fresh, |previous| previous.id), email, is_known };
     let code = code_of(number);
     let command = RequestSignInCode {

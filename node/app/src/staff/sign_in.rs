@@ -12,6 +12,7 @@ use shop::staff::{
     Credentials, EndSessions, Outcome, SESSION_MILLIS, SecondFactor, SignIn, State, WhichSessions, by_email,
     member,
 };
+use shop::user::{ascii_email, is_same_email};
 use shop::{Code, Rejection};
 use shopnode_api_types::Checks;
 use shopnode_api_types::staff::{ProofInput, StaffSignInInput, StaffSignedInView, TypedCode, read_code};
@@ -173,7 +174,7 @@ impl SignedIn {
             .await?
             .value;
         let email = found.personal.into_inner().email;
-        let device = known_device(call).filter(|device| device.email == email);
+        let device = known_device(call).filter(|device| is_same_email(&device.email, &email));
         Self::of(call, done, email, device)
     }
 
@@ -217,8 +218,8 @@ pub async fn open_session(
     if !is_blank {
         require_passwords(call)?;
     }
-    let device = device.filter(|device| device.email == email);
-    let attempt = Attempt::of(call, address, &email, device.as_ref())?;
+    let device = device.filter(|device| is_same_email(&device.email, &email));
+    let attempt = Attempt::of(call, address, &ascii_email(&email), device.as_ref())?;
     let found = call.read_records(|view| Ok(by_email(view, &email)?)).await?.value;
     let found = found.filter(|(_, member)| member.state() == State::Active);
     let found = found.and_then(|(id, member)| Some((id, member.credentials?)));

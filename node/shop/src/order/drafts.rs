@@ -15,6 +15,7 @@ use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
 use crate::table;
 use crate::time::Timestamp;
+use crate::user::is_same_email;
 
 /// The maximum number of drafts. It bounds the search for those of one person, which has no index.
 pub const MAX_DRAFTS: usize = 1_000;
@@ -129,7 +130,7 @@ pub fn of_person(
         let (id, draft) = entry?;
         let DraftContent { customer, personal, .. } = &draft.content;
         if customer.is_some_and(|id| customers.contains(&id))
-            || email == Some(personal.reveal().email.as_str())
+            || email.is_some_and(|email| is_same_email(email, &personal.reveal().email))
         {
             found.push((id, draft));
         }

@@ -11,11 +11,12 @@ use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::order::queries::load;
 use crate::order::{Order, Personal};
-use crate::pagination::Found;
+use crate::pagination::{Found, MAX_LIMIT};
 use crate::payment::IndexProgress;
 use crate::private::Private;
 use crate::table;
 use crate::tables::Present;
+use crate::user::spellings;
 use crate::version::GUEST_ORDERS_SINCE;
 
 table!(
@@ -41,12 +42,30 @@ pub fn unclaimed(
     after: Option<OrderId>,
     limit: usize,
 ) -> Result<Found<(OrderId, Order), OrderId>, Fault> {
-    let address = hash_of(email);
-    let mut span = Span::<GuestOrders>::prefix(&address).reversed();
-    if let Some(after) = after {
-        span = span.resume_after(&(address, after));
+    unclaimed_under(read, &spellings(email), after, limit)
+}
+
+/// As [`unclaimed`], for exactly these spellings.
+pub(crate) fn unclaimed_under(
+    read: &dyn ReadBytes,
+    emails: &[String],
+    after: Option<OrderId>,
+    limit: usize,
+) -> Result<Found<(OrderId, Order), OrderId>, Fault> {
+    let mut ids = Vec::new();
+    for email in emails {
+        let address = hash_of(email);
+        let mut span = Span::<GuestOrders>::prefix(&address).reversed();
+        if let Some(after) = after {
+            span = span.resume_after(&(address, after));
+        }
+        for entry in read.scan(span).take(limit.clamp(1, MAX_LIMIT) + 1) {
+            let ((_, id), _) = entry?;
+            ids.push(id);
+        }
     }
-    let found = Found::of(read.scan(span).map(|entry| entry.map(|((_, id), _)| (id, ()))), limit)?;
+    ids.sort_unstable();
+    let found = Found::of(ids.into_iter().rev().map(|id| Ok((id, ()))), limit)?;
     found.try_map(|(id, ())| load(read, id))
 }
 

@@ -50,6 +50,7 @@ pub use event::{
     OrderChanged, Placed, Shipped, TrackingChanged, UnitsCanceled,
 };
 pub use gift_cards::{MAX_GIFT_CARDS, Recipient};
+pub(crate) use guest_orders::unclaimed_under;
 pub use guest_orders::{GuestOrders, GuestOrdersIndexed, guest_orders_are_indexed, unclaimed};
 pub use model::{
     CancelReason, Fulfilment, FulfilmentStatus, Hold, Line, MAX_FULFILMENTS, MAX_HISTORY, MAX_LINES,

@@ -61,6 +61,8 @@ pub struct Shopper<'a> {
     pub email: Option<&'a str>,
     pub account_email: Option<String>,
     pub proof: Proof,
+    /// Decides whether other spellings of the address count.
+    pub active_version: u32,
     pub destination: Option<Area>,
     pub residence: Option<Area>,
     pub terms: CustomerTerms,

@@ -6,7 +6,7 @@ use crate::ids::StaffId;
 use crate::pagination::Found;
 use crate::staff::{Invitations, Member, Members, MembersByEmail, State, scopes_of};
 use crate::time::Timestamp;
-use crate::user::Scopes;
+use crate::user::{Scopes, spellings};
 
 /// A staff member.
 pub fn member(read: &dyn ReadBytes, id: StaffId) -> Result<Option<Member>, Fault> {
@@ -23,8 +23,12 @@ pub fn rights(read: &dyn ReadBytes, id: StaffId) -> Result<Option<Scopes>, Fault
 
 /// The member with this normalised email address.
 pub fn by_email(read: &dyn ReadBytes, email: &str) -> Result<Option<(StaffId, Member)>, Fault> {
-    let Some(id) = read.get::<MembersByEmail>(&email.to_owned())? else { return Ok(None) };
-    Ok(member(read, id)?.map(|member| (id, member)))
+    for spelling in spellings(email) {
+        if let Some(id) = read.get::<MembersByEmail>(&spelling)? {
+            return Ok(member(read, id)?.map(|member| (id, member)));
+        }
+    }
+    Ok(None)
 }
 
 /// The member whom an invitation is for, while it is good. `secret_sha256` is the hash of its secret.

@@ -18,6 +18,7 @@ mod outside_account;
 mod queries;
 mod scopes;
 mod sign_in;
+mod spellings;
 
 pub use account_mail::{AccountMail, AccountMails, account_mails};
 pub use address::Address;
@@ -41,3 +42,5 @@ pub use sign_in::{
     CODE_MILLIS, MAX_SESSIONS, NETWORK_BYTES, SESSION_MILLIS, Session, Sessions, SessionsByCustomer,
     SignInCode, SignInCodes, SignInCodesByAddress, UnprovenCustomers, session, sessions_of,
 };
+pub use spellings::{ascii_email, holder_of, is_same_email, spellings};
+pub(crate) use spellings::{is_same_email_at, spellings_at};

@@ -1,12 +1,14 @@
 //! Reading users. What the authenticator asks is one get.
 
+use std::collections::BTreeSet;
+
 use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ids::{ApiKeyId, ClientId, CustomerId};
 use crate::pagination::Found;
 use crate::user::{
     ApiKey, ApiKeys, Client, Clients, Customer, Customers, CustomersByEmail, CustomersByOwner, SigningKey,
-    SigningKeys,
+    SigningKeys, spellings,
 };
 
 /// An API key.
@@ -106,24 +108,25 @@ fn of_address(
     after: Option<CustomerId>,
     limit: usize,
 ) -> Result<Found<(CustomerId, ()), CustomerId>, Fault> {
-    let email = email.to_owned();
-    if owner.is_some() {
-        // At most one, so that nothing is behind it.
-        let only = if after.is_none() { read.get::<CustomersByEmail>(&(email, owner))? } else { None };
-        return Found::of(only.into_iter().map(|id| Ok((id, ()))), limit);
-    }
-    let span = Span::prefix(&email);
-    let span = match after {
-        None => span,
+    let after = match after {
+        None => None,
         // A customer's owner never changes, and its record stays when it is erased: the list goes on behind it, also
         // when the address is no longer its own.
         Some(after) => match read.get::<Customers>(&after)? {
-            Some(customer) => span.resume_after(&(email, customer.owner)),
+            Some(customer) => Some((customer.owner, after)),
             None => return Ok(Found { items: Vec::new(), next: None }),
         },
     };
-    let ids = read.scan::<CustomersByEmail>(span).map(|record| record.map(|(_, id)| (id, ())));
-    Found::of(ids, limit)
+    let mut found = BTreeSet::new();
+    for spelling in spellings(email) {
+        let span = if owner.is_some() { Span::prefix(&(spelling, owner)) } else { Span::prefix(&spelling) };
+        // At most one for each client.
+        for record in read.scan::<CustomersByEmail>(span) {
+            let ((_, owner), id) = record?;
+            found.insert((owner, id));
+        }
+    }
+    Found::of(found.into_iter().filter(|key| Some(*key) > after).map(|(_, id)| Ok((id, ()))), limit)
 }
 
 #[cfg(test)]

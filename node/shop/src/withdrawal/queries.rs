@@ -6,6 +6,7 @@ use super::model::{DAY_MILLIS, OPEN, TO_DELETE};
 use crate::ids::{OrderId, WithdrawalId};
 use crate::pagination::Found;
 use crate::time::Timestamp;
+use crate::user::is_same_email;
 use crate::withdrawal::{OrderWithdrawals, Withdrawal, WithdrawalQueues, Withdrawals};
 
 /// How long after its declaration a resolved withdrawal without an order is kept.
@@ -74,8 +75,10 @@ pub fn unmatched_of(read: &dyn ReadBytes, email: &str) -> Result<Vec<Entry>, Fau
     let mut found = Vec::new();
     for id in [queued(read, OPEN, MAX_SEARCHED)?, queued(read, TO_DELETE, MAX_SEARCHED)?].concat() {
         let (id, withdrawal) = load(read, id)?;
-        let is_theirs =
-            withdrawal.declaration.as_ref().is_some_and(|declared| declared.reveal().email == email);
+        let is_theirs = withdrawal
+            .declaration
+            .as_ref()
+            .is_some_and(|declared| is_same_email(&declared.reveal().email, email));
         if is_theirs && withdrawal.matched().is_none() {
             found.push((id, withdrawal));
         }

@@ -2,6 +2,7 @@
 
 use rusqlite::{Connection, Row};
 use shop::ids::{CustomerId, OrderId};
+use shop::user::is_same_email;
 use shop::{Money, Private};
 use shopnode_api_types::Limit;
 use shopnode_api_types::order::OrdersQuery;
@@ -68,9 +69,9 @@ pub fn purchases(db: &Connection, customer: CustomerId) -> Result<Purchases, Err
 
 /// Returns the guests of the latest orders that match the words.
 pub fn guests(db: &Connection, words: Option<&str>) -> Result<Vec<GuestView>, Error> {
-    let mut emails = Vec::new();
+    let mut emails = Vec::<String>::new();
     for email in matching(db, words, MAX_READ)?.0.into_iter().filter_map(|order| order.guest) {
-        if emails.len() < MAX_GUESTS && !emails.contains(&email) {
+        if emails.len() < MAX_GUESTS && !emails.iter().any(|known| is_same_email(known, &email)) {
             emails.push(email);
         }
     }
@@ -100,7 +101,7 @@ fn view(db: &Connection, email: &str, most: usize) -> Result<Option<GuestView>, 
 
 fn of_guest(db: &Connection, email: &str, most: usize) -> Result<(Vec<Bought>, bool), Error> {
     let (mut found, is_capped) = matching(db, Some(email), most)?;
-    found.retain(|order| order.guest.as_deref() == Some(email));
+    found.retain(|order| order.guest.as_deref().is_some_and(|guest| is_same_email(guest, email)));
     Ok((found, is_capped))
 }
 

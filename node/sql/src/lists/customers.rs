@@ -2,7 +2,7 @@
 
 use rusqlite::Connection;
 use shop::ids::CustomerId;
-use shop::user::normalize_email;
+use shop::user::{normalize_email, spellings};
 use shopnode_api_types::user::CustomersQuery;
 use shopnode_api_types::{CountedPage, Sort};
 
@@ -43,7 +43,8 @@ fn list(db: &Connection, query: &CustomersQuery) -> Result<List, Error> {
     let mut list = List { table: "customers", keys: &["id"], is_descending, ..List::default() };
     if let Some(typed) = &query.email {
         let email = normalize_email(typed.reveal()).map_err(|error| invalid("email", error))?;
-        let test = format!("email = {}", list.bind(email));
+        let any = Vec::from_iter(spellings(&email).into_iter().map(|spelling| list.bind(spelling)));
+        let test = format!("email IN ({})", any.join(", "));
         list.filter_by(BY_EMAIL, test, JOINED, false);
     }
     if let Some(client) = query.client_id {

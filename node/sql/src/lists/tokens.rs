@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use shop::user::spellings;
+
 use crate::schema::Kind;
 use crate::words::fold;
 
@@ -26,7 +28,7 @@ impl Tokens {
     }
 
     pub fn email(&mut self, address: &str) {
-        self.code(address);
+        spellings(address).iter().for_each(|spelling| self.code(spelling));
         address.split('@').take(1).for_each(|mailbox| self.code(mailbox));
     }
 

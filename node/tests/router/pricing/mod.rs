@@ -5,6 +5,7 @@ mod books;
 mod collections;
 mod confirmation;
 mod discounts;
+mod email_spellings;
 mod gift_cards;
 mod internal;
 mod invoices;

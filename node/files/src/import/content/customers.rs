@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use shop::ids::CustomerId;
 use shop::rejection::Rejection;
 use shop::user::{
-    Address, Customer, Customers, CustomersByEmail, CustomersByPhone, Personal, normalize_email,
+    Address, Customer, Customers, CustomersByPhone, Personal, holder_of, is_same_email, normalize_email,
 };
 use shop::version::PHONE_CUSTOMERS_SINCE;
 use shopnode_api_types::user::{CustomerPatch, NEEDS_PHONE, read_address, read_phone};
@@ -106,6 +106,9 @@ pub(super) fn plan(
     };
     let known = find(file, view, row, email.as_deref())?;
     let before = known.as_ref().and_then(|(_, customer)| customer.personal.clone());
+    // Another spelling would count as a new address, and sign the customer out.
+    let stored = before.as_ref().map(|before| before.reveal().email.clone());
+    let email = stored.filter(|stored| is_same_email(stored, &email)).unwrap_or(email);
     let errors = plan.notes.error_count;
     let patch = Reader { file, row, notes: &mut plan.notes }
         .patch(email, before.as_ref().map(|before| before.reveal()));

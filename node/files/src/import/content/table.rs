@@ -9,6 +9,7 @@ use shop::input::{self, refused};
 use shop::job::JobError;
 use shop::rejection::Rejection;
 use shopnode_api_types::pricing::ShopZone;
+use shop::user::{ascii_email, normalize_email};
 use shopnode_api_types::storefront::redirect_key;
 
 use super::{ContentKind, customers, error, orders};
@@ -126,6 +127,9 @@ impl ContentFile {
                     redirect_key(from)
                 }
                 (ContentKind::Customers, "") => customers::number(self, &row).unwrap_or_default(),
+                (ContentKind::Customers, typed) => {
+                    normalize_email(typed).map_or_else(|_| typed.to_lowercase(), |email| ascii_email(&email))
+                }
                 (_, handle) => handle.to_lowercase(),
             };
             match places.get(&key).and_then(|at| self.items.get_mut(*at)).filter(|_| !key.is_empty()) {

@@ -11,7 +11,7 @@ use crate::outcome::Outcome;
 use crate::private::Private;
 use crate::rejection::Halt;
 use crate::tables::Present;
-use crate::user::{Customer, Customers};
+use crate::user::{Customer, Customers, is_same_email_at};
 use crate::version::NEW_LINKS_SINCE;
 
 /// Assigns a guest's order to a customer. It needs the order's token, unless the order has the customer's
@@ -34,8 +34,9 @@ impl Execute for ClaimOrder {
         if draft.order.customer == Some(self.customer) {
             return Ok(order::Outcome::of(draft.unchanged()));
         }
-        let is_right =
-            self.has_token || has_same_address(&draft.order, &customer) && has_postal_code(&draft.order, "");
+        let is_right = self.has_token
+            || has_same_address(&draft.order, &customer, ctx.active_version)
+                && has_postal_code(&draft.order, "");
         if draft.order.customer.is_some() || !is_right {
             return Err(not_found(self.order).into());
         }
@@ -61,10 +62,10 @@ pub(super) fn assign(
     draft.save(ctx)
 }
 
-pub(super) fn has_same_address(order: &Order, customer: &Customer) -> bool {
+pub(super) fn has_same_address(order: &Order, customer: &Customer, active_version: u32) -> bool {
     let ordered_with = order.personal.as_ref().map(Private::reveal).map(|personal| &personal.email);
     let proven = customer.personal.as_ref().map(Private::reveal).map(|personal| &personal.email);
-    ordered_with.is_some() && ordered_with == proven
+    ordered_with.zip(proven).is_some_and(|(one, other)| is_same_email_at(one, other, active_version))
 }
 
 #[cfg(test)]

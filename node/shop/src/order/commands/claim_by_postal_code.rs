@@ -35,7 +35,9 @@ impl Execute for ClaimByPostalCode {
             let Some(draft) = Draft::find(ctx, *id)? else { continue };
             let order = &draft.order;
             let is_free = listed_under(order).is_some();
-            let is_right = customer.as_ref().is_some_and(|customer| has_same_address(order, customer));
+            let is_right = customer
+                .as_ref()
+                .is_some_and(|customer| has_same_address(order, customer, ctx.active_version));
             if is_free && is_right && has_postal_code(order, self.postal_code.reveal()) {
                 claimed.push((*id, order.number, order.created_at));
                 assign(ctx, draft, self.customer)?;

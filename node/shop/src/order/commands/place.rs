@@ -284,6 +284,7 @@ impl PlaceOrder {
         Ok(Shopper {
             email: Some(personal.email.as_str()).filter(|email| !email.is_empty()),
             proof: Proof::of(occasion, self.owner),
+            active_version: occasion.active_version,
             destination: personal.shipping_address.as_ref().map(Area::of),
             residence: personal.billing_address.as_ref().map(Area::of),
             ..Shopper::of(read, owner, self.customer)?

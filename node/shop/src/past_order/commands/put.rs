@@ -1,12 +1,11 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
 
 use super::{number_key, remove};
 use crate::command::Execute;
 use crate::ids::CustomerId;
 use crate::past_order::{PastOrder, PastOrders, PastOrdersByCustomer, PastOrdersByNumber};
 use crate::tables::Present;
-use crate::user::{self, CustomersByEmail, Personal};
+use crate::user::{self, Personal};
 use crate::{Ctx, Halt, Outcome, Private};
 
 /// Adds or replaces past orders. An order with a buyer gets that customer, who is created if necessary.
@@ -39,7 +38,7 @@ impl Execute for PutPastOrders {
 }
 
 fn customer(ctx: &mut Ctx<'_, '_>, buyer: &Buyer) -> Result<CustomerId, Halt> {
-    if let Some(id) = ctx.tx.get::<CustomersByEmail>(&(buyer.email.clone(), None))? {
+    if let Some(id) = user::holder_of(&*ctx.tx, &buyer.email, None, ctx.active_version)? {
         return Ok(id);
     }
     let (Buyer { email, name }, (phone, addresses, details, terms, internal)) =

@@ -10,7 +10,7 @@ use crate::catalog::Slug;
 use crate::order::{self, Status};
 use crate::pricing::{Breakdown, Proof, Rules, Shopper};
 use crate::table;
-use crate::user::CustomersByEmail;
+use crate::user::{holder_of, spellings_at};
 
 /// How many of a shopper's latest orders are searched for one that was confirmed.
 const LATEST_ORDERS: usize = 20;
@@ -146,11 +146,14 @@ fn counters(promotion: &Promotion, shopper: &Shopper<'_>) -> Vec<Counter> {
         counters.push(code_counter(name, code));
     }
     if limit_per_customer(promotion).is_some() {
-        let identities =
-            [shopper.proven_email().map(str::as_bytes), shopper.customer.as_ref().map(|id| &id.0[..])];
+        let emails = shopper.proven_email().map(|email| spellings_at(email, shopper.active_version));
+        let identities = emails
+            .iter()
+            .flatten()
+            .map(String::as_bytes)
+            .chain(shopper.customer.as_ref().map(|id| &id.0[..]));
         let hash = |identity| Sha256::digest([name.as_str().as_bytes(), &[0], identity].concat()).into();
-        counters
-            .extend(identities.into_iter().flatten().map(|identity| (name.clone(), Some(hash(identity)))));
+        counters.extend(identities.map(|identity| (name.clone(), Some(hash(identity)))));
     }
     counters
 }
@@ -177,9 +180,15 @@ fn has_ordered(read: &dyn ReadBytes, shopper: &Shopper<'_>) -> Result<bool, Faul
     if let Some(email) = shopper.proven_email() {
         // A stranger may have placed these. Only staff can check that, and may know of them.
         if shopper.proof == Proof::Staff {
-            orders = order::unclaimed(read, email, None, LATEST_ORDERS)?.items;
+            orders = order::unclaimed_under(
+                read,
+                &spellings_at(email, shopper.active_version),
+                None,
+                LATEST_ORDERS,
+            )?
+            .items;
         }
-        customer = customer.or(read.get::<CustomersByEmail>(&(email.to_owned(), shopper.owner))?);
+        customer = customer.or(holder_of(read, email, shopper.owner, shopper.active_version)?);
     }
     if customer.is_some() {
         let past = crate::past_order::queries::list(read, customer, None, None, LATEST_ORDERS)?;

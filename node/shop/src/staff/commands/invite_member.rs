@@ -12,7 +12,7 @@ use crate::staff::role::scopes_of;
 use crate::staff::{
     Event, INVITATION_MILLIS, MAX_MEMBERS, Member, Members, MembersByEmail, Outcome, Personal,
 };
-use crate::user::{AccountMail, AccountMails, Scopes};
+use crate::user::{AccountMail, AccountMails, Scopes, spellings_at};
 
 /// Adds a member, who joins by accepting the invitation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,10 +30,11 @@ pub struct InviteMember {
 impl Execute for InviteMember {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let email = &self.personal.reveal().email;
-        if ctx.tx.contains::<MembersByEmail>(email)? {
-            let detail =
-                "a staff member already has this email address: to invite them again, reset their account";
-            return Err(Rejection::at(Code::AlreadyExists, "/email", detail).into());
+        for spelling in spellings_at(email, ctx.active_version) {
+            if ctx.tx.contains::<MembersByEmail>(&spelling)? {
+                let detail = "a staff member already has this email address: to invite them again, reset their account";
+                return Err(Rejection::at(Code::AlreadyExists, "/email", detail).into());
+            }
         }
         check_grant(&*ctx.tx, self.by, &self.role)?;
         if ctx.tx.scan::<Members>(Span::all()).take(MAX_MEMBERS).count() >= MAX_MEMBERS {

@@ -15,7 +15,7 @@ use crate::user::email_change::{MAX_CHANGES, UNDO_MILLIS, changes_of};
 use crate::user::sign_in::{end_other_sessions, use_code};
 use crate::user::{
     AccountMail, AccountMails, Customers, CustomersByEmail, EmailChange, EmailChanges,
-    EmailChangesByCustomer, EraseCustomer, Event, Outcome, UnprovenCustomers,
+    EmailChangesByCustomer, EraseCustomer, Event, Outcome, UnprovenCustomers, holder_of,
 };
 use crate::version::UNVERIFIED_ACCOUNTS_SINCE;
 
@@ -55,7 +55,8 @@ impl Execute for ChangeEmail {
             return Ok(Outcome::WrongCode { tries_left }.into());
         }
         let key = (self.to.reveal().clone(), customer.owner);
-        if let Some(holder) = ctx.tx.get::<CustomersByEmail>(&key)?.filter(|holder| *holder != self.customer)
+        if let Some(holder) = holder_of(&*ctx.tx, &key.0, customer.owner, ctx.active_version)?
+            .filter(|holder| *holder != self.customer)
             && !erase_if_unproven(ctx, holder)?
         {
             let detail = "another account has this email address: sign in to that account";

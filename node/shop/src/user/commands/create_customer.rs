@@ -1,5 +1,4 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
 
 use crate::actor::Actor;
 use crate::codes::Code;
@@ -13,6 +12,7 @@ use crate::user::customer::relist;
 use crate::user::{
     Customer, Customers, CustomersByEmail, CustomersByOwner, Event, Outcome, Personal, UnprovenCustomers,
     by_phone,
+    holder_of,
 };
 use crate::version::{SIGN_IN_SINCE, UNVERIFIED_ACCOUNTS_SINCE};
 
@@ -27,10 +27,9 @@ pub struct CreateCustomer {
 
 impl Execute for CreateCustomer {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
-        let by_email = (self.personal.reveal().email.clone(), self.owner);
         // Neither has proven that the address is theirs.
         let is_unproven = matches!(ctx.actor, Actor::Guest | Actor::Customer(_));
-        if ctx.tx.contains::<CustomersByEmail>(&by_email)? {
+        if holder_of(&*ctx.tx, &self.personal.reveal().email, self.owner, ctx.active_version)?.is_some() {
             if is_unproven && ctx.active_version >= UNVERIFIED_ACCOUNTS_SINCE {
                 // No shopper can read a customer by its id, so an unused id looks like any other.
                 return Ok(Outcome::Customer { id: CustomerId::fresh(&mut ctx.ids), revision: 1 }.into());

@@ -10,7 +10,7 @@ use crate::rejection::{Halt, Rejection};
 use crate::user::commands::create_customer::create;
 use crate::user::customer::relist;
 use crate::user::sign_in::{open_session, use_code};
-use crate::user::{Customers, CustomersByEmail, Event, Outcome, Personal, UnprovenCustomers};
+use crate::user::{Customers, Event, Outcome, Personal, UnprovenCustomers, holder_of, is_same_email_at};
 
 /// Opens a session if the code is right. The first sign-in creates the customer.
 ///
@@ -45,8 +45,8 @@ impl SignIn {
     /// other customers with the same address.
     fn customer(&self, ctx: &mut Ctx<'_, '_>) -> Result<CustomerId, Halt> {
         let email = self.email.reveal().clone();
-        let known = ctx.tx.get::<CustomersByEmail>(&(email.clone(), None))?;
-        let personal = Private(Personal {
+        let known = holder_of(&*ctx.tx, &email, None, ctx.active_version)?;
+        let mut personal = Private(Personal {
             email,
             name: None,
             phone: None,
@@ -56,10 +56,13 @@ impl SignIn {
             terms: Default::default(),
         });
         let Some(id) = known else { return create(ctx, None, personal) };
-        if !has_address(&*ctx.tx, id, &personal)? {
+        let is_same = |current: &String| is_same_email_at(current, self.email.reveal(), ctx.active_version);
+        let Some(current) = current_address(&*ctx.tx, id)?.filter(is_same) else {
             let detail = "the account with this email address now has a different address";
             return Err(Rejection::new(Code::EmailChanged, detail).into());
-        }
+        };
+        // The index has the stored spelling.
+        personal.0.email = current;
         if ctx.tx.contains::<UnprovenCustomers>(&id)? {
             ctx.tx.delete::<UnprovenCustomers>(&id)?;
             begin_anew(ctx, id, personal)?;
@@ -68,10 +71,9 @@ impl SignIn {
     }
 }
 
-/// Returns whether the customer has this email address, and did not have it only in the past.
-fn has_address(read: &dyn ReadBytes, id: CustomerId, sought: &Private<Personal>) -> Result<bool, Halt> {
+fn current_address(read: &dyn ReadBytes, id: CustomerId) -> Result<Option<String>, Halt> {
     let personal = read.get::<Customers>(&id)?.and_then(|customer| customer.personal);
-    Ok(personal.is_some_and(|personal| personal.reveal().email == sought.reveal().email))
+    Ok(personal.map(|personal| personal.into_inner().email))
 }
 
 /// Removes the personal data that a stranger may have written into the record. Otherwise the shop would offer the stranger's

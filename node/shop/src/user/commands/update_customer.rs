@@ -11,7 +11,7 @@ use crate::rejection::{Halt, Rejection};
 use crate::user::customer::relist;
 use crate::user::email_change::{changes_of, free, remove_change};
 use crate::user::sign_in::end_all_sessions;
-use crate::user::{Customer, Customers, CustomersByEmail, Event, Outcome, Personal, by_phone};
+use crate::user::{Customer, Customers, CustomersByEmail, Event, Outcome, Personal, by_phone, holder_of};
 
 /// Replaces a customer's personal data with the result of a merge patch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +41,9 @@ impl Execute for UpdateCustomer {
         let (old, new) = (&before.reveal().email, &self.personal.reveal().email);
         if old != new {
             let key = (new.clone(), customer.owner);
-            if ctx.tx.get::<CustomersByEmail>(&key)?.is_some_and(|holder| holder != self.id) {
+            if holder_of(&*ctx.tx, &key.0, customer.owner, ctx.active_version)?
+                .is_some_and(|holder| holder != self.id)
+            {
                 let detail = "a customer with this email address already exists";
                 return Err(Rejection::at(Code::AlreadyExists, "/email", detail).into());
             }

@@ -10,6 +10,7 @@ use crate::order::{Line, Order, by_number};
 use crate::private::Private;
 use crate::user::has_email;
 use crate::version::TRUSTED_ADDRESSES_SINCE;
+use crate::user::{is_same_email_at, spellings_at};
 use crate::withdrawal::{self, Declaration, Event, Proof, Withdrawal, Withdrawals, goods, queries, record};
 use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
@@ -96,8 +97,11 @@ impl DeclareWithdrawal {
             Contract::Number(None) => Ok(None),
             Contract::Number(Some(number)) => {
                 let Some((id, order)) = by_number(&*ctx.tx, number)? else { return Ok(None) };
-                let is_buyers = (order.personal.as_ref())
-                    .is_some_and(|buyer| buyer.reveal().email.eq_ignore_ascii_case(&declared.email));
+                let is_buyers = (order.personal.as_ref()).is_some_and(|buyer| {
+                    spellings_at(&buyer.reveal().email, ctx.active_version)
+                        .iter()
+                        .any(|email| email.eq_ignore_ascii_case(&declared.email))
+                });
                 // Weaker proof cannot use up the room for stronger proof.
                 let (proof, room) = if is_buyers { (Proof::Email, 20) } else { (Proof::Number, 10) };
                 Ok((count(id)? < room).then_some((id, order, proof)))
@@ -141,7 +145,11 @@ fn recent_emails(ctx: &Ctx<'_, '_>, address: &str) -> Result<(usize, usize), Fau
         counted += 1;
         if earlier.is_acknowledged {
             to_strangers += usize::from(is_stranger(ctx, &earlier));
-            to_address += usize::from(earlier.declaration.is_some_and(|it| it.reveal().email == address));
+            to_address += usize::from(
+                earlier
+                    .declaration
+                    .is_some_and(|it| is_same_email_at(&it.reveal().email, address, ctx.active_version)),
+            );
         }
     }
     // A flood hides the newest emails from the count.
