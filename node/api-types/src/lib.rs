@@ -63,6 +63,6 @@ pub use etag::{IfMatch, entity_tags, etag, if_match};
 pub use list::{AnyOf, CountedPage, Cursor, DEFAULT_LIMIT, Limit, MAX_COUNT, Page, PageQuery, Sort};
 pub use merge_patch::merge_patch;
 pub use objects::ObjectsOnly;
-pub use phone::{Phone, phone};
+pub use phone::{Phone, phone, phone_formats};
 pub use problem::{ErrorPage, Problem, ProblemAt};
 pub use reference::{HasName, Reference};

@@ -58,6 +58,14 @@ pub fn phone(typed: &str, country: Option<&str>) -> Phone {
     }
 }
 
+/// Returns a complete number as it is dialled from abroad and at home: `+4930901820` and `030 901820`.
+pub fn phone_formats(typed: &str, country: Option<&str>) -> Option<[String; 2]> {
+    let Phone::Number(international) = phone(typed, country) else { return None };
+    let number = PHONE_NUMBER_UTIL.parse(&international, None).ok()?;
+    let national = PHONE_NUMBER_UTIL.format(&number, PhoneNumberFormat::National).into_owned();
+    Some([international, national])
+}
+
 /// Returns the region whose dialling rules apply in a country; `None` if the tables do not know it.
 fn region(country: &str) -> Option<Region> {
     let country = match country {

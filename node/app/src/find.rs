@@ -16,6 +16,7 @@ use shopnode_api_types::find::{FindQuery, Match, MatchType, Matches};
 use shopnode_api_types::order::OrdersQuery;
 use shopnode_api_types::user::{CustomerView, CustomersQuery};
 use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_sql::words::{fold, spell_out};
 use shopnode_sql::{Connection, Error, Lane, lists};
 use storage::{Fault, Read, Span, View};
 
@@ -129,9 +130,10 @@ fn records(view: &View<'_>, ids: &Indexed, text: &str) -> Result<Vec<Match>, Fau
 
 fn scanned(view: &View<'_>, scopes: Scopes, text: &str) -> Result<Vec<Match>, Fault> {
     let (mut found, typed) = (Vec::new(), text.to_lowercase());
+    let forms = |text: &str| [fold(text), fold(spell_out(text).as_deref().unwrap_or(text))];
     let has_words = |texts: &[&str]| {
-        let all = texts.join(" ").to_lowercase();
-        typed.split_whitespace().all(|word| all.contains(word))
+        let all = forms(&texts.join(" ")).join(" ");
+        typed.split_whitespace().all(|word| forms(word).iter().any(|form| all.contains(form.as_str())))
     };
     if scopes.allows(Scope::CatalogWrite) {
         for entry in view.scan::<Promotions>(Span::all()).take(MAX_SCANNED) {

@@ -28,6 +28,16 @@ pub fn fold(text: &str) -> String {
     folded.nfc().collect()
 }
 
+/// Returns a text as people write it without German and Nordic letters, if it has any: `mueller` for `Müller`.
+pub fn spell_out(text: &str) -> Option<String> {
+    if text.is_ascii() {
+        return None;
+    }
+    let lower: String = text.to_lowercase().nfc().collect();
+    let spelled = lower.replace('ä', "ae").replace(['ö', 'ø'], "oe").replace('ü', "ue").replace('å', "aa");
+    (spelled != lower).then_some(spelled)
+}
+
 /// Returns a code, such as a SKU or a postal code, as people type it: folded, and without spaces or punctuation.
 pub fn compact(code: &str) -> String {
     fold(code).replace(|letter: char| !letter.is_alphanumeric(), "")

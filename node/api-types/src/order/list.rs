@@ -41,7 +41,7 @@ pub struct OrdersQuery {
     /// Placed before this time.
     #[serde(rename = "created_at[lt]", skip_serializing_if = "Option::is_none")]
     pub until: Option<Timestamp>,
-    /// Words to search for: a number, an id, a name, a company, an email address, a SKU, a postal code or a tracking number.
+    /// Words to search for: a number, an id, a name, a company, an email address, a phone number, a SKU, a postal code or a tracking number.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[param(value_type = Option<String>)]
     #[schema(value_type = Option<String>)]

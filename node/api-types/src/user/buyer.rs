@@ -24,7 +24,7 @@ pub struct Purchases {
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct GuestsQuery {
-    /// Words to search for in orders: a name, a company, an email address or a postal code.
+    /// Words to search for in orders: a name, a company, an email address, a phone number or a postal code.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[param(value_type = Option<String>)]
     #[schema(value_type = Option<String>)]

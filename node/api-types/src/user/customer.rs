@@ -304,7 +304,7 @@ pub struct CustomersQuery {
     /// Only customers that this client created.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_id: Option<ClientId>,
-    /// Words to search for: a name, a company, an email address, a postal code or an id.
+    /// Words to search for: a name, a company, an email address, a phone number, a postal code or an id.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[param(value_type = Option<String>)]
     #[schema(value_type = Option<String>)]

@@ -5,12 +5,13 @@
 use std::collections::BTreeSet;
 
 use rusqlite::{Connection, OptionalExtension};
+use shopnode_api_types::phone_formats;
 
 use super::invalid;
 use super::plan::{Filter, JOINED, List, Source};
 use super::tokens::{PREFIX_LENGTHS, cut, is_unspaced};
 use crate::Error;
-use crate::words::compact;
+use crate::words::{compact, spell_out};
 
 const MAX_CHARS: usize = 256;
 /// In a search of up to so many words, any two neighbours may be one code.
@@ -50,9 +51,22 @@ pub(super) fn rowids(db: &Connection, select: &str, value: &str) -> Result<Vec<i
     Ok(db.prepare_cached(select)?.query_map([value], |row| row.get(0))?.collect::<Result<_, _>>()?)
 }
 
-/// Returns the ways to read the words. People type a code such as `SW1A1AA` with spaces too.
+/// Returns the ways to read the words: as typed, with umlauts spelled out, and as an international phone number.
 fn readings(typed: &[&str]) -> Vec<Vec<Term>> {
-    let words: Vec<String> = typed.iter().map(|word| compact(word)).filter(|word| !word.is_empty()).collect();
+    let text = typed.join(" ");
+    let mut all = groupings(&text);
+    all.extend(spell_out(&text).iter().flat_map(|spelled| groupings(spelled)));
+    let number = text.strip_prefix('+').or_else(|| text.strip_prefix("00"));
+    if let Some(number) = number.filter(|number| !number.contains(char::is_alphabetic)) {
+        let formats = phone_formats(&format!("+{number}"), None).into_iter().flatten();
+        all.extend(formats.map(|format| vec![Term { token: compact(&format), is_prefix: false }]));
+    }
+    all
+}
+
+/// Returns the ways to group the words. People type a code such as `SW1A1AA` with spaces too.
+fn groupings(text: &str) -> Vec<Vec<Term>> {
+    let words: Vec<String> = text.split_whitespace().map(compact).filter(|word| !word.is_empty()).collect();
     let mut readings = BTreeSet::from([words.clone(), vec![words.concat()]]);
     if words.len() <= FEW_WORDS {
         for at in 1..words.len() {

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use shop::user::spellings;
+use shopnode_api_types::phone_formats;
 
 use crate::schema::Kind;
-use crate::words::fold;
+use crate::words::{compact, fold, spell_out};
 
 /// The lengths in characters that [`INDEX`] has a prefix index for. Each costs time for every order.
 pub(super) const PREFIX_LENGTHS: [usize; 3] = [2, 4, 6];
@@ -32,9 +33,24 @@ impl Tokens {
         address.split('@').take(1).for_each(|mailbox| self.code(mailbox));
     }
 
+    /// Adds a number as it was typed, and as it is dialled from abroad, at home and without its area code.
+    pub fn phone(&mut self, typed: &str, country: Option<&str>) {
+        let [international, national] = phone_formats(typed, country).unwrap_or_default();
+        let local = national.split_once([' ', '-']).map_or("", |(_, rest)| rest);
+        let forms = [typed, international.as_str(), national.as_str(), local].map(compact);
+        self.0.extend(forms.iter().filter(|form| !form.is_empty()).map(|form| cut(form).to_owned()));
+    }
+
     /// Adds each part of a code, and the rest of the code from each part on: `TEA-1-XL` is `tea`, `1`, `xl`, `tea1xl` and
     /// `1xl`. In a script without spaces, a part may start at any letter.
     pub fn code(&mut self, code: &str) {
+        self.parts(code);
+        if let Some(spelled) = spell_out(code) {
+            self.parts(&spelled);
+        }
+    }
+
+    fn parts(&mut self, code: &str) {
         let (mut joined, mut starts, mut is_in_part) = (String::new(), Vec::new(), false);
         for letter in fold(code).chars() {
             if letter.is_alphanumeric() {

@@ -71,6 +71,8 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
     order.lines.iter().for_each(|line| tokens.code(line.sku.as_str()));
     if let Some(personal) = order.personal.as_ref().map(|personal| personal.reveal()) {
         tokens.email(&personal.email);
+        let home = personal.billing_address.as_ref().or(personal.shipping_address.as_ref());
+        add_phone(&mut tokens, personal.phone.as_deref(), home);
         personal.details.company.iter().for_each(|company| tokens.text(company));
         for address in personal.shipping_address.iter().chain(&personal.billing_address) {
             add_address(&mut tokens, address);
@@ -107,6 +109,7 @@ pub(super) fn index_customer(rows: &mut Rows, personal: Option<&user::Personal>)
     let mut tokens = Tokens::default();
     if let Some(personal) = personal {
         tokens.email(&personal.email);
+        add_phone(&mut tokens, personal.phone.as_deref(), personal.addresses.first());
         personal.name.iter().chain(&personal.details.company).for_each(|name| tokens.text(name));
         personal.addresses.iter().for_each(|address| add_address(&mut tokens, address));
     }
@@ -127,4 +130,11 @@ fn add_address(tokens: &mut Tokens, address: &Address) {
     tokens.text(&address.name);
     address.company.iter().for_each(|company| tokens.text(company));
     address.postal_code.iter().for_each(|code| tokens.code(code));
+    add_phone(tokens, address.phone.as_deref(), Some(address));
+}
+
+fn add_phone(tokens: &mut Tokens, phone: Option<&str>, home: Option<&Address>) {
+    if let Some(phone) = phone {
+        tokens.phone(phone, home.map(|address| address.country.as_str()));
+    }
 }

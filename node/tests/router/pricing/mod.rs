@@ -16,6 +16,7 @@ mod names;
 mod order_pages;
 mod order_work;
 mod payments;
+mod people_search;
 mod places;
 mod prices;
 mod quote_body;
