@@ -27,6 +27,21 @@ pub struct SavedViewInput {
     pub query: String,
 }
 
+/// Returns whether the query of a list's view contains this normalised address as a whole.
+pub fn query_has_email(list: &str, query: &str, email: &str) -> bool {
+    let text = match list {
+        "sql" => query.replace("''", "'").to_lowercase(),
+        _ => {
+            percent_encoding::percent_decode_str(&query.replace('+', " ")).decode_utf8_lossy().to_lowercase()
+        }
+    };
+    let is_part = |letter: char| letter.is_alphanumeric() || ".-_+".contains(letter);
+    let is_whole = |(at, found): (usize, &str)| {
+        !text[..at].ends_with(is_part) && !text[at + found.len()..].starts_with(is_part)
+    };
+    shop::user::spellings(email).iter().any(|spelling| text.match_indices(spelling.as_str()).any(is_whole))
+}
+
 impl SavedView {
     /// Returns the command that saves the view.
     pub fn command(self, list: &str) -> Result<SaveView, Rejection> {

@@ -66,6 +66,7 @@ operations! { "customers":
 
     /// Erases all personal data under an email address: customers, their orders, orders placed as a guest, and drafts.
     ///
+    /// It also removes the person from other people's records, for example as the recipient of a gift card.
     /// The orders are retained without it. The request is safe to repeat, and then counts only what was left.
     ErasePerson: POST "/admin/v1/privacy/erase", Policy::staff(CustomersWrite),
         (Json<PrivacyRequest>) -> 200 "What was erased": Erasure;

@@ -74,6 +74,8 @@ pub const INVOICES_SINCE: u32 = 9;
 pub const INVOICE_DETAILS_SINCE: u32 = 10;
 /// An email address is the same with its domain in Unicode and in ASCII.
 pub const EMAIL_SPELLINGS_SINCE: u32 = 10;
+/// An erasure reaches other people's records and the previews of imports.
+pub const ERASED_MENTIONS_SINCE: u32 = 10;
 /// An order can have the buyer's purchase order number.
 pub const PURCHASE_ORDER_SINCE: u32 = 10;
 /// A location can have an address.

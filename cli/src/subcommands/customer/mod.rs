@@ -237,10 +237,15 @@ async fn erase_all(context: &Context, given: &Reference<CustomerId>, yes: bool) 
         context.doubt(&format!("erasing everything about {given} cannot be undone"), "Erase it?").await?;
     }
     let answer = context.client.change(&op::ErasePerson.at([]), Payload::json(&person(given))?).await?;
-    context.changed(&answer, |Erasure { customers, guest_orders, drafts, invoices_kept_until }: &Erasure| {
+    context.changed(&answer, |erasure: &Erasure| {
+        let Erasure { customers, guest_orders, drafts, other_records, invoices_kept_until } = erasure;
+        let others = other_records.map(|count| format!(", and the person in {count} other records"));
+        let others = others.unwrap_or_default();
         let kept = invoices_kept(invoices_kept_until.as_deref());
         (
-            format!("erased {customers} customers, {guest_orders} guest orders and {drafts} drafts{kept}"),
+            format!(
+                "erased {customers} customers, {guest_orders} guest orders and {drafts} drafts{others}{kept}"
+            ),
             Vec::new(),
         )
     })

@@ -66,6 +66,9 @@ pub struct Erasure {
     pub customers: u64,
     pub guest_orders: u64,
     pub drafts: u64,
+    /// Other records that named the person, such as an order with a gift card for them. Absent if there were none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub other_records: Option<u64>,
     /// The last day on which invoices keep the person's name and address, as the law requires. Absent if there are none.
     #[schema(format = Date)]
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use shop::order::Recipient;
 use shop::{Private, Timestamp};
 use utoipa::{IntoParams, ToSchema};
 
@@ -78,7 +79,7 @@ pub struct PrivacyExport {
     pub email: Private<String>,
     /// The customers with this address, each with all their orders. Every API client can have one.
     pub customers: Vec<CustomerExport>,
-    /// The orders with this address that belong to no customer.
+    /// The orders with this address that belong to none of `customers`.
     pub guest_orders: Vec<OrderView>,
     /// The returns of those orders.
     #[serde(default)]
@@ -90,11 +91,15 @@ pub struct PrivacyExport {
     #[serde(default)]
     #[schema(value_type = Vec<BTreeMap<String, String>>)]
     pub checkouts: Vec<Private<BTreeMap<String, String>>>,
-    /// The withdrawals from `guest_orders`, and those with this address that match no order.
+    /// The withdrawals from `guest_orders`, and others that were declared with this address.
     #[serde(default)]
     pub withdrawals: Vec<WithdrawalView>,
     /// What staff have noted on these orders and, with the scope `payments:read`, on the customers' gift cards.
     pub notes: Vec<StaffNote>,
+    /// What buyers have entered about the person as the recipient of a gift card, in orders, drafts and carts.
+    #[serde(default)]
+    #[schema(value_type = Vec<Recipient>)]
+    pub gift_card_recipients: Vec<Private<Recipient>>,
 }
 
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

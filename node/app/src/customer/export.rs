@@ -18,7 +18,7 @@ use shopnode_gateway::{Call, Problem, ReadResult};
 use storage::{Fault, View};
 
 use super::apps::apps_of_person;
-use super::customer_not_found;
+use super::{customer_not_found, own_data};
 use crate::returns::returns_of_all;
 
 const MAX_PAST_ORDERS: usize = 1_000;
@@ -36,15 +36,16 @@ fn export_of(
     let passkeys = passkeys_of(view, Owner::Customer(id))?;
     let accounts = outside_accounts(view, id)?.into_iter();
     let changes = changes_of(view, id)?.into_iter();
-    let of_guests = match &found.personal {
-        Some(personal) => unclaimed(view, &personal.reveal().email, None, MAX_CLAIMED)?.items,
+    let email = found.personal.as_ref().map(|personal| personal.reveal().email.as_str());
+    let of_guests = match email {
+        Some(email) => unclaimed(view, email, None, MAX_CLAIMED)?.items,
         None => Vec::new(),
     };
     Ok(CustomerExport {
         customer: CustomerView::for_staff(id, found),
         returns: returns_of_all(view, &orders.data)?,
         invoices: invoices_of(view, &orders.data)?,
-        withdrawals: crate::withdrawals::of_buyer(view, orders.data.iter().map(|order| order.id), now)?,
+        withdrawals: own_data::withdrawals(view, &orders.data, email, now)?,
         orders,
         past_orders: shop::past_order::queries::list(view, Some(id), None, None, MAX_PAST_ORDERS)?.items,
         sessions: sessions.map(|(id, session)| SessionView::of(id, &session, nobody)).collect(),
@@ -111,7 +112,7 @@ fn orders_of(
     for placer in placers {
         let found = list_of_owner(view, placer, Some(id), false, after.take(), limit - data.len())?;
         data.extend(
-            found.items.iter().map(|(order, found)| (placer, *order, OrderView::for_staff(*order, found))),
+            found.items.iter().map(|(order, found)| (placer, *order, own_data::order(*order, found))),
         );
         if found.next.is_some() || data.len() == limit {
             let next = data.last().map(|(placer, order, _)| Cursor::at(&(*placer, Some(id), *order)));

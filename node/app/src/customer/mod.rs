@@ -7,7 +7,9 @@ pub mod buyers;
 pub mod email;
 pub mod export;
 pub mod identity_provider;
+mod mentions;
 pub mod orders;
+mod own_data;
 pub mod passkeys;
 pub mod privacy;
 pub mod sessions;
@@ -20,6 +22,7 @@ use shopnode_api_types::user::{CustomerInput, CustomerView};
 use shopnode_auth::Principal;
 use shopnode_gateway::{Call, ClientAddress, CommandResult, Problem, unexpected};
 
+use crate::imports::erasure::erase_previews;
 use crate::invoices::retention::{Erased, invoices_kept_until};
 
 /// The number of commands that one request sends at most. Each erases up to 100 orders.
@@ -39,6 +42,10 @@ pub async fn erase_customer(
     let invoices_kept_until = invoices_kept_until(call, vec![id], Vec::new()).await?;
     let command = |orders_after| EraseCustomer { id, client, orders_after };
     let first = call.execute(command(None), call.no_body()).await?;
+    // Imports never create a client's customers.
+    if client.is_none() {
+        erase_previews(call).await?;
+    }
     let mut outcome = first.outcome.clone();
     for _ in 0..ERASE_STEPS {
         match outcome {

@@ -5,9 +5,10 @@ use shop::cart::{self, CheckoutState, EraseCarts};
 use shop::ids::{CustomerId, OrderId};
 use shop::order::{self, DeleteDraft, EraseOrders, drafts};
 use shop::payment::gift_card_details;
-use shop::user::{self, Filter, Scope, normalize_email};
-use shop::withdrawal::{EraseWithdrawals, queries::unmatched_of};
-use shop::{Code, Private};
+use shop::user::{self, EraseMentions, Filter, Mention, Scope, normalize_email};
+use shop::version::ERASED_MENTIONS_SINCE;
+use shop::withdrawal::EraseWithdrawals;
+use shop::{Code, Command, Private};
 use shopnode_api_types::Limit;
 use shopnode_api_types::order::OrderView;
 use shopnode_api_types::user::{
@@ -16,9 +17,11 @@ use shopnode_api_types::user::{
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_sql::{Lane, lists};
 
-use super::erase_customer;
 use super::export::{export_customer, invoices_of};
+use super::mentions::Mentions;
+use super::{erase_customer, own_data};
 use crate::drafts::draft_view;
+use crate::imports::erasure::{erase_previews, personal_preview};
 use crate::invoices::retention::invoices_kept_until;
 use crate::returns::returns_of_all;
 use crate::withdrawals;
@@ -31,6 +34,7 @@ const BATCH_SIZE: u16 = 100;
 struct Records {
     email: String,
     customers: Vec<CustomerId>,
+    /// The orders with the address that belong to none of these customers.
     guest_orders: Vec<OrderId>,
     has_more_orders: bool,
 }
@@ -42,11 +46,13 @@ impl Records {
         let filter = Filter { email: Some(email.clone()), ..Filter::default() };
         let customers =
             call.read(move |view| Ok(user::customers(view, &filter, None, BATCH_SIZE.into())?)).await?;
-        let customers = customers.value.items.into_iter().map(|(id, _)| id).collect();
+        let customers = Vec::from_iter(customers.value.items.into_iter().map(|(id, _)| id));
         // The state's index lacks the orders that API clients have placed for guests.
-        let guest = email.clone();
-        let (guest_orders, has_more_orders) =
-            call.query(Lane::Quick, move |db| lists::guest_orders(db, &guest, MAX_ORDERS)).await?.value;
+        let (guest, ids) = (email.clone(), customers.clone());
+        let (guest_orders, has_more_orders) = call
+            .query(Lane::Quick, move |db| lists::orders_with_email(db, &guest, &ids, MAX_ORDERS))
+            .await?
+            .value;
         Ok(Records { email, customers, guest_orders, has_more_orders })
     }
 }
@@ -62,7 +68,8 @@ pub async fn export_person(
     call.require(Scope::OrdersRead)?;
     let Records { email, customers: ids, guest_orders, has_more_orders } =
         Records::find(call, request).await?;
-    if has_more_orders {
+    let mentions = Mentions::find(call, &email, MAX_ORDERS).await?;
+    if has_more_orders || mentions.has_more {
         return Err(too_many());
     }
     let mut customers = Vec::new();
@@ -73,7 +80,7 @@ pub async fn export_person(
     call.read(move |view| {
         let mut orders = Vec::new();
         for id in guest_orders {
-            orders.extend(order::queries::get(view, id)?.map(|order| OrderView::for_staff(id, &order)));
+            orders.extend(order::queries::get(view, id)?.map(|order| own_data::order(id, &order)));
         }
         let mut notes = Vec::new();
         for OrderView { id, .. } in customers.iter().flat_map(|customer| &customer.orders.data).chain(&orders)
@@ -88,12 +95,16 @@ pub async fn export_person(
             }
         }
         let now = asking.app.clock.now();
-        let mut withdrawals = withdrawals::of_buyer(view, orders.iter().map(|order| order.id), now)?;
-        for entry in unmatched_of(view, &email)? {
-            withdrawals.push(withdrawals::view_of(view, entry, now)?);
+        let mut withdrawals = own_data::withdrawals(view, &orders, None, now)?;
+        for entry in mentions.withdrawals {
+            let mut listed = customers.iter().flat_map(|customer| &customer.withdrawals).chain(&withdrawals);
+            if !listed.any(|other| other.id == entry.0) {
+                withdrawals.push(own_data::without_order(withdrawals::view_of(view, entry, now)?));
+            }
         }
         let drafts = drafts::of_person(view, &ids, Some(&email))?.into_iter();
-        let drafts = drafts.map(|(id, draft)| draft_view(&asking, view, id, draft)).collect();
+        let drafts =
+            drafts.map(|(id, draft)| own_data::draft(draft_view(&asking, view, id, draft))).collect();
         let mut checkouts = Vec::new();
         for id in cart::queries::of_person(view, &ids, Some(&email))? {
             let fields = CheckoutState::of(view, id)?.input.into_inner().fields;
@@ -111,6 +122,7 @@ pub async fn export_person(
             checkouts,
             withdrawals,
             notes,
+            gift_card_recipients: mentions.recipients,
         })
     })
     .await
@@ -144,13 +156,27 @@ fn too_many() -> Problem {
     Problem::new(Code::LimitReached, detail)
 }
 
-/// Returns the last day on which invoices would name the person with this email address after an erasure.
-///
+/// What an erasure would reach besides accounts and drafts.
+pub struct Overview {
+    /// The last day on which invoices would still name the person.
+    pub kept_until: Option<Date>,
+    /// Whether orders outside the person's accounts have the address.
+    pub has_orders: bool,
+    pub has_mentions: bool,
+    pub has_previews: bool,
+}
+
 /// # Errors
 /// `invalid_value`, and as [`Call::query`].
-pub async fn named_on_invoices_until(call: &Call, request: PrivacyRequest) -> Result<Option<Date>, Problem> {
-    let Records { customers, guest_orders, .. } = Records::find(call, request).await?;
-    invoices_kept_until(call, customers, guest_orders).await
+pub async fn overview(call: &Call, request: PrivacyRequest) -> Result<Overview, Problem> {
+    let Records { email, customers, guest_orders, .. } = Records::find(call, request).await?;
+    let has_previews = call.read(|view| Ok(personal_preview(view)?)).await?.value.is_some();
+    Ok(Overview {
+        has_orders: !guest_orders.is_empty(),
+        has_mentions: Mentions::find(call, &email, 1).await?.count() > 0,
+        has_previews: has_previews && call.app.health.active_version() >= ERASED_MENTIONS_SINCE,
+        kept_until: invoices_kept_until(call, customers, guest_orders).await?,
+    })
 }
 
 /// Deletes the carts whose checkout has this email address.
@@ -167,20 +193,21 @@ async fn erase_carts(call: &Call, email: String) -> Result<(), Problem> {
 /// Erases all personal data under an email address. If it stops half-way, the same request erases the rest.
 ///
 /// # Errors
-/// `invalid_value`, and as [`Call::query`] and [`erase_customer`].
+/// `invalid_value`, `level_too_low`, and as [`Call::query`] and [`erase_customer`].
 pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasure, Problem> {
     let Records { email, customers, guest_orders, has_more_orders } = Records::find(call, request).await?;
     let kept_until = invoices_kept_until(call, customers.clone(), guest_orders.clone()).await?;
     erase_carts(call, email.clone()).await?;
-    let address = email.clone();
-    let unmatched = call.read(move |view| Ok(unmatched_of(view, &address)?)).await?.value;
-    for some in unmatched.chunks(BATCH_SIZE.into()) {
-        call.execute_further(EraseWithdrawals { ids: some.iter().map(|(id, _)| *id).collect() }).await?;
-    }
-    let ids = customers.clone();
-    let drafts = call.read(move |view| Ok(drafts::of_person(view, &ids, Some(&email))?)).await?.value;
+    let (ids, address) = (customers.clone(), email.clone());
+    let drafts = call.read(move |view| Ok(drafts::of_person(view, &ids, Some(&address))?)).await?.value;
+    let is_upgraded = call.app.health.active_version() >= ERASED_MENTIONS_SINCE;
     for (id, _) in &drafts {
-        call.execute_further(DeleteDraft { id: *id, if_revision: None }).await?;
+        // A restore repeats only the first of these.
+        let command: Command = match is_upgraded {
+            true => EraseMentions::new(&email, vec![Mention::Draft(*id)]).into(),
+            false => DeleteDraft { id: *id, if_revision: None }.into(),
+        };
+        call.execute_further(command).await?;
     }
     for orders in guest_orders.chunks(BATCH_SIZE.into()) {
         call.execute_further(EraseOrders { orders: orders.to_vec() }).await?;
@@ -188,7 +215,10 @@ pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasur
     for id in &customers {
         erase_customer(&call.follow_up()?, *id, None).await?;
     }
-    if has_more_orders {
+    erase_previews(call).await?;
+    // This comes last, so that it finds only what the person's own records have not taken with them.
+    let mentions = erase_mentions(&call.linearizable(), &email, is_upgraded).await?;
+    if has_more_orders || mentions.has_more {
         let detail = "this address has too many orders to erase in one request: repeat it to erase the rest";
         return Err(Problem::new(Code::OutcomeUnknown, detail).retry_after(1));
     }
@@ -196,6 +226,27 @@ pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasur
         customers: customers.len() as u64,
         guest_orders: guest_orders.len() as u64,
         drafts: drafts.len() as u64,
+        other_records: Some(mentions.count() as u64).filter(|count| *count > 0),
         invoices_kept_until: kept_until.map(|day| day.to_string()),
     })
+}
+
+/// Returns what it has erased.
+async fn erase_mentions(call: &Call, email: &str, is_upgraded: bool) -> Result<Mentions, Problem> {
+    let mut mentions = Mentions::find(call, email, MAX_ORDERS).await?;
+    for some in mentions.withdrawals.chunks(BATCH_SIZE.into()) {
+        call.execute_further(EraseWithdrawals { ids: some.iter().map(|(id, _)| *id).collect() }).await?;
+    }
+    if !is_upgraded {
+        // These go when they are sent, or expire.
+        mentions.records.retain(|record| !matches!(record, Mention::Email(_)));
+        if !mentions.records.is_empty() {
+            let detail = "a gift card or a saved view still names this person: finish the upgrade, then erase them again";
+            return Err(Problem::new(Code::LevelTooLow, detail));
+        }
+    }
+    for some in mentions.records.chunks(BATCH_SIZE.into()) {
+        call.execute_further(EraseMentions::new(email, some.to_vec())).await?;
+    }
+    Ok(mentions)
 }

@@ -7,6 +7,7 @@
 //! A dry run can leave its file in the replicated state, so that any node can start the import without another upload.
 
 mod content;
+pub(crate) mod erasure;
 mod images;
 mod merge;
 mod queries;

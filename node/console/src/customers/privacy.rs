@@ -8,7 +8,7 @@ use shop::user::{Scope, normalize_email};
 use shop::{Code, Private};
 use shopnode_api_types::user::{CustomersQuery, PrivacyRequest};
 use shopnode_app::customer::erase_customer;
-use shopnode_app::customer::privacy::{erase_person, export_person, named_on_invoices_until, whole_customer};
+use shopnode_app::customer::privacy::{erase_person, export_person, overview, whole_customer};
 use shopnode_app::lists::list_customers;
 use shopnode_gateway::{PathId, Problem};
 
@@ -44,16 +44,18 @@ async fn found(page: &Page, email: String) -> Result<Value, Problem> {
     let customers = list_customers(&page.call, query).await?.value.data;
     let (mut guest, mut drafts) = (None, 0);
     let request = PrivacyRequest { email: Private(email.clone()) };
-    let kept_until = named_on_invoices_until(&page.call, request).await?.map(|day| day.to_string());
+    let rest = overview(&page.call, request).await?;
     if sees_orders {
         guest = find_guest(page, &email).await?;
         let (ids, email) = (Vec::from_iter(customers.iter().map(|customer| customer.id)), email.clone());
         let own = page.call.read(move |view| Ok(shop::order::drafts::of_person(view, &ids, Some(&email))?));
         drafts = own.await?.value.len();
     }
-    Ok(
-        json!({"email": email, "customers": customers, "guest": guest, "drafts": drafts, "kept_until": kept_until}),
-    )
+    let has_others = sees_orders && (rest.has_mentions || (rest.has_orders && guest.is_none()));
+    Ok(json!({
+        "email": email, "customers": customers, "guest": guest, "drafts": drafts, "has_others": has_others,
+        "has_previews": rest.has_previews, "kept_until": rest.kept_until.map(|day| day.to_string()),
+    }))
 }
 
 pub async fn export(page: Page) -> Result<Response, Problem> {

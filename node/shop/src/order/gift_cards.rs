@@ -19,6 +19,7 @@ use crate::payment::{Attempt, RefundCause, RefundOrigin, gift_card_history};
 use crate::rejection::{Halt, Rejection};
 use crate::table;
 use crate::tables::Present;
+use crate::user::is_same_email;
 
 /// The maximum number of gift cards in one order. One command issues them all.
 pub const MAX_GIFT_CARDS: u32 = 50;
@@ -41,6 +42,13 @@ pub struct Recipient {
     /// Plain text for the email.
     #[schema(max_length = 500)]
     pub message: Option<String>,
+}
+
+impl Recipient {
+    /// Returns whether the recipient has this normalised address.
+    pub fn has_email(&self, email: &str) -> bool {
+        self.email.as_deref().is_some_and(|own| is_same_email(own, email))
+    }
 }
 
 impl Line {

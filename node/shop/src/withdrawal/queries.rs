@@ -11,8 +11,8 @@ use crate::withdrawal::{OrderWithdrawals, Withdrawal, WithdrawalQueues, Withdraw
 
 /// How long after its declaration a resolved withdrawal without an order is kept.
 const KEPT_MILLIS: u64 = 180 * DAY_MILLIS;
-/// The most entries of a queue that are searched for an email address.
-const MAX_SEARCHED: usize = 50_000;
+/// The most withdrawals that are searched for an email address.
+const MAX_SEARCHED: usize = 200_000;
 
 pub type Entry = (WithdrawalId, Withdrawal);
 
@@ -70,16 +70,16 @@ pub fn expired(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<WithdrawalId>
     Ok(ids)
 }
 
-/// Returns the withdrawals with this email address that belong to no order.
-pub fn unmatched_of(read: &dyn ReadBytes, email: &str) -> Result<Vec<Entry>, Fault> {
+/// Returns the withdrawals that were declared with this email address, newest first.
+pub fn declared_by(read: &dyn ReadBytes, email: &str) -> Result<Vec<Entry>, Fault> {
     let mut found = Vec::new();
-    for id in [queued(read, OPEN, MAX_SEARCHED)?, queued(read, TO_DELETE, MAX_SEARCHED)?].concat() {
-        let (id, withdrawal) = load(read, id)?;
+    for entry in read.scan(Span::<Withdrawals>::all().reversed()).take(MAX_SEARCHED) {
+        let (id, withdrawal) = entry?;
         let is_theirs = withdrawal
             .declaration
             .as_ref()
             .is_some_and(|declared| is_same_email(&declared.reveal().email, email));
-        if is_theirs && withdrawal.matched().is_none() {
+        if is_theirs {
             found.push((id, withdrawal));
         }
     }

@@ -156,6 +156,6 @@ fn strangers_get_few_emails_and_their_records_are_deleted_only_once_resolved() {
     for (days, left) in [(179, 5), (2, 4)] {
         desk.harness.pass_millis(days * DAY);
         desk.harness.ok(TrimWithdrawals { fence: Fence { queue: "retention".into(), epoch: 1 } });
-        assert_eq!(queries::unmatched_of(&desk.harness.view(), "victim@example.com").unwrap().len(), left);
+        assert_eq!(queries::declared_by(&desk.harness.view(), "victim@example.com").unwrap().len(), left);
     }
 }

@@ -33,6 +33,7 @@ mod kept_errors;
 mod keys;
 mod ledger;
 mod manual_refunds;
+mod mentions;
 mod money;
 mod outside_accounts;
 mod passkeys;
@@ -82,7 +83,7 @@ struct Entry {
 type Script = fn() -> Vec<Entry>;
 
 /// The logs: their files, and the scripts that recorded them.
-const LOGS: [(&str, Script); 50] = [
+const LOGS: &[(&str, Script)] = &[
     ("from7_day", script::play),
     ("from7_upgrade", upgrade::play),
     ("from7_retry", retry::play),
@@ -98,6 +99,7 @@ const LOGS: [(&str, Script); 50] = [
     ("from7_cancel_units", cancel_units::play),
     ("log8_keys", keys::play),
     ("from7_customers", customers::play),
+    ("from7_mentions", mentions::play),
     ("from7_drafts", drafts::play),
     ("from7_invoices", invoices::play),
     ("from7_corrections", corrections::play),
@@ -232,7 +234,7 @@ fn record(name: &str, entries: &[Entry]) {
 
 #[test]
 fn a_recorded_log_gives_the_recorded_state() {
-    for (name, play) in LOGS {
+    for &(name, play) in LOGS {
         if !path(name).exists() && std::env::var("SHOP_GOLDEN").is_ok_and(|mode| mode == "append") {
             record(name, &play());
         }
@@ -257,7 +259,7 @@ fn a_recorded_log_gives_the_recorded_state() {
 
 #[test]
 fn every_recorded_entry_is_read_and_written_alike() {
-    for name in ENTRIES_ALONE.into_iter().chain(LOGS.map(|(name, _)| name)) {
+    for name in ENTRIES_ALONE.into_iter().chain(LOGS.iter().map(|(name, _)| *name)) {
         let text = fs::read_to_string(path(name)).expect("the log is there");
         for (number, entry) in read(&text).0.into_iter().enumerate() {
             let envelope = Envelope::decode(&entry.payload).expect("an envelope");
@@ -269,7 +271,7 @@ fn every_recorded_entry_is_read_and_written_alike() {
 /// Each script plays a whole shop, and checks that each step succeeds or is rejected as expected.
 #[test]
 fn the_scripts_still_play() {
-    for (name, play) in LOGS {
+    for &(name, play) in LOGS {
         assert!(play().len() >= 40, "{name}");
     }
 }
@@ -278,7 +280,7 @@ fn the_scripts_still_play() {
 #[test]
 fn every_command_is_in_a_log() {
     let mut played = BTreeSet::new();
-    for (name, _) in LOGS {
+    for &(name, _) in LOGS {
         let text = fs::read_to_string(path(name)).expect("the log is there");
         let envelopes = read(&text).0.into_iter().map(|entry| Envelope::decode(&entry.payload));
         played.extend(envelopes.map(|envelope| envelope.expect("an envelope").command.name()));
@@ -293,7 +295,7 @@ fn every_command_is_in_a_log() {
 #[test]
 fn every_command_has_golden_bytes() {
     let mut pinned = BTreeSet::new();
-    for (name, play) in LOGS {
+    for &(name, play) in LOGS {
         let recorded = read(&fs::read_to_string(path(name)).expect("the log is there")).0;
         for (played, _) in
             play().iter().zip(&recorded).filter(|(played, recorded)| played.payload == recorded.payload)

@@ -10,6 +10,7 @@ use shopnode_api_types::user::{GuestView, Purchases};
 
 use super::{orders, parse};
 use crate::Error;
+use crate::tables::lists::recipient_mark;
 
 /// The most orders that are read to sum up one buyer, or to find guests.
 const MAX_READ: usize = 500;
@@ -17,13 +18,14 @@ const MAX_READ: usize = 500;
 const MAX_READ_IN_LIST: usize = 100;
 const MAX_GUESTS: usize = 20;
 const MAX_ORDER_IDS: usize = 20;
-const COLUMNS: &str = "id, iif(customer_id IS NULL, email, NULL), name, status IN ('open', 'completed'), \
-                       captured - refunded, currency, created_at";
+const COLUMNS: &str = "id, email, name, status IN ('open', 'completed'), \
+                       captured - refunded, currency, created_at, customer_id";
 
 struct Bought {
     id: OrderId,
-    /// `None` for a customer's order, and after an erasure.
-    guest: Option<String>,
+    /// `None` after an erasure.
+    email: Option<String>,
+    customer: Option<CustomerId>,
     name: Option<String>,
     is_confirmed: bool,
     spent: Money,
@@ -34,12 +36,17 @@ impl Bought {
     fn of(row: &Row<'_>) -> Result<Bought, Error> {
         Ok(Bought {
             id: parse(Some(&row.get(0)?))?,
-            guest: row.get(1)?,
+            email: row.get(1)?,
+            customer: row.get::<_, Option<String>>(7)?.map(|id| parse(Some(&id.into()))).transpose()?,
             name: row.get(2)?,
             is_confirmed: row.get(3)?,
             spent: Money::new(row.get(4)?, parse(Some(&row.get(5)?))?),
             at: parse(Some(&row.get(6)?))?,
         })
+    }
+
+    fn has_email(&self, email: &str) -> bool {
+        self.email.as_deref().is_some_and(|own| is_same_email(own, email))
     }
 }
 
@@ -70,7 +77,8 @@ pub fn purchases(db: &Connection, customer: CustomerId) -> Result<Purchases, Err
 /// Returns the guests of the latest orders that match the words.
 pub fn guests(db: &Connection, words: Option<&str>) -> Result<Vec<GuestView>, Error> {
     let mut emails = Vec::<String>::new();
-    for email in matching(db, words, MAX_READ)?.0.into_iter().filter_map(|order| order.guest) {
+    let of_guests = matching(db, words, MAX_READ)?.0.into_iter().filter(|order| order.customer.is_none());
+    for email in of_guests.filter_map(|order| order.email) {
         if emails.len() < MAX_GUESTS && !emails.iter().any(|known| is_same_email(known, &email)) {
             emails.push(email);
         }
@@ -83,10 +91,24 @@ pub fn guest(db: &Connection, email: &str) -> Result<Option<GuestView>, Error> {
     view(db, email, MAX_READ)
 }
 
-/// Returns a guest's orders among the latest `most` with that address, and whether there are more of those.
-pub fn guest_orders(db: &Connection, email: &str, most: usize) -> Result<(Vec<OrderId>, bool), Error> {
-    let (found, is_capped) = of_guest(db, email, most)?;
+/// Returns the orders among the latest `most` with an address, except those of some customers, and whether there are more.
+pub fn orders_with_email(
+    db: &Connection,
+    email: &str,
+    except: &[CustomerId],
+    most: usize,
+) -> Result<(Vec<OrderId>, bool), Error> {
+    let (mut found, is_capped) = matching(db, Some(email), most)?;
+    found.retain(|order| order.has_email(email) && order.customer.is_none_or(|id| !except.contains(&id)));
     Ok((found.iter().map(|order| order.id).collect(), is_capped))
+}
+
+/// Returns up to `most` orders that may have a gift card for an address.
+pub fn orders_for_recipient(db: &Connection, email: &str, most: usize) -> Result<Vec<OrderId>, Error> {
+    let mut select =
+        db.prepare_cached("SELECT order_id FROM order_marks INDEXED BY order_marks_0 WHERE mark = ?")?;
+    let id = |row: &Row<'_>| -> Result<OrderId, Error> { parse(Some(&row.get(0)?)) };
+    select.query_and_then([recipient_mark(email)], id)?.take(most).collect()
 }
 
 fn view(db: &Connection, email: &str, most: usize) -> Result<Option<GuestView>, Error> {
@@ -101,7 +123,7 @@ fn view(db: &Connection, email: &str, most: usize) -> Result<Option<GuestView>, 
 
 fn of_guest(db: &Connection, email: &str, most: usize) -> Result<(Vec<Bought>, bool), Error> {
     let (mut found, is_capped) = matching(db, Some(email), most)?;
-    found.retain(|order| order.guest.as_deref().is_some_and(|guest| is_same_email(guest, email)));
+    found.retain(|order| order.customer.is_none() && order.has_email(email));
     Ok((found, is_capped))
 }
 

@@ -19,7 +19,7 @@ use std::str::FromStr;
 use rusqlite::types::Value;
 use shop::{Code, input};
 
-pub use self::buyers::{guest, guest_orders, guests, purchases};
+pub use self::buyers::{guest, guests, orders_for_recipient, orders_with_email, purchases};
 pub use self::customers::{customers, each_customer};
 pub use self::orders::{each_order, orders};
 pub use self::products::{each_product, products};

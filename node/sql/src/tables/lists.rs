@@ -27,7 +27,7 @@ table! {
 }
 
 table! {
-    /// What an order gets later, if at all: tracking numbers, and payments that need attention.
+    /// What an order gets later, if at all: tracking numbers, recipients of gift cards, and payments that need attention.
     ORDER_MARKS { name: "order_marks", owner: &["order_id"], key: &["order_id", "mark"], indexes: &["(mark, number)"] }
     fn add_mark(id: OrderId, order: &Order, mark: String) {
         order_id TEXT = id,
@@ -66,6 +66,11 @@ pub(crate) fn tracking_mark(number: &str) -> Option<String> {
     Some(compact(number)).filter(|number| !number.is_empty()).map(|number| format!("tracking {number}"))
 }
 
+/// The mark of an order with a gift card for this address. It is a hash, because the table is not purged of personal data.
+pub(crate) fn recipient_mark(email: &str) -> String {
+    format!("recipient {:016x}", xxhash_rust::xxh3::xxh3_64(user::ascii_email(email).as_bytes()))
+}
+
 pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
     let mut tokens = Tokens::default();
     order.lines.iter().for_each(|line| tokens.code(line.sku.as_str()));
@@ -82,6 +87,8 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
 
     let tracked = order.fulfilments.iter().filter_map(|fulfilment| fulfilment.tracking.as_ref());
     let mut marks: BTreeSet<_> = tracked.filter_map(|tracking| tracking_mark(&tracking.number)).collect();
+    let recipients = order.personal.iter().flat_map(|personal| personal.reveal().recipients.values());
+    marks.extend(recipients.filter_map(|recipient| recipient.email.as_deref()).map(recipient_mark));
     let (failed, to_send) =
         (has_failed_refund(order), order.refunds.iter().any(|refund| is_to_send(order, refund)));
     let is_problem = |warning: &Warning| match warning {

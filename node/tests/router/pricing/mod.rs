@@ -6,6 +6,7 @@ mod collections;
 mod confirmation;
 mod discounts;
 mod email_spellings;
+mod erasure;
 mod gift_cards;
 mod internal;
 mod invoices;

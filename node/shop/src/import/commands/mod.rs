@@ -2,6 +2,7 @@
 
 mod add_items;
 mod create;
+mod erase_preview;
 mod step;
 mod trim;
 mod undo_step;
@@ -13,6 +14,7 @@ crate::commands! {
     "step" => step::Step { adds_data: true, audited: true, restore: Compare, since: 9 },
     "undo" => undo_step::UndoStep { adds_data: true, audited: true, restore: Compare, since: 9 },
     "trim" => trim::TrimImports { adds_data: false, audited: false, restore: Discard, since: 9 },
+    "erase_preview" => erase_preview::ErasePreview { adds_data: false, audited: false, restore: Repeat, erases: true, since: 10 },
 }
 
 use crate::ids::JobId;

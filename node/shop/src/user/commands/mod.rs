@@ -7,6 +7,7 @@ mod create_client;
 mod create_customer;
 mod end_sessions;
 mod erase_customer;
+mod erase_mentions;
 #[cfg(any(test, feature = "testing"))]
 pub mod fixtures;
 mod link_account;
@@ -47,7 +48,9 @@ crate::commands! {
     "unlink_account" => unlink_account::UnlinkAccount { adds_data: false, audited: false, restore: Repeat, since: 8 },
     "sign_in_with_account" => sign_in_with_account::SignInWithAccount { adds_data: true, audited: false, restore: Discard, since: 8 },
     "remove_signing_key" => remove_signing_key::RemoveSigningKey { adds_data: false, audited: true, restore: Repeat, since: 8 },
+    "erase_mentions" => erase_mentions::EraseMentions { adds_data: false, audited: true, restore: Repeat, erases: true, since: 10 },
 }
 
 pub use end_sessions::WhichSessions;
+pub use erase_mentions::Mention;
 pub use trim_accounts::accounts_need_trimming;

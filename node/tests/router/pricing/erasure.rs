@@ -1,0 +1,178 @@
+//! A privacy request reaches a person in every role, and nobody else.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
+
+use axum::body::Body;
+use axum::http::Request;
+use serde_json::{Value, json};
+use shop::user::account_mails;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::services::Core;
+use storage::{Direction, KeyRange, ReadBytes};
+
+use super::{Shop, each, eur, id};
+use crate::commerce::import_of;
+use crate::sign_in::{browser, harness};
+
+const GRACE: &str = "hopper@example.com";
+const ADA: &str = "lovelace@example.com";
+const ERASE: &str = "POST /admin/v1/privacy/erase";
+const CUSTOMERS: &str = "Email,First Name,Last Name\nhopper@example.com,Grace B.,Hopper\n";
+const ORDERS: &str = "Name,Email,Financial Status,Currency,Subtotal,Taxes,Total,Created at,Lineitem quantity,\
+Lineitem name,Lineitem price,Billing Name\n\
+#7,hopper@example.com,paid,EUR,10.00,0.00,10.00,2024-03-03 10:00:00 +0000,1,Tea,10.00,Grace Hopper\n";
+
+/// Returns lines with a gift card for Grace and one for Alan.
+async fn presents(shop: &Shop) -> Value {
+    let variants = json!([{"sku": "GIFT", "prices": [eur(5000)]}]);
+    let product = json!({"title": "Gift", "status": "published", "variants": variants, "details": {"is_gift_card": true}});
+    shop.change("POST /admin/v1/products", product).await;
+    json!([
+        {"sku": "S0", "quantity": 1},
+        {"sku": "GIFT", "quantity": 1, "recipient": {"name": "Grace Hopper", "email": GRACE}},
+        {"sku": "GIFT", "quantity": 1, "recipient": {"name": "Alan Turing", "email": "turing@example.com"}},
+    ])
+}
+
+/// Returns a shop that knows Grace in every role, and the ids of the records. The first is Ada's order.
+async fn shop_with_grace() -> (Shop, Vec<String>) {
+    let shop = Shop::open(harness(), "EUR", &[(1000, 1)]).await;
+    let lines = presents(&shop).await;
+    let create = async |path: &str, body: Value| {
+        let answer = shop.send(&format!("POST {path}"), body).await;
+        assert!(answer.status.is_success(), "{path}: {}", answer.text);
+        id(&answer.json()).to_owned()
+    };
+    let order = create("/store/v1/orders", shop.body(json!({"email": ADA, "lines": lines}))).await;
+    for action in ["mark-paid", "resend"] {
+        shop.change(&format!("POST /admin/v1/orders/{order}/{action}"), json!({})).await;
+    }
+    let grace = create("/admin/v1/customers", json!({"email": GRACE, "name": "Grace Hopper"})).await;
+    let firm = create("/admin/v1/customers", json!({"email": "office@example.com"})).await;
+    let mut ids = vec![order.clone(), grace.clone()];
+    for (path, body) in [
+        ("/store/v1/orders", shop.body(json!({"email": GRACE}))),
+        ("/store/v1/orders", shop.body(json!({"email": GRACE, "customer_id": grace}))),
+        ("/store/v1/orders", shop.body(json!({"email": GRACE, "customer_id": firm}))),
+        ("/store/v1/carts", json!({"currency": "EUR", "items": lines})),
+        ("/admin/v1/drafts", json!({"currency": "EUR", "email": ADA, "lines": lines})),
+        ("/admin/v1/drafts", json!({"currency": "EUR", "email": GRACE, "lines": shop.lines})),
+        ("/store/v1/withdrawals", json!({"name": "Grace Hopper", "email": GRACE, "contract": "Tea"})),
+        ("/store/v1/withdrawals", json!({"name": "Grace Hopper", "email": GRACE, "order_id": order})),
+        ("/admin/v1/gift-cards", json!({"amount": eur(500), "email": {"to": GRACE}})),
+        ("/admin/v1/gift-cards", json!({"amount": eur(500), "customer_id": grace, "note": "For Hopper"})),
+    ] {
+        ids.push(create(path, body).await);
+    }
+    shop.change(&format!("POST /admin/v1/orders/{}/notes", ids[2]), json!({"text": "Hopper called"})).await;
+    shop.change("PUT /admin/v1/views/orders/Hers", json!({"query": "q=hopper%40example.com"})).await;
+    for (file, kind) in [(CUSTOMERS, "customers"), (ORDERS, "orders")] {
+        for is_preview in [true, false] {
+            let query = format!("?kind={kind}&dry_run={is_preview}&keep_file={is_preview}");
+            let job =
+                import_of(file, &shop.harness, &query, &format!("idempotency-key: {kind}-{is_preview}"))
+                    .await;
+            assert_eq!(job["progress"]["failed"], 0, "{job}");
+            ids.push(id(&job).to_owned());
+        }
+    }
+    browser(&shop.harness, GRACE).await;
+    (shop, ids)
+}
+
+fn names_grace(bytes: &[u8]) -> bool {
+    String::from_utf8_lossy(bytes).to_ascii_lowercase().contains("hopper")
+}
+
+/// Returns the keys of the records in which Grace appears.
+fn stored_copies(shop: &Shop) -> BTreeSet<String> {
+    let (view, mut found) = (shop.harness.core.store().view().in_scope(STORE), BTreeSet::new());
+    for record in view.scan_bytes(KeyRange { start: vec![0], end: None }, Direction::Forward) {
+        let (key, value) = record.unwrap();
+        if names_grace(&key[..]) || names_grace(&value[..]) {
+            found.insert(format!("{:02x?}", &key[..]));
+        }
+    }
+    for (_, mail) in account_mails(&view, 100).unwrap() {
+        if shop.harness.app.keys.account_mails.open(&mail.sealed).unwrap().to == GRACE {
+            found.insert("a sealed email".to_owned());
+        }
+    }
+    found
+}
+
+/// Returns the API's routes whose response or file names Grace, for any of the records or emails.
+async fn served_copies(shop: &Shop, ids: &[String]) -> BTreeSet<String> {
+    let emails = each(&shop.get("/admin/v1/notifications").await["data"], "/cause_seq");
+    let emails = Vec::from_iter(emails.as_array().unwrap().iter().map(Value::to_string));
+    let (document, mut found) = (shop.get("/openapi.json").await, BTreeSet::new());
+    for (route, methods) in document["paths"].as_object().unwrap() {
+        if methods.get("get").is_none() || !route.contains("/v1/") || route.matches('{').count() > 1 {
+            continue;
+        }
+        let values = if route.contains("/notifications/") { &emails[..] } else { ids };
+        let paths = match route.split_once('{').zip(route.split_once('}')) {
+            Some(((start, _), (_, end))) => {
+                values.iter().map(|value| format!("{start}{value}{end}")).collect()
+            }
+            None => vec![route.clone()],
+        };
+        for path in paths {
+            let request = Request::get(path)
+                .header("host", "shop.example")
+                .header("authorization", format!("Bearer {}", shop.harness.admin));
+            if names_grace(&shop.harness.send_for_bytes(request.body(Body::empty()).unwrap()).await.2) {
+                found.insert(route.clone());
+            }
+        }
+    }
+    found
+}
+
+#[tokio::test]
+async fn no_response_and_no_stored_byte_names_an_erased_person() {
+    let (shop, ids) = shop_with_grace().await;
+    let served = served_copies(&shop, &ids).await;
+    for route in ["orders/{id}", "exports/sqlite", "imports/{id}/changes", "notifications/{id}/text"] {
+        assert!(served.contains(&format!("/admin/v1/{route}")), "the search misses {route}: {served:?}");
+    }
+    assert!(stored_copies(&shop).len() > 1);
+
+    shop.change(ERASE, json!({"email": GRACE})).await;
+    assert_eq!(stored_copies(&shop), BTreeSet::new());
+    assert_eq!(served_copies(&shop, &ids).await, BTreeSet::new());
+    assert_eq!(shop.get("/admin/v1/search?q=hopper").await["data"], json!([]));
+    let order = shop.get(&format!("/admin/v1/orders/{}", ids[0])).await;
+    assert_eq!([&order["email"], &order["lines"][2]["recipient"]["name"]], [ADA, "Alan Turing"]);
+    let again = shop.send(ERASE, json!({"email": GRACE})).await.expect(200);
+    assert_eq!(again, json!({"customers": 0, "guest_orders": 0, "drafts": 0}));
+}
+
+#[tokio::test]
+async fn an_export_has_the_person_s_data_and_nobody_else_s() {
+    let (shop, ids) = shop_with_grace().await;
+    let ada = shop.get(&format!("/admin/v1/privacy/export?email={ADA}")).await.to_string();
+    assert!(ada.contains(&ids[0]) && !names_grace(ada.as_bytes()) && !ada.contains("Turing"), "{ada}");
+
+    let grace = shop.get(&format!("/admin/v1/privacy/export?email={GRACE}")).await;
+    let counts = ["customers", "guest_orders", "drafts", "withdrawals", "gift_card_recipients"]
+        .map(|name| grace[name].as_array().unwrap().len());
+    assert_eq!(counts, [1, 2, 1, 2, 3]);
+    for other in [ADA, "Turing", "office@", ids[0].as_str()] {
+        assert!(!grace.to_string().contains(other), "{other}: {grace}");
+    }
+}
+
+#[tokio::test]
+async fn a_mere_recipient_is_found_and_is_not_reported_as_erased_before_the_upgrade() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let lines = presents(&shop).await;
+    shop.place(json!({"lines": lines})).await.expect(201);
+    let page = shop.harness.admin(&format!("GET /console/customers/privacy?email={GRACE}"), &[], "").await;
+    assert!(page.text.contains("Erase personal data"), "{}", page.text);
+    shop.harness.core.active_version.store(9, Ordering::Relaxed);
+    assert_eq!(shop.send(ERASE, json!({"email": GRACE})).await.json()["code"], "level_too_low");
+    shop.harness.core.active_version.store(10, Ordering::Relaxed);
+    assert_eq!(shop.send(ERASE, json!({"email": GRACE})).await.expect(200)["other_records"], 1);
+}
