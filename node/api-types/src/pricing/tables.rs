@@ -112,6 +112,7 @@ pub(super) fn check_shipping_table(table: &ShippingTable, checks: &mut Checks, p
 pub fn check_shipping_method(method: &ShippingMethod, checks: &mut Checks, pointer: &str) {
     let at = |name| member(pointer, name);
     checks.optional_line(&at("title"), method.title.as_deref(), 1..=100);
+    checks.optional_line(&at("pickup_address"), method.pickup_address.as_deref(), 1..=200);
     checks.length(&at("zone"), method.zone.len(), 0..=MAX_AREAS, "areas");
     checks.length(&at("tiers"), method.tiers.len(), 0..=MAX_LIST, "tiers");
     let tiers = method
@@ -139,6 +140,11 @@ pub fn check_shipping_method(method: &ShippingMethod, checks: &mut Checks, point
             "pickup_at",
             method.pickup_at.as_ref().is_some_and(is_vague),
             "expected a place like DE or US-TX/78701",
+        ),
+        (
+            "pickup_address",
+            method.pickup_address.is_some() && method.pickup_at.is_none(),
+            "only a pickup method has an address: set its pickup location, or remove the address",
         ),
         (
             "basis",

@@ -73,6 +73,7 @@ impl Row for ShippingMethod {
         ("min_days", "/min_days", Whole),
         ("max_days", "/max_days", Whole),
         ("tax_category", "/tax_category", Word),
+        ("pickup_address", "/pickup_address", Text),
     ];
 
     fn check(&mut self, checks: &mut Checks) {

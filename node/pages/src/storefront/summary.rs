@@ -198,7 +198,7 @@ pub fn method_title(visit: &Visit, title: Option<&str>, is_pickup: bool) -> Stri
     title.map_or_else(standard, |title| visit.frame.translate(title))
 }
 
-/// Returns the area of a pickup method, such as "CO 80202, United States". The method's title has the street.
+/// Returns the area of a pickup method, such as "CO 80202, United States". It stands in for a missing address.
 pub fn pickup_area(visit: &Visit, name: &Slug) -> Option<String> {
     let method = visit.rules.shipping.as_ref()?.methods.iter().find(|method| method.name == *name)?;
     let area = method.pickup_at.as_ref()?;
@@ -211,7 +211,8 @@ pub fn pickup_area(visit: &Visit, name: &Slug) -> Option<String> {
 pub fn pickup_place(visit: &Visit, order: &Order) -> Vec<String> {
     let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
     let Some((title, charge)) = order.pickup().zip(charge) else { return Vec::new() };
-    [visit.frame.translate(&title)].into_iter().chain(pickup_area(visit, &charge.method)).collect()
+    let address = charge.pickup_address.clone().or_else(|| pickup_area(visit, &charge.method));
+    [visit.frame.translate(&title)].into_iter().chain(address).collect()
 }
 
 /// The cheapest delivery in the shop's own country.

@@ -121,6 +121,7 @@ fn at_flat_price(
         title: known.and_then(|known| known.title.clone()),
         zone: Vec::from_iter(country),
         pickup_at,
+        pickup_address: known.and_then(|known| known.pickup_address.clone()),
         basis: ShippingBasis::Flat,
         price,
         tiers: Vec::new(),

@@ -63,6 +63,10 @@ impl Order {
         let charge = self.pricing.as_ref()?.shipping.as_ref().filter(|charge| charge.is_pickup)?;
         Some(charge.title.clone().unwrap_or_else(|| charge.method.to_string()))
     }
+
+    pub fn pickup_address(&self) -> Option<&str> {
+        self.pricing.as_ref()?.shipping.as_ref()?.pickup_address.as_deref()
+    }
 }
 
 impl Fulfilment {

@@ -9,7 +9,7 @@ use shop::pricing::history::PriceHistory;
 use shop::pricing::promotion::codes::CodeCount;
 use shop::pricing::promotion::uses::Uses;
 use shop::pricing::promotion::{Guests, Promotion, PromotionKind, PromotionName, PromotionStatus};
-use shop::pricing::shipping::{ShippingBasis, ShippingTable};
+use shop::pricing::shipping::{ShippingBasis, ShippingCharge, ShippingMethod, ShippingTable};
 use shop::pricing::tax::problems::{TaxProblem, TaxProblemKind};
 use shop::pricing::tax::transactions::{Share, TaxCall, TaxCallError, TaxRecord, TaxRequest};
 use shop::pricing::tax::{ExternalTax, ShippingTax, TaxProvider, TaxReason, TaxTable, VatResult};
@@ -116,6 +116,14 @@ fn pricing() {
         part::<Area>("Area range", &"DE/25980-25999".parse().expect("an area")),
         part::<Area>("Area sector", &"GB/PA6 7".parse().expect("an area")),
         value("Promotion guests", &Promotion { guests: Some(Guests::Refused), ..example("/promotion") }),
+        part(
+            "ShippingMethod pickup_address",
+            &ShippingMethod { pickup_address: Some("p".into()), ..example("/shipping/methods/0") },
+        ),
+        part(
+            "ShippingCharge pickup_address",
+            &ShippingCharge { pickup_address: Some("p".into()), ..example("/breakdown/shipping") },
+        ),
     ];
     found.extend(positions::<Guests>("Guests"));
     found.extend(positions::<PromotionKind>("PromotionKind"));

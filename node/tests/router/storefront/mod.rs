@@ -15,6 +15,7 @@ mod filtered;
 mod found;
 mod kept_cart;
 mod limits;
+mod pickup_address;
 mod postal_codes;
 mod menu;
 mod withdrawal;

@@ -57,7 +57,7 @@ pub struct ShippingChoice {
     max_days: Option<u16>,
     is_chosen: bool,
     is_pickup: bool,
-    pickup_area: Option<String>,
+    pickup_address: Option<String>,
 }
 
 /// What the quote is asked for. Input that the quote rejects is dropped from it, and gets an error at its field.
@@ -108,7 +108,7 @@ impl Draft {
             max_days: option.max_days,
             is_chosen: Some(&option.method) == chosen,
             is_pickup: option.is_pickup,
-            pickup_area: pickup_area(visit, &option.method),
+            pickup_address: option.pickup_address.clone().or_else(|| pickup_area(visit, &option.method)),
         });
         let mut errors = question.errors;
         let delivery = Delivery::of(visit, &form, &quote);

@@ -119,6 +119,7 @@ impl<'a> Delivery<'a> {
             discount,
             tax: 0,
             total: price - discount,
+            pickup_address: method.pickup_address.clone(),
         })
     }
 
@@ -132,6 +133,7 @@ impl<'a> Delivery<'a> {
             free_from: method.free_from,
             min_days: method.min_days,
             max_days: method.max_days,
+            pickup_address: method.pickup_address.clone(),
         };
         let mut options: Vec<_> = self.methods.iter().map(option).collect();
         options.sort_by_key(|option| option.price.amount);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use crate::catalog::Slug;
 use crate::money::Money;
@@ -60,6 +61,9 @@ pub struct ShippingMethod {
     /// The tax category of the shipping charge. If unset, the location's standard rate determines how
     /// shipping is taxed.
     pub tax_category: Option<Slug>,
+    /// The address that shoppers see for `pickup_at`, on one line. Requires active version 10.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub pickup_address: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -92,6 +96,8 @@ pub struct ShippingOption {
     pub free_from: Option<Money>,
     pub min_days: Option<u16>,
     pub max_days: Option<u16>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pickup_address: Option<String>,
 }
 
 /// The shipping cost, in minor units.
@@ -106,6 +112,9 @@ pub struct ShippingCharge {
     pub discount: i64,
     pub tax: i64,
     pub total: i64,
+    /// The method's `pickup_address` when the order was placed.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub pickup_address: Option<String>,
 }
 
 impl ShippingCharge {

@@ -123,7 +123,11 @@ impl Facts<'_> {
     pub(super) fn place(&self, delivery: Delivery) -> Option<Block<String>> {
         let (heading, lines) = match delivery {
             Delivery::Nothing => return None,
-            Delivery::Pickup => ("pickup_location", vec![self.frame.translate(&self.order.pickup()?)]),
+            Delivery::Pickup => {
+                let mut lines = vec![self.frame.translate(&self.order.pickup()?)];
+                lines.extend(self.order.pickup_address().map(str::to_owned));
+                ("pickup_location", lines)
+            }
             Delivery::Shipping => (
                 "shipping_address",
                 address::lines(self.personal.shipping_address.as_ref()?, self.frame.language),
