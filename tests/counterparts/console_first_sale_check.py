@@ -11,7 +11,7 @@ ADDRESS = {"Street and number": "Kai 7", "Postal code": "20457", "City": "Hambur
 STEPS: list[tuple[list[str], Fields, str]] = [
     (["Enter your name and address"], {"Shop name": "Harbour Tea", "Legal name": "Harbour Tea GmbH", **ADDRESS, "Country": "Germany"}, "Save"),
     (["Add your first product"], {"Title": "Teapot", "Price": "24", "Quantity": "3"}, "Save"),
-    (["Set up shipping"], {"Name at checkout": "Post", "Delivers to": "Germany", "Price": "4.90"}, "Save"),
+    (["Set up shipping"], {"Name at checkout": "Post", "Country or state": "Germany", "Price": "4.90"}, "Save"),
     (["Set up tax"], {}, "Set up tax"),
     (["Choose how you get paid", "Add bank transfer"], {"Account holder": "Harbour Tea GmbH", "IBAN": "DE02 1203 0000 0000 2020 51"}, "Save"),
 ]

@@ -17,7 +17,7 @@ const ADA: &str = "ada@example.com";
 const PASSWORD: &str = "correct horse battery";
 const CONFIRM: &str = "/console/login/confirm";
 
-async fn api(harness: &Harness, line: &str, body: Value) -> Value {
+pub async fn api(harness: &Harness, line: &str, body: Value) -> Value {
     let key = format!("idempotency-key: {}", harness.core.applied_now());
     let condition = if line.starts_with("PATCH") { "if-match: *" } else { "accept: application/json" };
     let body = if body.is_null() { String::new() } else { body.to_string() };
@@ -30,7 +30,7 @@ async fn get(harness: &Harness, path: &str) -> Value {
     harness.admin(&format!("GET {}", path.replace("/console", "/admin/v1")), &[], "").await.expect(200)
 }
 
-fn shop(has_mail: bool) -> Harness {
+pub fn shop(has_mail: bool) -> Harness {
     let harness =
         harness_with(|config| config.mail.smtp_url = config.mail.smtp_url.take().filter(|_| has_mail));
     harness.core.active_version.store(shop::VERSIONS.most, Ordering::Relaxed);
@@ -38,7 +38,7 @@ fn shop(has_mail: bool) -> Harness {
 }
 
 /// Returns the browser of a new owner, and the next code of their app.
-async fn owner<'a>(harness: &'a Harness, email: &str) -> (Browser<'a>, String) {
+pub async fn owner<'a>(harness: &'a Harness, email: &str) -> (Browser<'a>, String) {
     let invitation = invited(harness, email, "owner").await;
     let secret = URL_SAFE_NO_PAD.decode(&invitation).unwrap();
     let totp = harness.app.keys.staff.next_totp(&Sha256::digest(secret)).to_vec();

@@ -11,6 +11,7 @@ mod catalog_changes;
 mod certificate;
 mod clients;
 mod commerce;
+mod console_controls;
 mod console_forms;
 mod consumer_groups;
 mod content;

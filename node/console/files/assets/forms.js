@@ -68,7 +68,9 @@ async function addRow(form, action) {
   form.replaceChildren(...fresh.childNodes)
   form.toggleAttribute('data-sent', true)
   const added = [...form.querySelectorAll('[name]:not([type=hidden])')].find((field) => !names.has(field.getAttribute('name')))
-  if (added instanceof HTMLElement) added.focus()
+  // A chosen place adds no row: its list is ready for the next one.
+  const next = form.elements.namedItem(`${action.slice('more:'.length)}:place`) ?? added
+  if (next instanceof HTMLElement) next.focus()
 }
 
 /**

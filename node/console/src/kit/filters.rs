@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use jiff::Zoned;
 use minijinja::value::{Kwargs, Serde, Value};
 use minijinja::{Environment, Error, ErrorKind, State};
+use shop::pricing::Area;
 use shop::user::{Address, Scopes};
 use shop::{Currency, Money, Timestamp};
 use shopnode_base::language::Language;
@@ -40,6 +41,7 @@ pub(super) fn add_to(templates: &mut Environment<'static>) {
     templates.add_function("countries", |state: &State| {
         Ok::<_, Error>(Value::from(Serde(countries::countries(language(state)?))))
     });
+    templates.add_function("regions", regions);
     templates.add_filter("country", |state: &State, code: &str| {
         Ok::<_, Error>(countries::country_name(language(state)?, code).to_owned())
     });
@@ -113,6 +115,15 @@ fn link(state: &State, changes: Option<Value>, more: Kwargs) -> Result<String, E
         change(name.to_owned(), more.get(name)?);
     }
     Ok(format!("?{}", query_text(query.iter())))
+}
+
+/// Returns the area and the name of each region that the checkout offers in a country.
+fn regions(country: &str) -> Value {
+    let all = address::AddressFormat::of(country).regions().filter_map(|(region, name)| {
+        let area = Area::place(country, Some(region), None);
+        (!area.region().is_empty()).then(|| (area.to_string(), name))
+    });
+    Value::from(Serde(Vec::from_iter(all)))
 }
 
 /// Writes `Money`, or minor units of a currency.

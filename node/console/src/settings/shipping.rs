@@ -1,4 +1,4 @@
-//! Shipping methods with their zones, and carriers' tracking links. The form has names of countries in place of their codes.
+//! Shipping methods with their zones, and carriers' tracking links.
 
 use std::collections::BTreeMap;
 
@@ -14,15 +14,11 @@ use shopnode_api_types::{Checks, from_value};
 use shopnode_base::language::Language;
 use shopnode_files::import::{Decimal, minor_units, units};
 use shopnode_gateway::{Call, Problem};
-use shopnode_theme::countries::{countries, country_name};
 use shopnode_theme::format::decimal;
 use storage::Read;
 
 use super::{check_revision, is_saved};
 use crate::kit::{Form, Page, Screen, done};
-
-/// What `EU` stands for in a zone.
-const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
 
 #[derive(Serialize, Deserialize)]
 struct Carrier {
@@ -75,16 +71,8 @@ pub async fn save(page: Page, form: Form) -> Response {
 
 /// Returns the table as the form shows it.
 fn record(table: &ShippingTable, language: Language) -> Value {
-    let named = |area: String| {
-        let name = if area.len() == 2 { country_name(language, &area) } else { &area };
-        // Commas separate the areas of a zone.
-        if name.contains(',') { area.clone() } else { name.to_owned() }
-    };
     let mut record = json!(table);
     for (at, method) in table.methods.iter().enumerate() {
-        record["methods"][at]["zone"] = method.zone.iter().map(|area| named(area.to_string())).collect();
-        record["methods"][at]["pickup_at"] =
-            json!(method.pickup_at.as_ref().map(|area| named(area.to_string())));
         for (step, tier) in method.tiers.iter().enumerate() {
             let amount = decimal(Money::new(tier.from, method.price.currency));
             record["methods"][at]["tiers"][step]["from"] = match (method.basis, language) {
@@ -105,16 +93,11 @@ fn table(mut record: Value, language: Language) -> Result<ShippingTable, Problem
     let all = record["methods"].as_array().cloned().unwrap_or_default();
     let methods = record.get_mut("methods").and_then(Value::as_array_mut);
     for (at, method) in methods.into_iter().flatten().enumerate() {
-        let typed = method["zone"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        let areas = typed.flat_map(|typed| match typed.eq_ignore_ascii_case("EU") {
-            true => EU.split(' ').collect(),
-            false => vec![code(typed)],
-        });
-        method["zone"] = json!(areas.collect::<Vec<_>>());
-        method["pickup_at"] = json!(method["pickup_at"].as_str().map(code));
         if method["zone"][0].is_null() == method["pickup_at"].is_null() {
-            checks
-                .fail(format!("/methods/{at}/zone"), "enter either where you deliver, or a place for pickup");
+            checks.fail(
+                format!("/methods/{at}/zone"),
+                "choose either where you deliver, or a place for pickup",
+            );
         }
         if method["name"].is_null() {
             let twin =
@@ -153,13 +136,6 @@ fn read_steps(method: &mut Value, pointer: &str, language: Language, checks: &mu
     }
 }
 
-/// Returns the code of a country's name in either language. Any other text stays as it is.
-fn code(typed: &str) -> &str {
-    let (lowercase, languages) = (typed.to_lowercase(), [Language::English, Language::German]);
-    let mut known = languages.into_iter().flat_map(countries);
-    known.find(|country| country.name.to_lowercase() == lowercase).map_or(typed, |country| country.code)
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -177,11 +153,11 @@ mod tests {
             table(json!({"methods": [method]}), Language::English)
         };
         for (basis, from) in [("weight", 50), ("subtotal", 5_000)] {
-            let read = read(&["schweiz", "United Kingdom", "US-CA", "no", "EU"], basis).unwrap();
+            let read = read(&["CH", "US-CA", "ES/35"], basis).unwrap();
             let method = &read.methods[0];
             let areas: Vec<_> = method.zone.iter().map(ToString::to_string).collect();
-            assert_eq!((method.name.as_str(), areas.len(), method.tiers[0].from), ("next-day", 31, from));
-            assert_eq!(areas[..5], ["CH", "GB", "US-CA", "NO", "AT"]);
+            assert_eq!((method.name.as_str(), method.tiers[0].from), ("next-day", from));
+            assert_eq!(areas, ["CH", "US-CA", "ES/35"]);
             for language in [Language::English, Language::German] {
                 assert_eq!(table(record(&read, language), language).unwrap(), read);
             }

@@ -10,6 +10,8 @@ use shopnode_base::language::Language;
 use shopnode_files::import::{Decimal, minor_units};
 use shopnode_theme::format::decimal;
 
+use super::areas;
+
 pub(super) struct Locale {
     pub language: Language,
     pub zone: TimeZone,
@@ -45,18 +47,21 @@ pub(super) enum Kind {
     Set,
     /// A checkbox that removes the item or member that it names.
     Remove,
+    /// A country, a state or postal codes.
+    Area,
+    Areas,
 }
 
 const LOCAL_TIME: &str = "%Y-%m-%dT%H:%M";
 
 impl Kind {
     pub fn is_box(self) -> bool {
-        matches!(self, Kind::Bool | Kind::Set | Kind::Remove)
+        matches!(self, Kind::Bool | Kind::Set | Kind::Remove | Kind::Areas)
     }
 
     pub fn are_same(self, one: &str, other: &str) -> bool {
         match self {
-            Kind::Set => BTreeSet::from_iter(one.lines()) == BTreeSet::from_iter(other.lines()),
+            Kind::Set | Kind::Areas => BTreeSet::from_iter(one.lines()) == BTreeSet::from_iter(other.lines()),
             Kind::List | Kind::Lines => self.items(one).eq(self.items(other)),
             _ => one.trim() == other.trim(),
         }
@@ -80,7 +85,9 @@ impl Kind {
             Kind::Bool => (!text.is_empty()).into(),
             Kind::List | Kind::Lines | Kind::Set => self.items(text).collect(),
             Kind::Remove => Value::Null,
+            Kind::Areas => text.lines().map(areas::read).collect::<Result<Vec<_>, _>>()?.into(),
             _ if text.is_empty() => Value::Null,
+            Kind::Area => areas::read(text)?.into(),
             Kind::Text | Kind::Secret => text.into(),
             Kind::Int => shopnode_files::import::units(text.trim_start_matches('+'), sign)
                 .map_err(|_| "enter a whole number")?
@@ -112,7 +119,7 @@ impl Kind {
         match self {
             _ if value.is_null() => String::new(),
             Kind::Secret | Kind::Remove => String::new(),
-            Kind::Text | Kind::String | Kind::Int => plain(value),
+            Kind::Text | Kind::String | Kind::Int | Kind::Area => plain(value),
             Kind::Number | Kind::Decimal => local(plain(value)),
             Kind::Money(currency) | Kind::Minor(currency) => {
                 let amount = value.get("amount").unwrap_or(value).as_i64();
@@ -124,7 +131,7 @@ impl Kind {
                     .unwrap_or_default()
             }
             Kind::List => items(", "),
-            Kind::Lines | Kind::Set => items("\n"),
+            Kind::Lines | Kind::Set | Kind::Areas => items("\n"),
             Kind::Json => value.to_string(),
             Kind::Bool => if *value == true { "on" } else { "" }.to_owned(),
         }

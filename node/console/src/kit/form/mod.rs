@@ -2,6 +2,7 @@
 //! the list of its fields with their first values, so a handler needs no list of its own, and knows what has changed.
 
 mod address;
+mod areas;
 mod document;
 mod fields;
 mod images;
@@ -146,8 +147,11 @@ impl Typed {
             let value = value.replace("\r\n", "\n");
             values.entry(name).and_modify(|known| known.extend(["\n", &value])).or_insert(value);
         }
-        let seen = serde_json::from_str(values.get("_seen").map_or("[]", String::as_str))
+        let seen: Vec<Seen> = serde_json::from_str(values.get("_seen").map_or("[]", String::as_str))
             .map_err(|_| malformed())?;
+        for field in seen.iter().filter(|field| matches!(field.1, Kind::Area | Kind::Areas)) {
+            areas::gather(&mut values, &field.0);
+        }
         Ok(Typed { values, seen, locale })
     }
 

@@ -1,0 +1,59 @@
+//! The console's forms offer choices by name, and its reports put their figures in context.
+
+use serde_json::{Value, json};
+use shopnode_gateway::testing::TestResponse;
+
+use crate::console_forms::{api, owner, shop};
+use crate::pages::Browser;
+
+const SHIPPING: &str = "/console/settings/shipping";
+
+#[track_caller]
+fn has(page: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(page.contains(part), "{part}: {page}");
+    }
+}
+
+/// Sends the shipping form of a page with these fields of its new method.
+async fn send(browser: &mut Browser<'_>, page: &str, action: &str, fields: &[(&str, &str)]) -> TestResponse {
+    let (_, form) = page.split_once("id=\"form-shipping\"").unwrap();
+    let hidden = ["_form", "_key", "_seen", "_revision"].map(|name| {
+        let (_, rest) = form.split_once(&format!("name=\"{name}\" value=\"")).unwrap();
+        (name.to_owned(), rest.split('"').next().unwrap().replace("&quot;", "\"").replace("&#x2f;", "/"))
+    });
+    let typed = [("title", "Post"), ("price", "4.90")].into_iter().chain(fields.iter().copied());
+    let all = Vec::from_iter(
+        typed.map(|(name, value)| (format!("methods/%2B0/{name}"), value.to_owned())).chain(hidden),
+    );
+    let pairs = all.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    browser.send(SHIPPING, &Vec::from_iter(pairs.chain([("_action", action)]))).await
+}
+
+#[tokio::test]
+async fn zones_and_pickup_places_are_chosen_by_name() {
+    let harness = shop(false);
+    let (mut browser, _) = owner(&harness, "ada@example.com").await;
+    let california = r#"<option value="US-CA">California, United States</option>"#;
+    has(&browser.page("/console/discounts/-/new").await, &[california]);
+    let page = browser.page(SHIPPING).await;
+    has(&page, &[california, r#"<option value="ES">Spain</option>"#]);
+    let refused = send(&mut browser, &page, "", &[("zone:place", "DE"), ("zone:postal", "Sylt")]).await;
+    has(&refused.text, &["No postal code of this country starts with", "Germany (Sylt)"]);
+    let page = send(&mut browser, &page, "more:methods/+0/zone", &[("zone:place", "US-CA")]).await.text;
+    has(&page, &[r#"value="US-CA" checked> <span>California, United States"#]);
+    let zone = [("zone", "US-CA"), ("zone:place", "ES"), ("zone:postal", "35, 38")];
+    assert_eq!(send(&mut browser, &page, "", &zone).await.status, 303);
+    let table = api(&harness, "GET /admin/v1/shipping", Value::Null).await;
+    assert_eq!(table["methods"][0]["zone"], json!(["US-CA", "ES/35", "ES/38"]));
+
+    api(&harness, "PUT /admin/v1/shipping", json!({"methods": []})).await;
+    let page = browser.page(SHIPPING).await;
+    let pickup = [
+        ("pickup_at:place", "US-CO"),
+        ("pickup_at:postal", "80202"),
+        ("pickup_address", "1 Main St, Denver"),
+    ];
+    assert_eq!(send(&mut browser, &page, "", &pickup).await.status, 303);
+    has(&browser.page(SHIPPING).await, &["Pickup in Colorado, United States (80202)", "1 Main St, Denver"]);
+}
