@@ -1,5 +1,7 @@
 //! The console's forms offer choices by name, and its reports put their figures in context.
 
+use std::sync::atomic::Ordering;
+
 use serde_json::{Value, json};
 use shopnode_gateway::testing::TestResponse;
 
@@ -56,4 +58,42 @@ async fn zones_and_pickup_places_are_chosen_by_name() {
     ];
     assert_eq!(send(&mut browser, &page, "", &pickup).await.status, 303);
     has(&browser.page(SHIPPING).await, &["Pickup in Colorado, United States (80202)", "1 Main St, Denver"]);
+}
+
+#[tokio::test]
+async fn reports_compare_with_the_previous_period() {
+    const DAY_MS: u64 = 86_400_000;
+    let harness = shop(false);
+    harness.core.behind_ms.store(10 * DAY_MS, Ordering::Relaxed);
+    let variant = json!({"sku": "TEA", "prices": [{"amount": 1_000, "currency": "EUR"}]});
+    for (line, body) in [
+        ("PATCH /admin/v1/settings", json!({"manual_payments": true})),
+        ("POST /admin/v1/locations", json!({"name": "Main"})),
+        ("POST /admin/v1/products", json!({"title": "Tea", "status": "published", "variants": [variant]})),
+        ("POST /admin/v1/stock/set", json!({"sku": "TEA", "on_hand": 10})),
+    ] {
+        api(&harness, line, body).await;
+    }
+    for quantity in [3, 5] {
+        let order = json!({
+            "currency": "EUR", "email": "eve@example.com", "payment": {"provider": "manual"},
+            "lines": [{"sku": "TEA", "quantity": quantity}],
+        });
+        api(&harness, "POST /store/v1/orders", order).await;
+        harness.core.behind_ms.store(0, Ordering::Relaxed);
+    }
+    let (mut browser, _) = owner(&harness, "ada@example.com").await;
+    let start = harness.app.clock.now().minus_millis(6 * DAY_MS).to_string();
+    for report in ["reports?", "reports?by=product&", "reports/tax?"] {
+        let page = browser.page(&format!("/console/{report}from={}", &start[..10])).await;
+        has(&page, &["€50.00", "+67&nbsp;%", "previously €30.00"]);
+    }
+    for (period, previous) in [
+        ("month=2024-03", "1 Feb 2024 – 29 Feb 2024"),
+        ("from=2024-01-01&to=2024-03-31", "1 Oct 2023 – 31 Dec 2023"),
+        ("from=2024-03-01&to=2024-03-07", "23 Feb 2024 – 29 Feb 2024"),
+        ("month=1970-01", "not available for comparison"),
+    ] {
+        has(&browser.page(&format!("/console/reports?{period}")).await, &[previous]);
+    }
 }

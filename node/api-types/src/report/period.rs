@@ -1,5 +1,6 @@
 //! The days that a report covers, in the shop's time zone.
 
+use jiff::Span;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
@@ -25,6 +26,22 @@ pub struct Period {
     pub starts_at: Timestamp,
     /// The first moment after the period.
     pub ends_at: Timestamp,
+}
+
+impl Period {
+    /// Returns the first and the last day of the period before this one. It has as many months if this one consists of
+    /// whole months, and otherwise as many days.
+    pub fn previous(&self) -> Option<(Date, Date)> {
+        let (first, last) = (date(&self.from)?, date(&self.to)?);
+        let length = if first.day() == 1 && last == last.last_of_month() {
+            let months = |day: Date| i64::from(day.year()) * 12 + i64::from(day.month());
+            Span::new().try_months(months(last) - months(first) + 1).ok()?
+        } else {
+            last.tomorrow().ok()? - first
+        };
+        let start = first.checked_sub(length).ok().filter(|start| start.year() >= 1970)?;
+        Some((start, first.yesterday().ok()?))
+    }
 }
 
 /// A period with the start of each of its days, which are not all 24 hours long.

@@ -6,7 +6,7 @@ mod sql;
 
 use jiff::ToSpan;
 use serde_json::{Value, json};
-use shopnode_api_types::report::{SalesGrouping, SalesReportQuery, StockReportQuery, TaxReportQuery};
+use shopnode_api_types::report::{Period, SalesGrouping, SalesReportQuery, StockReportQuery, TaxReportQuery};
 use shopnode_app::reports;
 use shopnode_gateway::{Problem, Routes};
 use shopnode_operations as op;
@@ -40,7 +40,15 @@ async fn sales(page: Page) -> Result<Screen, Problem> {
         for total in report.totals.iter().filter(|_| is_by_day) {
             charts.insert(total.currency.to_string(), json!(points(&page, &report, total.currency)?));
         }
-        Ok(json!({"report": report, "charts": charts, "omits_tests": omits_tests(&page)}))
+        let mut previous = None;
+        if let Some([from, to]) = days_before(&report.period) {
+            let query =
+                SalesReportQuery { by: Some(report.by), from, to, limit: Some(1), ..Default::default() };
+            previous = reports::sales(&page.call, query).await.ok().map(|read| read.value);
+        }
+        Ok(
+            json!({"report": report, "previous": previous, "charts": charts, "omits_tests": omits_tests(&page)}),
+        )
     };
     Ok(page.list("reports/sales.html", content.await)?.and(periods(&page)))
 }
@@ -48,7 +56,12 @@ async fn sales(page: Page) -> Result<Screen, Problem> {
 async fn tax(page: Page) -> Result<Screen, Problem> {
     let content = async {
         let query = TaxReportQuery { limit: None, ..page.query(&[])? };
-        Ok(json!({"report": reports::tax(&page.call, query).await?.value, "omits_tests": omits_tests(&page)}))
+        let (report, mut previous) = (reports::tax(&page.call, query).await?.value, None);
+        if let Some([from, to]) = days_before(&report.period) {
+            let query = TaxReportQuery { from, to, limit: Some(1), ..Default::default() };
+            previous = reports::tax(&page.call, query).await.ok().map(|read| read.value);
+        }
+        Ok(json!({"report": report, "previous": previous, "omits_tests": omits_tests(&page)}))
     };
     Ok(page.list("reports/tax.html", content.await)?.and(periods(&page)))
 }
@@ -59,6 +72,11 @@ async fn stock(page: Page) -> Result<Screen, Problem> {
         Ok(json!({"report": reports::stock(&page.call, query).await?.value}))
     };
     page.list("reports/stock.html", content.await)
+}
+
+/// Returns `from` and `to` of the previous period. If its query fails, the page has the report and says what is missing.
+fn days_before(period: &Period) -> Option<[Option<String>; 2]> {
+    period.previous().map(|(first, last)| [first, last].map(|day| Some(day.to_string())))
 }
 
 /// Returns whether the shop takes test payments that its reports leave out.
