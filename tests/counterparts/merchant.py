@@ -14,6 +14,13 @@ from browser import ARGUMENTS, SHOP, Visitor, violations
 from playwright.sync_api import Browser, Locator, expect
 
 DEV = json.loads(Path(ARGUMENTS[0]).read_text())
+# A control in a part that scrolls sideways does not widen the page.
+UNFINISHED = """area => [...area.querySelectorAll('input, select, textarea, button, .button, .tabs > a, summary')]
+    .filter(it => it.checkVisibility()).flatMap(it => [
+        it.getBoundingClientRect().right > innerWidth + 1 && 'is clipped',
+        it.matches('summary') && getComputedStyle(it).display === 'list-item' && 'has a disclosure triangle',
+        it.matches('[type=file]:not(.unseen)') && !it.value && getComputedStyle(it).opacity !== '0' && 'is a bare file input',
+    ].filter(Boolean).map(fault => `${it.outerHTML.slice(0, 100)} ${fault}`))"""
 Fields = Mapping[str, str | bool | Path]
 
 
@@ -91,12 +98,12 @@ class Merchant(Visitor):
 def faults(merchant: Merchant) -> list[str]:
     """Returns what is wrong with the open page and its dialogs."""
     page = merchant.page
-    found = [violations(page)]
+    found = [violations(page), *page.locator("main").evaluate(UNFINISHED)]
     if (wide := page.evaluate("document.documentElement.scrollWidth - innerWidth")) > 0:
         found.append(f"{wide} pixels too wide")
     for dialog in page.locator("main dialog").all():
         dialog.evaluate("dialog => dialog.showModal()")
-        found.append(violations(page, "dialog[open]"))
+        found += [violations(page, "dialog[open]"), *dialog.evaluate(UNFINISHED)]
         dialog.evaluate("dialog => dialog.close()")
     found += merchant.errors
     merchant.errors.clear()

@@ -87,6 +87,15 @@ function column(field, offset) {
   return fields.map((found) => (found instanceof HTMLInputElement ? found : undefined))
 }
 
+/** Shows the names of chosen files, and hides the browser's text for none. */
+function markChosenFiles() {
+  for (const field of document.querySelectorAll('.drop input')) {
+    if (field instanceof HTMLInputElement) field.toggleAttribute('data-chosen', field.value !== '')
+  }
+}
+
+for (const type of ['input', 'pageshow']) addEventListener(type, markChosenFiles)
+
 for (const form of document.forms) first.set(form, contents(form))
 
 addEventListener('input', ({ target }) => {
