@@ -17,7 +17,7 @@ from playwright.sync_api import Browser, sync_playwright
 DEV = json.loads(Path(sys.argv[1]).read_text())
 SHOP = DEV["nodes"][0]["http"]
 #: The paths for the desktop and for the phone.
-PICTURES = {"storefront": ("/", "/products/clothing-everyday-overshirt"), "console": ("/console/search?q=1005", "/console/orders")}
+PICTURES = {"storefront": ("/", "/products/clothing-everyday-overshirt"), "console": ("/console/search?q=1139", "/console/orders")}
 SHEET = """<body style="margin:0;background:#e9e4da">
 <img src="{}" style="position:absolute;left:40px;top:40px;width:1100px;border-radius:12px;box-shadow:0 12px 40px #0003">
 <img src="{}" style="position:absolute;left:1172px;top:40px;width:308px;border-radius:20px;box-shadow:0 12px 40px #0003">"""

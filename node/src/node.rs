@@ -116,8 +116,17 @@ impl Node {
         for (peer, address) in moved {
             endpoint.add_peer_address(*peer, address);
         }
-        let replica =
-            Replica::start(store, &config, &identity, &directory, endpoint.clone(), clock, &metrics).await;
+        let replica = Replica::start(
+            store,
+            &config,
+            &identity,
+            &directory,
+            endpoint.clone(),
+            clock,
+            Arc::new(clock),
+            &metrics,
+        )
+        .await;
         let replica = replica.map_err(|error| advised(error, identity.node, root))?;
         // With a different seal key, this node could not decrypt the secrets of its peers.
         let signer = signing_authority(&replica.store.view().in_scope(STORE), &seal);

@@ -20,6 +20,7 @@ use shopnode_telemetry::Metrics;
 use toml::Value;
 
 use crate::subcommands::arguments::InitArguments;
+use crate::subcommands::dev::demo::PastClock;
 
 /// The limit for the node to elect itself, which takes a second. A slower disk cannot serve a shop.
 const READY_WITHIN: Duration = Duration::from_secs(30);
@@ -32,7 +33,7 @@ pub struct Founding {
     pub active_version: u32,
     /// Whether orders may be paid outside the shop (provider `manual`).
     pub manual_payments: bool,
-    /// Whether to create the demo's catalogue, stock and customers.
+    /// Whether to create the demo's catalogue, stock, customers and earlier orders.
     pub demo: bool,
     /// The email address of the first owner, who is invited.
     pub owner: Option<String>,
@@ -145,11 +146,18 @@ pub async fn found(root: &Path, text: &str, founding: &Founding) -> Result<Found
     let identity = Identity::FIRST;
     let transport = Arc::new(Isolated);
     let clock = SystemClock::start();
-    let replica = Replica::open(&config, &identity, &directory, transport, clock, &Metrics::new()?).await?;
+    let past = founding.demo.then(|| Arc::new(PastClock::new(clock)));
+    let log_clock: Arc<dyn raft::Clock> = match past.clone() {
+        Some(past) => past,
+        None => Arc::new(clock),
+    };
+    let (store, metrics) = (Replica::open_store(&config, &directory).await?, Metrics::new()?);
+    let replica =
+        Replica::start(store, &config, &identity, &directory, transport, clock, log_clock, &metrics).await?;
     replica.bootstrap(node_info(&config)).await?;
     replica.ready(READY_WITHIN).await?;
     let begin = async {
-        let admin_key = first_commands::submit(&replica.proposer, &seal, founding).await?;
+        let admin_key = first_commands::submit(&replica, &seal, founding, past.as_deref()).await?;
         let credentials = Credentials::within(&directory.secrets());
         let established = establish(&replica, &config, identity.node, &seal, &clock, &credentials).await?;
         let token = first_token(&replica.proposer, &established).await?;

@@ -152,6 +152,13 @@ async fn a_newcomer_pastes_what_is_printed() -> Result<()> {
     assert_eq!(all(&dev.guest(), "/store/v1/categories").await?.len(), categories.len() + 6);
     let customers = all(&admin, "/admin/v1/customers").await?;
     assert!(customers.len() >= 5 && customers.iter().all(|one| one["email"].is_string()), "{customers:#?}");
+    let earlier = wait::until("the list of orders", Duration::from_secs(60), || async {
+        all(&admin, "/admin/v1/orders").await.ok()
+    })
+    .await?;
+    let days: BTreeSet<_> =
+        earlier.iter().filter_map(|order| order["created_at"].as_str()?.get(..10)).collect();
+    assert!(days.len() >= 60, "the demo has orders on {days:?}");
 
     let command = between(&told, "Place an order, paid by card:\n\n", "\n\n")?;
     let placed = paste(command)?;

@@ -132,7 +132,7 @@ impl Replica {
         metrics: &Metrics,
     ) -> Result<Replica, ReplicaError> {
         let store = Replica::open_store(config, directory).await?;
-        Replica::start(store, config, identity, directory, transport, clock, metrics).await
+        Replica::start(store, config, identity, directory, transport, clock, Arc::new(clock), metrics).await
     }
 
     /// Opens only the state. Nothing is replayed, and no other node is contacted.
@@ -145,7 +145,8 @@ impl Replica {
         Ok(Arc::new(store.await.map_err(|_| raft::Fault::Thread("opening"))??))
     }
 
-    /// Does the remaining steps of [`Replica::open`].
+    /// Does the remaining steps of [`Replica::open`]. `log_clock` stamps commands. It is `clock`, except while the demo
+    /// shop is created.
     ///
     /// # Errors
     /// Any fault of storage or log.
@@ -156,6 +157,7 @@ impl Replica {
         directory: &DataDir,
         transport: Arc<dyn Transport>,
         clock: SystemClock,
+        log_clock: Arc<dyn raft::Clock>,
         metrics: &Metrics,
     ) -> Result<Replica, ReplicaError> {
         // Removed nodes are rejected before any node can connect. Removals that this replica has yet to apply follow
@@ -184,15 +186,9 @@ impl Replica {
             // Raft checks the version again, also for a copy. Only the state can say which program is needed.
             version::check(&store, VERSIONS)??;
         }
-        let host = Host::start(
-            settings,
-            machine,
-            store.clone(),
-            directory.wal(),
-            transport.clone(),
-            Arc::new(clock),
-        )
-        .await?;
+        let host =
+            Host::start(settings, machine, store.clone(), directory.wal(), transport.clone(), log_clock)
+                .await?;
         if took_copy {
             fresh_copy::done(directory.root())?;
         }

@@ -19,6 +19,7 @@ use shopnode_auth::storefront::StorefrontKeys;
 use shopnode_auth::{ApiKeySecret, new_signing_key};
 use shopnode_base::clock::random;
 use shopnode_base::secrets::SealKey;
+use shopnode_cluster::replica::Replica;
 use shopnode_cluster::replica::proposer::Proposer;
 
 use super::Founding;
@@ -30,8 +31,14 @@ const MAX_IN_FLIGHT: usize = 64;
 /// The name of the first location until staff rename it.
 const FIRST_LOCATION: &str = "Main";
 
-/// Submits the first commands, and returns the admin's API key.
-pub(super) async fn submit(proposer: &Proposer, seal: &SealKey, founding: &Founding) -> Result<String> {
+/// Submits the first commands, and returns the admin's API key. Only the demo has a `past`.
+pub(super) async fn submit(
+    replica: &Replica,
+    seal: &SealKey,
+    founding: &Founding,
+    past: Option<&demo::PastClock>,
+) -> Result<String> {
+    let proposer = &replica.proposer;
     for to in FIRST_VERSION + 1..=founding.active_version {
         // The cluster has only this node, so its program decides the active version.
         run(proposer, RaiseActiveVersion { to, program: env!("CARGO_PKG_VERSION").to_owned() }).await?;
@@ -40,8 +47,8 @@ pub(super) async fn submit(proposer: &Proposer, seal: &SealKey, founding: &Found
     run(proposer, CreateLocation { name: FIRST_LOCATION.to_owned() }).await?;
     run_all(proposer, topics()).await?;
     run(proposer, signing_key(seal)?).await?;
-    if founding.demo {
-        seed(proposer).await.context("cannot load the demo data")?;
+    if let Some(clock) = past {
+        seed(replica, clock).await.context("cannot load the demo data")?;
     }
     create_admin_key(proposer).await.context("cannot create the admin API key")
 }
@@ -112,19 +119,19 @@ pub(super) async fn invite_owner(proposer: &Proposer, email: &str) -> Result<Sec
     Ok(secret)
 }
 
-async fn seed(proposer: &Proposer) -> Result<()> {
-    let goods = demo::demo()?;
+async fn seed(replica: &Replica, clock: &demo::PastClock) -> Result<()> {
+    let (proposer, goods) = (&replica.proposer, demo::demo()?);
     // Stock belongs to SKUs, so the products come first.
     run_all(proposer, UpsertProducts::chunks(goods.products)).await?;
-    run_all(proposer, goods.stock.into_iter().map(set_stock).collect()).await?;
-    run_all(proposer, demo::customers()).await
+    run_all(proposer, goods.stock.iter().cloned().map(set_stock).collect()).await?;
+    demo::play_history(replica, clock, &goods.stock).await
 }
 
 fn set_stock((sku, on_hand): (Sku, i64)) -> SetStock {
     SetStock { sku, location: None, on_hand, if_on_hand: None }
 }
 
-async fn run_all(proposer: &Proposer, commands: Vec<impl Into<Command>>) -> Result<()> {
+pub(crate) async fn run_all(proposer: &Proposer, commands: Vec<impl Into<Command>>) -> Result<()> {
     stream::iter(commands)
         .map(|command| run(proposer, command))
         .buffer_unordered(MAX_IN_FLIGHT)

@@ -1,4 +1,4 @@
-//! The demo's orders in every state, a draft and a gift card.
+//! The demo's orders of today, one in each state, a draft and a gift card.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ enum Stage {
 }
 
 /// The oldest is first. None has the SKU of the printed order, so that its stock shows only what the user did.
-const ORDERS: [(Stage, [&str; 2]); 20] = [
+const ORDERS: [(Stage, [&str; 2]); 11] = [
     (Stage::Delivered, ["CER-01-1", "COF-02-2"]),
     (Stage::Refunded, ["CLO-11-2", "SOA-01-1"]),
     (Stage::PartlyRefunded, ["CAN-04-1", "CHO-03-2"]),
@@ -42,15 +42,6 @@ const ORDERS: [(Stage, [&str; 2]); 20] = [
     (Stage::Invoice, ["COF-16-3", "CER-11-1"]),
     (Stage::Prepayment, ["SOA-19-2", "CAN-22-1"]),
     (Stage::Declined, ["GAM-10-1", "TEA-13-1"]),
-    (Stage::Delivered, ["COF-02-2", "CHO-03-2"]),
-    (Stage::Shipped, ["CER-01-1", "TEA-04-2"]),
-    (Stage::Shipped, ["CAN-04-1", "SOA-01-1"]),
-    (Stage::Shipped, ["STA-01-2", "GAM-02-1"]),
-    (Stage::Paid, ["CER-01-1", "COF-02-2"]),
-    (Stage::Paid, ["GAR-02-1", "CLO-11-2"]),
-    (Stage::Paid, ["TEA-04-2", "CHO-06-1"]),
-    (Stage::Paid, ["KIT-19-1", "CER-11-1"]),
-    (Stage::Paid, ["CER-19-2", "COF-02-2"]),
 ];
 
 pub async fn place_orders(api: &Api) -> Result<()> {

@@ -2,11 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, anyhow};
 use futures::future::try_join_all;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use shop::pricing::tax::TaxTable;
+use shop::{Command, Rejection, VERSIONS};
+use shopnode_api_types::invoice::patch_invoice_settings;
+use shopnode_api_types::pricing::{set_shipping, set_tax};
+use shopnode_api_types::settings::patch_settings;
+use shopnode_api_types::storefront::patch_storefront;
+use storage::View;
 
 use super::goods::{FAVOURITES, goods, item};
 use crate::subcommands::dev::api::{Api, text};
@@ -38,11 +44,24 @@ fn bodies() -> Result<Bodies> {
     Ok(bodies)
 }
 
-/// Sends the requests. It can be repeated after a failure.
+/// Returns the commands that the first order needs, in their order. They are checked as the API would check them.
+pub(super) fn before_first_order(view: &View<'_>) -> Result<Vec<Command>> {
+    let Bodies { settings, tax, shipping, storefront, invoices, .. } = bodies()?;
+    let seller = json!({"identity": storefront["identity"]});
+    let commands: [Result<Command, Rejection>; 5] = [
+        patch_settings(&shop::settings::settings(view)?, settings).map(Into::into),
+        set_tax(serde_json::from_value(tax)?, VERSIONS.most).map(Into::into),
+        set_shipping(serde_json::from_value(shipping)?).map(Into::into),
+        // The patch has no password to hash.
+        patch_storefront(&shop::storefront::storefront(view)?, seller, |_| [0; 32]).map(Into::into),
+        patch_invoice_settings(&shop::invoice::invoicing(view)?, invoices).map(Into::into),
+    ];
+    commands.into_iter().map(|command| command.map_err(|wrong| anyhow!("shop.toml: {wrong:?}"))).collect()
+}
+
+/// Sends the other requests. It can be repeated after a failure.
 pub async fn set_up(api: &Api) -> Result<()> {
-    let Bodies {
-        settings, tax, shipping, promotion, storefront, invoices, collections, pages, queries, ..
-    } = bodies()?;
+    let Bodies { promotion, storefront, collections, pages, queries, .. } = bodies()?;
     let promotion_path = format!("/admin/v1/promotions/{}", text(&promotion, "/name")?);
     let page = |(slug, page)| async move {
         let path = format!("/admin/v1/pages/{slug}");
@@ -53,16 +72,12 @@ pub async fn set_up(api: &Api) -> Result<()> {
     };
     let query = |(name, query)| async move { api.put(&format!("/admin/v1/views/sql/{name}"), query).await };
     tokio::try_join!(
-        api.patch("/admin/v1/settings", &settings),
-        api.put("/admin/v1/tax", &tax),
-        api.put("/admin/v1/shipping", &shipping),
         api.put(&promotion_path, &promotion),
         try_join_all(pages.iter().map(page)),
         try_join_all(queries.iter().map(query)),
         add_collections(api, collections),
     )?;
     api.patch("/admin/v1/storefront", &storefront).await?;
-    api.patch("/admin/v1/invoice-settings", &invoices).await?;
     Ok(())
 }
 
