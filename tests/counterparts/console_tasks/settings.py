@@ -46,15 +46,13 @@ def t02_set_name_address_logo_and_time_zone(merchant: Merchant) -> None:
     assert theirs["logo"].startswith("/"), theirs
 
 
-@task(4)
+@task(3)
 def t05_set_shipping_zones_and_prices(merchant: Merchant) -> None:
     with restored("shipping") as before:
         merchant.click("Settings")
         merchant.click("Shipping")
         merchant.fill({"Name at checkout": "Alpine post", "Country or state": "Switzerland"})
-        merchant.click("Add another place")
-        expect(merchant.control("Switzerland")).to_be_checked()
-        merchant.send("Save", {"Country or state": "Liechtenstein", "Price": "12.50", "Free from a subtotal of": "200"})
+        merchant.send("Save", {"Another country": "Liechtenstein", "Price": "12.50", "Free from a subtotal of": "200"})
         *others, added = api("GET", "/admin/v1/shipping")["methods"]
         assert others == before["methods"]
         assert (added["title"], added["zone"], added["price"]["amount"], added["free_from"]["amount"]) == ("Alpine post", ["CH", "LI"], 1250, 20000), added

@@ -7,7 +7,7 @@ use shop::pricing::Area;
 /// What the choice `EU` stands for.
 const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
 
-/// Adds the controls `NAME:place` and `NAME:postal` to the field `NAME`, which has an area on each line.
+/// Adds the controls `NAME:place`, `NAME:postal` and `NAME:second:place` to the field `NAME`, which has an area on each line.
 pub(super) fn gather(values: &mut BTreeMap<String, String>, name: &str) {
     let Some(place) = values.remove(&format!("{name}:place")) else { return };
     let postal = values.remove(&format!("{name}:postal")).unwrap_or_default();
@@ -17,6 +17,7 @@ pub(super) fn gather(values: &mut BTreeMap<String, String>, name: &str) {
         let places = if place == "EU" { EU } else { &place };
         added.extend(places.split_terminator(' ').map(str::to_owned));
     }
+    added.extend(values.remove(&format!("{name}:second:place")).filter(|second| !second.is_empty()));
     let (ticked, mut known) = (values.remove(name).unwrap_or_default(), BTreeSet::new());
     let all = ticked.lines().chain(added.iter().map(String::as_str)).filter(|area| known.insert(*area));
     values.insert(name.to_owned(), Vec::from_iter(all).join("\n"));
