@@ -1,23 +1,23 @@
 //! The storefront's pages, as a browser without JavaScript uses them. `tests/counterparts/storefront_check.py` has a real one.
 
 mod access;
-mod amounts;
 mod added_order;
 mod aliases;
+mod amounts;
 mod cache;
 mod checkout;
+mod closed;
 mod continuity;
 mod delivery;
-mod closed;
 mod drafts;
 mod examples;
 mod filtered;
 mod found;
 mod kept_cart;
 mod limits;
+mod menu;
 mod pickup_address;
 mod postal_codes;
-mod menu;
 mod withdrawal;
 
 use std::collections::BTreeMap;

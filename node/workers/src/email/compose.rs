@@ -5,9 +5,9 @@
 
 mod common;
 mod kinds;
-mod links;
 mod late_payments;
 mod letterhead;
+mod links;
 mod money;
 mod page;
 mod parts;
