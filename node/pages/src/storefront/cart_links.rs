@@ -119,6 +119,10 @@ fn sku_of(read: &dyn ReadBytes, id: &str) -> Result<Option<Sku>, Fault> {
 /// Puts the items of an order into the cart, at today's prices.
 pub async fn reorder(visit: Visit, call: Call, link: Link, _: Form) -> Result<Response, Problem> {
     let Some(opened) = Opened::read(&visit, &call, link).await? else { return not_found(&visit).await };
+    // An order's link opens that order without the storefront's password, but does not admit to shopping.
+    if visit.hides_catalogue {
+        return Ok(see_other(&format!("{}/password?next={}", visit.frame.root, encoded(&opened.url()))));
+    }
     let mut items = Vec::new();
     for (position, line) in (0..=u8::MAX).zip(&opened.order.lines) {
         let quantity = opened.order.priced_units(line);

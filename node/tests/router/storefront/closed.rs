@@ -24,6 +24,12 @@ async fn no_page_shows_the_catalogue_without_the_password() {
         }
     }
     has(&buyer.page(order).await, &["1001"]);
+    let reorder = format!("POST {order}/reorder");
+    for line in ["GET /discount/welcome", "GET /cart/TEA:1", "POST /checkout/save", reorder.as_str()] {
+        let response = buyer.send(line, "").await;
+        assert!(response.header("location").starts_with("/password?next="), "{line}");
+        assert!(!response.headers.contains_key("set-cookie"), "{line}");
+    }
     buyer.post("/password", &[("password", "open sesame")]).await;
     has(&buyer.get("/orders/x/y").await.text, &["/products/shirt", "/collections/goods", "Launch offer"]);
 }
