@@ -142,8 +142,14 @@ async fn a_product_is_saved_with_its_image_after_the_session_has_ended() {
     let (line, body) = (format!("POST {product}"), parts.concat() + "--b--\r\n");
     let fields =
         ["accept: text/html", "content-type: multipart/form-data; boundary=b", "sec-fetch-site: same-origin"];
-    let form = held(&harness.call(&line, &fields, &body).await);
-    assert_eq!(harness.call(&line, &fields[..2], &body).await.status, 403, "another site's form is not held");
+    let form = held(&browser.request(&line, &fields[1..], &body).await);
+    let stranger = harness.call(&line, &fields, &body).await;
+    assert!(stranger.status == 401 && !stranger.text.contains("_held"), "{}", stranger.text);
+    assert_eq!(
+        browser.request(&line, &fields[1..2], &body).await.status,
+        403,
+        "another site's form is not held"
+    );
     assert_eq!(harness.call(&line, &fields[1..], &body).await.status, 401, "a program gets the error");
     held(&browser.send(&product, &[("_held", form.as_str())]).await);
     assert_eq!(get(&harness, &product).await["title"], "Tea");

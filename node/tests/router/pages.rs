@@ -59,7 +59,7 @@ impl<'a> Browser<'a> {
         browser
     }
 
-    async fn request(&mut self, line: &str, fields: &[&str], body: &str) -> TestResponse {
+    pub async fn request(&mut self, line: &str, fields: &[&str], body: &str) -> TestResponse {
         let jar: Vec<String> = self.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect();
         let jar = format!("cookie: {}", jar.join("; "));
         let mut all = vec![PAGE, self.language];

@@ -3,8 +3,6 @@
 //! The node stores nothing: the sign-in page carries the request's body, sealed, in a hidden field. That body has the form's
 //! idempotency key, so it takes effect once, however often it comes back.
 
-use std::time::Duration;
-
 use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, Request, State};
 use axum::middleware::{Next, from_fn_with_state};
@@ -12,7 +10,7 @@ use axum::response::Response;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::StatusCode;
-use http::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderValue};
+use http::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderValue, WWW_AUTHENTICATE};
 use http::request::Parts;
 use serde::{Deserialize, Serialize};
 use shop::Code;
@@ -23,15 +21,14 @@ use shopnode_auth::Principal;
 use shopnode_gateway::cookies::refuse_cross_site;
 use shopnode_gateway::{Access, Call, Methods, Policy, Problem, Raw, Reader, Routes, recent_staff};
 use tokio::sync::Semaphore;
-use tokio::time::timeout;
 
 use super::confirm::ask;
 
 const PLACE: &str = "staff/held-form";
 /// How the body of the sign-in page's form begins.
 const FIELD: &[u8] = b"_held=";
-/// The largest form from a browser in which no member has signed in.
-const STRANGER_BYTES: usize = 1 << 20;
+/// The largest form of a route that has no limit of its own.
+const DEFAULT_BYTES: usize = 1 << 20;
 /// Room for the target, the seal and the fields of the sign-in.
 const SPARE_BYTES: usize = 32 << 10;
 
@@ -43,8 +40,8 @@ static SIGNED_OUT: Semaphore = Semaphore::const_new(4);
 pub(super) struct Held {
     /// The path and query to which it was sent.
     pub target: String,
-    /// Who sent it, if that is known. It never goes through in another member's name.
-    pub email: Option<String>,
+    /// Who sent it. It never goes through in another member's name.
+    pub email: String,
     media: String,
     since_ms: u64,
     #[serde(skip)]
@@ -75,7 +72,7 @@ impl Held {
     /// Returns whether the member who is signed in may send it.
     pub async fn is_own(&self, call: &Call) -> Result<bool, Problem> {
         let is_member = matches!(call.principal, Principal::Staff { .. });
-        Ok(is_member && (self.email.is_none() || self.email == sender(call).await?))
+        Ok(is_member && self.email == sender(call).await?)
     }
 }
 
@@ -83,10 +80,19 @@ pub(super) fn expired() -> Problem {
     Problem::new(Code::MalformedBody, "the form has expired: load its page again")
 }
 
-async fn sender(call: &Call) -> Result<Option<String>, Problem> {
-    Ok(match call.principal {
-        Principal::Staff { .. } => Some(load_member(call).await?.value.personal.into_inner().email),
-        _ => known_device(call).map(|device| device.email),
+async fn sender(call: &Call) -> Result<String, Problem> {
+    match call.principal {
+        Principal::Staff { .. } => Ok(load_member(call).await?.value.personal.into_inner().email),
+        _ => last_member(call),
+    }
+}
+
+/// Returns the email address of the member who last signed in with this browser. A stranger's form is neither read nor held.
+fn last_member(call: &Call) -> Result<String, Problem> {
+    let email = known_device(call).map(|device| device.email);
+    let challenge = HeaderValue::from_static("Bearer realm=\"shopnode\"");
+    email.ok_or_else(|| {
+        Problem::new(Code::Unauthenticated, "sign in as a staff member").header(WWW_AUTHENTICATE, challenge)
     })
 }
 
@@ -94,21 +100,17 @@ async fn sender(call: &Call) -> Result<Option<String>, Problem> {
 pub(super) async fn read(call: &Call, parts: &Parts, body: Body) -> Result<Bytes, Problem> {
     refuse_cross_site(&call.app.http, &call.headers)?;
     let policy = call.policy();
-    let most = policy.body_bytes.unwrap_or(STRANGER_BYTES);
-    let is_member = matches!(call.principal, Principal::Staff { .. });
-    let is_known = !is_member && known_device(call).is_some();
-    let most = if is_member || is_known { most } else { most.min(STRANGER_BYTES) };
-    let _turn = if is_known { SIGNED_OUT.acquire().await.ok() } else { None };
+    let most = policy.body_bytes.unwrap_or(DEFAULT_BYTES);
+    let _turn = if matches!(call.principal, Principal::Staff { .. }) {
+        None
+    } else {
+        last_member(call)?;
+        SIGNED_OUT.acquire().await.ok()
+    };
     let policy = policy.reads(policy.media, Some(most.div_ceil(3) * 4 + SPARE_BYTES));
     let mut request = Request::from_parts(parts.clone(), body);
     request.extensions_mut().insert(call.with_policy(policy)?);
-    let reading = Raw::from_request(request, &call.app);
-    if is_member || is_known {
-        return Ok(reading.await?.0);
-    }
-    // The routes for files allow minutes, which are not for strangers.
-    let in_time = timeout(Duration::from_millis(call.app.http.request_timeout_ms), reading).await;
-    Ok(in_time.map_err(|_| Problem::new(Code::RequestTimeout, "timed out reading the request body"))??.0)
+    Ok(Raw::from_request(request, &call.app).await?.0)
 }
 
 /// Adds the forms of staff.
@@ -153,7 +155,7 @@ async fn admit(
     } else {
         let media = call.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let (media, since_ms) = (media.unwrap_or_default().to_owned(), call.app.clock.now_ms());
-        Held { target: reader.target, email: None, media, since_ms, body }
+        Held { target: reader.target, email: String::new(), media, since_ms, body }
     };
     if let Some(allowed) = allowed {
         let media = HeaderValue::from_str(&held.media).map_err(|_| expired())?;
