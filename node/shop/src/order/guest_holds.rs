@@ -34,15 +34,15 @@ pub(crate) fn count(ctx: &mut Ctx<'_, '_>, settings: &Settings, order: &mut Orde
         settings.guest_hold_exempt_units.filter(|_| order.manual_payment_due().is_none()).unwrap_or(0);
     for (position, line) in order.lines.iter().enumerate() {
         let units = unpaid_units(order, line.variant);
-        if units <= exempt
-            || order.guest_holds.iter().any(|(variant, _)| *variant == line.variant)
-            || ctx.tx.get::<Skus>(&line.sku)?.is_none_or(|record| record.backorder == Backorder::Allow)
-        {
+        if units <= exempt || order.guest_holds.iter().any(|(variant, _)| *variant == line.variant) {
+            continue;
+        }
+        let sku = line.current_sku(&*ctx.tx)?;
+        if ctx.tx.get::<Skus>(&sku)?.is_none_or(|record| record.backorder == Backorder::Allow) {
             continue;
         }
         let held = add(ctx, line.variant, i64::from(units))?;
-        let available: i64 =
-            stock_of(&*ctx.tx, &line.sku)?.iter().map(|level| level.row.available().max(0)).sum();
+        let available: i64 = stock_of(&*ctx.tx, &sku)?.iter().map(|level| level.row.available().max(0)).sum();
         let share =
             (available + held).saturating_mul(i64::from(settings.guest_hold_percent.unwrap_or(0))) / 100;
         if held > share.max(i64::from(settings.guest_hold_units.unwrap_or(0))) {
@@ -143,6 +143,8 @@ mod tests {
         let order = desk.place(PlaceOrder { payment: None, ..lines(&[("HAT", 1)]) });
         let choice = Choice { provider: Provider::Manual, method: String::new(), capture: None };
         let pay_later = OpenAttempt { order, caller: Caller::Shopper(None), choice };
+        assert_eq!(desk.harness.refused(pay_later.clone()).code, Code::LimitReached);
+        desk.rename("HAT", "CAP");
         assert_eq!(desk.harness.refused(pay_later.clone()).code, Code::LimitReached);
         desk.harness.ok(RequestPayment { order, days: 7, send_email: false });
         desk.harness.ok(pay_later);
