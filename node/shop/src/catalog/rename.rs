@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use storage::Read;
 
 use super::sku_history::{self, SkuStep};
-use super::{Content, Outcome, Products, Sku, Skus, save};
+use super::{Content, Outcome, Product, Products, Sku, Skus, save};
 use crate::ids::ProductId;
 use crate::order::drafts;
 use crate::pricing::history;
@@ -47,8 +47,24 @@ pub(super) fn update(
     }
     let product = save::save(ctx, id, Some(&before), content, "")?;
     references::follow_skus(ctx, &moved)?;
+    references::exclude_successors(ctx, &successors(&before, content))?;
     drafts::follow_skus(ctx.tx, &moved)?;
     Ok(Outcome::Product { id, product }.into())
+}
+
+/// Maps the SKU of each variant that `content` removes to that of a new variant with the same options.
+pub(super) fn successors(before: &Product, content: &Content) -> BTreeMap<Sku, Sku> {
+    let mut removed: BTreeMap<_, _> = before.variants.iter().map(|old| (&old.sku, &old.options)).collect();
+    let mut added = BTreeMap::new();
+    for variant in &content.variants {
+        if removed.remove(&variant.sku).is_none() {
+            added.insert(&variant.options, &variant.sku);
+        }
+    }
+    removed
+        .into_iter()
+        .filter_map(|(old, options)| Some((old.clone(), added.remove(options)?.clone())))
+        .collect()
 }
 
 #[cfg(test)]

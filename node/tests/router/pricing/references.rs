@@ -39,6 +39,21 @@ async fn stock_and_promotions_follow_a_variant_to_its_new_sku() {
 }
 
 #[tokio::test]
+async fn a_variant_that_replaces_an_excluded_one_is_excluded() {
+    let mut shop = stocked().await;
+    shop.add(100, 1, json!({})).await;
+    let half =
+        json!({"kind": "product_percentage", "percent": "50", "code": "HALF", "excluded": {"skus": ["S0"]}});
+    shop.promote("half", half).await;
+    let old = shop.get("/admin/v1/products/s0").await["variants"][0].take();
+    let new = json!({"sku": "NEW", "options": old["options"], "prices": [eur(1000)]});
+    shop.change("PATCH /admin/v1/products/s0", json!({"variants": [new]})).await;
+    shop.lines[0]["sku"] = json!("NEW");
+    assert_eq!(due(&shop.quote(json!({"codes": ["HALF"]})).await).1, 2050);
+    assert_eq!(broken(&shop).await, json!(["half"]));
+}
+
+#[tokio::test]
 async fn a_return_restocks_the_new_sku() {
     let shop = stocked().await;
     let order = format!("POST /admin/v1/orders/{}", id(&shop.order(json!({})).await));

@@ -1,11 +1,12 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use crate::catalog::{Content, Outcome, Products, save};
+use crate::catalog::{Content, Outcome, Products, rename, save};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::ProductId;
+use crate::pricing::promotion::references;
 use crate::rejection::{Halt, Rejection};
 
 /// Replaces a product's content with the result of a merge patch. A variant is the same one as before if its
@@ -33,6 +34,7 @@ impl Execute for UpdateProduct {
             return Ok(Outcome::Product { id: self.id, product: before }.into());
         }
         let product = save::save(ctx, self.id, Some(&before), &self.content, "")?;
+        references::exclude_successors(ctx, &rename::successors(&before, &self.content))?;
         Ok(Outcome::Product { id: self.id, product }.into())
     }
 }

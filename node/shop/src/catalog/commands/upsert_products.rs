@@ -1,10 +1,13 @@
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use crate::catalog::{Change, Content, Outcome, Products, ProductsBySlug, Upserted, save};
+use crate::catalog::{Change, Content, Outcome, Products, ProductsBySlug, Sku, Upserted, rename, save};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::ProductId;
+use crate::pricing::promotion::references;
 use crate::rejection::Halt;
 
 /// Creates or updates products by slug, as an import does. A product that has this content already is left
@@ -63,14 +66,21 @@ fn size(product: &Content) -> usize {
 impl Execute for UpsertProducts {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         let mut products = Vec::with_capacity(self.products.len());
+        let mut successors = BTreeMap::new();
         for (at, content) in self.products.iter().enumerate() {
-            products.push(upsert(ctx, content, &format!("/products/{at}"))?);
+            products.push(upsert(ctx, content, &format!("/products/{at}"), &mut successors)?);
         }
+        references::exclude_successors(ctx, &successors)?;
         Ok(Outcome::Upserted { products }.into())
     }
 }
 
-fn upsert(ctx: &mut Ctx<'_, '_>, content: &Content, pointer: &str) -> Result<Upserted, Halt> {
+fn upsert(
+    ctx: &mut Ctx<'_, '_>,
+    content: &Content,
+    pointer: &str,
+    successors: &mut BTreeMap<Sku, Sku>,
+) -> Result<Upserted, Halt> {
     let Some(product) = ctx.tx.get::<ProductsBySlug>(&content.slug)? else {
         let product = ProductId::fresh(&mut ctx.ids);
         save::save(ctx, product, None, content, pointer)?;
@@ -80,6 +90,7 @@ fn upsert(ctx: &mut Ctx<'_, '_>, content: &Content, pointer: &str) -> Result<Ups
     if before.as_ref().is_some_and(|before| before.has(content)) {
         return Ok(Upserted { product, change: Change::Unchanged });
     }
+    successors.extend(before.iter().flat_map(|before| rename::successors(before, content)));
     save::save(ctx, product, before.as_ref(), content, pointer)?;
     Ok(Upserted { product, change: Change::Updated })
 }

@@ -7,7 +7,7 @@ use storage::{Read, ReadBytes, Span};
 use super::{Promotion, Promotions};
 use crate::catalog::{Sku, Slug};
 use crate::pricing::rules;
-use crate::version::WHOLE_COLLECTIONS_SINCE;
+use crate::version::{SKU_CHANGES_SINCE, WHOLE_COLLECTIONS_SINCE};
 use crate::{Code, Ctx, Halt, Rejection};
 
 /// Promotions have no index by what they name.
@@ -23,6 +23,29 @@ pub(crate) fn follow_skus(ctx: &mut Ctx<'_, '_>, renamed: &BTreeMap<&Sku, &Sku>)
             goods.skus =
                 goods.skus.iter().map(|sku| renamed.get(sku).copied().unwrap_or(sku).clone()).collect();
         }
+        ctx.tx.put::<Promotions>(&promotion.name, &promotion)?;
+        rules::changed(ctx)?;
+    }
+    Ok(())
+}
+
+/// Also excludes the new SKU wherever the old one is excluded. The old one stays, because it may move to another product.
+pub(crate) fn exclude_successors(ctx: &mut Ctx<'_, '_>, successors: &BTreeMap<Sku, Sku>) -> Result<(), Halt> {
+    if ctx.active_version < SKU_CHANGES_SINCE || successors.is_empty() {
+        return Ok(());
+    }
+    let missing = |promotion: &Promotion| -> Vec<Sku> {
+        let excluded = &promotion.excluded.skus;
+        excluded
+            .iter()
+            .filter_map(|old| successors.get(old))
+            .filter(|&new| !excluded.contains(new))
+            .cloned()
+            .collect()
+    };
+    for mut promotion in find(&*ctx.tx, &|promotion: &Promotion| !missing(promotion).is_empty())? {
+        let added = missing(&promotion);
+        promotion.excluded.skus.extend(added);
         ctx.tx.put::<Promotions>(&promotion.name, &promotion)?;
         rules::changed(ctx)?;
     }
