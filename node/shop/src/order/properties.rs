@@ -17,6 +17,7 @@ use crate::ids::{LocationId, OrderId, PaymentId, RefundId};
 use crate::inventory::{self, AdjustStock, CreateLocation, Levels, SetStock, Stock, TransferStock};
 use crate::invoice::IssueOn;
 use crate::money::{Currency, Money};
+use crate::order::guest_holds::GuestHolds;
 use crate::order::testing::{
     Desk, card, edit, fence, hosted, lines, refund, refund_report, report, session, sku,
 };
@@ -185,7 +186,10 @@ impl World {
     fn new(active_version: u32) -> Self {
         let mut desk = Desk::new();
         desk.harness.active_version = active_version;
-        desk.settings(|settings| settings.manual_payments = true);
+        desk.settings(|settings| {
+            settings.manual_payments = true;
+            settings.guest_hold_units = (active_version >= 10).then_some(6);
+        });
         if active_version >= 9 {
             desk.issue_invoices(IssueOn::Payment);
         }
@@ -222,7 +226,12 @@ impl World {
                     (choice.provider, choice.method) = (Provider::Manual, String::new());
                 }
                 command.payment = Some(choice);
+                let actor = self.desk.harness.actor;
+                if wanted.first().is_some_and(|(_, units)| units % 2 == 1) {
+                    self.desk.harness.actor = crate::Actor::Guest;
+                }
                 let placed = self.run(command);
+                self.desk.harness.actor = actor;
                 if let Some(crate::Outcome::Order(order::Outcome::Order(id, _))) = placed {
                     self.orders.push(id);
                 }
@@ -636,6 +645,28 @@ pub(crate) fn check_stock(harness: &Harness, orders: &BTreeMap<OrderId, Order>) 
         }
     }
     assert!(claimed.is_empty(), "orders claim stock that is nowhere: {claimed:?}");
+    check_guest_holds(harness, orders);
+}
+
+/// Checks that the units that count against the limit for guests are the sum over unpaid orders.
+fn check_guest_holds(harness: &Harness, orders: &BTreeMap<OrderId, Order>) {
+    let mut sums: BTreeMap<_, i64> = BTreeMap::new();
+    for order in orders.values() {
+        for (variant, units) in &order.guest_holds {
+            assert!(
+                order.status == Status::PendingPayment || order.manual_payment_due().is_some(),
+                "{order:?}"
+            );
+            *sums.entry(*variant).or_default() += i64::from(*units);
+        }
+    }
+    let view = harness.view();
+    let stored: BTreeMap<_, _> = view
+        .scan(Span::<GuestHolds>::all())
+        .map(|entry| entry.expect("a sum"))
+        .map(|(variant, held)| (variant, held.0))
+        .collect();
+    assert_eq!(stored, sums);
 }
 
 /// Checks an order's money. It captures at most what is authorised, and refunds at most what is captured. At

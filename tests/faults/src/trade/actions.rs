@@ -13,9 +13,12 @@ pub const STOCK: [(&str, u32); 4] =
     [("TEA", 1_000_000), ("CUP", 1_000_000), ("RARE", 4), (ADDED_BY_EDITS, 1_000_000)];
 /// Each edit adds one line of this product, and nothing else does.
 pub const ADDED_BY_EDITS: &str = "POT";
+/// The only action that is sent without credentials.
+pub(super) const GUEST_ORDER: &str = "order of a guest";
 /// The actions, with their weights.
-pub const ACTIONS: [(&str, u64); 15] = [
-    ("order", 24),
+pub const ACTIONS: [(&str, u64); 16] = [
+    ("order", 20),
+    (GUEST_ORDER, 4),
     ("order from a cart", 5),
     ("order with a code", 10),
     ("order with a gift card", 8),
@@ -59,6 +62,12 @@ impl Trade {
         let (id, one_unit) = (text(&recent, "id"), json!([{"line": 0, "quantity": 1}]));
         let (path, body) = match action {
             "order" => ("/store/v1/orders".to_owned(), self.order("buyer", self.card())),
+            GUEST_ORDER => {
+                // A new shop exempts up to 4 units from its limit for guests.
+                let lines = json!([{"sku": "TEA", "quantity": self.between(4, 7)}]);
+                let payment = json!({"provider": "sandbox", "method": self.card()["method"]});
+                ("/store/v1/orders".to_owned(), order(&self.name("buyer"), lines, payment))
+            }
             "order from a cart" => {
                 let mut order = self.order("buyer", self.card());
                 let [currency, items] =

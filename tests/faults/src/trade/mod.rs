@@ -159,7 +159,9 @@ impl Trade {
 
     /// Sends a request to any node, once. Returns `None` if the response does not come.
     async fn send(&self, request: &Request) -> Result<Option<Answer>> {
-        let head = self.any_node()?.request(request.method.clone(), &request.path).timeout(PATIENCE);
+        let node = self.any_node()?;
+        let node = if request.action == actions::GUEST_ORDER { node.with_token(None) } else { node };
+        let head = node.request(request.method.clone(), &request.path).timeout(PATIENCE);
         let head = head.header("Idempotency-Key", &request.key);
         let head = if request.cart_token.is_empty() {
             head
