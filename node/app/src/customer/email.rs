@@ -38,7 +38,7 @@ pub async fn send_verification_code(
     let code = code_of(number);
     let keys = &call.app.keys.sign_in;
     let command = RequestSignInCode {
-        address: keys.address_tag(email),
+        address: super::sign_in::address_tag(call, email),
         device: device.id,
         is_known: false,
         tag: keys.code_tag(&device, &code),
@@ -82,7 +82,7 @@ pub async fn change_email(
     let command = ChangeEmail {
         customer: id,
         session,
-        address: keys.address_tag(&email),
+        address: super::sign_in::address_tag(call, &email),
         device: device.id,
         tag: keys.code_tag(&device, code),
         notice: sealed_email(call, &personal.email, Message::AddressChanged)?,

@@ -6,8 +6,9 @@ use shop::ids::{CustomerId, SessionId};
 use shop::private::Private;
 use shop::user::{
     CODE_MILLIS, EndSessions, NETWORK_BYTES, Outcome, RequestSignInCode, SESSION_MILLIS, SignIn,
-    WhichSessions, is_same_email,
+    WhichSessions, ascii_email, is_same_email,
 };
+use shop::version::EMAIL_SPELLINGS_SINCE;
 use shopnode_api_types::user::{SignInCodeInput, SignInInput};
 use shopnode_auth::{CODE_DIGITS, Device, Message, Principal, code_of};
 use shopnode_gateway::cookies::{self, cookie, refuse_cross_site, set_cookie};
@@ -17,6 +18,16 @@ use crate::request::{encryption_failed, sealed_email, user_agent};
 
 /// How long a browser keeps its device token after a sign-in: a year.
 const DEVICE_COOKIE_S: u64 = 365 * 24 * 60 * 60;
+
+/// Returns the tag under which an address's codes are stored and limited. Older programs tag each spelling by itself.
+pub(super) fn address_tag(call: &Call, email: &str) -> [u8; 32] {
+    let keys = &call.app.keys.sign_in;
+    if call.app.health.active_version() >= EMAIL_SPELLINGS_SINCE {
+        keys.address_tag(&ascii_email(email))
+    } else {
+        keys.address_tag(email)
+    }
+}
 
 /// Emails a code. Returns the token of the device that requested it.
 ///
@@ -50,7 +61,7 @@ pub async fn send_code(
     let device = Device { id: previous.map_or(fresh, |previous| previous.id), email, is_known };
     let code = code_of(number);
     let command = RequestSignInCode {
-        address: keys.sign_in.address_tag(&device.email),
+        address: address_tag(call, &device.email),
         device: device.id,
         is_known,
         tag: keys.sign_in.code_tag(&device, &code),
@@ -110,7 +121,7 @@ pub async fn open_session(
         return Err(invalid_code("this device has not requested a code"));
     };
     let command = SignIn {
-        address: keys.address_tag(&device.email),
+        address: address_tag(call, &device.email),
         device: device.id,
         tag: keys.code_tag(&device, &code),
         email: Private(device.email.clone()),

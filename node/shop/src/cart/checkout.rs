@@ -12,6 +12,7 @@ use crate::ids::{CartId, CustomerId, OrderId};
 use crate::private::Private;
 use crate::table;
 use crate::tables::Present;
+use crate::user::ascii_email;
 
 table!(
     /// The checkouts of the storefront's carts, from active version 10 on.
@@ -80,7 +81,7 @@ impl CheckoutState {
 }
 
 pub(super) fn hash_of(email: &str) -> [u8; 32] {
-    Sha256::digest(email).into()
+    Sha256::digest(ascii_email(email)).into()
 }
 
 /// Deletes a cart if the storefront keeps anything with it.

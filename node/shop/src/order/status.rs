@@ -3,6 +3,7 @@
 use crate::money::Money;
 use crate::order::{FulfilmentStatus, Order, PaymentStatus, Status};
 use crate::payment::{Provider, Refund, RefundCause, RefundState, State};
+use crate::user::ascii_email;
 
 impl Order {
     /// Returns the payment status.
@@ -102,7 +103,9 @@ impl Order {
     /// Returns whether the order has this email address, and [`Order::is_paid_with_money`].
     pub fn is_paid_by(&self, email: &str) -> bool {
         self.is_paid_with_money()
-            && self.personal.as_ref().is_some_and(|buyer| buyer.reveal().email.eq_ignore_ascii_case(email))
+            && self.personal.as_ref().is_some_and(|buyer| {
+                ascii_email(&buyer.reveal().email).eq_ignore_ascii_case(&ascii_email(email))
+            })
     }
 
     /// Returns whether the whole total is captured. A free order is paid at once.

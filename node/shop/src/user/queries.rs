@@ -8,7 +8,7 @@ use crate::ids::{ApiKeyId, ClientId, CustomerId};
 use crate::pagination::Found;
 use crate::user::{
     ApiKey, ApiKeys, Client, Clients, Customer, Customers, CustomersByEmail, CustomersByOwner, SigningKey,
-    SigningKeys, spellings,
+    SigningKeys, is_same_email, spellings,
 };
 
 /// An API key.
@@ -46,10 +46,10 @@ pub fn customer(
     Ok(customer.filter(|customer| client.is_none() || customer.owner == client))
 }
 
-/// Returns whether a customer has this normalised email address.
+/// Returns whether a customer has this normalised email address in any spelling. Apply may ask from version 10 on.
 pub(crate) fn has_email(read: &dyn ReadBytes, id: CustomerId, email: &str) -> Result<bool, Fault> {
     let personal = read.get::<Customers>(&id)?.and_then(|customer| customer.personal);
-    Ok(personal.is_some_and(|personal| personal.reveal().email == email))
+    Ok(personal.is_some_and(|personal| is_same_email(&personal.reveal().email, email)))
 }
 
 /// Which customers a list has.

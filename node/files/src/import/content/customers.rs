@@ -104,11 +104,11 @@ pub(super) fn plan(
     else {
         return Ok(());
     };
-    let known = find(file, view, row, email.as_deref())?;
+    let known = find(file, view, shop, row, email.as_deref())?;
     let before = known.as_ref().and_then(|(_, customer)| customer.personal.clone());
     // Another spelling would count as a new address, and sign the customer out.
     let stored = before.as_ref().map(|before| before.reveal().email.clone());
-    let email = stored.filter(|stored| is_same_email(stored, &email)).unwrap_or(email);
+    let email = email.map(|email| stored.filter(|stored| is_same_email(stored, &email)).unwrap_or(email));
     let errors = plan.notes.error_count;
     let patch = Reader { file, row, notes: &mut plan.notes }
         .patch(email, before.as_ref().map(|before| before.reveal()));
@@ -144,11 +144,12 @@ fn full_name(file: &ContentFile, row: &Row) -> Option<String> {
 fn find(
     file: &ContentFile,
     view: &View<'_>,
+    shop: &Shop,
     row: &Row,
     email: Option<&str>,
 ) -> Result<Option<(CustomerId, Customer)>, Fault> {
     if let Some(email) = email
-        && let Some(id) = view.get::<CustomersByEmail>(&(email.to_owned(), None))?
+        && let Some(id) = holder_of(view, email, None, shop.active_version)?
     {
         return Ok(view.get::<Customers>(&id)?.map(|customer| (id, customer)));
     }

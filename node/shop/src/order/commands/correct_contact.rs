@@ -11,7 +11,7 @@ use crate::pricing::tax::TaxProvider;
 use crate::pricing::{Area, Basket, Checkout, Item, Priced, PricedLine, price};
 use crate::private::Private;
 use crate::rejection::check_revision;
-use crate::user::{Address, has_email};
+use crate::user::{Address, has_email, is_same_email_at};
 use crate::version::{NEW_LINKS_SINCE, SAME_TAX_SINCE};
 use crate::{Code, Ctx, Event, Halt, Outcome, Rejection};
 
@@ -57,7 +57,7 @@ impl Execute for CorrectContact {
         if before != after && (!self.keep_amounts || ctx.active_version >= SAME_TAX_SINCE) {
             check_amounts(ctx, &draft.order, &before, &after, self.keep_amounts)?;
         }
-        if email != personal.email {
+        if !is_same_email_at(&email, &personal.email, ctx.active_version) {
             gift_card_limit::count_new_address(ctx, &draft.order)?;
             end_link(ctx, &mut draft, &email)?;
         }

@@ -8,9 +8,8 @@ use crate::ids::{OrderId, WithdrawalId};
 use crate::order::record::{Draft, erased};
 use crate::order::{Line, Order, by_number};
 use crate::private::Private;
-use crate::user::has_email;
+use crate::user::{has_email, is_same_email_at, spellings_at};
 use crate::version::TRUSTED_ADDRESSES_SINCE;
-use crate::user::{is_same_email_at, spellings_at};
 use crate::withdrawal::{self, Declaration, Event, Proof, Withdrawal, Withdrawals, goods, queries, record};
 use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
