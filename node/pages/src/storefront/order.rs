@@ -379,8 +379,7 @@ impl Opened {
                 let (title, options) = (line.title.clone(), line.options.clone());
                 let (quantity, price, subtotal) =
                     (shown.priced_units(line), money(line.unit_price), money(line.subtotal));
-                let recipient = line
-                    .is_gift_card()
+                let recipient = (line.is_gift_card() && !shown.is_recipient_erased(position))
                     .then(|| shop::Private(shown.recipient(position).cloned().unwrap_or_default()));
                 let sku = line.current_sku(view)?;
                 Line { title, options, quantity, price, subtotal, recipient, ..Line::default() }

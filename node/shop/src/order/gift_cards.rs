@@ -88,8 +88,17 @@ impl Order {
         self.personal.as_ref()?.reveal().recipients.get(&line)
     }
 
-    /// Returns the address to which the cards of a line go; `None` once the order is erased.
+    /// Returns whether a line's cards went to somebody who was erased since. Only an erasure stores an empty recipient.
+    pub fn is_recipient_erased(&self, line: u8) -> bool {
+        self.recipient(line) == Some(&Recipient::default())
+            && self.lines.get(usize::from(line)).is_some_and(|line| line.outstanding() == 0)
+    }
+
+    /// Returns the address to which the cards of a line go; `None` once the order or the recipient is erased.
     pub fn gift_card_address(&self, line: u8) -> Option<&str> {
+        if self.is_recipient_erased(line) {
+            return None;
+        }
         let buyer = self.personal.as_ref()?.reveal().email.as_str();
         Some(self.recipient(line).and_then(|recipient| recipient.email.as_deref()).unwrap_or(buyer))
     }

@@ -66,7 +66,17 @@ impl EraseMentions {
         let Some(mut draft) = Draft::find(ctx, id)? else { return Ok(()) };
         let Some(Private(personal)) = &mut draft.order.personal else { return Ok(()) };
         if personal.recipients.values().any(|recipient| self.names(recipient)) {
-            personal.recipients.retain(|_, recipient| !self.names(recipient));
+            for (position, line) in (0..=u8::MAX).zip(&draft.order.lines) {
+                if !personal.recipients.get(&position).is_some_and(|recipient| self.names(recipient)) {
+                    continue;
+                }
+                if line.issued_cards().is_empty() {
+                    personal.recipients.remove(&position);
+                } else {
+                    // Without a recipient, the order would say that the buyer got these cards.
+                    personal.recipients.insert(position, Recipient::default());
+                }
+            }
             draft.save(ctx)?;
         }
         Ok(())
