@@ -40,6 +40,7 @@ pub mod sql;
 pub mod staff;
 pub mod stock;
 pub mod storefront;
+mod table_search;
 pub mod telemetry;
 pub mod themes;
 pub mod upgrade;

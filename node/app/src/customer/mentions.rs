@@ -3,19 +3,24 @@
 use shop::Private;
 use shop::cart::CartRecipients;
 use shop::ids::OrderId;
-use shop::order::drafts::{Drafts, MAX_DRAFTS};
+use shop::order::drafts::Drafts;
 use shop::order::{self, Recipient};
 use shop::user::{AccountMails, Mention, is_same_email};
 use shop::views::Views;
-use shop::withdrawal::queries::{Entry, declared_by};
+use shop::withdrawal::Withdrawals;
+use shop::withdrawal::queries::{Entry, is_declared_by};
 use shopnode_api_types::views::query_has_email;
 use shopnode_auth::Message;
-use shopnode_gateway::{App, Call, Problem};
+use shopnode_gateway::{Call, Problem};
 use shopnode_sql::{Lane, lists};
-use storage::{Fault, Read, Span, View};
 
-/// The most records of a table without an index of addresses that are searched, newest first.
-const MAX_SEARCHED: usize = 200_000;
+use crate::table_search::search_table;
+
+/// An open view delays commits.
+const ORDERS_PER_VIEW: usize = 100;
+
+/// A record, and what it says about the person as a recipient.
+type Gift = (Mention, Vec<Private<Recipient>>);
 
 #[derive(Default)]
 pub(super) struct Mentions {
@@ -29,62 +34,87 @@ pub(super) struct Mentions {
 
 impl Mentions {
     pub async fn find(call: &Call, email: &str, max_orders: usize) -> Result<Self, Problem> {
-        let (address, email, app) = (email.to_owned(), email.to_owned(), call.app.clone());
+        let address = email.to_owned();
         let orders =
             call.query(Lane::Quick, move |db| lists::orders_for_recipient(db, &address, max_orders + 1));
         let orders = orders.await?.value;
-        let has_more = orders.len() > max_orders;
-        let found = call.read(move |view| Ok(Self::read(&app, view, &email, &orders)?)).await?.value;
-        Ok(Self { has_more, ..found })
+        let mut found = Self { has_more: orders.len() > max_orders, ..Self::default() };
+        for (record, recipients) in gifts(call, email, &orders).await? {
+            found.records.push(record);
+            found.recipients.extend(recipients);
+        }
+        found.records.extend(unsent_emails(call, email.to_owned()).await?);
+        found.records.extend(saved_views(call, email.to_owned()).await?);
+        found.withdrawals = withdrawals(call, email.to_owned()).await?;
+        Ok(found)
     }
 
     pub fn count(&self) -> usize {
         self.records.len() + self.withdrawals.len()
     }
+}
 
-    fn read(app: &App, view: &View<'_>, email: &str, orders: &[OrderId]) -> Result<Self, Fault> {
-        let mut found = Self { withdrawals: declared_by(view, email)?, ..Self::default() };
-        let mut add = |record: Mention, mut recipients: Vec<Private<Recipient>>| {
-            recipients.retain(|recipient| recipient.reveal().has_email(email));
-            if !recipients.is_empty() {
-                found.records.push(record);
-                found.recipients.extend(recipients);
+fn gift(email: &str, record: Mention, mut recipients: Vec<Private<Recipient>>) -> Option<Gift> {
+    recipients.retain(|recipient| recipient.reveal().has_email(email));
+    (!recipients.is_empty()).then_some((record, recipients))
+}
+
+async fn gifts(call: &Call, email: &str, orders: &[OrderId]) -> Result<Vec<Gift>, Problem> {
+    let mut all = Vec::new();
+    for ids in orders.chunks(ORDERS_PER_VIEW) {
+        let (ids, email) = (ids.to_vec(), email.to_owned());
+        let in_orders = call.read(move |view| {
+            let mut found = Vec::new();
+            for id in ids {
+                if let Some(Private(personal)) =
+                    order::queries::get(view, id)?.and_then(|order| order.personal)
+                {
+                    let recipients = personal.recipients.into_values().map(Private).collect();
+                    found.extend(gift(&email, Mention::OrderRecipient(id), recipients));
+                }
             }
-        };
-        for id in orders {
-            if let Some(Private(personal)) = order::queries::get(view, *id)?.and_then(|order| order.personal)
-            {
-                add(Mention::OrderRecipient(*id), personal.recipients.into_values().map(Private).collect());
-            }
-        }
-        for entry in view.scan(Span::<Drafts>::all()).take(MAX_DRAFTS) {
-            let (id, draft) = entry?;
-            let lines = draft.content.agreement.lines.into_iter();
-            add(Mention::DraftRecipient(id), lines.filter_map(|line| line.recipient).collect());
-        }
-        for entry in view.scan(Span::<CartRecipients>::all().reversed()).take(MAX_SEARCHED) {
-            let (id, recipients) = entry?;
-            add(
-                Mention::CartRecipient(id),
-                recipients.0.into_iter().map(|(_, recipient)| recipient).collect(),
-            );
-        }
-        for entry in view.scan(Span::<AccountMails>::all().reversed()).take(MAX_SEARCHED) {
-            let (id, stored) = entry?;
-            // An invitation belongs to a staff member, whose removal needs another scope.
-            if let Some(mail) = app.keys.account_mails.open(&stored.sealed)
-                && is_same_email(&mail.to, email)
-                && !matches!(mail.message, Message::Invitation(_))
-            {
-                found.records.push(Mention::Email(id));
-            }
-        }
-        for entry in view.scan(Span::<Views>::all()).take(MAX_SEARCHED) {
-            let ((list, name), query) = entry?;
-            if query_has_email(&list, &query.0, email) {
-                found.records.push(Mention::View(Private((list, name))));
-            }
-        }
-        Ok(found)
+            Ok(found)
+        });
+        all.extend(in_orders.await?.value);
     }
+    let address = email.to_owned();
+    let in_drafts = search_table::<Drafts, _>(call, move |_, id, draft| {
+        let lines = draft.content.agreement.lines.into_iter();
+        Ok(gift(&address, Mention::DraftRecipient(id), lines.filter_map(|line| line.recipient).collect()))
+    });
+    all.extend(in_drafts.await?);
+    let address = email.to_owned();
+    let in_carts = search_table::<CartRecipients, _>(call, move |_, id, recipients| {
+        let recipients = recipients.0.into_iter().map(|(_, recipient)| recipient).collect();
+        Ok(gift(&address, Mention::CartRecipient(id), recipients))
+    });
+    all.extend(in_carts.await?);
+    Ok(all)
+}
+
+async fn unsent_emails(call: &Call, email: String) -> Result<Vec<Mention>, Problem> {
+    let app = call.app.clone();
+    search_table::<AccountMails, _>(call, move |_, id, stored| {
+        let mail = app.keys.account_mails.open(&stored.sealed);
+        // An invitation belongs to a staff member, whose removal needs another scope.
+        let is_theirs = mail.is_some_and(|mail| {
+            is_same_email(&mail.to, &email) && !matches!(mail.message, Message::Invitation(_))
+        });
+        Ok(is_theirs.then_some(Mention::Email(id)))
+    })
+    .await
+}
+
+async fn saved_views(call: &Call, email: String) -> Result<Vec<Mention>, Problem> {
+    search_table::<Views, _>(call, move |_, (list, name), query| {
+        Ok(query_has_email(&list, &query.0, &email).then_some(Mention::View(Private((list, name)))))
+    })
+    .await
+}
+
+async fn withdrawals(call: &Call, email: String) -> Result<Vec<Entry>, Problem> {
+    search_table::<Withdrawals, _>(call, move |_, id, withdrawal| {
+        Ok(is_declared_by(&withdrawal, &email).then_some((id, withdrawal)))
+    })
+    .await
 }

@@ -21,7 +21,7 @@ use super::export::{export_customer, invoices_of};
 use super::mentions::Mentions;
 use super::{erase_customer, own_data};
 use crate::drafts::draft_view;
-use crate::imports::erasure::{erase_previews, personal_preview};
+use crate::imports::erasure::{erase_previews, personal_previews};
 use crate::invoices::retention::invoices_kept_until;
 use crate::returns::returns_of_all;
 use crate::withdrawals;
@@ -170,7 +170,7 @@ pub struct Overview {
 /// `invalid_value`, and as [`Call::query`].
 pub async fn overview(call: &Call, request: PrivacyRequest) -> Result<Overview, Problem> {
     let Records { email, customers, guest_orders, .. } = Records::find(call, request).await?;
-    let has_previews = call.read(|view| Ok(personal_preview(view)?)).await?.value.is_some();
+    let has_previews = !personal_previews(call).await?.is_empty();
     Ok(Overview {
         has_orders: !guest_orders.is_empty(),
         has_mentions: Mentions::find(call, &email, 1).await?.count() > 0,

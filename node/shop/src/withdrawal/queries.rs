@@ -11,8 +11,6 @@ use crate::withdrawal::{OrderWithdrawals, Withdrawal, WithdrawalQueues, Withdraw
 
 /// How long after its declaration a resolved withdrawal without an order is kept.
 const KEPT_MILLIS: u64 = 180 * DAY_MILLIS;
-/// The most withdrawals that are searched for an email address.
-const MAX_SEARCHED: usize = 200_000;
 
 pub type Entry = (WithdrawalId, Withdrawal);
 
@@ -70,20 +68,9 @@ pub fn expired(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<WithdrawalId>
     Ok(ids)
 }
 
-/// Returns the withdrawals that were declared with this email address, newest first.
-pub fn declared_by(read: &dyn ReadBytes, email: &str) -> Result<Vec<Entry>, Fault> {
-    let mut found = Vec::new();
-    for entry in read.scan(Span::<Withdrawals>::all().reversed()).take(MAX_SEARCHED) {
-        let (id, withdrawal) = entry?;
-        let is_theirs = withdrawal
-            .declaration
-            .as_ref()
-            .is_some_and(|declared| is_same_email(&declared.reveal().email, email));
-        if is_theirs {
-            found.push((id, withdrawal));
-        }
-    }
-    Ok(found)
+/// Returns whether a withdrawal was declared with this normalised email address.
+pub fn is_declared_by(withdrawal: &Withdrawal, email: &str) -> bool {
+    withdrawal.declaration.as_ref().is_some_and(|declared| is_same_email(&declared.reveal().email, email))
 }
 
 fn queued(read: &dyn ReadBytes, queue: u8, limit: usize) -> Result<Vec<WithdrawalId>, Fault> {

@@ -156,6 +156,8 @@ fn strangers_get_few_emails_and_their_records_are_deleted_only_once_resolved() {
     for (days, left) in [(179, 5), (2, 4)] {
         desk.harness.pass_millis(days * DAY);
         desk.harness.ok(TrimWithdrawals { fence: Fence { queue: "retention".into(), epoch: 1 } });
-        assert_eq!(queries::declared_by(&desk.harness.view(), "victim@example.com").unwrap().len(), left);
+        let all = queries::list(&desk.harness.view(), None, 100).unwrap().items;
+        let theirs = all.iter().filter(|(_, found)| queries::is_declared_by(found, "victim@example.com"));
+        assert_eq!(theirs.count(), left);
     }
 }
