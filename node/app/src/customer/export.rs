@@ -36,7 +36,8 @@ fn export_of(
     let passkeys = passkeys_of(view, Owner::Customer(id))?;
     let accounts = outside_accounts(view, id)?.into_iter();
     let changes = changes_of(view, id)?.into_iter();
-    let email = found.personal.as_ref().map(|personal| personal.reveal().email.as_str());
+    let email =
+        found.personal.as_ref().and_then(|personal| personal.reveal().email_address()).map(String::as_str);
     let of_guests = match email {
         Some(email) => unclaimed(view, email, None, MAX_CLAIMED)?.items,
         None => Vec::new(),

@@ -31,6 +31,7 @@ const MAX_ORDERS: usize = 5_000;
 const BATCH_SIZE: u16 = 100;
 
 /// The records of one person.
+#[derive(Default)]
 struct Records {
     email: String,
     customers: Vec<CustomerId>,
@@ -66,9 +67,26 @@ pub async fn export_person(
     request: PrivacyRequest,
 ) -> Result<ReadResult<PrivacyExport>, Problem> {
     call.require(Scope::OrdersRead)?;
-    let Records { email, customers: ids, guest_orders, has_more_orders } =
-        Records::find(call, request).await?;
-    let mentions = Mentions::find(call, &email, MAX_ORDERS).await?;
+    let records = Records::find(call, request).await?;
+    let mentions = Mentions::find(call, &records.email, MAX_ORDERS).await?;
+    export(call, records, mentions).await
+}
+
+/// Returns all data about a customer who has no email address to look up.
+///
+/// # Errors
+/// `limit_reached`, and as [`export_customer`].
+pub async fn export_without_email(call: &Call, id: CustomerId) -> Result<PrivacyExport, Problem> {
+    let records = Records { customers: vec![id], ..Records::default() };
+    Ok(export(call, records, Mentions::default()).await?.value)
+}
+
+async fn export(
+    call: &Call,
+    records: Records,
+    mentions: Mentions,
+) -> Result<ReadResult<PrivacyExport>, Problem> {
+    let Records { email, customers: ids, guest_orders, has_more_orders } = records;
     if has_more_orders || mentions.has_more {
         return Err(too_many());
     }
@@ -102,11 +120,13 @@ pub async fn export_person(
                 withdrawals.push(own_data::without_order(withdrawals::view_of(view, entry, now)?));
             }
         }
-        let drafts = drafts::of_person(view, &ids, Some(&email))?.into_iter();
+        // Other people's drafts may lack an address too.
+        let address = (!email.is_empty()).then_some(email.as_str());
+        let drafts = drafts::of_person(view, &ids, address)?.into_iter();
         let drafts =
             drafts.map(|(id, draft)| own_data::draft(draft_view(&asking, view, id, draft))).collect();
         let mut checkouts = Vec::new();
-        for id in cart::queries::of_person(view, &ids, Some(&email))? {
+        for id in cart::queries::of_person(view, &ids, address)? {
             let fields = CheckoutState::of(view, id)?.input.into_inner().fields;
             checkouts.extend((!fields.is_empty()).then_some(Private(fields)));
         }
@@ -129,10 +149,7 @@ pub async fn export_person(
 }
 
 /// Returns all data about a customer, with all their orders.
-///
-/// # Errors
-/// `limit_reached`, and as [`export_customer`].
-pub async fn whole_customer(call: &Call, id: CustomerId) -> Result<CustomerExport, Problem> {
+async fn whole_customer(call: &Call, id: CustomerId) -> Result<CustomerExport, Problem> {
     let page = |cursor| export_customer(call, id, ExportQuery { limit: Limit::new(BATCH_SIZE), cursor });
     let mut whole = page(None).await?.value;
     while let Some(cursor) = whole.orders.next_cursor.take() {

@@ -8,7 +8,7 @@ use shop::user::{Scope, normalize_email};
 use shop::{Code, Private};
 use shopnode_api_types::user::{CustomersQuery, PrivacyRequest};
 use shopnode_app::customer::erase_customer;
-use shopnode_app::customer::privacy::{erase_person, export_person, overview, whole_customer};
+use shopnode_app::customer::privacy::{erase_person, export_person, export_without_email, overview};
 use shopnode_app::lists::list_customers;
 use shopnode_gateway::{PathId, Problem};
 
@@ -65,7 +65,7 @@ pub async fn export(page: Page) -> Result<Response, Problem> {
 
 /// Exports a customer who has no email address to look up.
 pub async fn export_by_id(page: Page, PathId(id): PathId<CustomerId>) -> Result<Response, Problem> {
-    download(serde_json::to_string_pretty(&whole_customer(&page.call, id).await?))
+    download(serde_json::to_string_pretty(&export_without_email(&page.call, id).await?))
 }
 
 fn download(text: serde_json::Result<String>) -> Result<Response, Problem> {

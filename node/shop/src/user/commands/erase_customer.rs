@@ -34,7 +34,7 @@ impl Execute for EraseCustomer {
         let owner = customer.owner;
         if let Some(personal) = customer.personal.take() {
             // An API client can give its customers any address, which must not reach the carts of others.
-            let email = owner.is_none().then_some(personal.reveal().email.as_str());
+            let email = personal.reveal().email_address().filter(|_| owner.is_none()).map(String::as_str);
             crate::cart::erase_of_customer(ctx, self.id, email)?;
             relist(ctx.tx, self.id, Some(&personal), None)?;
             order::drafts::erase(ctx.tx, self.id)?;
