@@ -3,12 +3,13 @@
 use serde_json::Value;
 use shop::Code;
 use shop::order::queries::list_of_owner;
-use shop::order::{Order, Status};
 use shop::user::UpdateCustomer;
+use shop::version::ERASED_MENTIONS_SINCE;
 use shopnode_api_types::user::patch_customer;
 use shopnode_gateway::{Call, CommandResult, Problem, optional_revision};
 
 use super::email::require_recent_sign_in;
+use super::privacy::{awaits_shipment, erase_other_roles};
 use super::{current_customer, erase_customer, load_customer};
 use crate::invoices::retention::Erased;
 
@@ -44,15 +45,18 @@ pub async fn update_details(
 pub async fn erase_account(call: &Call) -> Result<Erased, Problem> {
     require_recent_sign_in(call)?;
     let id = current_customer(call)?;
-    let waits =
-        |order: &Order| matches!(order.status, Status::PendingPayment | Status::Open) && !order.all_shipped();
     let newest =
         call.read(move |view| Ok(list_of_owner(view, None, Some(id), true, None, ORDERS_CHECKED)?)).await?;
-    if newest.value.items.iter().any(|(_, order)| waits(order)) {
+    if newest.value.items.iter().any(|(_, order)| awaits_shipment(order)) {
         let detail = "an order has not been shipped yet, and would lose its address: cancel it, or wait until it is shipped";
         return Err(Problem::new(Code::Conflict, detail));
     }
-    erase_customer(call, id, None).await
+    if call.app.health.active_version() < ERASED_MENTIONS_SINCE {
+        return erase_customer(call, id, None).await;
+    }
+    // The account goes last, so that the customer can repeat a request that stops half-way.
+    let invoices_kept_until = erase_other_roles(call, id).await?;
+    Ok(Erased { invoices_kept_until, ..erase_customer(call, id, None).await? })
 }
 
 /// Executes a change of the customer. The record must still have the revision in `If-Match`, or without that field the revision

@@ -3,7 +3,7 @@
 use shop::calendar::Date;
 use shop::cart::{self, CheckoutState, EraseCarts};
 use shop::ids::{CustomerId, OrderId};
-use shop::order::{self, DeleteDraft, EraseOrders, drafts};
+use shop::order::{self, DeleteDraft, EraseOrders, Order, Status, drafts};
 use shop::payment::gift_card_details;
 use shop::user::{self, EraseMentions, Filter, Mention, Scope, normalize_email};
 use shop::version::ERASED_MENTIONS_SINCE;
@@ -19,7 +19,7 @@ use shopnode_sql::{Lane, lists};
 
 use super::export::{export_customer, invoices_of};
 use super::mentions::Mentions;
-use super::{erase_customer, own_data};
+use super::{erase_customer, load_customer, own_data};
 use crate::drafts::draft_view;
 use crate::imports::erasure::{erase_previews, personal_previews};
 use crate::invoices::retention::invoices_kept_until;
@@ -236,8 +236,7 @@ pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasur
     // This comes last, so that it finds only what the person's own records have not taken with them.
     let mentions = erase_mentions(&call.linearizable(), &email, is_upgraded).await?;
     if has_more_orders || mentions.has_more {
-        let detail = "this address has too many orders to erase in one request: repeat it to erase the rest";
-        return Err(Problem::new(Code::OutcomeUnknown, detail).retry_after(1));
+        return Err(more_to_erase());
     }
     Ok(Erasure {
         customers: customers.len() as u64,
@@ -246,6 +245,55 @@ pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasur
         other_records: Some(mentions.count() as u64).filter(|count| *count > 0),
         invoices_kept_until: kept_until.map(|day| day.to_string()),
     })
+}
+
+pub(super) fn awaits_shipment(order: &Order) -> bool {
+    matches!(order.status, Status::PendingPayment | Status::Open) && !order.all_shipped()
+}
+
+/// Erases what a signed-in customer's proven address has outside of accounts. Returns the last day on which invoices name them.
+pub(super) async fn erase_other_roles(call: &Call, id: CustomerId) -> Result<Option<Date>, Problem> {
+    let request = PrivacyRequest { email: Private(load_customer(call, id).await?.1.email) };
+    let Records { email, guest_orders, has_more_orders, .. } = Records::find(call, request).await?;
+    if has_more_orders {
+        return Err(Problem::new(
+            Code::LimitReached,
+            "this address has too many orders: ask the shop to erase your data",
+        ));
+    }
+    let kept_until = invoices_kept_until(call, vec![id], guest_orders.clone()).await?;
+    for some in guest_orders.chunks(BATCH_SIZE.into()) {
+        let some = some.to_vec();
+        // Anybody can order with any address. Such an order must neither block the erasure nor lose its delivery.
+        let finished = call.read(move |view| {
+            let mut orders = Vec::new();
+            for id in some {
+                if order::queries::get(view, id)?.is_some_and(|order| !awaits_shipment(&order)) {
+                    orders.push(id);
+                }
+            }
+            Ok(orders)
+        });
+        let orders = finished.await?.value;
+        if !orders.is_empty() {
+            call.execute_further(EraseOrders { orders }).await?;
+        }
+    }
+    erase_carts(call, email.clone()).await?;
+    let address = email.clone();
+    let drafts = call.read(move |view| Ok(drafts::of_person(view, &[], Some(&address))?)).await?.value;
+    for (draft, _) in drafts {
+        call.execute_further(EraseMentions::new(&email, vec![Mention::Draft(draft)])).await?;
+    }
+    if erase_mentions(&call.linearizable(), &email, true).await?.has_more {
+        return Err(more_to_erase());
+    }
+    Ok(kept_until)
+}
+
+fn more_to_erase() -> Problem {
+    let detail = "this address has too many orders to erase in one request: repeat it to erase the rest";
+    Problem::new(Code::OutcomeUnknown, detail).retry_after(1)
 }
 
 /// Returns what it has erased.

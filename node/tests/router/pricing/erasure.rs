@@ -150,6 +150,18 @@ async fn no_response_and_no_stored_byte_names_an_erased_person() {
 }
 
 #[tokio::test]
+async fn erasing_one_s_own_account_reaches_gift_cards() {
+    let shop = Shop::open(harness(), "EUR", &[(1000, 1)]).await;
+    let lines = presents(&shop).await;
+    shop.place(json!({"email": ADA, "lines": lines})).await.expect(201);
+    let session = browser(&shop.harness, GRACE).await;
+    let erased =
+        shop.harness.call("DELETE /store/v1/me", &[&session, "sec-fetch-site: same-origin"], "").await;
+    assert_eq!(erased.status, 204, "{}", erased.text);
+    assert_eq!(stored_copies(&shop), BTreeSet::new());
+}
+
+#[tokio::test]
 async fn an_export_has_the_person_s_data_and_nobody_else_s() {
     let (shop, ids) = shop_with_grace().await;
     let ada = shop.get(&format!("/admin/v1/privacy/export?email={ADA}")).await.to_string();
