@@ -8,8 +8,8 @@ use shop::catalog::Slug;
 use shop::input::{self, refused};
 use shop::job::JobError;
 use shop::rejection::Rejection;
-use shopnode_api_types::pricing::ShopZone;
 use shop::user::{ascii_email, normalize_email};
+use shopnode_api_types::pricing::ShopZone;
 use shopnode_api_types::storefront::redirect_key;
 
 use super::{ContentKind, customers, error, orders};

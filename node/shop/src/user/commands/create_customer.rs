@@ -11,8 +11,7 @@ use crate::tables::Present;
 use crate::user::customer::relist;
 use crate::user::{
     Customer, Customers, CustomersByEmail, CustomersByOwner, Event, Outcome, Personal, UnprovenCustomers,
-    by_phone,
-    holder_of,
+    by_phone, holder_of,
 };
 use crate::version::{SIGN_IN_SINCE, UNVERIFIED_ACCOUNTS_SINCE};
 
