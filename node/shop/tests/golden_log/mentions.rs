@@ -19,6 +19,7 @@ pub fn play() -> Vec<Entry> {
     let mut player = Player::new();
     set_up(&mut player);
     fill(&mut player);
+    player.sender = Some((shop::Actor::System, None));
     player.ok(RaiseActiveVersion { to: 8, program: "0.8.0".into() });
     player.ok(RaiseActiveVersion { to: 9, program: "0.9.0".into() });
     for email in [UNICODE, "bo@bücher.example", "bo@xn--bcher-kva.example"] {
