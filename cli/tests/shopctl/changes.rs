@@ -182,7 +182,7 @@ fn numbers_names_and_dates_reach_the_shop() {
         ("order list --max-total 1250JPY", "currency=JPY"),
         ("order list --sort -total", "sort=-total"),
         ("product list --low-stock", "low_stock=true"),
-        ("product list --tag new --out-of-stock", "tag=new&out_of_stock=true"),
+        ("product list --tag new --out-of-stock", "out_of_stock=true&tag=new"),
         ("stock list --low --count", "count=true"),
         ("audit --since 2027-01-31T09:00:00+01:00", "2027-01-31T08%3A00%3A00.000Z"),
     ] {
