@@ -9,7 +9,7 @@ use shop::order::ExpireOrder;
 use super::{Browser, Shop, between, euros, has};
 use crate::pages::mailed_code;
 
-const ONLINE: (&str, &str) = ("payment", "sandbox:checkout");
+const ONLINE: (&str, &str) = ("payment", "stripe:checkout");
 const EMPTY: &str = "Your cart is empty";
 const ONE_UNIT: &str = "name=\"quantity\" value=\"1\"";
 
