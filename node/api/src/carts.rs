@@ -2,6 +2,7 @@
 
 use axum::response::Response;
 use http::StatusCode;
+use shopnode_api_types::user::AddressWarning;
 use shopnode_app::carts::{
     ChangedCart, add_to_cart, create_cart, find_cart, place_cart, remove_item, replace_items, update_item,
 };
@@ -33,7 +34,10 @@ pub fn routes(api: &mut Api) {
         changed(&remove_item(&call, cart, item).await?, StatusCode::OK)
     });
     api.add(op::PlaceCart, async |call, (id, body)| {
-        placed(&call, &place_cart(&call, id, body.value, body.fingerprint).await?)
+        let input = body.value;
+        let warnings =
+            AddressWarning::of_request(input.shipping_address.as_ref(), input.billing_address.as_ref());
+        placed(&call, &place_cart(&call, id, input, body.fingerprint).await?, warnings)
     });
 }
 

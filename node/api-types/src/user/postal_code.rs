@@ -10,6 +10,7 @@ use std::sync::{LazyLock, OnceLock};
 
 use regex_lite::Regex;
 use serde::{Deserialize, Serialize};
+use shop::Private;
 use shop::order::Personal;
 use shop::pricing::Area;
 use shop::user::Address;
@@ -103,9 +104,18 @@ impl AddressWarning {
     }
 
     pub fn of_order(personal: &Personal) -> Vec<Self> {
-        [("/shipping_address", &personal.shipping_address), ("/billing_address", &personal.billing_address)]
+        Self::of_both(personal.shipping_address.as_ref(), personal.billing_address.as_ref())
+    }
+
+    /// Checks the request that places an order, because the command's outcome has no addresses.
+    pub fn of_request(shipping: Option<&Private<Address>>, billing: Option<&Private<Address>>) -> Vec<Self> {
+        Self::of_both(shipping.map(Private::reveal), billing.map(Private::reveal))
+    }
+
+    fn of_both(shipping: Option<&Address>, billing: Option<&Address>) -> Vec<Self> {
+        [("/shipping_address", shipping), ("/billing_address", billing)]
             .into_iter()
-            .filter_map(|(pointer, address)| Self::of(pointer, address.as_ref()?))
+            .filter_map(|(pointer, address)| Self::of(pointer, address?))
             .collect()
     }
 

@@ -9,6 +9,7 @@ mod return_page;
 mod shipping;
 mod store;
 
+use shopnode_api_types::user::AddressWarning;
 use shopnode_app::orders::new_order_view;
 use shopnode_gateway::{Call, CommandResult, Problem};
 
@@ -26,7 +27,12 @@ pub fn routes(api: &mut Api) {
 }
 
 /// Responds with 201 with the new order.
-pub(super) fn placed(call: &Call, done: &CommandResult) -> Result<axum::response::Response, Problem> {
-    let view = new_order_view(call, done)?;
+pub(super) fn placed(
+    call: &Call,
+    done: &CommandResult,
+    warnings: Vec<AddressWarning>,
+) -> Result<axum::response::Response, Problem> {
+    let mut view = new_order_view(call, done)?;
+    view.address_warnings = warnings;
     done.created(&format!("/store/v1/orders/{}", view.id), &view)
 }

@@ -7,6 +7,7 @@ use shop::user::Scope;
 use shop::{Code, Outcome, payment};
 use shopnode_api_types::order::{OrderView, OwnOrdersQuery};
 use shopnode_api_types::payment::AttemptView;
+use shopnode_api_types::user::AddressWarning;
 use shopnode_api_types::{Cursor, Page, Sort};
 use shopnode_app::orders::{VisibleOrder, cancel_order, find_order, order_of, pay_order, place_order};
 use shopnode_gateway::{Call, Problem, unexpected};
@@ -17,7 +18,10 @@ use crate::adapter::Api;
 
 pub fn routes(api: &mut Api) {
     api.add(op::PlaceOrder, async |call, body| {
-        placed(&call, &place_order(&call, body.value, body.fingerprint).await?)
+        let input = body.value;
+        let warnings =
+            AddressWarning::of_request(input.shipping_address.as_ref(), input.billing_address.as_ref());
+        placed(&call, &place_order(&call, input, body.fingerprint).await?, warnings)
     });
     api.add(op::ListOwnOrders, list);
     api.add(op::GetOwnOrder, async |call, id| {

@@ -88,4 +88,13 @@ async fn the_api_only_warns_of_a_wrong_postal_code() {
         assert_eq!(warning["code"], "postal_code_region_mismatch", "{accepted}");
         assert_eq!(warning["pointer"], "/shipping_address/postal_code");
     }
+
+    let items = json!({"currency": "EUR", "items": lines}).to_string();
+    let cart = shop.harness.call("POST /store/v1/carts", &[], &items).await.expect(201);
+    let token = format!("shopnode-cart-token: {}", cart["cart_token"].as_str().unwrap());
+    let headers = [token.as_str(), "idempotency-key: 6f1c0b52-8d3e-4a79-b2c4-91e07a5d3f68"];
+    let place = format!("POST /store/v1/carts/{}/place", cart["id"].as_str().unwrap());
+    let buyer = json!({"email": "ada@example.com", "shipping_address": address, "billing_address": address});
+    let placed = shop.harness.call(&place, &headers, &buyer.to_string()).await.expect(201);
+    assert_eq!(placed["address_warnings"][1]["pointer"], "/billing_address/postal_code", "{placed}");
 }
