@@ -11,6 +11,10 @@ use crate::response::local_path;
 /// Returns where a path that has no route leads.
 pub fn target(visit: &Visit, uri: &Uri) -> Option<String> {
     let segments = Vec::from_iter(visit.path.split('/').skip(1));
+    // The account's paths have no prefix for the language.
+    let language = |separator: char| {
+        visit.frame.root.strip_prefix('/').map(|tag| format!("{separator}language={tag}")).unwrap_or_default()
+    };
     Some(match segments[..] {
         // One form signs in and creates an account, and there is no password to recover.
         ["account", "login" | "register" | "recover" | "reset" | "activate", ..]
@@ -18,12 +22,12 @@ pub fn target(visit: &Visit, uri: &Uri) -> Option<String> {
             let next =
                 ["return_url", "return_to", "checkout_url"].into_iter().find_map(|name| parameter(uri, name));
             match next.as_deref().and_then(local_path) {
-                Some(next) => format!("/login?next={}", encoded(next)),
-                None => "/login".to_owned(),
+                Some(next) => format!("/login?next={}{}", encoded(next), language('&')),
+                None => format!("/login{}", language('?')),
             }
         }
         // Another site's link must not sign anybody out, so it leads to the button.
-        ["account"] | ["account", "logout"] => "/account".to_owned(),
+        ["account"] | ["account", "logout"] => format!("/account{}", language('?')),
         ["account", "addresses"] => "/account/addresses".to_owned(),
         ["account", "orders", ..] => "/account/orders".to_owned(),
         // As in "Filter collections by tag" on shopify.dev.

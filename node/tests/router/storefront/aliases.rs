@@ -11,10 +11,11 @@ async fn shopifys_account_links_lead_to_the_sign_in() {
         ("/account/login", "/login"),
         ("/account/login?return_url=%2Fcart", "/login?next=%2Fcart"),
         ("/account/login?return_url=//other.example", "/login"),
-        ("/de/account/register", "/login"),
+        ("/de/account/register", "/login?language=de"),
+        ("/de/account/login?return_url=%2Fcart", "/login?next=%2Fcart&language=de"),
         ("/account/reset/1/abc", "/login"),
         ("/account/logout", "/account"),
-        ("/de/account", "/account"),
+        ("/de/account", "/account?language=de"),
     ] {
         assert_eq!(shop.browser().get(path).await.header("location"), target, "{path}");
     }
