@@ -334,6 +334,11 @@ def go_back_and_transfer(shopper: Shopper) -> None:
     shopper.arrive("Your order is waiting for payment")
     shopper.open("/cart")
     page.get_by_role("link", name="Check out").click()
+    page.wait_for_url("**/checkout")
+    with page.expect_response("**/checkout/save"):
+        page.locator("#line1").fill("Still typing 1")
+    page.reload()
+    expect(page.locator("#line1")).to_have_value("Still typing 1")
     shopper.button("Back to cart").click()
     shopper.arrive("Cart")
     # All five clicks come before the first response.

@@ -184,10 +184,13 @@ checkout?.addEventListener("input", ({ target }) => /** @type {Element} */ (targ
 
 // The shop keeps the input with the cart. Autofill changes many fields at once.
 let saving = 0;
-checkout?.addEventListener("change", () => {
-  clearTimeout(saving);
-  saving = setTimeout(() => navigator.sendBeacon(`${checkout.action}/save`, fields(checkout)));
-});
+// A reload sends no `change` for the field that has the focus, so a pause in typing saves too.
+for (const [type, delay] of Object.entries({ change: 0, input: 1000 })) {
+  checkout?.addEventListener(type, () => {
+    clearTimeout(saving);
+    saving = setTimeout(() => navigator.sendBeacon(`${checkout.action}/save`, fields(checkout)), delay);
+  });
+}
 
 const loadList = latest();
 
