@@ -3,6 +3,8 @@
 //! The node stores nothing: the sign-in page carries the request's body, sealed, in a hidden field. That body has the form's
 //! idempotency key, so it takes effect once, however often it comes back.
 
+use std::borrow::Cow;
+
 use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, Request, State};
 use axum::middleware::{Next, from_fn_with_state};
@@ -12,6 +14,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::StatusCode;
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderValue, WWW_AUTHENTICATE};
 use http::request::Parts;
+use percent_encoding::percent_decode;
 use serde::{Deserialize, Serialize};
 use shop::Code;
 use shop::staff::SESSION_MILLIS;
@@ -60,7 +63,8 @@ impl Held {
     /// Reads the form of the sign-in page. Returns the held form, and the other fields.
     pub fn open<'a>(call: &Call, body: &'a [u8]) -> Option<(Held, &'a [u8])> {
         let mut fields = body.strip_prefix(FIELD)?.splitn(2, |byte| *byte == b'&');
-        let plain = call.app.keys.seal.open(PLACE, &URL_SAFE_NO_PAD.decode(fields.next()?).ok()?).ok()?;
+        let sealed: Cow<'_, [u8]> = percent_decode(fields.next()?).into();
+        let plain = call.app.keys.seal.open(PLACE, &URL_SAFE_NO_PAD.decode(sealed).ok()?).ok()?;
         let mut lines = plain.splitn(2, |byte| *byte == b'\n');
         let mut held: Held = serde_json::from_slice(lines.next()?).ok()?;
         held.body = Bytes::copy_from_slice(lines.next()?);
