@@ -226,6 +226,8 @@ async fn the_printed_link_signs_in_to_the_console_every_time() -> Result<()> {
         anyhow::ensure!(response.status() == 303, "{}", response.text().await?);
         assert_eq!(response.headers()["location"], format!("{}/console", dev.node().http));
         let cookie = response.headers()["set-cookie"].to_str()?.split(';').next().context("a cookie")?;
+        let device = response.headers().get_all("set-cookie").iter().nth(1).context("the device's cookie")?;
+        assert!(device.to_str()?.starts_with("__Host-staff-device="));
         let me = browser.get(format!("{}/admin/v1/staff/me", dev.node().http)).header("Cookie", cookie);
         assert_eq!(me.send().await?.status(), 200);
     }

@@ -12,13 +12,13 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, HOST, SET_COOKIE};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::{IntoResponse, Redirect, Response};
+use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
 use axum::routing::get;
-use serde_json::json;
+use serde_json::{Value, json};
 use shop::staff::{OWNER, SESSION_MILLIS};
 use shopnode_auth::totp;
 use shopnode_base::clock::{random, wall_us};
-use shopnode_gateway::cookies::{STAFF, set_cookie};
+use shopnode_gateway::cookies::{STAFF, STAFF_DEVICE, set_cookie};
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 use tokio_util::task::AbortOnDropHandle;
@@ -26,6 +26,8 @@ use tokio_util::task::AbortOnDropHandle;
 use super::api::{Api, text};
 
 const EMAIL: &str = "developer@example.com";
+/// The device's cookie outlasts the session, because the console holds a form only for a browser that it knows.
+const DEVICE_COOKIE_S: u64 = 30 * 24 * 60 * 60;
 
 /// The server behind the link. Dropping it stops the server.
 pub struct ConsoleLink {
@@ -63,15 +65,22 @@ async fn visit(State(state): State<Arc<(IpAddr, Mutex<Member>)>>, headers: Heade
     let signed_in = async {
         let mut member = member.lock().await;
         let (api, node) = member.api.ready_node().await?;
-        let token = member.sign_in(&api).await?;
-        let cookie = set_cookie(STAFF, &token, SESSION_MILLIS / 1_000)
-            .map_err(|_| anyhow!("the token is not a cookie"))?;
+        let session = member.sign_in(&api).await?;
+        let mut cookies = Vec::new();
+        for (name, pointer, seconds) in [
+            (STAFF, "/session_token", SESSION_MILLIS / 1_000),
+            (STAFF_DEVICE, "/device_token", DEVICE_COOKIE_S),
+        ] {
+            let cookie = set_cookie(name, text(&session, pointer)?, seconds)
+                .map_err(|_| anyhow!("the token is not a cookie"))?;
+            cookies.push((SET_COOKIE, cookie));
+        }
         // The cookie belongs to the host name that the browser used.
         let console = match headers.get(HOST).is_some_and(|host| host.as_bytes().starts_with(b"localhost:")) {
             true => format!("http://localhost:{}/console", node.port()),
             false => format!("http://{}/console", SocketAddr::new(*ip, node.port())),
         };
-        anyhow::Ok(([(SET_COOKIE, cookie)], [(CACHE_CONTROL, "no-store")], Redirect::to(&console)))
+        anyhow::Ok((AppendHeaders(cookies), [(CACHE_CONTROL, "no-store")], Redirect::to(&console)))
     };
     match signed_in.await {
         Ok(response) => response.into_response(),
@@ -82,15 +91,15 @@ async fn visit(State(state): State<Arc<(IpAddr, Mutex<Member>)>>, headers: Heade
 }
 
 impl Member {
-    /// Returns the token of a new session.
-    async fn sign_in(&mut self, api: &Api) -> Result<String> {
+    /// Returns a new session with its tokens.
+    async fn sign_in(&mut self, api: &Api) -> Result<Value> {
         // A one-time password could be used only once in 30 seconds.
         if let Some(code) = self.recovery_codes.pop() {
             let credentials =
                 json!({"email": EMAIL, "password": self.password, "code": code, "wants_token": true});
             // This fails if the user has changed the member's credentials.
             if let Ok(session) = api.anonymous().post("/admin/v1/session", &credentials).await {
-                return Ok(text(&session, "/session_token")?.to_owned());
+                return Ok(session);
             }
         }
         let known = api.get(&format!("/admin/v1/staff?email={EMAIL}")).await?;
@@ -108,7 +117,7 @@ impl Member {
             json!({"invitation": link, "password": self.password, "code": code, "wants_token": true});
         let joined = api.put(path, &accepted).await?;
         self.recovery_codes = serde_json::from_value(joined["recovery_codes"].clone())?;
-        Ok(text(&joined, "/session/session_token")?.to_owned())
+        Ok(joined["session"].clone())
     }
 }
 
