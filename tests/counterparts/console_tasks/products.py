@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from browser import SHOP
-from merchant import Merchant, api, task
+from merchant import UNFINISHED, Merchant, api, task
 from playwright.sync_api import expect
 
 PASTE = """(field, text) => {
@@ -149,6 +149,7 @@ def schedule_a_sale(merchant: Merchant) -> None:
     merchant.start()
     merchant.click("Products")
     merchant.click(f"Select {name}")
+    assert not merchant.page.locator(".bulk").evaluate(UNFINISHED)
     merchant.click("Schedule a sale")
     merchant.send("Schedule sale", {"Name of the sale": "Winter Sale", "Reduction": "25", "Starts": "2099-01-02T00:00"})
     (rule,) = api("GET", f"/admin/v1/products/{name}")["variants"][0]["details"]["price_rules"]
