@@ -4,6 +4,8 @@ use axum::response::Response;
 use serde_json::{Value, json};
 use shop::catalog::{self, DeleteCategory, ProductsByCategory, Slug, categories, category};
 use shop::ids::ProductId;
+use shop::pricing::promotion::references::excluding;
+use shop::version::WHOLE_COLLECTIONS_SINCE;
 use shop::{Code, Outcome};
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, ProductsQuery, SearchQuery};
 use shopnode_api_types::{Limit, from_value};
@@ -85,8 +87,14 @@ async fn screen(
         let assigned = page.call.app.read_now(|view| {
             Ok(view.scan(Span::<ProductsByCategory>::prefix(slug)).next().transpose()?.is_some())
         })?;
+        let (app, wanted) = (&page.call.app, slug.clone());
+        let (now, is_checked) = (app.clock.now(), app.health.active_version() >= WHOLE_COLLECTIONS_SINCE);
+        // If the search fails, the form must still open. The deletion then reports the failure.
+        let excluded = app
+            .read_local(move |view| Ok(is_checked && matches!(excluding(view, &wanted, now), Ok(Some(_)))))
+            .await?;
         content = json!({
-            "has_assigned": assigned.value,
+            "has_assigned": assigned.value, "is_excluded": excluded.value,
             "collection": {"slug": slug, "title": collection.title, "revision": collection.revision},
             "record": record(page, &collection), "members": members,
             "window": {"from": shown.start, "to": shown.end, "count": picked.len(), "size": MAX_SHOWN},

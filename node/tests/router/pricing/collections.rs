@@ -35,6 +35,8 @@ async fn a_discount_works_with_every_kind_of_collection() {
     assert!(form.contains("value=\"chosen\""), "{form}");
 
     shop.promote("half", half("excluded")).await;
+    let page = shop.harness.admin("GET /console/collections/chosen", &[], "").await.text;
+    assert!(page.contains("while a discount excludes it") && !page.contains("Delete collection"), "{page}");
     shop.harness.admin("DELETE /admin/v1/categories/chosen", &["if-match: *"], "").await.expect(409);
     assert_eq!(due(&shop.quote(json!({})).await).1, 1050);
 }

@@ -5,7 +5,7 @@ pub mod codes;
 mod conditions;
 mod discount;
 mod model;
-pub(crate) mod references;
+pub mod references;
 pub mod uses;
 
 pub use model::{

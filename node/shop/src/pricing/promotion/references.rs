@@ -8,7 +8,7 @@ use super::{Promotion, Promotions};
 use crate::catalog::{Sku, Slug};
 use crate::pricing::rules;
 use crate::version::{SKU_CHANGES_SINCE, WHOLE_COLLECTIONS_SINCE};
-use crate::{Code, Ctx, Halt, Rejection};
+use crate::{Code, Ctx, Halt, Rejection, Timestamp};
 
 /// Promotions have no index by what they name.
 const MAX_SEARCHED: usize = 100_000;
@@ -57,14 +57,21 @@ pub(crate) fn keep_excluded(ctx: &Ctx<'_, '_>, category: &Slug) -> Result<(), Ha
     if ctx.active_version < WHOLE_COLLECTIONS_SINCE {
         return Ok(());
     }
-    let excludes_it = |promotion: &Promotion| {
-        promotion.excluded.categories.contains(category)
-            && promotion.until.is_none_or(|until| ctx.now < until)
-    };
-    let Some(Promotion { name, .. }) = find(&*ctx.tx, &excludes_it)?.pop() else { return Ok(()) };
+    let Some(Promotion { name, .. }) = excluding(&*ctx.tx, category, ctx.now)? else { return Ok(()) };
     let detail =
         format!("the discount \"{name}\" excludes this collection: change or delete the discount first");
     Err(Rejection::new(Code::Conflict, detail).into())
+}
+
+/// Returns a promotion that excludes the category and has not ended.
+///
+/// # Errors
+/// `limit_reached` if there are too many promotions to check, and when the state cannot be read.
+pub fn excluding(read: &dyn ReadBytes, category: &Slug, now: Timestamp) -> Result<Option<Promotion>, Halt> {
+    let excludes_it = |promotion: &Promotion| {
+        promotion.excluded.categories.contains(category) && promotion.until.is_none_or(|until| now < until)
+    };
+    Ok(find(read, &excludes_it)?.pop())
 }
 
 fn find(read: &dyn ReadBytes, is_wanted: &dyn Fn(&Promotion) -> bool) -> Result<Vec<Promotion>, Halt> {
