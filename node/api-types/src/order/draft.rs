@@ -61,7 +61,9 @@ impl DraftInput {
         for at in 0..lines.len().min(MAX_LINES) {
             let pointer = item("/lines", at);
             read_line(&mut checks, &pointer, &mut lines[at], currency);
-            if lines[at].sku.is_some() && lines[..at].iter().any(|earlier| earlier.sku == lines[at].sku) {
+            let DraftLine { sku, recipient, .. } = &lines[at];
+            let is_same = |earlier: &DraftLine| earlier.sku == *sku && earlier.recipient == *recipient;
+            if sku.is_some() && lines[..at].iter().any(is_same) {
                 checks.fail(
                     format!("{pointer}/sku"),
                     "an earlier line has this product: raise its quantity instead",

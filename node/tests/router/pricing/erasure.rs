@@ -150,6 +150,16 @@ async fn no_response_and_no_stored_byte_names_an_erased_person() {
 }
 
 #[tokio::test]
+async fn a_draft_has_one_line_for_each_recipient() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let cards = presents(&shop).await;
+    let draft = |other: usize| json!({"currency": "EUR", "email": ADA, "lines": [cards[1], cards[other]]});
+    shop.send("POST /admin/v1/drafts", draft(1)).await.expect(422);
+    let saved = shop.send("POST /admin/v1/drafts", draft(2)).await.expect(201);
+    assert_eq!(each(&saved["content"]["lines"], "/recipient/name"), json!(["Grace Hopper", "Alan Turing"]));
+}
+
+#[tokio::test]
 async fn erasing_one_s_own_account_reaches_gift_cards() {
     let shop = Shop::open(harness(), "EUR", &[(1000, 1)]).await;
     let lines = presents(&shop).await;
