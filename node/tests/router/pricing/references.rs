@@ -72,12 +72,15 @@ async fn carts_drafts_and_earlier_prices_follow_although_another_product_takes_t
         shop.send("POST /store/v1/carts", json!({"currency": "EUR", "items": shop.lines})).await.expect(201);
     let draft =
         shop.send("POST /admin/v1/drafts", json!({"currency": "EUR", "lines": shop.lines})).await.expect(201);
-    let before = shop.send(VARIANT, json!({"prices": [eur(800)]})).await.expect(200);
+    let reduced = json!({"prices": [eur(800)], "details": {"compare_at": [eur(2000)]}});
+    let before = shop.send(VARIANT, reduced).await.expect(200);
     shop.change(VARIANT, json!({"sku": "NEW"})).await;
     let other =
         json!({"title": "Other", "status": "published", "variants": [{"sku": "S0", "prices": [eur(1)]}]});
     shop.change("POST /admin/v1/products", other).await;
-    assert_eq!(shop.get(&format!("/store/v1/carts/{}", id(&cart))).await["items"][0]["sku"], "NEW");
+    let token = format!("shopnode-cart-token: {}", cart["cart_token"].as_str().unwrap());
+    let cart = shop.harness.call(&format!("GET /store/v1/carts/{}", id(&cart)), &[&token], "").await;
+    assert_eq!(cart.expect(200)["items"][0]["sku"], "NEW");
     assert_eq!(
         shop.get(&format!("/admin/v1/drafts/{}", id(&draft))).await["content"]["lines"][0]["sku"],
         "NEW"
