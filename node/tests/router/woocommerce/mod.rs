@@ -7,6 +7,13 @@ use shopnode_base::clock::random;
 use super::commerce::{end_of, selling};
 use crate::Harness;
 
+/// The harness starts at the oldest active version, which stores no weights, price rules, metadata or parents.
+async fn upgraded() -> Harness {
+    let shop = selling().await;
+    shop.core.active_version.store(shop::version::VERSIONS.most, std::sync::atomic::Ordering::Relaxed);
+    shop
+}
+
 async fn send(shop: &Harness, file: &str) -> Value {
     let request = http::Request::post("/admin/v1/imports")
         .header("host", "shop.example")
@@ -28,7 +35,7 @@ async fn import(shop: &Harness, file: &str) -> Value {
 }
 
 async fn shop_with(file: &str) -> (Harness, Value) {
-    let shop = selling().await;
+    let shop = upgraded().await;
     let job = import(&shop, file).await;
     (shop, job)
 }
@@ -192,7 +199,7 @@ async fn in_stock_without_a_quantity_is_for_sale() {
 
 #[tokio::test]
 async fn a_sale_keeps_its_dates() {
-    let (shop, file) = (selling().await, include_str!("woo-sale-dates.csv"));
+    let (shop, file) = (upgraded().await, include_str!("woo-sale-dates.csv"));
     shop.admin("PATCH /admin/v1/settings", &["if-match: *"], r#"{"time_zone": "Asia/Tokyo"}"#)
         .await
         .expect(200);
