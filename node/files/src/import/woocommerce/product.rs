@@ -13,15 +13,25 @@ use super::{Cells, Converted, Source};
 use crate::import::columns::{Column, OPTIONS};
 use crate::import::truth;
 
+/// The cells that decide whether a row is for sale, with their values besides yes and no.
+const FLAGS: [(Field, &[&str], &str); 2] = [
+    (Field::Published, &["-1", "2"], "expected 1, 0, -1 or 2"),
+    (Field::InStock, &["backorder"], "expected 1, 0 or backorder"),
+];
+
 impl Converted {
     pub(super) fn add_product(&mut self, family: &Family<'_>, handle: &str) {
         let product = family.product;
         if family.name.is_empty() {
             return self.fail(product.number, Field::Name.name(), "this cell must not be empty");
         }
-        let published = product.text(Field::Published);
-        if truth(published).is_none() && !["", "-1", "2"].contains(&published) {
-            return self.fail(product.number, Field::Published.name(), "expected 1, 0, -1 or 2");
+        for line in std::iter::once(product).chain(family.variations.iter().copied()) {
+            for (field, others, expected) in FLAGS {
+                let text = line.text(field);
+                if !text.is_empty() && truth(text).is_none() && !others.contains(&text) {
+                    return self.fail(line.number, field.name(), refused(text, expected));
+                }
+            }
         }
         let (options, variants) = if product.is("variable") {
             let Some(found) = self.variants(family) else { return };
