@@ -226,3 +226,9 @@ async fn every_dropped_value_is_named() {
     says(&job, "unused columns: Purchase note");
     assert_eq!(titled(&shop, "Pen").await["status"], "draft");
 }
+
+#[tokio::test]
+async fn a_known_column_does_not_stand_in_for_a_missing_one() {
+    let file = include_str!("woo-german.csv").replacen(",Name,", ",", 1);
+    says(&send(&upgraded().await, &file).await["errors"], "the column Name was not found");
+}

@@ -101,8 +101,11 @@ impl Layout {
             .zip(&usual)
             .all(|(named, usual)| named.is_none() || usual.is_none() || named == usual)
         {
+            let taken = places.clone();
             for ((place, usual), (name, ..)) in places.iter_mut().zip(usual).zip(FIELDS) {
-                if let (None, Some(at)) = (*place, usual) {
+                if let (None, Some(at)) = (*place, usual)
+                    && !taken.contains(&usual)
+                {
                     *place = usual;
                     assumed.push(format!("`{}` as {name}", clipped(&header[at])));
                 }
