@@ -76,7 +76,7 @@ struct Options {
     #[arg(long, value_name = "SIGN", value_parser = word::<Decimal>)]
     decimal: Option<Decimal>,
 
-    /// How to read dates such as 01/02/2027 in a file of orders, if all are ambiguous: day-first or month-first
+    /// How to read dates such as 01/02/2027 in orders or sales, if all are ambiguous: day-first or month-first
     #[arg(long, value_name = "ORDER", value_parser = word::<DateOrder>)]
     date_order: Option<DateOrder>,
 

@@ -82,7 +82,7 @@ impl Survey {
             return Err(unreadable(0, refusal));
         }
         if let Some(layout) = layout.filter(Layout::is_export) {
-            let (converted, columns) = layout.convert(self.sheet.rows(&mut file)?)?;
+            let (converted, columns) = layout.convert(self.sheet.rows(&mut file)?, hints.date_order)?;
             (self.converted, self.columns) = (Some(Arc::new(converted)), Arc::new(columns));
             file.rewind()?;
         }

@@ -38,7 +38,7 @@ pub struct ImportQuery {
     /// `1.234` is more than a thousand.
     #[param(inline)]
     pub decimal: Option<Decimal>,
-    /// How to read a date such as `01/02/2027` in a file of orders. Required only if all its dates are ambiguous.
+    /// How to read a date such as `01/02/2027` in orders or sales. Required only if all of the file's dates are ambiguous.
     #[param(inline)]
     #[schema(inline)]
     pub date_order: Option<DateOrder>,

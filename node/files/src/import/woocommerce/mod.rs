@@ -25,6 +25,7 @@ use std::sync::Arc;
 use csv::StringRecord;
 use shop::catalog::Slug;
 use shop::job::JobError;
+use shopnode_api_types::pricing::ShopZone;
 
 use self::layout::Field;
 pub(super) use self::layout::Layout;
@@ -35,6 +36,7 @@ use self::sale::Sale;
 pub(super) use self::source::Source;
 use super::columns::{Column, Columns};
 use super::{MAX_KEPT_ITEMS, MAX_ROWS, Notes};
+use crate::rule_sheet::{DateOrder, Dates};
 use crate::spreadsheet::{Rows, unreadable};
 
 const MAX_BYTES: usize = 64 << 20;
@@ -73,7 +75,11 @@ impl Converted {
 }
 
 impl Layout {
-    pub(super) fn convert(&self, mut rows: Rows<impl Read>) -> io::Result<(Converted, Columns)> {
+    pub(super) fn convert(
+        &self,
+        mut rows: Rows<impl Read>,
+        date_order: Option<DateOrder>,
+    ) -> io::Result<(Converted, Columns)> {
         let (mut lines, mut converted, mut bytes) = (Vec::new(), Converted::default(), 0);
         if !self.assumed.is_empty() {
             let detail = format!("unknown columns are read by their position: {}", self.assumed.join(", "));
@@ -103,9 +109,11 @@ impl Layout {
             };
             lines.push(line);
         }
+        let cells = lines.iter().flat_map(|line| [line.text(Field::SaleStarts), line.text(Field::SaleEnds)]);
+        let dates = Dates::of(date_order, ShopZone::default(), cells);
         let mut handles = BTreeMap::new();
         for family in converted.families(&lines) {
-            converted.add_product(&family, &handle(&family.name, &mut handles));
+            converted.add_product(&family, &handle(&family.name, &mut handles), &dates);
             check_size(family.product.number, converted.rows.len(), converted.bytes > MAX_CONVERTED_BYTES)?;
         }
         std::mem::take(&mut converted.losses).report(&mut converted.notes);

@@ -12,6 +12,7 @@ use super::variants::Variant;
 use super::{Cells, Converted, Source};
 use crate::import::columns::{Column, OPTIONS};
 use crate::import::truth;
+use crate::rule_sheet::Dates;
 
 /// The cells that decide whether a row is for sale, with their values besides yes and no.
 const FLAGS: [(Field, &[&str], &str); 2] = [
@@ -20,7 +21,7 @@ const FLAGS: [(Field, &[&str], &str); 2] = [
 ];
 
 impl Converted {
-    pub(super) fn add_product(&mut self, family: &Family<'_>, handle: &str) {
+    pub(super) fn add_product(&mut self, family: &Family<'_>, handle: &str, dates: &Dates) {
         let product = family.product;
         if family.name.is_empty() {
             return self.fail(product.number, Field::Name.name(), "this cell must not be empty");
@@ -54,7 +55,7 @@ impl Converted {
             self.add_row(product, handle, &[(Column::ImageSrc, url)]);
         }
         for (variant, mut cells) in variants.iter().zip(stock) {
-            cells.extend(self.variant_cells(product, variant));
+            cells.extend(self.variant_cells(product, variant, dates));
             self.add_row(variant.line, handle, &cells);
         }
         let (category, categories) = self.categories(product);

@@ -10,6 +10,7 @@ use super::line::Line;
 use crate::import::group::Numbers;
 use crate::import::minor_units;
 use crate::import::own::parse;
+use crate::rule_sheet::Dates;
 
 /// The price list of these rules. A later import replaces only the rules of this list.
 pub(in crate::import) const SALE_LIST: &str = "woocommerce-sale";
@@ -23,14 +24,25 @@ pub(super) struct Sale {
 }
 
 impl Sale {
-    fn of(line: &Line<'_>) -> Option<Self> {
-        let read = |field: Field, default: &str| -> Option<Option<Timestamp>> {
-            let (day, clock) = line.text(field).split_once(' ').unwrap_or((line.text(field), default));
-            if day.is_empty() { Some(None) } else { format!("{day}T{clock:0>8}Z").parse().ok().map(Some) }
+    fn of(line: &Line<'_>, dates: &Dates) -> Option<Self> {
+        let read = |field: Field| -> Option<Option<Timestamp>> {
+            let (text, mut dates) = (line.text(field), dates.clone());
+            if text.is_empty() {
+                return Some(None);
+            }
+            let time = dates.read(text).ok()?;
+            // The shop's zone is applied later, so a time with its own offset would be shifted twice.
+            let has_offset = text.contains(':') && dates.note().is_none();
+            (!has_offset).then_some(Some(time))
         };
-        let from = read(Field::SaleStarts, "00:00:00")?;
-        // The file has the last second of the sale.
-        let until = read(Field::SaleEnds, "23:59:59")?.map(|last| last.plus_millis(1_000));
+        let from = read(Field::SaleStarts)?;
+        // The file has the last day, minute or second of the sale.
+        let millis = match line.text(Field::SaleEnds).matches(':').count() {
+            0 => 86_400_000,
+            1 => 60_000,
+            _ => 1_000,
+        };
+        let until = read(Field::SaleEnds)?.map(|last| last.plus_millis(millis));
         let is_period = from.zip(until).is_none_or(|(from, until)| from < until);
         is_period.then(|| Self { price: line.amount(Field::SalePrice), from, until })
     }
@@ -50,7 +62,7 @@ impl Sale {
 
 impl Converted {
     /// Returns the price and the compare-at price of a row, and keeps its sale if that has dates.
-    pub(super) fn prices(&mut self, line: &Line<'_>) -> (String, String) {
+    pub(super) fn prices(&mut self, line: &Line<'_>, dates: &Dates) -> (String, String) {
         let (regular, sale) = (line.amount(Field::Price), line.amount(Field::SalePrice));
         if sale.is_empty() {
             return (regular, sale);
@@ -68,7 +80,7 @@ impl Converted {
             );
         } else if !line.has(Field::SaleStarts) && !line.has(Field::SaleEnds) {
             return (sale, regular);
-        } else if let Some(dated) = Sale::of(line) {
+        } else if let Some(dated) = Sale::of(line, dates) {
             self.sales.insert(line.number, dated);
         } else {
             let detail = "the sale is not imported: write its dates like 2027-01-31 23:59:59, with the start before the end";

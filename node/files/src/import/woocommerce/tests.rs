@@ -143,3 +143,20 @@ fn an_unreadable_flag_puts_nothing_up_for_sale() {
     assert_eq!(places(&import.errors), ["2 In stock?", "4 Published"]);
     assert!(import.products.is_empty());
 }
+
+#[test]
+fn a_sale_keeps_the_dates_that_a_spreadsheet_has_rewritten() {
+    let header = "Type,Name,Regular price,Sale price,Date sale price starts,Date sale price ends";
+    let read =
+        |dates: &str| parse(format!("{header}\nsimple,Lamp,50,30,{dates}\n").as_bytes(), Currency::EUR);
+    for dates in ["01.02.2027 00:00,28.02.2027 23:59", "2/1/2027,2/28/2027", "2027-02-01T00:00:00,28-Feb-27"]
+    {
+        let import = read(dates);
+        let rule = &import.products[0].variants[0].details.price_rules[0];
+        let period = [rule.from, rule.until].map(|time| time.unwrap().to_string());
+        assert_eq!(period, ["2027-02-01T00:00:00.000Z", "2027-03-01T00:00:00.000Z"], "{dates}");
+    }
+    for dates in ["01/02/2027,", "2027-02-01 00:00 +0100,"] {
+        assert_eq!(places(&read(dates).warnings), ["2 Sale price"], "{dates}");
+    }
+}

@@ -12,6 +12,7 @@ use super::text::split;
 use super::{Cells, Converted};
 use crate::import::columns::{Column, OPTIONS};
 use crate::import::truth;
+use crate::rule_sheet::Dates;
 
 pub(super) struct Variant<'a> {
     /// The variation, or the product if it has none.
@@ -106,7 +107,12 @@ impl Converted {
         }
     }
 
-    pub(super) fn variant_cells(&mut self, product: &Line<'_>, variant: &Variant<'_>) -> Cells {
+    pub(super) fn variant_cells(
+        &mut self,
+        product: &Line<'_>,
+        variant: &Variant<'_>,
+        dates: &Dates,
+    ) -> Cells {
         let line = variant.line;
         let holder = |field: Field| if line.has(field) { line } else { product };
         let tax_class = Some(line.text(Field::TaxClass)).filter(|class| *class != "parent");
@@ -119,7 +125,7 @@ impl Converted {
             let detail = "the shop does not deliver downloads: the product is imported without its files";
             self.warn(line, Field::Type, detail);
         }
-        let (price, compare_at) = self.prices(line);
+        let (price, compare_at) = self.prices(line, dates);
         let is_taxable = !["none", "shipping"].contains(&holder(Field::TaxStatus).text(Field::TaxStatus));
         let mut cells = vec![
             (Column::VariantSku, line.text(Field::Sku).to_owned()),
