@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use shop::Code;
-use shop::job::{JobError, Progress};
+use shop::job::Progress;
 use shop::settings::settings;
 use shop::user::Scope;
 use shop::version::STOREFRONT_SINCE;
@@ -125,8 +125,8 @@ async fn import(
         progress.failed += notes.error_count;
         progress.done = progress.total.min((first + file.batch_size()) as u32);
         recorder.errors(&notes.errors).await?;
-        let room = summary.note(&notes);
-        notes.errors.extend(notes.warnings.into_iter().take(room).map(JobError::into_warning));
+        let warnings = summary.note(&notes);
+        notes.errors.extend(warnings);
         job.report(progress, notes.errors).await?;
     }
     if let Some(file) = kept {

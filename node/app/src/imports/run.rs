@@ -280,10 +280,10 @@ impl Run {
     }
 
     fn note(&mut self, notes: Notes) {
-        let room = self.summary.note(&notes);
+        let warnings = self.summary.note(&notes);
         self.progress.failed += notes.error_count;
         self.unreported.extend(notes.errors);
-        self.unreported.extend(notes.warnings.into_iter().take(room).map(JobError::into_warning));
+        self.unreported.extend(warnings);
     }
 
     /// Merges the products with the shop's state, and notes errors and warnings.

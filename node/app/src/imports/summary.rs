@@ -1,11 +1,15 @@
 //! The summary of an import, for the `detail` of its job.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use shop::job::JobError;
 use shopnode_files::import::Notes;
 
 /// The number of warnings that are reported, so that there is room for errors.
 const MAX_WARNINGS: usize = 30;
+/// The further warnings that are reported, so that a frequent kind does not hide a rare one.
+const MAX_LATER_WARNINGS: usize = 20;
+const MAX_KINDS_PER_COLUMN: usize = 4;
 /// The length to which a list of names is cut.
 const MAX_CHARS: usize = 8_000;
 /// The number of unknown locations that are named.
@@ -32,6 +36,9 @@ pub struct Summary {
     counted: u32,
     units: i64,
     warnings: u32,
+    later_warnings: usize,
+    /// The last words of each column's warnings.
+    endings: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// What the summary says about the file itself.
@@ -44,11 +51,26 @@ pub struct Source<'a> {
 }
 
 impl Summary {
-    /// Counts warnings. Returns how many of them to report.
-    pub fn note(&mut self, notes: &Notes) -> usize {
+    /// Counts warnings, and returns those to report: the first ones, and then those of a new kind.
+    pub fn note(&mut self, notes: &Notes) -> Vec<JobError> {
         let room = MAX_WARNINGS.saturating_sub(self.warnings as usize);
         self.warnings = self.warnings.saturating_add(notes.warning_count);
-        notes.warnings.len().min(room)
+        let mut reported = Vec::new();
+        for (at, warning) in notes.warnings.iter().enumerate() {
+            let is_new = self.is_new_kind(warning);
+            if at < room || (is_new && self.later_warnings < MAX_LATER_WARNINGS) {
+                self.later_warnings += usize::from(at >= room);
+                reported.push(warning.clone().into_warning());
+            }
+        }
+        reported
+    }
+
+    /// Most warnings begin with a value, so the last word tells their kind.
+    fn is_new_kind(&mut self, warning: &JobError) -> bool {
+        let endings = self.endings.entry(warning.column.clone()).or_default();
+        let ending = warning.detail.rsplit(' ').next().unwrap_or_default();
+        endings.len() < MAX_KINDS_PER_COLUMN && endings.insert(ending.to_owned())
     }
 
     pub fn add_unknown_locations(&mut self, names: BTreeSet<String>) {

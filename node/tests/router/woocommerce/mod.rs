@@ -232,3 +232,10 @@ async fn a_known_column_does_not_stand_in_for_a_missing_one() {
     let file = include_str!("woo-german.csv").replacen(",Name,", ",", 1);
     says(&send(&upgraded().await, &file).await["errors"], "the column Name was not found");
 }
+
+#[tokio::test]
+async fn frequent_warnings_do_not_hide_a_rare_one() {
+    let unpriced = Vec::from_iter((1..=60).map(|id| format!("simple,Book {id},,\n")));
+    let file = format!("Type,Name,Stock,Regular price\n{}simple,Pen,-2,3\n", unpriced.concat());
+    says(&send(&upgraded().await, &file).await["warnings"], "oversold");
+}
