@@ -133,6 +133,8 @@ impl Run {
             let is_unreadable = survey.errors.iter().any(|error| error.column.is_empty());
             let why = if is_unreadable {
                 "the file cannot be read: nothing was imported"
+            } else if survey.is_from_woocommerce() {
+                "every product has an error: nothing was imported"
             } else {
                 "the file contains no products"
             };
@@ -293,8 +295,8 @@ impl Run {
         survey: &Arc<Survey>,
         about: &About,
     ) -> Result<Vec<Found>, Problem> {
-        let advice =
-            if survey.is_from_woocommerce() { "export all columns" } else { "import the inventory export" };
+        let is_from_woocommerce = survey.is_from_woocommerce();
+        let advice = if is_from_woocommerce { "export all columns" } else { "import the inventory export" };
         let (survey, currency) = (Arc::clone(survey), about.currency);
         let (mut products, version) = (products, self.job.app.health.active_version());
         let gift_cards = products.iter().filter(|found| found.content.details.is_gift_card);
@@ -349,7 +351,7 @@ impl Run {
         if let Some((row, column)) = uncounted.first().filter(|_| self.summary.uncounted == 0) {
             let detail =
                 format!("new variants without a quantity, like this one, are out of stock: {advice}");
-            notes.warn(*row, column, detail);
+            notes.warn(*row, if is_from_woocommerce { "Stock" } else { column }, detail);
         }
         self.summary.uncounted += uncounted.len();
         self.note(notes);

@@ -93,6 +93,7 @@ async fn parents_with_one_sku_keep_their_own_variations() {
     let unclear = send(&shop, &file.replace("Lemon", "Olive")).await;
     says(&unclear["errors"][0], "TREE");
     says(&unclear["errors"][1], "TREE");
+    says(&unclear["detail"], "every product has an error");
 }
 
 #[tokio::test]
@@ -120,6 +121,7 @@ async fn texts_arrive_as_wordpress_shows_them() {
     let (shop, job) = shop_with(include_str!("woo-description.csv")).await;
     assert_eq!(titled(&shop, "Plum jam – 250 g").await["description"], "<p>Cooked in copper pans.</p>");
     says(&job["warnings"], "shortcodes");
+    assert_eq!(job["warnings"][1]["column"], "Stock");
     says(&titled(&shop, "Fig jam").await, "</h3><p>Figs 60%<br>Sugar 39%<br>Lemon 1%</p>");
     says(&titled(&shop, "Gift box").await, "Large</strong></p><p>Holds six jars and contains walnuts.");
 }
