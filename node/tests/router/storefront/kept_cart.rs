@@ -5,6 +5,9 @@ use std::sync::atomic::Ordering;
 use serde_json::json;
 use shop::lease::{Fence, TakeLease};
 use shop::order::ExpireOrder;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::services::Core;
+use shopnode_workers::email::testing::emails;
 
 use super::{Browser, Shop, between, euros, has};
 use crate::pages::mailed_code;
@@ -79,6 +82,9 @@ async fn buying_again_replaces_the_unpaid_order_with_its_stock_code_and_gift_car
         );
     }
     assert_eq!(statuses(&shop).await, ["canceled", "open"]);
+    let sent = emails(&shop.harness.core.store().view().in_scope(STORE), shop.harness.app.clock.now());
+    let subjects = Vec::from_iter(sent.iter().map(|email| &email.subject));
+    assert!(matches!(subjects[..], [only] if only.contains("1002")), "{subjects:?}");
     assert!(!browser.cookies.contains_key("__Host-shop-units"));
     has(&browser.page("/cart").await, &[EMPTY]);
 }

@@ -77,6 +77,7 @@ pub(super) fn is_due(view: &View<'_>, kind: Kind, order: OrderId, events: &[Even
     Ok((kind != Kind::Canceled || was_confirmed(view, order, events)?)
         && !is_said_elsewhere(view, kind, order)?
         && !is_said_for_exchange(view, kind, order, events)?
+        && !is_spent_again(view, kind, order, events)?
         && !is_muted(view, kind, order, events)?)
 }
 
@@ -176,6 +177,24 @@ fn is_said_for_exchange(view: &View<'_>, kind: Kind, id: OrderId, events: &[Even
         Some((cause, _)) if found.has_passed_back(refund) => is_due(view, cause, id, events),
         _ => Ok(refund.origin == payment::RefundOrigin::Exchange),
     }
+}
+
+/// Returns whether a refund went to a gift card with which the same command paid for the replacing order.
+fn is_spent_again(view: &View<'_>, kind: Kind, id: OrderId, events: &[Event]) -> Result<bool, Fault> {
+    let Kind::Refunded(ordinal) = kind else { return Ok(false) };
+    let next = events.iter().find_map(|event| match event {
+        Event::Order(order::Event::Placed(placed)) if placed.order_id != id => Some(placed.order_id),
+        _ => None,
+    });
+    let Some(next) = next else { return Ok(false) };
+    let (Some(earlier), Some(next)) = (order::queries::get(view, id)?, order::queries::get(view, next)?)
+    else {
+        return Ok(false);
+    };
+    let card = payment::queries::refund(&earlier, RefundId::of(id, ordinal))
+        .and_then(|refund| payment::queries::attempt(&earlier, refund.payment))
+        .filter(|attempt| attempt.provider == payment::Provider::GiftCard);
+    Ok(card.is_some_and(|card| next.attempts.iter().any(|attempt| attempt.method == card.method)))
 }
 
 /// Returns whether the email is about a cancellation for which staff chose not to notify the customer, or about its refund.
