@@ -122,6 +122,11 @@ impl<'a> Offered<'a> {
             || stock_of(self.view, &variant.sku)?.iter().any(|level| level.row.available() > 0))
     }
 
+    /// Returns whether unpaid orders hold units of a variant.
+    pub fn is_held(&self, variant: &Variant) -> Result<bool, Fault> {
+        Ok(stock_of(self.view, &variant.sku)?.iter().any(|level| level.row.levels.held > 0))
+    }
+
     /// Records that a page shows the product, and whether these variants are in stock.
     pub fn add_to(&self, shows: &mut Dependencies, variants: &[Variant]) {
         shows.add(self.id);

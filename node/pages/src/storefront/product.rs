@@ -46,6 +46,9 @@ struct ProductPage {
     offer: Option<Offer>,
     is_from: bool,
     is_sold_out: bool,
+    /// Present if unpaid orders hold a sold-out variant. A cached page keeps it after they are paid.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    may_be_held: bool,
     /// The distinct offers of all variants.
     offers: Vec<Offer>,
     variants: Vec<VariantState>,
@@ -245,6 +248,10 @@ impl ProductPage {
         };
         let needs_shipping = product.variants.iter().any(|variant| variant.details.needs_shipping);
         let warnings = product.details.safety.warnings.as_deref().map(|text| offered.translate(text));
+        let mut may_be_held = false;
+        for (variant, state) in product.variants.iter().zip(&table.states) {
+            may_be_held = may_be_held || (!state.in_stock && offered.is_held(variant)?);
+        }
         let page = ProductPage {
             head,
             id: offered.id,
@@ -258,6 +265,7 @@ impl ProductPage {
             is_from: offer.is_some_and(|cheapest| prices().any(|other| other.price != cheapest.price)),
             offer,
             is_sold_out: !matching.iter().any(|variant| variant.in_stock),
+            may_be_held,
             tax: tax_note(visit, visit.frame.currency).filter(|_| !product.details.is_gift_card),
             shipping: Shipping::standard(visit).filter(|_| needs_shipping),
             safety: Safety { warnings, ..product.details.safety.clone() },

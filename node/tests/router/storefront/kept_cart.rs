@@ -90,6 +90,19 @@ async fn buying_again_replaces_the_unpaid_order_with_its_stock_code_and_gift_car
 }
 
 #[tokio::test]
+async fn a_product_whose_last_unit_is_held_links_to_the_cart() {
+    let shop = Shop::open().await;
+    let (mut browser, hint) = (shop.browser(), "href=\"/cart\">If you have an unpaid order");
+    shop.stock("TEA", 0);
+    assert!(!browser.page("/products/tea").await.contains(hint));
+    shop.stock("TEA", 1);
+    browser.add_tea().await;
+    order(&mut browser, &[ONLINE]).await;
+    has(&browser.page("/products/tea").await, &["Sold out", hint]);
+    assert_eq!(browser.get("/products/tea").await.header("cache-status"), "shopnode; hit");
+}
+
+#[tokio::test]
 async fn an_order_that_is_confirmed_in_another_tab_is_not_placed_again() {
     let shop = Shop::open().await;
     let mut browser = shop.browser();
