@@ -22,6 +22,11 @@ fn linked(uri: &Uri) -> Option<Language> {
     named(uri).or_else(|| named(&parameter(uri, "next")?.parse::<Uri>().ok()?))
 }
 
+/// Returns the language in which [`entry_page`] responds.
+pub fn entry_language(call: &Call, uri: &Uri) -> Language {
+    linked(uri).unwrap_or_else(|| shopnode_gateway::language(&call.headers))
+}
+
 /// Responds with a page to which the storefront links. A cookie keeps the link's language for the pages and emails that follow.
 pub fn entry_page(
     call: &Call,

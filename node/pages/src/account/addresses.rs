@@ -1,7 +1,7 @@
 //! The customer's addresses.
 
 use axum::response::Response;
-use http::StatusCode;
+use http::{StatusCode, Uri};
 use serde::Serialize;
 use shop::Code;
 use shop::user::Address;
@@ -11,6 +11,7 @@ use shopnode_app::customer::addresses::{add, remove, replace};
 use shopnode_gateway::{PathId, get, language, post};
 
 use super::{Call, Form, Policy, Problem, Routes, current_session, load_customer, page, see_other};
+use crate::language::{entry_language, entry_page};
 use crate::response::refused_page;
 use shopnode_theme::countries::{Country, countries, country_name};
 
@@ -19,7 +20,7 @@ const LIST: &str = "/account/addresses";
 pub fn routes(routes: Routes) -> Routes {
     let form = Policy::customer().form();
     routes
-        .page(LIST, &[], get(show), Policy::customer())
+        .page(LIST, &["language"], get(show), Policy::customer())
         .page("/account/addresses/new", &[], get(show_new).post(save_new), form)
         .page("/account/addresses/{place}", &[], get(show_one).post(save_one), form)
         .page("/account/addresses/{place}/remove", &[], post(remove_one), form)
@@ -49,12 +50,12 @@ struct Edited {
     countries: &'static [Country],
 }
 
-async fn show(call: Call) -> Result<Response, Problem> {
+async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
     let (id, _) = current_session(&call)?;
     let (customer, personal) = load_customer(&call, id).await?;
     let shown = |address: Address| {
         let town = [address.postal_code.as_deref().unwrap_or_default(), address.city.as_str()].join(" ");
-        let country = country_name(language(&call.headers), &address.country).to_owned();
+        let country = country_name(entry_language(&call, &uri), &address.country).to_owned();
         let lines = [
             address.company.unwrap_or_default(),
             address.line1,
@@ -68,7 +69,7 @@ async fn show(call: Call) -> Result<Response, Problem> {
         Shown { name: address.name, lines: lines.into_iter().filter(|line| !line.is_empty()).collect() }
     };
     let addresses = personal.addresses.into_iter().map(shown).collect();
-    page(&call, StatusCode::OK, "account/addresses.html", &List { addresses, revision: customer.revision })
+    entry_page(&call, &uri, "account/addresses.html", &List { addresses, revision: customer.revision })
 }
 
 async fn show_new(call: Call) -> Result<Response, Problem> {

@@ -1,7 +1,7 @@
 //! The customer's orders. An order that was placed as a guest can be added.
 
 use axum::response::Response;
-use http::{StatusCode, Uri};
+use http::Uri;
 use serde::Serialize;
 use shop::Timestamp;
 use shop::ids::OrderId;
@@ -15,11 +15,13 @@ use shopnode_api_types::past_order::MyPastOrdersQuery;
 use shopnode_api_types::{Cursor, Limit};
 use shopnode_app::customer::orders::{claim, claim_by_postal_code, own_orders, unclaimed_orders};
 use shopnode_app::past_orders::own_past_orders;
+use shopnode_base::language::Language;
 use shopnode_gateway::{get, language};
 use shopnode_theme::format::deadline;
 
-use super::{Call, Form, Policy, Problem, Routes, page, see_other};
+use super::{Call, Form, Policy, Problem, Routes, see_other};
 use crate::form::parameter;
+use crate::language::{entry_language, entry_page};
 use crate::progress::progress;
 use crate::response::refused_page;
 use crate::storefront::order_link;
@@ -28,7 +30,7 @@ const LIST: &str = "/account/orders";
 const MAX_PAST_ORDERS: u16 = 100;
 
 pub fn routes(routes: Routes) -> Routes {
-    routes.page(LIST, &["cursor"], get(show).post(add), Policy::customer().form())
+    routes.page(LIST, &["cursor", "language"], get(show).post(add), Policy::customer().form())
 }
 
 /// The content of `account/orders.html`. One form has the fields `postal_code` and `number`, the other `order`.
@@ -65,7 +67,8 @@ struct Row {
 
 async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
     let cursor = parameter(&uri, "cursor").map(Cursor::from_text);
-    page(&call, StatusCode::OK, "account/orders.html", &list(&call, cursor, Form::default()).await?)
+    let content = list(&call, entry_language(&call, &uri), cursor, Form::default()).await?;
+    entry_page(&call, &uri, "account/orders.html", &content)
 }
 
 /// Adds an order that the customer placed as a guest.
@@ -76,7 +79,7 @@ async fn add(call: Call, form: Form) -> Result<Response, Problem> {
         add_by_link(&call, &form).await
     };
     let Err(problem) = added else { return Ok(see_other(LIST)) };
-    let content = list(&call, None, form.refused(&problem)).await?;
+    let content = list(&call, language(&call.headers), None, form.refused(&problem)).await?;
     refused_page(&call, &problem, "account/orders.html", &content)
 }
 
@@ -96,12 +99,12 @@ async fn add_by_postal_code(call: &Call, form: &Form) -> Result<(), Problem> {
     claim_by_postal_code(call, ClaimInput { postal_code, number }, form.fingerprint()).await.map(drop)
 }
 
-async fn list(call: &Call, cursor: Option<Cursor>, form: Form) -> Result<List, Problem> {
+async fn list(call: &Call, language: Language, cursor: Option<Cursor>, form: Form) -> Result<List, Problem> {
     let found = own_orders(call, &MyOrdersQuery { cursor, ..MyOrdersQuery::default() }).await?.value;
     let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
     let ids = Vec::from_iter(found.data.iter().map(|order| order.id));
-    let link = order_link(&call.app, language(&call.headers))?;
-    let (now, language) = (call.app.clock.now(), language(&call.headers));
+    let link = order_link(&call.app, language)?;
+    let now = call.app.clock.now();
     let seen = call.read(move |view| {
         let (days, mut rows) = (shop::returns::settings(view)?.settings.window_days, Vec::new());
         let settings = settings(view)?;

@@ -28,8 +28,8 @@ pub fn target(visit: &Visit, uri: &Uri) -> Option<String> {
         }
         // Another site's link must not sign anybody out, so it leads to the button.
         ["account"] | ["account", "logout"] => format!("/account{}", language('?')),
-        ["account", "addresses"] => "/account/addresses".to_owned(),
-        ["account", "orders", ..] => "/account/orders".to_owned(),
+        ["account", "addresses"] => format!("/account/addresses{}", language('?')),
+        ["account", "orders", ..] => format!("/account/orders{}", language('?')),
         // As in "Filter collections by tag" on shopify.dev.
         ["collections", slug, tags] => {
             let pairs = tags

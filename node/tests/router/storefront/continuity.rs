@@ -59,4 +59,12 @@ async fn signing_in_keeps_the_language_of_the_checkout() {
 
     let link = format!("/account{}", between(&browser.page("/").await, "href=\"/account", "\""));
     has(&browser.page(&link).await, &["<html lang=\"en\""]);
+
+    for path in ["/de/account/orders", "/de/account/addresses"] {
+        browser.page(&link).await;
+        let moved = browser.get(path).await;
+        has(&browser.page(moved.header("location")).await, &german);
+        let sign_in = shop.browser().get(moved.header("location")).await;
+        has(&shop.browser().page(sign_in.header("location")).await, &german);
+    }
 }
