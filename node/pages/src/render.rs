@@ -96,11 +96,9 @@ fn with(text: &str, values: Kwargs) -> Result<String, Error> {
     Ok(filled)
 }
 
-/// Writes an amount of money: `9.99 EUR`, `9,99 EUR`.
+/// Writes an amount of money as the storefront does.
 fn money(money: Serde<Money>, lang: &str) -> String {
-    // The line must not break between the two.
-    let text = money.to_string().replace(' ', "\u{a0}");
-    if lang == "de" { text.replace('.', ",") } else { text }
+    format::money(*money, Language::accepted(lang))
 }
 
 #[cfg(test)]
@@ -178,7 +176,7 @@ mod tests {
             let page = render("account/orders.html", language, "Tea", None, orders).unwrap();
             assert!(expect.iter().all(|text| page.contains(text)), "{expect:?}: {page}");
         };
-        check(Language::English, ["31 January 2026", "19.98\u{a0}EUR"]);
-        check(Language::German, ["31.01.2026", "19,98\u{a0}EUR"]);
+        check(Language::English, ["31 January 2026", "€19.98"]);
+        check(Language::German, ["31.01.2026", "19,98\u{a0}€"]);
     }
 }

@@ -252,7 +252,7 @@ async fn orders_are_listed_and_a_guest_s_order_is_added() {
     assert!(refused.status == 422 && refused.text.contains("id=\"order-error\""), "{}", refused.text);
     assert_eq!(browser.send("/account/orders", &[("order", id), ("token", token)]).await.status, 303);
     let list = browser.page("/account/orders").await;
-    assert!(list.contains("19,98\u{a0}EUR") && list.contains("noch nicht bezahlt"), "{list}");
+    assert!(list.contains("19,98\u{a0}€") && list.contains("noch nicht bezahlt"), "{list}");
 
     let mut own = order;
     own["email"] = json!("ada@example.com");

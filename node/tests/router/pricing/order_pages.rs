@@ -96,7 +96,7 @@ async fn the_account_shows_what_is_due_and_how_an_order_is_delivered() {
     pickup["shipping_method"] = json!("counter");
     let pickup = shop.placed(pickup).await;
     shop.act(&pickup, "fulfilments", json!({})).await;
-    has(&words(&browser.page("/account/orders").await), &["ready for pickup", "20.00 EUR is due"]);
+    has(&words(&browser.page("/account/orders").await), &["ready for pickup", "€20.00 is due"]);
     shop.act(&pickup, "mark-paid", json!({})).await;
 
     shop.change(
@@ -108,8 +108,8 @@ async fn the_account_shows_what_is_due_and_how_an_order_is_delivered() {
     has(&words(&browser.page("/account/orders").await), &["Your payment must arrive by"]);
     shop.act(&download, "fulfilments", json!({})).await;
     let page = words(&browser.page("/account/orders").await);
-    has(&page, &["fulfilled", "10.00 EUR is due", "IBAN DE02"]);
-    assert!(!page.contains("shipped") && !page.contains("20.00 EUR is due"), "{page}");
+    has(&page, &["fulfilled", "€10.00 is due", "IBAN DE02"]);
+    assert!(!page.contains("shipped") && !page.contains("€20.00 is due"), "{page}");
 }
 
 #[tokio::test]
