@@ -190,3 +190,16 @@ async fn a_hundred_variants_are_grouped_and_keep_their_order() {
         each(&variants, "/options")
     );
 }
+
+#[tokio::test]
+async fn a_second_product_with_the_same_title_is_numbered_once() {
+    let harness = upgraded().await;
+    let typed = [("title", "Mug"), ("options/+0/name", "Size"), ("options/+0/more", "S")];
+    for (slug, sku) in [("mug", "MUG-S"), ("mug-2", "MUG-2-S")] {
+        let page = open(&harness, "/console/products/new").await;
+        let first = send(&harness, &page, "product", &typed).await;
+        assert_eq!(send(&harness, &page, "product", &typed).await, first);
+        assert_eq!(get(&harness, &format!("products/{slug}")).await["variants"][0]["sku"], sku);
+    }
+    harness.admin("GET /admin/v1/products/mug-3", &[], "").await.expect(404);
+}

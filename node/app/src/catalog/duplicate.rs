@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::json;
 use shop::Code;
-use shop::catalog::{self, MAX_SLUG_CHARS, Product, Sku, Slug};
+use shop::catalog::{self, MAX_SLUG_CHARS, Sku, Slug};
 use shop::ids::ProductId;
 use shop::inventory::queries::stock_of;
 use shopnode_api_types::catalog::{ProductInput, generated_sku, patched_product, readable_slug};
@@ -13,7 +13,7 @@ use storage::View;
 
 use super::products::product_not_found;
 
-/// The most numbers that are tried to tell a copy from other products with its title.
+/// The most numbers that are tried to tell a product from others with its title.
 const MAX_NUMBER: usize = 99;
 
 /// Returns the body that creates a draft copy of a product. It lacks what identifies the original: its slug, SKUs, barcodes
@@ -23,7 +23,8 @@ const MAX_NUMBER: usize = 99;
 /// `not_found`, and `invalid_value` at the title.
 pub fn copy_of(view: &View<'_>, id: ProductId, title: &str) -> Result<ProductInput, Problem> {
     let original = catalog::product(view, id)?.ok_or_else(product_not_found)?;
-    let (slug, skus) = free_names(view, &original, title)?;
+    let options = Vec::from_iter(original.variants.iter().map(|variant| variant.options.clone()));
+    let (slug, skus) = free_names(view, &options, title)?;
     let mut copy = patched_product(&original, json!({"title": title, "slug": slug, "status": "draft"}))?;
     let mut renamed = BTreeMap::new();
     for (variant, sku) in copy.variants.iter_mut().zip(skus) {
@@ -43,8 +44,15 @@ pub fn copy_of(view: &View<'_>, id: ProductId, title: &str) -> Result<ProductInp
     Ok(copy)
 }
 
-/// Returns a slug, and a SKU for each variant, that are not in use.
-fn free_names(view: &View<'_>, original: &Product, title: &str) -> Result<(Slug, Vec<Sku>), Problem> {
+/// Returns a slug, and a SKU for each variant, that are not in use. `options` has each variant's option values.
+///
+/// # Errors
+/// `invalid_value` at the title.
+pub fn free_names(
+    view: &View<'_>,
+    options: &[Vec<String>],
+    title: &str,
+) -> Result<(Slug, Vec<Sku>), Problem> {
     let wrong = |detail: &str| Problem::at(Code::InvalidValue, "/title", detail);
     let no_letter = || wrong("enter a name with a letter or a digit");
     let whole = readable_slug(title).ok_or_else(no_letter)?;
@@ -56,8 +64,8 @@ fn free_names(view: &View<'_>, original: &Product, title: &str) -> Result<(Slug,
             continue;
         }
         let (mut skus, mut taken) = (Vec::new(), BTreeSet::new());
-        for variant in &original.variants {
-            let sku = generated_sku(&name, &variant.options, &mut taken).ok_or_else(no_letter)?;
+        for values in options {
+            let sku = generated_sku(&name, values, &mut taken).ok_or_else(no_letter)?;
             // The stock of a deleted product stays under its SKUs.
             if catalog::sku(view, &sku)?.is_some() || !stock_of(view, &sku)?.is_empty() {
                 continue 'numbers;

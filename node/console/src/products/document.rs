@@ -25,16 +25,18 @@ pub(super) fn record(product: &ProductView) -> Value {
 }
 
 /// Returns the product as the form has it. `home` is where new variants start with no units, if the member may say so.
+/// `free_slug` takes the place of an empty address.
 pub(super) fn read(
     form: &Form,
     current: Option<&ProductView>,
     uploaded: Vec<String>,
     home: Option<LocationId>,
+    free_slug: Option<Slug>,
 ) -> Result<ProductInput, Problem> {
     let mut body = current.map_or_else(|| form.json(), |current| form.changed(&record(current)))?;
     let title = body["title"].as_str().ok_or_else(|| wrong("title", "fill in this field"))?.to_owned();
     if body["slug"].is_null() {
-        put(&mut body, &["slug"], json!(readable_slug(&title)));
+        put(&mut body, &["slug"], json!(free_slug.or_else(|| readable_slug(&title))));
     }
     let mut variants = take_items(&mut body, "variants");
     let names = options::apply(&take_items(&mut body, "options"), &mut variants)?;
@@ -57,10 +59,7 @@ pub(super) fn read(
     );
     for (at, variant) in variants.iter_mut().enumerate() {
         if variant["sku"].is_null() {
-            let values = Vec::from_iter(
-                names.iter().filter_map(|name| variant["options"][name].as_str().map(str::to_owned)),
-            );
-            let sku = generated_sku(&start, &values, &mut taken)
+            let sku = generated_sku(&start, &option_values(&names, variant), &mut taken)
                 .ok_or_else(|| wrong(&format!("variants/{at}/sku"), "fill in this field"))?;
             put(variant, &["sku"], json!(sku));
         }
@@ -120,6 +119,20 @@ pub(super) fn read(
         });
     }
     Ok(input)
+}
+
+/// Returns the title of a new product, and the option values of each variant whose SKU is made from the slug.
+pub(super) fn name_parts(form: &Form) -> Result<(String, Vec<Vec<String>>), Problem> {
+    let mut body = form.json()?;
+    let title = body["title"].as_str().ok_or_else(|| wrong("title", "fill in this field"))?.to_owned();
+    let mut variants = take_items(&mut body, "variants");
+    variants.retain(|variant| variant["sku"].is_null());
+    let names = options::apply(&take_items(&mut body, "options"), &mut variants)?;
+    Ok((title, variants.iter().map(|variant| option_values(&names, variant)).collect()))
+}
+
+fn option_values(names: &[String], variant: &Value) -> Vec<String> {
+    names.iter().filter_map(|name| variant["options"][name].as_str().map(str::to_owned)).collect()
 }
 
 /// The name of a price list is a slug, which a merchant need not know.

@@ -12,6 +12,7 @@ use shop::user::Scope;
 use shop::{Code, Outcome};
 use shopnode_api_types::catalog::{ProductView, VariantView};
 use shopnode_api_types::inventory::StockView;
+use shopnode_app::catalog::duplicate::free_names;
 use shopnode_app::catalog::products::{create_product, find_product, replace_product, shown_to};
 use shopnode_app::stock::{item_of, repoint};
 use shopnode_gateway::{PathId, PathIds, Problem, unexpected};
@@ -160,7 +161,8 @@ async fn store(
     let home =
         open_locations(page).await?.first().map(|home| home.id).filter(|_| page.may(Scope::StockWrite));
     let shown = current.as_ref().map(|(id, product)| ProductView::of(*id, product));
-    let input = document::read(form, shown.as_ref(), uploaded, home)?;
+    let slug = if id.is_none() && form.text("slug").is_empty() { Some(free_slug(form).await?) } else { None };
+    let input = document::read(form, shown.as_ref(), uploaded, home, slug)?;
     let counted = Vec::from_iter(input.variants.iter().map(|variant| variant.stock.clone()));
     let skus = Vec::from_iter(input.variants.iter().map(|variant| variant.sku.clone()));
     let moves_stock = input.variants.iter().any(|variant| {
@@ -196,6 +198,13 @@ async fn store(
         Product::clone(product),
         if can_undo { format!("&undo={}", saved.index) } else { String::new() },
     ))
+}
+
+/// Returns a slug for a new product that is not in use, nor are the SKUs that are made from it. A form that is sent again finds
+/// the next number, but its key and fingerprint are the same, so it gets the first result.
+async fn free_slug(form: &Form) -> Result<Slug, Problem> {
+    let (title, options) = document::name_parts(form)?;
+    Ok(form.call.read(move |view| free_names(view, &options, &title)).await?.value.0)
 }
 
 /// Rewords the two errors that name an id or a slug.
