@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
+use shopnode_gateway::testing::TestResponse;
 use shopnode_theme::format::encoded;
 
 use crate::Harness;
@@ -41,6 +42,12 @@ fn attribute(tag: &str, name: &str) -> Option<String> {
 
 /// Sends the inputs of a form, and returns where it leads. Typed values replace all inputs with their name.
 async fn send(harness: &Harness, page: &str, name: &str, typed: &[(&str, &str)]) -> String {
+    let sent = submit(harness, page, name, typed).await;
+    assert_eq!(sent.status, 303, "{}", sent.text);
+    sent.header("location").to_owned()
+}
+
+async fn submit(harness: &Harness, page: &str, name: &str, typed: &[(&str, &str)]) -> TestResponse {
     let id = Some(format!("form-{name}"));
     let form = page.split("<form").find(|form| attribute(form, "id") == id).expect("the page has the form");
     let pair = |name: &str, value: &str| format!("{}={}", encoded(name), encoded(value));
@@ -58,9 +65,7 @@ async fn send(harness: &Harness, page: &str, name: &str, typed: &[(&str, &str)])
     }
     let headers = ["sec-fetch-site: same-origin", "content-type: application/x-www-form-urlencoded"];
     let line = format!("POST {}", attribute(form, "action").unwrap());
-    let sent = harness.admin(&line, &headers, &pairs.join("&")).await;
-    assert_eq!(sent.status, 303, "{}", sent.text);
-    sent.header("location").to_owned()
+    harness.admin(&line, &headers, &pairs.join("&")).await
 }
 
 #[tokio::test]
@@ -202,4 +207,23 @@ async fn a_second_product_with_the_same_title_is_numbered_once() {
         assert_eq!(get(&harness, &format!("products/{slug}")).await["variants"][0]["sku"], sku);
     }
     harness.admin("GET /admin/v1/products/mug-3", &[], "").await.expect(404);
+}
+
+#[tokio::test]
+async fn a_tab_in_an_option_value_marks_its_field() {
+    let harness = upgraded().await;
+    let variant = json!({"sku": "M", "options": {"Colour": "Red", "Size": "S"}});
+    let id = create(&harness, json!({"title": "Mug", "variants": [variant]})).await;
+    let mug = get(&harness, "products/mug").await;
+    let stored = format!("variants/@{}/options/=Size", mug["variants"][0]["id"].as_str().unwrap());
+    for (product, typed) in [
+        ("new", vec![("options/+0/more", "X\tL"), ("options/+0/name", "Size"), ("title", "Cup")]),
+        (id.as_str(), vec![("options/@Size/more", "X\tL")]),
+        (id.as_str(), vec![(stored.as_str(), "X\tL")]),
+    ] {
+        let page = open(&harness, &format!("/console/products/{product}")).await;
+        let page = submit(&harness, &page, "product", &typed).await.text;
+        let marked = page.split("<input").find(|input| attribute(input, "aria-invalid").is_some());
+        assert_eq!(marked.and_then(|input| attribute(input, "name")).as_deref(), Some(typed[0].0), "{page}");
+    }
 }

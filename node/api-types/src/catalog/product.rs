@@ -167,6 +167,9 @@ impl VariantInput {
     }
 }
 
+pub const MAX_OPTION_NAME_CHARS: usize = 100;
+pub const MAX_OPTION_VALUE_CHARS: usize = 255;
+
 /// The maximum number of variants with equal options that one variant is compared with.
 const MAX_ALIKE: usize = 10;
 
@@ -180,7 +183,7 @@ pub fn check_content(content: &Content, checks: &mut Checks) {
     checks.optional_line("/category", content.category_title.as_deref(), 1..=100);
     checks.optional_line("/vendor", content.vendor.as_deref(), 1..=255);
     check_lines(checks, "/tags", &content.tags, MAX_TAGS, 255);
-    check_lines(checks, "/options", &content.options, MAX_OPTIONS, 100);
+    check_lines(checks, "/options", &content.options, MAX_OPTIONS, MAX_OPTION_NAME_CHARS);
     check_lines(checks, "/images", &content.images, MAX_IMAGES, 2_048);
     for (at, url) in content.images.iter().enumerate() {
         let expected = match image_in(url) {
@@ -197,7 +200,7 @@ pub fn check_content(content: &Content, checks: &mut Checks) {
     for (at, variant) in content.variants.iter().enumerate() {
         let pointer = item("/variants", at);
         for value in &variant.options {
-            checks.line(&format!("{pointer}/options"), value, 1..=255);
+            checks.line(&format!("{pointer}/options"), value, 1..=MAX_OPTION_VALUE_CHARS);
         }
         checks.length(&format!("{pointer}/prices"), variant.prices.len(), 0..=MAX_PRICES, "prices");
         for (number, price) in variant.prices.iter().enumerate() {

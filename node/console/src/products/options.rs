@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use shop::catalog::MAX_VARIANTS;
+use shopnode_api_types::catalog::{MAX_OPTION_NAME_CHARS, MAX_OPTION_VALUE_CHARS};
+use shopnode_api_types::{Checks, member};
 use shopnode_gateway::Problem;
 
 use super::{put, strings, take, wrong};
@@ -24,6 +26,7 @@ pub(super) fn apply(options: &[Value], variants: &mut Vec<Value>) -> Result<Vec<
         }
         names.push(name.to_owned());
     }
+    check_texts(options, variants)?;
     for variant in variants.iter_mut() {
         let old = take(variant, "options");
         let value =
@@ -53,6 +56,27 @@ pub(super) fn apply(options: &[Value], variants: &mut Vec<Value>) -> Result<Vec<
         variants.append(&mut added);
     }
     Ok(names)
+}
+
+/// Checks names and values where they were typed. The API reports a value at its variant, which may have no field yet.
+fn check_texts(options: &[Value], variants: &[Value]) -> Result<(), Problem> {
+    let mut checks = Checks::new();
+    for (at, option) in options.iter().enumerate() {
+        checks.optional_line(
+            &format!("/options/{at}/name"),
+            option["name"].as_str(),
+            1..=MAX_OPTION_NAME_CHARS,
+        );
+        for value in strings(&option["more"]) {
+            checks.line(&format!("/options/{at}/more"), &value, 1..=MAX_OPTION_VALUE_CHARS);
+        }
+        let Some(was) = option["was"].as_str() else { continue };
+        for (number, variant) in variants.iter().enumerate() {
+            let pointer = member(&format!("/variants/{number}/options"), was);
+            checks.optional_line(&pointer, variant["options"][was].as_str(), 1..=MAX_OPTION_VALUE_CHARS);
+        }
+    }
+    Ok(checks.finish()?)
 }
 
 /// A copy of a stored variant shares its prices and details, but not what identifies it, nor its stock.
