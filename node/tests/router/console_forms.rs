@@ -226,3 +226,24 @@ async fn a_video_without_a_scheme_is_kept_beside_tables_and_images() {
         assert!(page.contains(part), "{part}: {page}");
     }
 }
+
+#[tokio::test]
+async fn a_held_form_names_its_page_and_says_when_it_has_expired() {
+    let harness = shop(true);
+    harness.core.behind_ms.store(shop::staff::SESSION_MILLIS + 60_000, Ordering::Relaxed);
+    let (mut browser, _) = owner(&harness, ADA).await;
+    browser.send("/console/sign-out", &[]).await;
+    let fields = [
+        "content-type: application/x-www-form-urlencoded",
+        "sec-fetch-site: same-origin",
+        "referer: https://shop.example/console/account?done=saved",
+    ];
+    let asked = browser.request("POST /console/account/password", &fields, "password=x").await;
+    assert!(asked.text.replace("&#x2f;", "/").contains(">/console/account</a>"), "{}", asked.text);
+    let sealed = held(&asked);
+    harness.core.behind_ms.store(0, Ordering::Relaxed);
+    for path in [CONFIRM, "/console/account/password"] {
+        let late = browser.send(path, &[("_held", sealed.as_str())]).await;
+        assert!(late.status == 400 && late.text.contains("This form has expired"), "{}", late.text);
+    }
+}

@@ -11,7 +11,7 @@ use shopnode_gateway::{
     Call, ClientAddress, Media, Policy, Problem, Routes, form_pairs, get, post, recent_staff,
 };
 
-use super::held::{Held, expired, read};
+use super::held::{Held, read};
 use super::login::with_credentials;
 use crate::form::Form;
 use crate::response::{page, refused_page, see_other};
@@ -35,6 +35,8 @@ pub(super) fn ask(call: &Call, held: &Held, refused: Option<(&str, &Problem)>) -
         "form": form.unwrap_or_default(),
         "held": held.seal(call)?,
         "target": held.target,
+        "source": held.source,
+        "source_path": held.source.as_deref().and_then(|source| source.split('?').next()),
         "email": held.email,
         "is_again": matches!(call.principal, Principal::Staff { .. }),
         "has_passwords": call.app.staff_passwords,
@@ -48,6 +50,11 @@ pub(super) fn ask(call: &Call, held: &Held, refused: Option<(&str, &Problem)>) -
     Ok(response)
 }
 
+/// Responds to a held form that is too old, or cannot be read.
+pub(super) fn expired(call: &Call) -> Result<Response, Problem> {
+    page(call, StatusCode::BAD_REQUEST, "console/form_expired.html", &json!({}))
+}
+
 async fn confirm(
     call: Call,
     Extension(address): Extension<ClientAddress>,
@@ -55,7 +62,7 @@ async fn confirm(
 ) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let body = read(&call, &parts, body).await?;
-    let (held, fields) = Held::open(&call, &body).ok_or_else(expired)?;
+    let Some((held, fields)) = Held::open(&call, &body) else { return expired(&call) };
     // With 307, the browser sends this body on to the form's own address (RFC 9110, section 15.4.8).
     let mut response = see_other(&held.target);
     *response.status_mut() = StatusCode::TEMPORARY_REDIRECT;

@@ -11,9 +11,9 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use http::StatusCode;
-use http::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderValue, WWW_AUTHENTICATE};
+use http::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderValue, REFERER, WWW_AUTHENTICATE};
 use http::request::Parts;
+use http::{StatusCode, Uri};
 use percent_encoding::percent_decode;
 use serde::{Deserialize, Serialize};
 use shop::Code;
@@ -25,14 +25,16 @@ use shopnode_gateway::cookies::refuse_cross_site;
 use shopnode_gateway::{Access, Call, Methods, Policy, Problem, Raw, Reader, Routes, recent_staff};
 use tokio::sync::Semaphore;
 
-use super::confirm::ask;
+use super::confirm::{ask, expired};
 
 const PLACE: &str = "staff/held-form";
 /// How the body of the sign-in page's form begins.
 const FIELD: &[u8] = b"_held=";
 /// The largest form of a route that has no limit of its own.
 const DEFAULT_BYTES: usize = 1 << 20;
-/// Room for the target, the seal and the fields of the sign-in.
+/// The longest address of a form's page that is kept.
+const SOURCE_BYTES: usize = 8 << 10;
+/// Room for the target, the source, the seal and the fields of the sign-in.
 const SPARE_BYTES: usize = 32 << 10;
 
 /// Limits the large forms that are read at once without a session.
@@ -43,6 +45,8 @@ static SIGNED_OUT: Semaphore = Semaphore::const_new(4);
 pub(super) struct Held {
     /// The path and query to which it was sent.
     pub target: String,
+    /// The path and query of the page from which it was sent, if the browser named it.
+    pub source: Option<String>,
     /// Who sent it. It never goes through in another member's name.
     pub email: String,
     media: String,
@@ -80,8 +84,10 @@ impl Held {
     }
 }
 
-pub(super) fn expired() -> Problem {
-    Problem::new(Code::MalformedBody, "the form has expired: load its page again")
+fn source(call: &Call) -> Option<String> {
+    let referrer: Uri = call.headers.get(REFERER)?.to_str().ok()?.parse().ok()?;
+    let path = referrer.path_and_query()?.as_str();
+    (path.starts_with("/console") && path.len() <= SOURCE_BYTES).then(|| path.to_owned())
 }
 
 async fn sender(call: &Call) -> Result<String, Problem> {
@@ -150,8 +156,10 @@ async fn admit(
     let (mut parts, body) = request.into_parts();
     let body = read(&call, &parts, body).await?;
     let mut held = if body.starts_with(FIELD) {
-        let (held, _) =
-            Held::open(&call, &body).filter(|(held, _)| held.target == reader.target).ok_or_else(expired)?;
+        let Some((held, _)) = Held::open(&call, &body).filter(|(held, _)| held.target == reader.target)
+        else {
+            return expired(&call);
+        };
         if !held.is_own(&call).await? {
             return ask(&call, &held, None);
         }
@@ -159,10 +167,10 @@ async fn admit(
     } else {
         let media = call.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let (media, since_ms) = (media.unwrap_or_default().to_owned(), call.app.clock.now_ms());
-        Held { target: reader.target, email: String::new(), media, since_ms, body }
+        Held { target: reader.target, source: source(&call), email: String::new(), media, since_ms, body }
     };
     if let Some(allowed) = allowed {
-        let media = HeaderValue::from_str(&held.media).map_err(|_| expired())?;
+        let Ok(media) = HeaderValue::from_str(&held.media) else { return expired(&call) };
         parts.headers.remove(CONTENT_LENGTH);
         parts.headers.insert(CONTENT_TYPE, media.clone());
         parts.extensions.insert(allowed.with_header(CONTENT_TYPE, media));
