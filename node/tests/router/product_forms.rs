@@ -227,3 +227,21 @@ async fn a_tab_in_an_option_value_marks_its_field() {
         assert_eq!(marked.and_then(|input| attribute(input, "name")).as_deref(), Some(typed[0].0), "{page}");
     }
 }
+
+#[tokio::test]
+async fn a_sale_is_previewed_and_rounded() {
+    let harness = upgraded().await;
+    let variant = |sku: &str, amount: i64| json!({"sku": sku, "options": {"Size": sku}, "prices": [{"amount": amount, "currency": "EUR"}]});
+    let id =
+        create(&harness, json!({"title": "Mug", "variants": [variant("L", 2_450), variant("S", 199)]})).await;
+    let page = open(&harness, &format!("/console/products/change?sale=true&ids={id}")).await;
+    let typed = [("sale/percent_off", "10"), ("sale/ending", "99"), ("_action", "preview")];
+    let before = get(&harness, "products/mug").await;
+    let preview = submit(&harness, &page, "sale", &typed).await.text;
+    assert!(preview.contains("21.99") && preview.contains("1.79"), "{preview}");
+    assert_eq!(get(&harness, "products/mug").await, before);
+    send(&harness, &preview, "sale", &typed[..2]).await;
+    let mug = get(&harness, "products/mug").await;
+    // Rounding 1.79 would lead back to the regular price.
+    assert_eq!(each(&mug["variants"], "/details/price_rules/0/price/amount"), json!([2_199, 179]));
+}

@@ -39,6 +39,9 @@ pub struct Change {
     sale: Option<Slug>,
     #[arg(long, value_name = "PERCENT", requires = "sale")]
     percent_off: Option<Percent>,
+    /// Round the sale prices to end in these two digits, e.g. 99
+    #[arg(long, value_name = "DIGITS", requires = "percent_off")]
+    ending: Option<u8>,
     /// Price of every variant during the sale, e.g. 9.99EUR
     #[arg(long, value_name = "AMOUNT", requires = "sale", value_parser = amount::parse)]
     sale_price: Option<Money>,
@@ -58,7 +61,14 @@ impl Change {
         let Self {
             products, status, add_category, remove_category, end_sale, percent_off, from, until, ..
         } = self;
-        let sale = self.sale.map(|list| Sale { list, percent_off, price: self.sale_price, from, until });
+        let sale = self.sale.map(|list| Sale {
+            list,
+            percent_off,
+            ending: self.ending,
+            price: self.sale_price,
+            from,
+            until,
+        });
         let (add_tags, remove_tags) = (self.add_tag, self.remove_tag);
         let body = ProductChanges {
             products,

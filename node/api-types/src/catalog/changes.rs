@@ -45,6 +45,11 @@ pub struct Sale {
     pub list: Slug,
     /// The reduction of the prices in all currencies, rounded half up. Specify this or `price`.
     pub percent_off: Option<Percent>,
+    /// Rounds the result of `percent_off` to the nearest price that ends in these two digits. A price is not rounded if that
+    /// would make it free, or leave no reduction.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 99)]
+    pub ending: Option<u8>,
     pub price: Option<Money>,
     pub from: Option<Timestamp>,
     pub until: Option<Timestamp>,
@@ -73,6 +78,9 @@ impl ProductChanges {
         if let Some(sale) = &self.sale {
             if sale.percent_off.is_some() == sale.price.is_some() {
                 checks.fail("/sale/percent_off", "enter either a percentage or a sale price");
+            }
+            if sale.ending.is_some_and(|ending| ending > 99 || sale.percent_off.is_none()) {
+                checks.fail("/sale/ending", "rounding needs a percentage, and an ending from 0 to 99");
             }
             sale.price.into_iter().for_each(|price| checks.money("/sale/price", price));
             if sale.until.is_some_and(|until| until <= sale.from.unwrap_or(now).max(now)) {
@@ -127,12 +135,21 @@ impl ProductChanges {
 }
 
 impl Sale {
-    fn rule(&self, regular: Money) -> Option<PriceRule> {
-        let reduced =
-            self.percent_off.map(|off| Money::new(regular.amount - off.of(regular.amount), regular.currency));
-        let price = reduced
+    /// Returns the price during the sale, if it is below the regular one.
+    pub fn price_of(&self, regular: Money) -> Option<Money> {
+        let reduced = self.percent_off.map(|size| {
+            let change = PercentChange { is_decrease: true, size };
+            let rounded = change.of(regular, self.ending);
+            let amount = if rounded < regular.amount { rounded } else { change.of(regular, None) };
+            Money::new(amount, regular.currency)
+        });
+        reduced
             .or(self.price)
-            .filter(|price| price.currency == regular.currency && price.amount < regular.amount)?;
+            .filter(|price| price.currency == regular.currency && price.amount < regular.amount)
+    }
+
+    fn rule(&self, regular: Money) -> Option<PriceRule> {
+        let price = self.price_of(regular)?;
         let (list, from, until) = (self.list.clone(), self.from, self.until);
         Some(PriceRule { price, list, from, until, min_quantity: None, group: None, areas: Vec::new() })
     }

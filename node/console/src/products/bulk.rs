@@ -3,7 +3,7 @@
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use shop::catalog::Slug;
-use shopnode_api_types::catalog::ProductChanges;
+use shopnode_api_types::catalog::{ProductChanges, ProductView, Sale};
 use shopnode_api_types::from_value;
 use shopnode_app::catalog::changes::{Changed, change_products};
 use shopnode_gateway::Problem;
@@ -13,6 +13,8 @@ use shopnode_theme::format::encoded;
 use super::{choices, list, put, wrong};
 use crate::history::undo_parameter;
 use crate::kit::{Form, Page, Screen, done};
+
+const MAX_PREVIEWED_PRICES: usize = 500;
 
 /// Takes a button of the list. Those that need more input lead to a page.
 pub async fn act(page: Page, form: Form) -> Response {
@@ -34,6 +36,10 @@ pub async fn act(page: Page, form: Form) -> Response {
 }
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
+    screen(page, None).await
+}
+
+async fn screen(page: Page, sale: Option<Sale>) -> Result<Screen, Problem> {
     let products = match page.parameter("ids") {
         Some(_) => list::products(&page, &[]).await?.data,
         None => Vec::new(),
@@ -46,22 +52,53 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     let shown = products
         .iter()
         .map(|product| json!({"id": product.id, "title": product.title, "image": product.images.first()}));
-    let content = json!({"products": Vec::from_iter(shown), "sales": sales});
+    let preview = sale.map(|sale| preview(&products, &sale));
+    let content = json!({"products": Vec::from_iter(shown), "sales": sales, "preview": preview});
     Ok(page.show("products/change.html", content).and(choices(&page).await?))
 }
 
-pub async fn save(page: Page, form: Form) -> Response {
-    let changed = async {
-        let mut body = form.json()?;
-        put(&mut body, &["products"], json!(Vec::from_iter(form.all("id"))));
-        if body.get("sale").is_some() {
-            let name = Slug::derive(body["sale"]["list"].as_str().unwrap_or("sale"));
-            let name = name.ok_or_else(|| wrong("sale/list", "enter a name with a letter or a digit"))?;
-            put(&mut body, &["sale", "list"], json!(name));
+/// Returns each price beside the one that it would have during the sale.
+fn preview(products: &[ProductView], sale: &Sale) -> Value {
+    let (mut rows, mut left_out) = (Vec::new(), 0_usize);
+    for product in products {
+        for variant in &product.variants {
+            if rows.len() >= MAX_PREVIEWED_PRICES {
+                left_out += 1;
+                continue;
+            }
+            let options = Vec::from_iter(product.options.iter().filter_map(|name| variant.options.get(name)));
+            for price in &variant.prices {
+                let changed = sale.price_of(*price);
+                rows.push(
+                    json!({"title": product.title, "options": options, "price": price, "changed": changed}),
+                );
+            }
         }
-        change(&form, body).await
-    };
-    respond(&form, Box::pin(changed).await, "/console/products", show(page)).await
+    }
+    json!({"rows": rows, "left_out": left_out})
+}
+
+pub async fn save(page: Page, form: Form) -> Response {
+    let changes = body_of(&form).ok().and_then(|body| from_value::<ProductChanges>(body).ok());
+    let sale = changes.and_then(|changes| changes.sale);
+    let shown =
+        Box::pin(screen(page, sale.filter(|sale| sale.percent_off.is_some() != sale.price.is_some())));
+    if form.action() == "preview" {
+        return shown.await.map(|screen| screen.with_form(&form, None)).into_response();
+    }
+    let changed = async { change(&form, body_of(&form)?).await };
+    respond(&form, Box::pin(changed).await, "/console/products", shown).await
+}
+
+fn body_of(form: &Form) -> Result<Value, Problem> {
+    let mut body = form.json()?;
+    put(&mut body, &["products"], json!(Vec::from_iter(form.all("id"))));
+    if body.get("sale").is_some() {
+        let name = Slug::derive(body["sale"]["list"].as_str().unwrap_or("sale"));
+        let name = name.ok_or_else(|| wrong("sale/list", "enter a name with a letter or a digit"))?;
+        put(&mut body, &["sale", "list"], json!(name));
+    }
+    Ok(body)
 }
 
 async fn change(form: &Form, body: Value) -> Result<Changed, Problem> {
