@@ -143,7 +143,7 @@ impl Host {
 }
 
 impl Inner {
-    fn wal(&self) -> Option<WalLog> {
+    pub(crate) fn wal(&self) -> Option<WalLog> {
         self.wal.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }

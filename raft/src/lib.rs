@@ -21,6 +21,7 @@ mod network;
 mod observer;
 mod progress;
 mod proposal_batcher;
+mod purge;
 mod read;
 mod read_index;
 mod recover;

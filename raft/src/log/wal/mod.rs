@@ -18,7 +18,7 @@ use std::{
     os::unix::fs::FileExt,
     path::Path,
     sync::{
-        Arc, Mutex,
+        Arc, Mutex, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
     thread::JoinHandle,
@@ -119,6 +119,11 @@ impl WalLog {
     pub(crate) fn entries(&self, from: u64, to: u64) -> impl Iterator<Item = io::Result<RaftEntry>> + use<> {
         let entries = self.0.shared.lock().read(from, to);
         entries.into_iter().map(|entry| entry.or_else(|location| read_entry(&location)))
+    }
+
+    /// Begins a new segment, and returns the largest index in the earlier ones. The call blocks on the disk.
+    pub(crate) fn roll(&self) -> u64 {
+        self.0.writer.lock().unwrap_or_else(PoisonError::into_inner).roll()
     }
 
     /// Returns when all earlier changes are durable.

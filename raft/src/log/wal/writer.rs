@@ -141,7 +141,7 @@ pub(super) fn start(shared: Arc<SharedLog>, writer: Arc<Mutex<Writer>>) -> io::R
         while is_open {
             is_open = shared.wait_until_due();
             // After a panic the log has failed, and nothing more is written.
-            writer.lock().unwrap_or_else(PoisonError::into_inner).write_waiting();
+            writer.lock().unwrap_or_else(PoisonError::into_inner).write_waiting(SEGMENT_BYTES);
         }
     })
 }
@@ -150,13 +150,22 @@ impl Writer {
     /// Writes the waiting records on the caller's thread, if the disk is quick.
     pub(super) fn write_if_quick(&mut self) {
         if self.last_write <= QUICK_WRITE {
-            self.write_waiting();
+            self.write_waiting(SEGMENT_BYTES);
         }
     }
 
-    fn write_waiting(&mut self) {
+    /// Writes a batch as if the current segment were full. Returns the largest index that was written before.
+    pub(super) fn roll(&mut self) -> u64 {
+        let largest = self.segments.iter().map(|tracked| tracked.largest).max().unwrap_or(0);
+        self.shared.lock().due = true;
+        self.write_waiting(0);
+        largest
+    }
+
+    /// Begins a new segment if the current one would exceed `max_bytes`.
+    fn write_waiting(&mut self, max_bytes: u64) {
         let _report_panic = ReportPanic(self.shared.clone());
-        let Some((mut batch, begins)) = self.take() else { return };
+        let Some((mut batch, begins)) = self.take(max_bytes) else { return };
         let began = Instant::now();
         if let Err(source) = self.write(&batch, begins) {
             self.shared.fail(batch.waiters, &Fault::Log { doing: "making an append durable", source });
@@ -173,7 +182,7 @@ impl Writer {
     }
 
     /// Returns the batch that is due. Also returns where its segment begins, if the batch needs a new one.
-    fn take(&mut self) -> Option<(Batch, Option<u64>)> {
+    fn take(&mut self, max_bytes: u64) -> Option<(Batch, Option<u64>)> {
         let mut state = self.shared.lock();
         // Before the log closes, the records that no caller waits for are written too.
         let is_due = state.due || state.closing && state.has_records();
@@ -181,7 +190,7 @@ impl Writer {
             return None;
         }
         let end = self.current().start + self.used;
-        let is_full = self.used > 0 && self.used + state.batch_bytes() > SEGMENT_BYTES;
+        let is_full = self.used > 0 && self.used + state.batch_bytes() > max_bytes;
         let offset = if is_full { 0 } else { self.used };
         Some((state.take(end, offset, offset == 0), is_full.then_some(end)))
     }

@@ -13,6 +13,7 @@
 
 mod lease;
 pub mod measure;
+mod old_log;
 pub mod segments;
 pub mod space;
 
@@ -80,6 +81,8 @@ struct Memory {
     has_tried_blocks: bool,
     /// The reason why the last attempt was postponed. It is logged only when it changes.
     postponed_for: Option<String>,
+    /// The last index of the log that a requested compaction has yet to remove.
+    old_log: Option<u64>,
 }
 
 /// The result of an attempt to compact.
@@ -125,6 +128,12 @@ impl Compactor {
                         info!(why, "the compaction is postponed");
                     }
                     memory.postponed_for = Some(why);
+                }
+            }
+            if let Some(last) = memory.old_log {
+                match old_log::remove(resources, last).await {
+                    Ok(()) => memory.old_log = None,
+                    Err(why) => info!(why, "the log from before the compaction is kept for now"),
                 }
             }
         }
@@ -187,7 +196,9 @@ impl Compactor {
         let took = began.elapsed();
         match rebuilt {
             Ok(rebuilt) => {
-                self.0.is_asked.store(false, Ordering::Relaxed);
+                if self.0.is_asked.swap(false, Ordering::Relaxed) {
+                    memory.old_log = old_log::close(resources).await;
+                }
                 memory.counted = Some(Counted::rebuilt(&rebuilt));
                 resources.metrics.storage.live(rebuilt.bytes);
                 resources.metrics.storage.compacted(CompactionEnd::Done, took);

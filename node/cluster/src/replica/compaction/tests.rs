@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::lease::{CompactionLease, QUEUE};
 use super::{CompactionAttempt, Compactor, LEADER_ATTEMPTS, Memory, Resources};
-use crate::testing::{Cluster, category, until};
+use crate::testing::{Cluster, LIMIT, category, until};
 
 fn resources(cluster: &Cluster, node: u64) -> Resources {
     Resources {
@@ -54,6 +54,14 @@ impl One {
     }
 }
 
+/// Returns whether a file in the directory contains the text. Files can disappear during the search.
+fn has_text(directory: &std::path::Path, text: &str) -> bool {
+    std::fs::read_dir(directory)
+        .unwrap()
+        .filter_map(|entry| std::fs::read(entry.unwrap().path()).ok())
+        .any(|bytes| String::from_utf8_lossy(&bytes).contains(text))
+}
+
 /// Returns the holder of the lease, as far as the node has applied the log.
 fn holder(resources: &Resources) -> u64 {
     let view = resources.replica.store.view().in_scope(STORE);
@@ -83,16 +91,25 @@ async fn a_small_state_comes_into_blocks_at_once() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_compacts_when_asked_and_the_leader_hands_over_first() {
-    let cluster = Cluster::over_quic(3).await;
+    let mut cluster = Cluster::over_quic(3).await;
     let (leader, follower) = (cluster.leader().await, cluster.follower().await);
     let mut asked = One::new(&cluster, follower);
     assert_eq!(asked.attempt().await, CompactionAttempt::Done);
     assert_eq!(asked.compactions(), 0, "nobody asked, and the files are small");
+    cluster.replica(leader).proposer.run(Actor::System, category("erika-mustermann")).await.unwrap();
+    let log = cluster.directory(follower).wal().join("log");
+    until("the name does not reach the log", || has_text(&log, "erika-mustermann")).await;
     asked.compactor.ask();
     assert_eq!(asked.attempt().await, CompactionAttempt::Done);
     assert_eq!(asked.compactions(), 1);
     assert_eq!(asked.attempt().await, CompactionAttempt::Done);
     assert_eq!(asked.compactions(), 1, "it was asked once");
+    let began = std::time::Instant::now();
+    while let Err(why) = super::old_log::remove(&asked.resources, asked.memory.old_log.unwrap()).await {
+        assert!(began.elapsed() < LIMIT, "{why}");
+        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+    }
+    until("the log keeps the name", || !has_text(&log, "erika-mustermann")).await;
     let digest = |id| cluster.replica(id).store.digest();
     until("the nodes differ", || digest(follower) == digest(leader)).await;
     assert!(cluster.replica(follower).store.scrub().unwrap().is_clean());
@@ -110,6 +127,12 @@ async fn a_follower_compacts_when_asked_and_the_leader_hands_over_first() {
     assert_eq!(last.attempt().await, CompactionAttempt::Done);
     assert_eq!(last.compactions(), 1);
     assert_ne!(cluster.leader().await, leader, "it compacted while it led");
+    assert_eq!(last.memory.old_log, None, "nobody asked");
+
+    // The shortened log opens again.
+    drop(asked);
+    cluster.stop(follower).await;
+    cluster.restart(follower).await;
     cluster.close().await;
 }
 
@@ -182,6 +205,7 @@ async fn alone_it_compacts_as_it_leads_but_not_while_a_copy_is_read() {
     });
     assert_eq!(one.attempt().await, CompactionAttempt::Done);
     assert_eq!(one.compactions(), 1);
+    assert_eq!(one.memory.old_log, None, "only the log can rebuild this state");
     selling.await.unwrap();
     assert!(one.resources.replica.store.scrub().unwrap().is_clean());
     cluster.close().await;
