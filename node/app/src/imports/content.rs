@@ -127,6 +127,9 @@ async fn import(
         recorder.errors(&notes.errors).await?;
         let warnings = summary.note(&notes);
         notes.errors.extend(warnings);
+        if progress.done == progress.total {
+            notes.errors.extend(summary.repeated.take());
+        }
         job.report(progress, notes.errors).await?;
     }
     if let Some(file) = kept {

@@ -13,6 +13,7 @@ mod merge;
 mod queries;
 mod read;
 mod recorder;
+mod repeated;
 mod run;
 mod source;
 pub(crate) mod stock_scope;

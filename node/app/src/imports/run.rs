@@ -122,6 +122,9 @@ impl Run {
             }
             self.batch(batch, &survey, &about).await?;
             self.progress.done = done;
+            if done >= survey.items {
+                self.unreported.extend(self.summary.repeated.take());
+            }
             self.report().await?;
         }
         self.unreported.extend(survey.errors.iter().cloned());

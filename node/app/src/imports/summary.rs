@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use shop::job::JobError;
 use shopnode_files::import::Notes;
 
+use super::repeated::Repeated;
+
 /// The number of warnings that are reported, so that there is room for errors.
 const MAX_WARNINGS: usize = 30;
 /// The further warnings that are reported, so that a frequent kind does not hide a rare one.
@@ -37,6 +39,7 @@ pub struct Summary {
     units: i64,
     warnings: u32,
     later_warnings: usize,
+    pub(super) repeated: Repeated,
     /// The last words of each column's warnings.
     endings: BTreeMap<String, BTreeSet<String>>,
 }
@@ -61,6 +64,8 @@ impl Summary {
             if at < room || (is_new && self.later_warnings < MAX_LATER_WARNINGS) {
                 self.later_warnings += usize::from(at >= room);
                 reported.push(warning.clone().into_warning());
+            } else {
+                self.repeated.add(warning);
             }
         }
         reported

@@ -1,5 +1,8 @@
 use shop::job::{JobError, MAX_JOB_ERRORS};
 
+/// More than a job lists, because it names the rows of the others.
+const MAX_WARNINGS: usize = 5_000;
+
 /// The errors and warnings of a part of the file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Notes {
@@ -7,7 +10,7 @@ pub struct Notes {
     pub errors: Vec<JobError>,
     /// The number of all errors.
     pub error_count: u32,
-    /// Fields that were read differently from how they are written: at most as many as errors.
+    /// Fields that were read differently from how they are written: the first 5,000.
     pub warnings: Vec<JobError>,
     /// The number of all warnings.
     pub warning_count: u32,
@@ -16,26 +19,29 @@ pub struct Notes {
 impl Notes {
     pub fn fail(&mut self, row: u32, column: &str, detail: impl Into<String>) {
         self.error_count = self.error_count.saturating_add(1);
-        note(&mut self.errors, row, column, detail);
+        note(&mut self.errors, MAX_JOB_ERRORS, row, column, detail);
     }
 
     pub fn warn(&mut self, row: u32, column: &str, detail: impl Into<String>) {
         self.warning_count = self.warning_count.saturating_add(1);
-        note(&mut self.warnings, row, column, detail);
+        note(&mut self.warnings, MAX_WARNINGS, row, column, detail);
     }
 
     pub fn add(&mut self, more: Self) {
         self.error_count = self.error_count.saturating_add(more.error_count);
         self.warning_count = self.warning_count.saturating_add(more.warning_count);
-        for (notes, more) in [(&mut self.errors, more.errors), (&mut self.warnings, more.warnings)] {
+        for (notes, more, limit) in [
+            (&mut self.errors, more.errors, MAX_JOB_ERRORS),
+            (&mut self.warnings, more.warnings, MAX_WARNINGS),
+        ] {
             notes.extend(more);
-            notes.truncate(MAX_JOB_ERRORS);
+            notes.truncate(limit);
         }
     }
 }
 
-fn note(notes: &mut Vec<JobError>, row: u32, column: &str, detail: impl Into<String>) {
-    if notes.len() < MAX_JOB_ERRORS {
+fn note(notes: &mut Vec<JobError>, limit: usize, row: u32, column: &str, detail: impl Into<String>) {
+    if notes.len() < limit {
         notes.push(JobError { row, column: column.to_owned(), detail: detail.into() });
     }
 }

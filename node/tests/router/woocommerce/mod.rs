@@ -241,3 +241,12 @@ async fn frequent_warnings_do_not_hide_a_rare_one() {
     let file = format!("Type,Name,Stock,Regular price\n{}simple,Pen,-2,3\n", unpriced.concat());
     says(&send(&upgraded().await, &file).await["warnings"], "oversold");
 }
+
+#[tokio::test]
+async fn repeated_warnings_name_all_their_rows() {
+    let rows = Vec::from_iter((2..=121).map(|row| format!("{row},simple,S{row},Mug {row},1,1,")));
+    let file = format!("ID,Type,SKU,Name,Published,Stock,Regular price\n{}\n", rows.join("\n"));
+    let job = send(&upgraded().await, &file).await;
+    assert_eq!(job["warnings"][30]["row"], 32, "{job:#}");
+    says(&job["warnings"][30], "cannot be ordered; similar warnings follow (rows 33 to 121)");
+}
