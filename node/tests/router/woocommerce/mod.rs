@@ -250,3 +250,15 @@ async fn repeated_warnings_name_all_their_rows() {
     assert_eq!(job["warnings"][30]["row"], 32, "{job:#}");
     says(&job["warnings"][30], "cannot be ordered; similar warnings follow (rows 33 to 121)");
 }
+
+#[tokio::test]
+async fn flags_ids_and_parents_may_have_zero_decimals() {
+    let file = "ID,Type,SKU,Name,Published,In stock?,Stock,Backorders allowed?,Regular price,Parent,Attribute 1 name,Attribute 1 value(s)\n\
+        6.0,variable,700,Hood,1.0,1.0,,0.0,,,Size,\"S, M\"\n\
+        7.0,variation,H-S,Hood - S,1.0,1.0,4.0,0.0,45,id:6,Size,S\n\
+        8.0,variation,H-M,Hood - M,1.0,1.0,2.0,0.0,46,700.0,Size,M\n";
+    let (shop, _) = shop_with(file).await;
+    assert_eq!(titled(&shop, "Hood").await["status"], "published");
+    assert_eq!(prices(&shop, "Hood").await, [4500, 4600]);
+    assert_eq!(stock(&shop, "H-S").await, 4);
+}

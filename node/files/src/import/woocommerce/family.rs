@@ -6,7 +6,7 @@ use shop::input::refused;
 
 use super::Converted;
 use super::layout::Field;
-use super::line::Line;
+use super::line::{Line, whole};
 
 /// The most products with one SKU that are told apart.
 const MAX_NAMESAKES: usize = 50;
@@ -30,7 +30,11 @@ impl Converted {
         let mut unclear = BTreeSet::new();
         for variation in lines.iter().filter(|line| line.is("variation")) {
             let key = variation.text(Field::Parent);
-            let Some(candidates) = parents.get(key) else {
+            // A SKU can end in `.0`, so the exact text comes first.
+            let padded = format!("{key}.0");
+            let found =
+                [key, whole(key), padded.as_str()].into_iter().find_map(|key| parents.get_key_value(key));
+            let Some((key, candidates)) = found else {
                 let detail = "the file has no variable product with this SKU or id: export the variation with its product";
                 self.fail(variation.number, Field::Parent.name(), refused(key, detail));
                 continue;

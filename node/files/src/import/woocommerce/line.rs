@@ -34,6 +34,14 @@ impl Attribute<'_> {
     }
 }
 
+/// Removes the zero decimals that pandas and spreadsheets add to a whole number. Three zeros could mean thousands.
+pub(super) fn whole(text: &str) -> &str {
+    match text.split_once(['.', ',']) {
+        Some((number, "0" | "00")) if number.trim_start_matches("id:").parse::<i64>().is_ok() => number,
+        _ => text,
+    }
+}
+
 impl Line<'_> {
     fn cell(&self, at: usize) -> &str {
         unprotect(self.record.get(at).unwrap_or_default().trim())
@@ -41,7 +49,11 @@ impl Line<'_> {
 
     /// Returns a cell. It is empty if the file has no such column.
     pub fn text(&self, field: Field) -> &str {
-        self.layout.place(field).map_or("", |at| self.cell(at))
+        let text = self.layout.place(field).map_or("", |at| self.cell(at));
+        match field {
+            Field::Id | Field::Published | Field::InStock | Field::Backorders | Field::Stock => whole(text),
+            _ => text,
+        }
     }
 
     pub fn has(&self, field: Field) -> bool {
@@ -78,7 +90,7 @@ impl Line<'_> {
             .map(|places| Attribute {
                 name: plain(self.cell(places.name)),
                 cell: self.cell(places.values),
-                is_visible: places.visible.is_none_or(|at| truth(self.cell(at)) != Some(false)),
+                is_visible: places.visible.is_none_or(|at| truth(whole(self.cell(at))) != Some(false)),
             })
             .collect()
     }

@@ -25,7 +25,7 @@ fn products_keep_their_variations_prices_and_stock() {
 11,simple,CAP-2,Name,1,,,,1,,0,,,2,,,,,,,,,
 12,grouped,SET,Set,1,,,,1,,0,,,,,,,,,,,,
 13,variation,,Lost,1,,,,1,,0,,,1,,,GONE,Colour,Red,,1,,
-14,simple,ODD,Odd,1.0,,,,1,,0,,,2,,,,,,,,,
+14,simple,ODD,Odd,1.5,,,,1,,0,,,2,,,,,,,,,
 15,variable,MUG,Mug,1,,,,1,,0,,,,,,,Colour,Red,1,1,Size,S
 16,variation,,Mug,1,,,,1,,0,,,3,,,MUG,Color,Red,,1,Size,S
 "#;
