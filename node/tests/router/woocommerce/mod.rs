@@ -262,3 +262,12 @@ async fn flags_ids_and_parents_may_have_zero_decimals() {
     assert_eq!(prices(&shop, "Hood").await, [4500, 4600]);
     assert_eq!(stock(&shop, "H-S").await, 4);
 }
+
+#[tokio::test]
+async fn a_match_by_name_alone_gets_a_warning() {
+    let shop = selling().await;
+    let file =
+        |id: u32| format!("ID,Type,SKU,Name,Published,Stock,Regular price\n{id},simple,,Hood,1,1,{id}\n");
+    send(&shop, &file(1)).await;
+    says(&send(&shop, &file(2)).await["warnings"], "overwrites the product hood");
+}

@@ -181,6 +181,17 @@ impl Source {
             let detail = format!("this row renames the product {}, which has the same ID or SKU", known.slug);
             notes.warn(line, Field::Name.name(), detail);
         }
+        // Active version 7 stores no IDs.
+        if !self.id.is_empty()
+            && !known.details.metadata.0.contains_key(ID)
+            && found.origin.skus.iter().all(|row| !row.is_given)
+        {
+            let detail = format!(
+                "this row overwrites the product {}, which matches only by name: if they are different products, give each a SKU",
+                known.slug
+            );
+            notes.warn(line, Field::Name.name(), detail);
+        }
         if !self.has_description && !known.description.is_empty() {
             if !known.description.contains(&content.description) {
                 let detail = "the file lacks this column, so the product keeps its description, with its attributes and dimensions";
