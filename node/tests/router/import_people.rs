@@ -135,3 +135,19 @@ async fn an_import_of_customers_is_not_called_a_product_import() {
     let jobs = page(&harness, "jobs").await;
     assert!(jobs.contains(">import<") && !jobs.contains("product import"), "{jobs}");
 }
+
+#[tokio::test]
+async fn a_preview_of_customers_has_names_and_quotes_and_is_in_their_section() {
+    let harness = shop(10).await;
+    let file = "First Name,Last Name,Email\nNora,Example,n@example.com\nOmar,Example,nonsense\n";
+    let job = import(&harness, file, "customers&dry_run=true", 1, [1, 0, 0, 1]).await;
+    let path = format!("imports/{}", job["id"].as_str().unwrap());
+    let preview = page(&harness, &path).await;
+    assert!(preview.contains("Nora Example"), "{preview}");
+    assert!(preview.contains("data-keys=\"g c\" aria-current"), "{preview}");
+    assert!(!page(&harness, &format!("{path}?show=errors")).await.contains('`'));
+    assert!(page(&harness, "imports?kind=orders").await.contains("data-keys=\"g o\" aria-current"));
+    for list in ["customers", "orders"] {
+        assert!(page(&harness, list).await.contains("class=\"button\" href=\"/console/imports"), "{list}");
+    }
+}

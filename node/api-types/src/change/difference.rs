@@ -61,6 +61,10 @@ impl RecordChange {
         };
         let mut found = Vec::new();
         differences(&[], before, after, &mut found);
+        // The heading of a customer is an email address or a phone number.
+        if kind == "customer" && before.is_null() {
+            differences(&["name".to_owned()], before, &after["name"], &mut found);
+        }
         found.sort_by_key(|(path, ..)| path.first() != Some(&"title".to_owned()));
         let more_fields = found.len().saturating_sub(MAX_FIELDS);
         let fields = found.into_iter().take(MAX_FIELDS).map(|(path, before, after)| FieldChange {

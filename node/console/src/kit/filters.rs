@@ -198,8 +198,9 @@ fn explain(state: &State, detail: &str) -> Result<Value, Error> {
     let reader = reader(state)?;
     let is_german = reader.page.language == Language::German;
     if let Some(german) = reader.files.german.error(detail).filter(|_| is_german) {
-        return Ok(german.into());
+        return Ok(with_quotes(&german, ['„', '“']).into());
     }
+    let detail = with_quotes(detail, ['“', '”']);
     let mut letters = detail.trim_end_matches('.').chars();
     let sentence: String =
         letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect();
@@ -208,4 +209,17 @@ fn explain(state: &State, detail: &str) -> Result<Value, Error> {
     } else {
         sentence.into()
     })
+}
+
+/// Replaces each pair of backticks, with which the API quotes a value.
+fn with_quotes(mut rest: &str, [open, close]: [char; 2]) -> String {
+    let mut text = String::new();
+    while let Some((before, from)) = rest.split_once('`')
+        && let Some((value, after)) = from.split_once('`')
+    {
+        text.push_str(&format!("{before}{open}{value}{close}"));
+        rest = after;
+    }
+    text.push_str(rest);
+    text
 }
