@@ -15,7 +15,7 @@ pub fn find(view: &View<'_>, now: Timestamp, active_version: u32) -> Result<Vec<
     if active_version >= PROVEN_EMAIL_SINCE {
         findings.extend(promotion_open_to_guests(view, now)?);
     }
-    findings.extend(super::references::find(view, now)?);
+    findings.extend(super::references::find(view, now, active_version)?);
     Ok(findings)
 }
 

@@ -5,6 +5,7 @@ use shop::catalog::{Categories, OldSlugs, Products, ProductsBySlug, Skus, Slug};
 use shop::pricing::promotion::{Promotion, Promotions};
 use shop::pricing::shipping::{Shipping, ShippingTable};
 use shop::storefront::{Pages, redirect, storefront};
+use shop::version::WHOLE_COLLECTIONS_SINCE;
 use shopnode_api_types::cluster::FindingView;
 use shopnode_api_types::storefront::redirect_key;
 use storage::{Fault, Read, Span, View};
@@ -12,7 +13,7 @@ use storage::{Fault, Read, Span, View};
 use super::pricing::{MAX_PROMOTIONS, finding};
 
 /// Returns the first such promotion, and the first such link.
-pub fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
+pub fn find(view: &View<'_>, now: Timestamp, active_version: u32) -> Result<Vec<FindingView>, Fault> {
     let broken = |subject: &str, cause| FindingView {
         subject: Some(subject.to_owned()),
         ..finding("reference_broken", cause, "shopctl explain reference_broken")
@@ -22,7 +23,7 @@ pub fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, Fault> 
         let (name, promotion) = entry?;
         if !promotion.paused
             && promotion.until.is_none_or(|until| now < until)
-            && let Some(missing) = missing_in(view, &promotion, &shipping)?
+            && let Some(missing) = missing_in(view, &promotion, &shipping, active_version)?
         {
             findings.push(broken(
                 name.as_str(),
@@ -51,6 +52,7 @@ fn missing_in(
     view: &View<'_>,
     promotion: &Promotion,
     shipping: &ShippingTable,
+    active_version: u32,
 ) -> Result<Option<String>, Fault> {
     for goods in promotion.selections() {
         for sku in &goods.skus {
@@ -59,7 +61,8 @@ fn missing_in(
             }
         }
         for slug in &goods.categories {
-            if !view.contains::<Categories>(slug)? {
+            let is_built_in = slug.as_str() == "all" && active_version >= WHOLE_COLLECTIONS_SINCE;
+            if !is_built_in && !view.contains::<Categories>(slug)? {
                 return Ok(Some(format!("the category {slug}")));
             }
         }

@@ -83,6 +83,10 @@ impl LazyCollections {
 
 impl Collections {
     pub(super) fn has(&self, read: &dyn ReadBytes, top: &Slug, goods: &Goods<'_>) -> Result<bool, Fault> {
+        // As in the storefront, a category replaces the built-in collection. The cache lacks plain categories.
+        if top.as_str() == "all" && !read.contains::<Categories>(top)? {
+            return Ok(true);
+        }
         let mut waiting = vec![top];
         while let Some(slug) = waiting.pop() {
             if goods.names(slug)

@@ -127,3 +127,14 @@ async fn broken(shop: &Shop) -> Value {
     let broken = all["data"].as_array().unwrap().iter().filter(|it| it["code"] == "reference_broken");
     broken.map(|it| it["subject"].clone()).collect()
 }
+
+#[tokio::test]
+async fn the_collection_all_has_every_product_until_a_category_replaces_it() {
+    let shop = stocked().await;
+    let half = json!({"kind": "product_percentage", "percent": "50", "products": {"categories": ["all"]}});
+    shop.promote("half", half).await;
+    assert_eq!(due(&shop.quote(json!({})).await).1, 1000);
+    assert_eq!(broken(&shop).await, json!([]));
+    shop.change("POST /admin/v1/categories", json!({"title": "All", "slug": "all"})).await;
+    assert_eq!(due(&shop.quote(json!({})).await).1, 2000);
+}
