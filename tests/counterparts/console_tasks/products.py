@@ -184,12 +184,15 @@ def edit_an_imported_table_and_paste_formatted_text(merchant: Merchant) -> None:
     text.press("Control+End")
     text.evaluate(PASTE.replace("'text'", "'text/html'"), '<b style="font-weight:normal"><p>Pure <span style="font-weight:700">wool</span></p></b>')
     expect(text).to_contain_text("wool")
+    assert not merchant.errors, merchant.errors
     with tempfile.TemporaryDirectory() as directory:
         with merchant.page.expect_file_chooser() as chooser:
             merchant.click("Insert a picture")
         chooser.value.set_files(photo(directory, 7))
         url = text.locator("img[src]").get_attribute("src")
     merchant.send("Save")
+    # When it inserts into a line of text, Chromium itself sets a style for a moment, and reports that the policy blocks it.
+    merchant.errors[:] = [error for error in merchant.errors if not error.startswith("Applying inline style")]
     saved = api("GET", f"/admin/v1/products/{name}")["description"]
     for part in (video, '<table style="width:50%">', "<td>38</td><td></td>", "Pure <strong>wool", f'src="{url}"'):
         assert part in saved, saved
