@@ -230,7 +230,6 @@ async fn a_video_without_a_scheme_is_kept_beside_tables_and_images() {
 #[tokio::test]
 async fn a_held_form_names_its_page_and_says_when_it_has_expired() {
     let harness = shop(true);
-    harness.core.behind_ms.store(shop::staff::SESSION_MILLIS + 60_000, Ordering::Relaxed);
     let (mut browser, _) = owner(&harness, ADA).await;
     browser.send("/console/sign-out", &[]).await;
     let fields = [
@@ -240,8 +239,13 @@ async fn a_held_form_names_its_page_and_says_when_it_has_expired() {
     ];
     let asked = browser.request("POST /console/account/password", &fields, "password=x").await;
     assert!(asked.text.replace("&#x2f;", "/").contains(">/console/account</a>"), "{}", asked.text);
-    let sealed = held(&asked);
-    harness.core.behind_ms.store(0, Ordering::Relaxed);
+    // The same form, sent in the 1990s.
+    let (seal, place) = (&harness.app.keys.seal, "staff/held-form");
+    let plain = seal.open(place, &URL_SAFE_NO_PAD.decode(held(&asked)).unwrap()).unwrap();
+    let mut old = String::from_utf8_lossy(&plain).into_owned();
+    let at = old.find("\"since_ms\":").unwrap() + "\"since_ms\":".len();
+    old.replace_range(at..at + 2, "7");
+    let sealed = URL_SAFE_NO_PAD.encode(seal.seal(place, old.as_bytes()).unwrap());
     for path in [CONFIRM, "/console/account/password"] {
         let late = browser.send(path, &[("_held", sealed.as_str())]).await;
         assert!(late.status == 400 && late.text.contains("This form has expired"), "{}", late.text);

@@ -156,6 +156,7 @@ async fn a_draft_has_one_line_for_each_recipient() {
     let draft = |other: usize| json!({"currency": "EUR", "email": ADA, "lines": [cards[1], cards[other]]});
     shop.send("POST /admin/v1/drafts", draft(1)).await.expect(422);
     let saved = shop.send("POST /admin/v1/drafts", draft(2)).await.expect(201);
+    let saved = shop.get(&format!("/admin/v1/drafts/{}", super::id(&saved))).await;
     assert_eq!(each(&saved["content"]["lines"], "/recipient/name"), json!(["Grace Hopper", "Alan Turing"]));
 }
 

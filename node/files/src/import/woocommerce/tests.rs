@@ -138,7 +138,7 @@ fn the_file_of_another_system_is_named() {
 #[test]
 fn an_unreadable_flag_puts_nothing_up_for_sale() {
     let file = "Type,SKU,Name,Published,In stock?,Regular price,Parent,Attribute 1 name,Attribute 1 value(s)\n\
-                simple,A,Mug,1,outofstock,5,,,\nvariable,B,Cap,1,1,,,Size,S\nvariation,C,Cap,0.0,1,5,B,Size,S\n";
+                simple,A,Mug,1,outofstock,5,,,\nvariable,B,Cap,1,1,,,Size,S\nvariation,C,Cap,0.5,1,5,B,Size,S\n";
     let import = parse(file.as_bytes(), Currency::EUR);
     assert_eq!(places(&import.errors), ["2 In stock?", "4 Published"]);
     assert!(import.products.is_empty());
