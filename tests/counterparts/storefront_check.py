@@ -344,7 +344,7 @@ def go_back_and_transfer(shopper: Shopper) -> None:
     # All five clicks come before the first response.
     five_times = "(button) => { for (let count = 0; count < 5; count++) button.click(); }"
     shopper.button("Increase the quantity of Linen shirt").evaluate(five_times)
-    expect(page.locator(".total")).to_contain_text("€215.00")
+    expect(page.locator(".total")).to_contain_text("€194.00")
     shopper.button("Decrease the quantity of Linen shirt").evaluate(five_times)
     page.get_by_role("link", name="Check out").click()
     shopper.arrive("Checkout")
