@@ -30,7 +30,10 @@ async fn delete(form: &Form) -> Result<String, Problem> {
     let (mut count, mut active) = (0_usize, Vec::new());
     for id in list::selected(form.text("ids"))? {
         match form.step(id)?.execute(DeleteProduct { id, if_revision: None }, form.fingerprint).await {
-            Ok(_) => count += 1,
+            Ok(_) => {
+                count += 1;
+                form.mark_partly_saved();
+            }
             Err(problem) if problem.code() == Code::NotFound => {}
             Err(problem) if problem.code() == Code::Conflict => active.push(id.to_string()),
             Err(problem) => return Err(problem),
