@@ -104,9 +104,9 @@ pub enum Kind {
     NewReturn(u8, u32),
     /// Staff have reduced a price or corrected the tax.
     Adjusted,
-    /// The payment with this ordinal was under way, and has failed.
+    /// The payment with this ordinal was in flight, and has failed.
     PaymentFailed(u8),
-    /// An order whose payment was under way has expired.
+    /// An order whose payment was in flight has expired.
     Expired,
     /// The payment with this ordinal has arrived, and no other email says so.
     PaymentReceived(u8),

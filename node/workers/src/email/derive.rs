@@ -214,7 +214,7 @@ fn mutes(event: &Event) -> bool {
 
 /// Returns whether the shop had confirmed the canceled order to its customer. Such an order releases committed
 /// stock, and not only a hold, unless it has only custom lines. The confirmation's event may be trimmed.
-/// The email about a payment that is under way counts as a confirmation.
+/// The email about a payment that is in flight counts as a confirmation.
 fn was_confirmed(view: &View<'_>, id: OrderId, events: &[Event]) -> Result<bool, Fault> {
     let releases = |event: &Event| match event {
         Event::Inventory(inventory::Event::Moved(movement)) => {

@@ -48,7 +48,7 @@ fn failed(event: &Event) -> Option<PaymentId> {
     }
 }
 
-/// Returns whether the event `seq` ends a payment that was under way. A provider can cancel one that it has declined.
+/// Returns whether the event `seq` ends a payment that was in flight. A provider can cancel one that it has declined.
 fn fails_late(view: &View<'_>, id: PaymentId, seq: u64) -> Result<bool, Fault> {
     let Some(found) = queries::get(view, id.order())? else { return Ok(false) };
     if !payment::is_wanted(&found) || !payment::queries::attempt(&found, id).is_some_and(was_under_way) {
