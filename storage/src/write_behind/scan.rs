@@ -9,6 +9,8 @@ use super::writer::Shared;
 
 /// The number of pending changes read at a time.
 const CHUNK: usize = 256;
+/// The same at the start of a reverse scan. Most of them want only the last record.
+const FIRST_REVERSE_CHUNK: usize = 4;
 
 type Segment<'a> = Merge<'a, std::vec::IntoIter<Change>>;
 
@@ -31,8 +33,10 @@ impl<'a> MergedScan<'a> {
     /// the range.
     fn next_segment(&mut self) -> Option<Segment<'a>> {
         let mut segment = self.rest.take()?;
-        let changes = self.shared.pending().chunk(&segment, self.direction, CHUNK);
-        if changes.len() == CHUNK
+        let is_first_reverse = self.segment.is_none() && matches!(self.direction, Direction::Reverse);
+        let limit = if is_first_reverse { FIRST_REVERSE_CHUNK } else { CHUNK };
+        let changes = self.shared.pending().chunk(&segment, self.direction, limit);
+        if changes.len() == limit
             && let Some((last, _)) = changes.last()
         {
             let mut rest = segment.clone();

@@ -28,8 +28,8 @@ pub fn batches_after(
     let next = seq.saturating_add(1);
     let holding =
         read.scan::<Events>(Span::all().until(&next.saturating_add(1)).reversed()).next().transpose()?;
-    let from = holding.map_or(next, |(base, _)| base);
-    Ok(read.scan::<Events>(Span::from(&from)))
+    let from = holding.as_ref().map_or(next, |(base, _)| base.saturating_add(1));
+    Ok(holding.into_iter().map(Ok).chain(read.scan::<Events>(Span::from(&from))))
 }
 
 /// Returns the request behind the log entry at `index`. It searches the last 4,096 commands with events, and
