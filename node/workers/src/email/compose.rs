@@ -48,8 +48,8 @@ pub struct Site<'a> {
     pub domain: &'a str,
     /// The shop's public address. Without it, an email has no links and no images.
     pub base: Option<&'a str>,
-    /// The token that opens the order's page. `None`: the node does not serve that page.
-    pub token: Option<&'a str>,
+    /// Makes the token that opens the order's page, from its link generation. `None`: the node does not serve that page.
+    pub token: Option<&'a dyn Fn(u32) -> String>,
 }
 
 /// An email, or why there is none to send.
@@ -218,7 +218,9 @@ impl Facts<'_> {
     /// Begins the email with the theme's texts for `event`, and the merchant's own.
     fn begin(&self, event: &str, amount: i64, lead: String) -> Page {
         let link = self.site.base.zip(self.site.token).filter(|_| self.frame.has_storefront);
-        let url = link.map(|(base, token)| format!("{base}{}", self.frame.order_path(self.id, token)));
+        let url = link.map(|(base, token)| {
+            format!("{base}{}", self.frame.order_path(self.id, &token(self.order.link_generation)))
+        });
         let words = self.words();
         let mut page = Page {
             logo: parts::logo(self.frame, self.site.base),

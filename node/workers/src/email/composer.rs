@@ -94,13 +94,14 @@ fn prepare(
                 last_seq: last_seq(view)?,
             },
         };
-        let generation = shop::order::queries::link_generation(view, notification.order)?;
-        let token = mail.guests.as_ref().map(|guests| guests.for_link(notification.order, generation));
+        let order = notification.order;
+        let token =
+            mail.guests.as_ref().map(|guests| move |generation: u32| guests.for_link(order, generation));
         let site = Site {
             themes: &mail.themes,
             domain: &mail.domain,
             base: mail.is_public.then_some(mail.public_base.as_str()),
-            token: token.as_deref(),
+            token: token.as_ref().map(|token| token as &dyn Fn(u32) -> String),
         };
         let draft = compose::draft(view, seq, &notification, &site, &mut shared.insert(current).common)?;
         Ok(Some((was_sent_before_restore(view, &notification)?, notification, draft)))

@@ -77,7 +77,7 @@ impl Common {
         for text in details.chain(&mut frame.address).chain([&mut frame.name]) {
             *text = harmless(text);
         }
-        let frame = Arc::new(frame);
+        let frame = frame.shared();
         self.frames.push((language, frame.clone()));
         Ok(frame)
     }

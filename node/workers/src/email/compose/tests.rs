@@ -33,8 +33,12 @@ fn from<T: DeserializeOwned>(value: Value) -> T {
     serde_json::from_value(value).unwrap()
 }
 
+fn token(_generation: u32) -> String {
+    "TOKEN".to_owned()
+}
+
 fn site(themes: &Themes) -> Site<'_> {
-    Site { themes, domain: "shop.example", base: Some("https://shop.example"), token: Some("TOKEN") }
+    Site { themes, domain: "shop.example", base: Some("https://shop.example"), token: Some(&token) }
 }
 
 /// Opens a shop in which every text ends with `tail`.
