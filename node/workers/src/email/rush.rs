@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 /// How long an email waits in a rush. A rush that lasts longer must pay for its emails.
-const DELAY_MILLIS: u64 = 30_000;
+pub const DELAY_MILLIS: u64 = 30_000;
 /// In a rush, this process uses at least this part of its cores. Other processes do not count.
 const BUSY: f64 = 0.9;
 /// The time over which that is measured.
@@ -25,6 +25,12 @@ impl Rush {
     pub fn new() -> Self {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         Self { cores, window: (Instant::now(), None), requests: 0, is_on: false }
+    }
+
+    /// Returns a rush that outlasts the test.
+    #[cfg(test)]
+    pub fn endless() -> Self {
+        Self { window: (Instant::now() + Duration::from_secs(3_600), None), is_on: true, ..Self::new() }
     }
 
     /// Returns for how long an email must have been due to be sent now.

@@ -33,6 +33,7 @@ use storage::{Read, Span};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+use super::rush::{DELAY_MILLIS, Rush};
 use super::send::{MAX_UNANSWERED, MIN_TRIES, PATIENCE_MILLIS};
 use super::{Notifications, derive};
 use crate::backlog::Part;
@@ -137,6 +138,10 @@ impl Harness {
     }
 
     fn work(&self) -> (CancellationToken, JoinHandle<()>) {
+        self.start(self.worker())
+    }
+
+    fn start(&self, worker: Notifications) -> (CancellationToken, JoinHandle<()>) {
         let replica = self.cluster.replica(1);
         replica.peers.set_condition(|| Condition {
             works: true,
@@ -145,7 +150,7 @@ impl Harness {
         });
         let stop = CancellationToken::new();
         let supervisor = Supervisor::for_test(1, replica, self.context(), &stop);
-        (stop, tokio::spawn(supervisor.run(Box::new(self.worker()))))
+        (stop, tokio::spawn(supervisor.run(Box::new(worker))))
     }
 
     /// Restarts the node with its clock this much ahead of the start.
@@ -395,6 +400,26 @@ async fn a_prepayment_brings_one_reminder_and_one_notice_for_each_address() {
     let said = harness.server.said();
     let count = |start: &str| said.iter().filter(|line| line.starts_with(start)).count();
     assert_eq!(["To: a@", "To: b@", "To: ada@", "Subject: Shop: payment reminder"].map(count), [1, 1, 2, 1]);
+    harness.cluster.close().await;
+}
+
+#[tokio::test]
+async fn a_rush_that_does_not_end_only_delays_emails() {
+    let mut harness = Harness::new(3, Vec::new()).await;
+    for to in 4..=8 {
+        harness.run(RaiseActiveVersion { to, program: "x".into() }).await;
+    }
+    let worker = harness.start(Notifications { rush: Rush::endless(), ..harness.worker() });
+    until("the emails are not queued", || harness.notifications().len() == 3).await;
+    harness.request_code(1, "eve@example.com").await;
+    until("the code waits too", || harness.heard(".") > 0).await;
+    end(worker).await;
+    assert_eq!((harness.heard("."), harness.count(Status::Pending)), (1, 3));
+
+    harness.away(DELAY_MILLIS).await;
+    let worker = harness.start(Notifications { rush: Rush::endless(), ..harness.worker() });
+    until("the delayed emails are not sent", || harness.count(Status::Sent) == 3).await;
+    end(worker).await;
     harness.cluster.close().await;
 }
 
