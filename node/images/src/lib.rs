@@ -1,6 +1,7 @@
 //! Checks uploaded images, removes their metadata, and makes and stores smaller copies of them.
 
 mod jpeg;
+mod memory;
 mod png;
 mod prepare;
 mod scale;

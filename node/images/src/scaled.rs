@@ -18,6 +18,7 @@ use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
+use super::memory::Memory;
 use super::scale::{Encoding, Unscaled, scale};
 
 /// The most images that are scaled at once.
@@ -29,6 +30,8 @@ const WAIT_LIMIT: Duration = Duration::from_secs(10);
 const UNUSED_LIMIT: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 /// The space that each image needs besides its bytes, on disk and in memory.
 const ENTRY_BYTES: u64 = 4_096;
+/// The memory for images that are requested often.
+const MEMORY_BYTES: usize = 32 << 20;
 /// With more requests in flight, a node is busy. A few may only wait, such as those for events.
 const FEW_REQUESTS: i64 = 2;
 
@@ -64,6 +67,8 @@ struct Entry {
     /// False for a prepared image until its first request. Those are removed first, so an import cannot displace the
     /// images that shoppers see.
     is_requested: bool,
+    /// Whether the file was read before. Only then is it kept in memory, so a crawler's pass displaces little.
+    was_read: bool,
 }
 
 /// The scaled images. Cheap to clone.
@@ -75,6 +80,7 @@ struct Shared {
     directory: PathBuf,
     most_bytes: u64,
     entries: Mutex<BTreeMap<Key, Entry>>,
+    memory: Memory,
     /// All sizes of an image use the same lane. So each is made once, whoever requests it meanwhile.
     lanes: [Arc<tokio::sync::Mutex<()>>; LANES],
     waiting: Semaphore,
@@ -88,6 +94,7 @@ impl ScaledImages {
             directory: root.join("scaled-images"),
             most_bytes,
             entries: Mutex::default(),
+            memory: Memory::new(MEMORY_BYTES),
             lanes: Default::default(),
             waiting: Semaphore::new(MAX_WAITING),
             metrics,
@@ -100,7 +107,13 @@ impl ScaledImages {
                     let bytes = metadata.len() + ENTRY_BYTES;
                     found.insert(
                         key,
-                        Entry { scaled: Some(hash), bytes, used: Instant::now(), is_requested: true },
+                        Entry {
+                            scaled: Some(hash),
+                            bytes,
+                            used: Instant::now(),
+                            is_requested: true,
+                            was_read: false,
+                        },
                     );
                 }
                 _ => remove(&file.path()),
@@ -115,8 +128,18 @@ impl ScaledImages {
 
     /// Returns what this node has found out before for an image in a width.
     pub async fn find(&self, key: Key) -> Option<Rendition> {
+        let Some(hash) = self.0.touch(key)? else { return Some(Rendition::Uploaded) };
+        if let Some(bytes) = self.in_memory(hash) {
+            let format = ImageType::of(&bytes)?;
+            return Some(Rendition::Scaled { bytes, hash, format });
+        }
         let shared = self.0.clone();
         spawn_blocking(move || shared.find(key)).await.ok().flatten()
+    }
+
+    /// Returns a scaled image that is requested often. Its memory is limited, however long the caller holds it.
+    pub fn in_memory(&self, scaled: BlobHash) -> Option<Bytes> {
+        self.0.memory.get(scaled)
     }
 
     /// Opens the file of a scaled image. `None` if this node does not keep it.
@@ -182,19 +205,28 @@ impl ScaledImages {
 }
 
 impl Shared {
+    /// Notes a request, and returns [`Entry::scaled`].
+    fn touch(&self, key: Key) -> Option<Option<BlobHash>> {
+        let mut entries = self.entries();
+        let entry = entries.get_mut(&key)?;
+        entry.used = Instant::now();
+        entry.is_requested = true;
+        Some(entry.scaled)
+    }
+
     fn find(&self, key: Key) -> Option<Rendition> {
-        let scaled = {
-            let mut entries = self.entries();
-            let entry = entries.get_mut(&key)?;
-            entry.used = Instant::now();
-            entry.is_requested = true;
-            entry.scaled
-        };
-        let Some(hash) = scaled else { return Some(Rendition::Uploaded) };
+        let Some(hash) = self.touch(key)? else { return Some(Rendition::Uploaded) };
         let path = self.path(key, hash);
         let bytes = fs::read(&path).unwrap_or_default();
         match ImageType::of(&bytes) {
             Some(format) if BlobHash::of(&bytes) == hash => {
+                let was_read = self
+                    .entries()
+                    .get_mut(&key)
+                    .is_some_and(|entry| std::mem::replace(&mut entry.was_read, true));
+                if was_read {
+                    self.memory.offer(hash, &bytes);
+                }
                 Some(Rendition::Scaled { bytes: bytes.into(), hash, format })
             }
             _ => {
@@ -245,8 +277,10 @@ impl Shared {
     /// Adds an image, and removes others if they need too much space.
     fn insert(&self, key: Key, scaled: Option<BlobHash>, bytes: u64, is_requested: bool) {
         let mut entries = self.entries();
-        let before = entries
-            .insert(key, Entry { scaled, bytes: bytes + ENTRY_BYTES, used: Instant::now(), is_requested });
+        let before = entries.insert(
+            key,
+            Entry { scaled, bytes: bytes + ENTRY_BYTES, used: Instant::now(), is_requested, was_read: false },
+        );
         let replaced = before.and_then(|before| before.scaled).filter(|before| Some(*before) != scaled);
         let mut gone = self.trim(&mut entries);
         drop(entries);

@@ -372,3 +372,26 @@ async fn new_images_are_prepared_and_displace_none_that_shoppers_see() {
     }
     assert_eq!(open().find(seen).await, found);
 }
+
+#[tokio::test]
+async fn a_popular_image_needs_no_file_until_it_is_evicted() {
+    let home = tempfile::tempdir().unwrap();
+    let images = ScaledImages::within(home.path(), 20_000, Metrics::new().unwrap());
+    let uploaded = home.path().join("uploaded");
+    fs::write(&uploaded, jpeg(noise(64, 64), &[], &[])).unwrap();
+    let file = || File::open(&uploaded).unwrap();
+    let key = |width: u32| (BlobHash([1; 32]), width, Basic);
+    let made = images.make(key(10), file(), true).await;
+    assert!(matches!(made, Some(Rendition::Scaled { .. })));
+    for _ in 0..2 {
+        assert_eq!(images.find(key(10)).await, made);
+    }
+    let stored = fs::read_dir(home.path().join("scaled-images")).unwrap().next().unwrap().unwrap();
+    fs::write(stored.path(), b"\xff\xd8\xff damaged").unwrap();
+    assert_eq!(images.find(key(10)).await, made);
+
+    for width in 11..16 {
+        images.make(key(width), file(), true).await.unwrap();
+    }
+    assert_eq!(images.find(key(10)).await, None);
+}

@@ -272,6 +272,21 @@ async fn a_slow_client_needs_no_memory_for_a_whole_image() {
 }
 
 #[tokio::test]
+async fn clients_share_one_copy_of_a_popular_image() {
+    let harness = Harness::new();
+    let view = upload(&harness, &photo(0)).await;
+    let small = format!("{}?width=160", view["url"].as_str().unwrap());
+    let made = get(&harness, &small).await.2;
+    for _ in 0..3 {
+        assert_eq!(get(&harness, &small).await.2, made);
+    }
+    let request = Request::get(&small).header("host", "shop.example").header("range", "bytes=3-5");
+    let answer = harness.pipeline.answer(request.body(Body::empty()).unwrap()).await;
+    assert_eq!((answer.status().as_u16(), answer.body().size_hint().exact()), (206, Some(3)));
+    assert_eq!(axum::body::to_bytes(answer.into_body(), 3).await.unwrap(), made.slice(3..6));
+}
+
+#[tokio::test]
 async fn nobody_uses_up_the_processor_with_sizes() {
     let harness = Harness::with(|config| config.rate_limit.enabled = true);
     let view = upload(&harness, &photo(0)).await;

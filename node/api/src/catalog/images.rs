@@ -68,9 +68,13 @@ async fn get(call: Call, hash: BlobHash, query: ImageQuery) -> Result<Response, 
     let mut response = match rendition {
         Some(Rendition::Scaled { bytes, hash: scaled, format }) => {
             let length = bytes.len() as u64;
-            // So a slow client needs no memory for the whole image.
-            let file = call.app.scaled_images.open((hash, width, encoding), scaled).await;
-            let source = file.map_or(Source::Memory(bytes), Source::File);
+            let source = if let Some(shared) = call.app.scaled_images.in_memory(scaled) {
+                Source::Memory(shared)
+            } else {
+                // So a slow client needs no memory for the whole image.
+                let file = call.app.scaled_images.open((hash, width, encoding), scaled).await;
+                file.map_or(Source::Memory(bytes), Source::File)
+            };
             send(&call, scaled, format, source, length, FOR_EVER).await
         }
         Some(Rendition::Uploaded) => send_uploaded(&call, hash, find(&call, hash).await?, FOR_EVER).await,
@@ -119,7 +123,6 @@ async fn find(call: &Call, hash: BlobHash) -> Result<Image, Problem> {
 
 /// Where the bytes of a response come from.
 enum Source {
-    /// The operating system keeps files that are read often in memory, so the node's cache does not.
     File(std::fs::File),
     Memory(Bytes),
 }
