@@ -72,8 +72,7 @@ pub async fn limit(app: &App, mut request: Request, next: impl AsyncFnOnce(Reque
         slot
     };
     let turn = if slot.is_some() { app.load.wait_for_turn(importance).await } else { None };
-    let is_file = FILE_ROUTES.iter().any(|start| request.uri().path().starts_with(start));
-    let mut timeout = if is_file { timeout.max(UPLOAD_TIME) } else { timeout };
+    let mut timeout = if is_file(&request) { timeout.max(UPLOAD_TIME) } else { timeout };
     let start =
         request.extensions().get::<Arrival>().map_or_else(std::time::Instant::now, |arrival| arrival.at);
     request.extensions_mut().insert(Deadline(start + timeout));
@@ -135,6 +134,21 @@ const FILE_ROUTES: [&str; 7] = [
     "/console/login/confirm",
 ];
 
+/// A larger form probably has a photo. The console reads no such form from a stranger.
+const SMALL_FORM_BYTES: u64 = 256 << 10;
+
+/// Returns whether a request may take [`UPLOAD_TIME`].
+fn is_file(request: &Request) -> bool {
+    let path = request.uri().path();
+    let is_large_form = path.starts_with("/console/")
+        && declared_length(request).is_some_and(|length| length > SMALL_FORM_BYTES);
+    is_large_form || FILE_ROUTES.iter().any(|start| path.starts_with(start))
+}
+
+fn declared_length(request: &Request) -> Option<u64> {
+    request.headers().get(CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
+}
+
 fn is_probe(uri: &Uri) -> bool {
     matches!(uri.path(), "/livez" | "/readyz" | "/metrics")
 }
@@ -161,12 +175,32 @@ pub fn check_size(app: &App, request: &Request) -> Result<(), Problem> {
             format!("the request target exceeds {URI_BYTES} bytes"),
         ));
     }
-    let declared = headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
-    if declared.is_some_and(|length| length > LARGEST_BODY_BYTES) {
+    if declared_length(request).is_some_and(|length| length > LARGEST_BODY_BYTES) {
         return Err(Problem::new(
             Code::BodyTooLarge,
             format!("the request body exceeds {LARGEST_BODY_BYTES} bytes"),
         ));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::body::Body;
+
+    use super::is_file;
+
+    #[test]
+    fn a_console_form_with_a_photo_has_the_time_of_an_upload() {
+        for (path, length, expected) in [
+            ("/console/products/new", "25000000", true),
+            ("/console/theme", "2000000", true),
+            ("/console/products/new", "2000", false),
+            ("/store/v1/orders", "1000000", false),
+            ("/admin/v1/images", "2000", true),
+        ] {
+            let request = http::Request::post(path).header("content-length", length);
+            assert_eq!(is_file(&request.body(Body::empty()).unwrap()), expected, "{path} {length}");
+        }
+    }
 }
