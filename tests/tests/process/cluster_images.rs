@@ -6,6 +6,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use image::codecs::jpeg::JpegEncoder;
+use image::{Rgb, RgbImage};
 use reqwest::Method;
 use reqwest::header::CONTENT_TYPE;
 use serde_json::{Value, json};
@@ -52,10 +54,26 @@ async fn product(api: &Api, slug: &str, images: &[&str]) -> Result<Answer> {
     api.post_with_key("/admin/v1/products", &body, slug).await
 }
 
+/// Uploads a photo, and waits until the node has scaled it without a request.
+async fn prepares_sizes(cluster: &Cluster) -> Result<()> {
+    let photo = RgbImage::from_fn(200, 100, |x, y| Rgb([x as u8, y as u8, 0]));
+    let mut file = Vec::new();
+    photo.write_with_encoder(JpegEncoder::new_with_quality(&mut file, 95))?;
+    let admin = cluster.admin(0);
+    let request = admin.request(Method::POST, "/admin/v1/images").header(CONTENT_TYPE, "image/jpeg");
+    api::answer(request.body(file)).await?.expect(201)?;
+    let scaled = cluster.members[0].data.join("scaled-images");
+    wait::until("a size of the photo to be prepared", LIMIT, || async {
+        scaled.read_dir().is_ok_and(|mut files| files.next().is_some()).then_some(())
+    })
+    .await
+}
+
 #[test]
 fn images_outlive_the_node_that_took_them() -> Result<()> {
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 3, &[]).await?;
+        prepares_sizes(&cluster).await.map_err(|error| cluster.explain(&error))?;
         let (large, small) = (png(1, LARGEST), png(2, 1_000));
         let url = upload(&cluster.admin(0), &large).await?;
         let path = cluster.members[0].data.join("large.png");
