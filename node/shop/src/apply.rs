@@ -73,6 +73,12 @@ impl Reply {
             None => storage::encode(self),
         }
     }
+
+    /// Reads what [`Reply::encode`] wrote. It is never inlined, so that it shares the machine code that reads records.
+    #[inline(never)]
+    pub fn decode(bytes: &[u8]) -> Result<Self, Fault> {
+        storage::decode(bytes)
+    }
 }
 
 /// The state machine. Everything that it caches between entries comes from the state, and can be dropped at

@@ -30,12 +30,10 @@ impl Core for Node {
         envelope: &'a Envelope,
         deadline: Instant,
     ) -> BoxFuture<'a, Result<Reply, Unavailable>> {
-        Box::pin(async move {
-            if self.replica.quarantine.reason().is_some() {
-                return Err(Unavailable::NotReady);
-            }
-            self.replica.proposer.submit(envelope, deadline).await
-        })
+        if self.replica.quarantine.reason().is_some() {
+            return Box::pin(async { Err(Unavailable::NotReady) });
+        }
+        self.replica.proposer.submit(envelope, deadline)
     }
 
     fn barrier(

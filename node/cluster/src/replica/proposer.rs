@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use raft::Host;
 use shop::command::{Dedupe, Envelope};
 use shop::ids::RequestId;
@@ -68,7 +69,17 @@ impl Proposer {
     ///
     /// # Errors
     /// See [`Unavailable`].
-    pub async fn submit(&self, envelope: &Envelope, deadline: Instant) -> Result<Reply, Unavailable> {
+    #[inline(never)]
+    pub fn submit<'a>(
+        &'a self,
+        envelope: &'a Envelope,
+        deadline: Instant,
+    ) -> BoxFuture<'a, Result<Reply, Unavailable>> {
+        // The box keeps the machine code in this crate. The caller's crate may be optimised less.
+        Box::pin(self.propose_and_record(envelope, deadline))
+    }
+
+    async fn propose_and_record(&self, envelope: &Envelope, deadline: Instant) -> Result<Reply, Unavailable> {
         let command = envelope.command.name();
         let span = CommandSpan::propose(command, envelope.trace.as_ref());
         let started = Instant::now();

@@ -119,7 +119,7 @@ impl Submission<'_> {
         // The command was carried out, although its reply cannot be read. A request with the same key gets the same
         // reply.
         let unreadable = |fault| Unavailable::OutcomeUnknown(format!("the reply cannot be read: {fault}"));
-        let reply: Reply = storage::decode(&applied.outcome).map_err(unreadable)?;
+        let reply = Reply::decode(&applied.outcome).map_err(unreadable)?;
         let Some((doubtful, why)) = doubt else { return Ok(reply) };
         if reply.result.is_err() && !is_final(self.dedupe, doubtful, by) {
             return Err(Unavailable::OutcomeUnknown(why));
