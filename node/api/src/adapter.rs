@@ -3,9 +3,9 @@
 use std::str::FromStr;
 use std::sync::Arc;
 
-use axum::extract::rejection::RawPathParamsRejection;
-use axum::extract::{FromRequest, RawPathParams, Request};
+use axum::extract::{FromRequest, FromRequestParts, RawPathParams, Request};
 use axum::response::{IntoResponse, Response};
+use futures::FutureExt;
 use futures::future::BoxFuture;
 use http::Uri;
 use serde::de::DeserializeOwned;
@@ -45,11 +45,15 @@ impl Api {
 
     pub fn serve(self, routes: Routes) -> Routes {
         self.0.into_iter().fold(routes, |routes, (route, description, handler)| {
-            let adapter = move |call, path: Result<RawPathParams, RawPathParamsRejection>, request| {
+            let adapter = move |call: Call, request: Request| {
+                let (mut parts, body) = request.into_parts();
+                // The router has found the parameters already, so this never waits.
+                let path =
+                    RawPathParams::from_request_parts(&mut parts, &()).now_or_never().and_then(Result::ok);
                 let ids = Vec::from_iter(path.iter().flatten().map(|(_, id)| id.to_owned()));
-                handler(Received { call, ids: ids.into_iter(), request })
+                handler(Received { call, ids: ids.into_iter(), request: Request::from_parts(parts, body) })
             };
-            routes.operation(route, description, adapter)
+            routes.operation(route, description, Arc::new(adapter))
         })
     }
 }

@@ -14,10 +14,10 @@ type Responding = BoxFuture<'static, Response>;
 
 /// A handler of any type.
 #[derive(Clone)]
-pub(crate) struct Erased(Arc<dyn Fn(Request, App) -> Responding + Send + Sync>);
+pub(crate) struct Erased(pub(crate) Arc<dyn Fn(Request, App) -> Responding + Send + Sync>);
 
 impl Erased {
-    pub(crate) fn of<T: 'static>(handler: impl Handler<T, App>) -> Self {
+    fn of<T: 'static>(handler: impl Handler<T, App>) -> Self {
         Self(Arc::new(move |request, app| Box::pin(handler.clone().call(request, app))))
     }
 }

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::Request;
+use axum::extract::{Request, State};
 use axum::handler::Handler;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodFilter, MethodRouter, on};
+use futures::future::BoxFuture;
 use http::{HeaderMap, HeaderName, HeaderValue, Uri};
 use shop::Code;
 use shopnode_auth::Principal;
@@ -46,6 +47,17 @@ struct Contract {
     query: Vec<String>,
 }
 
+type OperationHandler =
+    Arc<dyn Fn(Call, Request) -> BoxFuture<'static, Result<Response, Problem>> + Send + Sync>;
+
+/// What answers a request that has met the contract.
+enum Target {
+    /// It is called directly, because each layer of axum clones and boxes its service and copies the request.
+    Operation(OperationHandler),
+    /// A page may have layers of its own.
+    Page(Next),
+}
+
 /// Collects routes.
 pub struct Routes {
     router: Router<App>,
@@ -60,16 +72,20 @@ impl Routes {
 
     /// Adds an operation of the API.
     #[must_use]
-    pub fn operation<T: 'static>(
+    pub fn operation(
         self,
         Route { method, path, policy }: Route,
         description: &Description,
-        handler: impl Handler<T, App>,
+        handler: OperationHandler,
     ) -> Self {
         let filter = MethodFilter::try_from(method.clone()).unwrap_or(MethodFilter::GET);
         let query = document::query_names(description);
         let contract = Contract { app: self.app.clone(), policy, name: RouteName(path.into()), query };
-        self.add(path, on(filter, Erased::of(handler)), contract)
+        let contract = Arc::new(contract);
+        let admitted = Erased(Arc::new(move |request: Request, _: App| -> BoxFuture<'static, Response> {
+            Box::pin(admit(Arc::clone(&contract), request, Target::Operation(Arc::clone(&handler))))
+        }));
+        self.add(path, on(filter, admitted))
     }
 
     /// Adds a page for people, which the OpenAPI document does not list. `query` has the parameters that it reads. A busy node
@@ -92,11 +108,10 @@ impl Routes {
         let query = query.iter().map(|name| (*name).to_owned()).collect();
         let policy = policy.stateless();
         let contract = Contract { app: self.app.clone(), policy, name: RouteName(name.into()), query };
-        self.add(path, methods.0, contract)
+        self.add(path, methods.0.route_layer(from_fn_with_state(Arc::new(contract), admit_page)))
     }
 
-    fn add(mut self, path: &str, router: MethodRouter<App>, contract: Contract) -> Self {
-        let router = router.route_layer(from_fn_with_state(Arc::new(contract), admit));
+    fn add(mut self, path: &str, router: MethodRouter<App>) -> Self {
         self.router = self.router.route(path, router);
         self
     }
@@ -113,11 +128,15 @@ impl Routes {
     }
 }
 
-async fn admit(
-    axum::extract::State(contract): axum::extract::State<Arc<Contract>>,
-    mut request: Request,
+fn admit_page(
+    State(contract): State<Arc<Contract>>,
+    request: Request,
     next: Next,
-) -> Response {
+) -> impl Future<Output = Response> + Send {
+    admit(contract, request, Target::Page(next))
+}
+
+async fn admit(contract: Arc<Contract>, mut request: Request, target: Target) -> Response {
     let (name, since) = (contract.name.clone(), contract.app.core.applied());
     let conditions = match contract.policy.is_same_for_all {
         true => cache::take_conditions(&contract.app, &mut request),
@@ -129,9 +148,9 @@ async fn admit(
             let (route, is_stateful) = (name.clone(), contract.policy.stateful);
             let asked = cache::Asked { key, route, is_stateful, conditions };
             // Its future is large, and other routes need not carry it.
-            Box::pin(cache::serve(&contract.app, asked, build(&contract, call, request, next))).await
+            Box::pin(cache::serve(&contract.app, asked, build(&contract, call, request, target))).await
         }
-        (Ok(call), None) => build(&contract, call, request, next).await,
+        (Ok(call), None) => build(&contract, call, request, target).await,
         (Err(problem), _) => problem.into_response(),
     };
     response.extensions_mut().insert(name);
@@ -140,12 +159,12 @@ async fn admit(
 }
 
 /// Lets another node answer if this one is busy or is rebuilding its read model, or calls the handler.
-async fn build(contract: &Contract, call: Call, mut request: Request, next: Next) -> Response {
+async fn build(contract: &Contract, call: Call, mut request: Request, target: Target) -> Response {
     let balancer = &contract.app.balancer;
     if contract.policy.stateful
         && balancer.spills()
         && let Some(read) = balancer.pass_on(&call, &request)
-        && let Some(response) = balancer.ask(read).await
+        && let Some(response) = Box::pin(balancer.ask(read)).await
     {
         return response;
     }
@@ -153,8 +172,11 @@ async fn build(contract: &Contract, call: Call, mut request: Request, next: Next
     let second_choice = (contract.policy.stateful && !contract.app.read_model.is_ready())
         .then(|| balancer.pass_on_to_any(&call, &request))
         .flatten();
-    request.extensions_mut().insert(call);
-    let response = next.run(request).await;
+    request.extensions_mut().insert(call.clone());
+    let response = match target {
+        Target::Operation(handler) => handler(call, request).await.unwrap_or_else(Problem::into_response),
+        Target::Page(next) => next.run(request).await,
+    };
     let code = response.extensions().get::<Problem>().map(Problem::code);
     match second_choice.filter(|_| code == Some(Code::ReadModelUnavailable)) {
         Some(read) => Box::pin(balancer.ask(read)).await.unwrap_or(response),
