@@ -178,6 +178,8 @@ fn respond(status: StatusCode, body: impl Into<Body>, index: Option<u64>) -> Res
     let mut response = Response::new(body.into());
     *response.status_mut() = status;
     let headers = response.headers_mut();
+    // Room for the fields that later steps add.
+    headers.reserve(12);
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     if let Some(index) = index {
