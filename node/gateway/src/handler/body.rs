@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use aws_lc_rs::digest::SHA256;
 use axum::body::{Body, BodyDataStream, HttpBody};
 use axum::extract::{FromRequest, Request};
 use bytes::{Bytes, BytesMut};
@@ -34,6 +35,13 @@ pub struct Raw(pub Bytes);
 pub struct Json<T> {
     pub value: T,
     pub fingerprint: [u8; 32],
+}
+
+/// Returns the SHA-256 of a body. Unlike `sha2`, AWS-LC has vector code for processors without SHA instructions.
+pub(super) fn fingerprint(body: &[u8]) -> [u8; 32] {
+    let mut hash = [0; 32];
+    hash.copy_from_slice(aws_lc_rs::digest::digest(&SHA256, body).as_ref());
+    hash
 }
 
 /// A body that has not been read yet, and its limits.
@@ -134,11 +142,11 @@ impl<T: DeserializeOwned> FromRequest<App> for MaybeJson<T> {
     async fn from_request(request: Request, app: &App) -> Result<Self, Problem> {
         let typed = request.headers().contains_key(CONTENT_TYPE);
         if request.body().is_end_stream() && !typed {
-            return Ok(Self { value: None, fingerprint: Sha256::digest([]).into() });
+            return Ok(Self { value: None, fingerprint: fingerprint(&[]) });
         }
         let Raw(bytes) = Raw::from_request(request, app).await?;
         let value = if bytes.is_empty() { None } else { Some(json::read(&bytes)?) };
-        Ok(Self { value, fingerprint: Sha256::digest(&bytes).into() })
+        Ok(Self { value, fingerprint: fingerprint(&bytes) })
     }
 }
 
@@ -147,7 +155,7 @@ impl<T: DeserializeOwned> FromRequest<App> for Json<T> {
 
     async fn from_request(request: Request, app: &App) -> Result<Self, Problem> {
         let Raw(bytes) = Raw::from_request(request, app).await?;
-        Ok(Self { value: json::read(&bytes)?, fingerprint: Sha256::digest(&bytes).into() })
+        Ok(Self { value: json::read(&bytes)?, fingerprint: fingerprint(&bytes) })
     }
 }
 
@@ -212,4 +220,18 @@ fn check_media(request: &Request, media: Media) -> Result<(), Problem> {
         return Ok(());
     }
     Err(Problem::new(Code::UnsupportedMediaType, format!("this route accepts {}", media.wanted())))
+}
+
+#[cfg(test)]
+mod tests {
+    use sha2::{Digest, Sha256};
+
+    /// Fingerprints are stored, so a request that is repeated after an upgrade must get the same one.
+    #[test]
+    fn a_fingerprint_is_the_sha_256_of_the_body() {
+        for body in ["", "{}"] {
+            let expected: [u8; 32] = Sha256::digest(body).into();
+            assert_eq!(super::fingerprint(body.as_bytes()), expected);
+        }
+    }
 }

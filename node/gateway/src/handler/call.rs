@@ -9,7 +9,6 @@ use axum::extract::FromRequestParts;
 use futures::FutureExt;
 use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
-use sha2::{Digest, Sha256};
 use shop::audit;
 use shop::command::Dedupe;
 use shop::ids::RequestId;
@@ -291,12 +290,12 @@ impl Call {
 
     /// Returns the fingerprint of a body.
     pub fn fingerprint(&self, body: &[u8]) -> [u8; 32] {
-        Sha256::digest(body).into()
+        super::body::fingerprint(body)
     }
 
     /// Returns the fingerprint of a request without a body.
     pub fn no_body(&self) -> [u8; 32] {
-        Sha256::digest([]).into()
+        self.fingerprint(&[])
     }
 
     /// As [`Call::submit`], but a rejection is an error.
