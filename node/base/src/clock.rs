@@ -60,7 +60,7 @@ impl raft::Clock for SystemClock {
 
     /// Ends the process when there is no randomness: ids from a made-up seed would collide, and ids stay for ever.
     fn seed(&self) -> [u8; 16] {
-        random().unwrap_or_else(|error| {
+        random_for_id().unwrap_or_else(|error| {
             tracing::error!(%error, "node must stop");
             std::process::abort()
         })
@@ -77,21 +77,26 @@ pub fn random<const N: usize>() -> Result<[u8; N], NoRandomness> {
     Ok(bytes)
 }
 
+/// Returns unguessable bytes for an id, or for the seed of a command's ids.
+fn random_for_id() -> Result<[u8; 16], NoRandomness> {
+    thread_local! {
+        /// Random bytes for this thread's next ids. Each call of the generator has a high fixed cost.
+        static AHEAD: RefCell<Vec<[u8; 16]>> = const { RefCell::new(Vec::new()) };
+    }
+    AHEAD.with_borrow_mut(|ahead| {
+        if ahead.is_empty() {
+            ahead.extend_from_slice(random::<1024>()?.as_chunks::<16>().0);
+        }
+        ahead.pop().ok_or(NoRandomness)
+    })
+}
+
 /// Returns a new request id: a UUIDv7 (RFC 9562), which sorts by time.
 ///
 /// # Errors
 /// When the operating system gives no randomness.
 pub fn fresh_request_id(clock: &SystemClock) -> Result<RequestId, NoRandomness> {
-    thread_local! {
-        /// Random bytes for this thread's next ids. Each call of the generator has a high fixed cost.
-        static AHEAD: RefCell<Vec<[u8; 16]>> = const { RefCell::new(Vec::new()) };
-    }
-    let mut bytes = AHEAD.with_borrow_mut(|ahead| {
-        if ahead.is_empty() {
-            ahead.extend_from_slice(random::<1024>()?.as_chunks::<16>().0);
-        }
-        ahead.pop().ok_or(NoRandomness)
-    })?;
+    let mut bytes = random_for_id()?;
     bytes[..6].copy_from_slice(&clock.now_ms().to_be_bytes()[2..]);
     bytes[6] = 0x70 | (bytes[6] & 0x0f);
     bytes[8] = 0x80 | (bytes[8] & 0x3f);
@@ -137,6 +142,13 @@ mod tests {
         check(0);
         check(30 * hour);
         check(-30 * hour);
+    }
+
+    #[test]
+    fn no_seed_is_used_twice() {
+        let clock = SystemClock::start();
+        let seeds: std::collections::BTreeSet<_> = (0..200).map(|_| raft::Clock::seed(&clock)).collect();
+        assert_eq!(seeds.len(), 200);
     }
 
     #[test]
