@@ -61,6 +61,9 @@ impl PostalCodeError {
             .filter_map(|prefix| whole.strip_prefix(prefix))
             .find(|code| code.bytes().any(|byte| byte != b'0') && format.matches(code));
         let Some(code) = code else { return Some(Self::Format { example: format.example }) };
+        if area.region().is_empty() {
+            return None;
+        }
         let state = FORMATS.get(format!("{country}-{}", area.region()).as_str())?;
         (!state.matches(code)).then_some(Self::Region)
     }
