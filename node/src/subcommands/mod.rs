@@ -90,23 +90,10 @@ fn make_files_private() {
     unsafe { libc::umask(0o077) };
 }
 
-/// libwebp allocates from glibc, which by default keeps twice the largest freed buffer in each of its arenas
-/// (mallopt(3), "dynamic mmap threshold").
-#[cfg(target_env = "gnu")]
-#[allow(unsafe_code, reason = "mallopt(3) has no safe wrapper in std")]
-fn return_large_buffers() {
-    // SAFETY: mallopt(3) takes integers and touches no memory of ours; no other thread runs yet.
-    unsafe {
-        libc::mallopt(libc::M_MMAP_THRESHOLD, 1 << 20);
-        libc::mallopt(libc::M_TRIM_THRESHOLD, 1 << 20);
-    }
-}
-
 /// Runs the subcommand of the command line. Wrong usage ends the process with exit code 2, as clap does.
 pub fn main() -> ExitCode {
     make_files_private();
-    #[cfg(target_env = "gnu")]
-    return_large_buffers();
+    shopnode_base::c_heap::return_large_buffers();
     let done = match Cli::parse().command {
         Command::Dev(arguments) => dev::dev(&arguments),
         Command::Init(arguments) => init::init(&arguments).map(|made| println!("{made}")),

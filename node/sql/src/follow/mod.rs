@@ -19,6 +19,7 @@ use std::time::{Duration, Instant};
 
 use rusqlite::ErrorCode;
 use shop::order::Orders;
+use shopnode_base::c_heap::trim_heap;
 use storage::{Raw, ReadBytes, Table, View, Watch};
 
 use self::pace::Pace;
@@ -318,18 +319,5 @@ impl Follower {
             }
             self.shared.sleep(left.min(POLL));
         }
-    }
-}
-
-/// SQLite allocates from the C library, and glibc returns free pages within its heaps only on request (malloc_trim(3)).
-#[allow(unsafe_code, reason = "the standard library has no such function")]
-fn trim_heap() {
-    #[cfg(target_env = "gnu")]
-    {
-        // SAFETY: This is the function's signature, and any thread may call it at any time.
-        unsafe extern "C" {
-            safe fn malloc_trim(pad: usize) -> std::ffi::c_int;
-        }
-        malloc_trim(0);
     }
 }
