@@ -91,10 +91,12 @@ impl Engine for WriteBehind {
         }
         match self.shared.read_cache.get(key) {
             Lookup::Hit(value) => Ok(Some(value)),
+            Lookup::Absent => Ok(None),
             Lookup::Miss(ticket) => {
                 let found = self.shared.engine.get(key)?;
-                if let Some(value) = &found {
-                    self.shared.read_cache.insert(&ticket, key, value);
+                match &found {
+                    Some(value) => self.shared.read_cache.insert(&ticket, key, value),
+                    None => self.shared.read_cache.insert_absent(&ticket, key),
                 }
                 Ok(found)
             }
@@ -132,7 +134,9 @@ impl Engine for WriteBehind {
         self.loaded.store(true, Ordering::Release);
         let mut changes: Vec<_> = piece.writes().iter().map(|(key, value)| (key, value.as_ref())).collect();
         changes.sort_unstable();
-        self.shared.engine.write_sorted(&changes)
+        let written = self.shared.engine.write_sorted(&changes);
+        self.shared.read_cache.forget_misses();
+        written
     }
 
     fn flush(&self) -> Result<(), Fault> {

@@ -6,6 +6,9 @@
 //! the value if a memtable was flushed since. After a flush, the writer first invalidates all tickets, then
 //! updates the cached values, and only then removes the memtable. Readers look at the memtables before the
 //! cache.
+//!
+//! Keys that the engine does not have are remembered until the next flush. Most are never read again, so they
+//! have a few places of their own and displace no value.
 
 use std::collections::HashMap;
 use std::hash::BuildHasher;
@@ -23,10 +26,14 @@ const LIMIT_BYTES: usize = 32 << 20;
 const SHARDS: usize = 16;
 /// The overhead of an entry, in bytes: two fat pointers, two counters each, and its share of the table.
 const ENTRY_BYTES: usize = 80;
+/// The absent keys of a shard. Each has one possible place, and replaces the key that was there.
+const ABSENT_KEYS: usize = 128;
+const MAX_ABSENT_KEY_BYTES: usize = 128;
 
 /// The result of a lookup.
 pub(super) enum Lookup {
     Hit(Raw),
+    Absent,
     /// The caller reads the engine, and passes the value to [`insert`](ReadCache::insert).
     Miss(Ticket),
 }
@@ -34,6 +41,8 @@ pub(super) enum Lookup {
 /// Shows whether a memtable was flushed since a read began.
 pub(super) struct Ticket {
     shard: usize,
+    /// The place of the key in [`Shard::absent`].
+    place: usize,
     flushes: u64,
 }
 
@@ -50,6 +59,7 @@ struct Shard {
     recent: HashMap<Raw, Raw, RandomState>,
     recent_bytes: usize,
     older: HashMap<Raw, Raw, RandomState>,
+    absent: Vec<Option<Vec<u8>>>,
     /// The number of memtables flushed.
     flushes: u64,
 }
@@ -67,7 +77,8 @@ impl ReadCache {
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Lookup {
-        let at = self.shard_of(key);
+        let hash = self.hasher.hash_one(key) as usize;
+        let (at, place) = (hash % SHARDS, hash / SHARDS % ABSENT_KEYS);
         let mut shard = self.shard(at);
         if let Some(value) = shard.recent.get(key) {
             return Lookup::Hit(value.clone());
@@ -77,7 +88,10 @@ impl ReadCache {
                 self.add(&mut shard, key, value.clone());
                 Lookup::Hit(value)
             }
-            None => Lookup::Miss(Ticket { shard: at, flushes: shard.flushes }),
+            None if shard.absent.get(place).is_some_and(|known| known.as_deref() == Some(key)) => {
+                Lookup::Absent
+            }
+            None => Lookup::Miss(Ticket { shard: at, place, flushes: shard.flushes }),
         }
     }
 
@@ -89,11 +103,27 @@ impl ReadCache {
         }
     }
 
+    /// Remembers that the holder of the ticket has not found the key in the engine.
+    pub(super) fn insert_absent(&self, ticket: &Ticket, key: &[u8]) {
+        let mut shard = self.shard(ticket.shard);
+        if shard.flushes == ticket.flushes && key.len() <= MAX_ABSENT_KEY_BYTES {
+            shard.absent.resize(ABSENT_KEYS, None);
+            key.clone_into(shard.absent[ticket.place].get_or_insert_default());
+        }
+    }
+
+    /// Invalidates all tickets and absent keys. Call it after writing to the inner engine.
+    pub(super) fn forget_misses(&self) {
+        for at in 0..self.shards.len() {
+            let mut shard = self.shard(at);
+            shard.flushes += 1;
+            shard.absent.clear();
+        }
+    }
+
     /// Updates cached values after these changes were written to the inner engine.
     pub(super) fn apply(&self, changes: &Memtable) {
-        for at in 0..self.shards.len() {
-            self.shard(at).flushes += 1;
-        }
+        self.forget_misses();
         for (key, change) in changes.iter() {
             let mut shard = self.shard(self.shard_of(key));
             let shard = &mut *shard;
@@ -127,7 +157,7 @@ impl ReadCache {
     }
 
     fn shard_of(&self, key: &[u8]) -> usize {
-        self.hasher.hash_one(key) as usize % self.shards.len()
+        self.hasher.hash_one(key) as usize % SHARDS
     }
 
     fn shard(&self, at: usize) -> MutexGuard<'_, Shard> {
@@ -150,12 +180,13 @@ mod tests {
         match cache.get(key.as_bytes()) {
             Lookup::Miss(ticket) => ticket,
             Lookup::Hit(value) => panic!("{key} is cached: {value:?}"),
+            Lookup::Absent => panic!("{key} is known to be absent"),
         }
     }
 
     fn hit(cache: &ReadCache, key: &str) -> Option<Raw> {
         match cache.get(key.as_bytes()) {
-            Lookup::Miss(_) => None,
+            Lookup::Miss(_) | Lookup::Absent => None,
             Lookup::Hit(value) => Some(value),
         }
     }
@@ -186,6 +217,17 @@ mod tests {
         assert_eq!(hit(&cache, "a"), None);
         cache.insert(&other, b"b", &raw("old"));
         assert_eq!(hit(&cache, "b"), None);
+    }
+
+    #[test]
+    fn an_absent_key_is_remembered_until_a_flush() {
+        let cache = ReadCache::default();
+        let early = miss(&cache, "a");
+        cache.insert_absent(&early, b"a");
+        assert!(matches!(cache.get(b"a"), Lookup::Absent));
+        flush(&cache, "a", Some("new"));
+        cache.insert_absent(&early, b"a");
+        assert!(matches!(cache.get(b"a"), Lookup::Miss(_)));
     }
 
     #[test]

@@ -529,3 +529,17 @@ fn a_redo_file_does_not_hide_a_lost_engine() {
     assert_eq!(fault.code(), "storage_corrupt", "{fault}");
     assert!(has_redo(&first), "what was durable is still there for whoever repairs it");
 }
+
+#[test]
+fn a_key_that_was_absent_is_found_after_a_load_or_a_commit() {
+    let (directory, inner) = (tempfile::tempdir().unwrap(), Arc::new(MemoryEngine::new()));
+    let engine = open(&inner, directory.path(), 1 << 20);
+    let found = || [1_u8, 2].map(|key| engine.get(&[key]).unwrap().is_some());
+    assert_eq!(found(), [false, false]);
+    engine.load(batch(&[(1, Some(1))])).unwrap();
+    assert_eq!(found(), [true, false]);
+    engine.commit(batch(&[(2, Some(2))])).unwrap();
+    assert_eq!(found(), [true, true]);
+    engine.shared.write_through().unwrap();
+    assert_eq!(found(), [true, true]);
+}
