@@ -41,6 +41,7 @@ pub const MAX_BODY_BYTES: u64 = 1 << 20;
 /// The most parts of each kind. Each language and currency has its own.
 const MAX_FRAMES: usize = 32;
 const MAX_CARDS: usize = 1_024;
+const MAX_LINES: usize = 1_024;
 const MAX_ADDRESS_FORMS: usize = 128;
 
 /// The cached responses of this node.
@@ -51,6 +52,8 @@ pub struct Cache {
     pub outside: Outside,
     pub frames: Parts,
     pub cards: Parts,
+    /// What the lines of carts and orders show of a variant.
+    pub lines: Parts,
     /// The checkout's address fields while they are empty.
     pub address_forms: Parts,
     /// Lets one answer be compressed at a time, so that most of the CPU is left for requests.
@@ -78,6 +81,7 @@ impl Cache {
             outside: Outside::new(settings),
             frames: Parts::new(MAX_FRAMES),
             cards: Parts::new(MAX_CARDS),
+            lines: Parts::new(MAX_LINES),
             address_forms: Parts::new(MAX_ADDRESS_FORMS),
             compressing: Arc::new(Semaphore::new(1)),
             memory_bytes,
@@ -121,7 +125,7 @@ impl Cache {
     /// Drops all responses and parts.
     pub fn empty(&self) {
         self.memory.empty();
-        for parts in [&self.frames, &self.cards, &self.address_forms] {
+        for parts in [&self.frames, &self.cards, &self.lines, &self.address_forms] {
             parts.empty();
         }
     }

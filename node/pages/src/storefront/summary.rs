@@ -1,7 +1,8 @@
 //! Lines and totals, as the cart, the checkout and an order's page show them.
 
 use serde::Serialize;
-use shop::catalog::{Sku, Slug, product, sku};
+use shop::catalog::{NetContent, Sku, Slug, product, sku};
+use shop::ids::ProductId;
 use shop::order::{Order, Recipient, Totals};
 use shop::payment::gift_card::payable;
 use shop::pricing::Breakdown;
@@ -10,13 +11,13 @@ use shop::pricing::shipping::ShippingMethod;
 use shop::{Currency, Money, Private};
 use shopnode_api_types::cart::{ItemProblem, ItemView};
 use shopnode_api_types::pricing::QuoteView;
-use shopnode_theme::Image;
+use shopnode_theme::Prepared;
 use shopnode_theme::countries::country_name;
 use storage::{Fault, View};
 
 use super::offer::Offered;
 use super::structured::variant_path;
-use super::visit::Visit;
+use super::visit::{Dependencies, Visit};
 
 #[derive(Debug, Default, Serialize)]
 pub struct Line {
@@ -26,7 +27,7 @@ pub struct Line {
     pub options: String,
     /// Null if the product is no longer for sale.
     pub url: Option<String>,
-    pub image: Option<Image>,
+    pub image: Option<Prepared>,
     pub quantity: u32,
     pub price: Option<Money>,
     pub subtotal: Option<Money>,
@@ -39,22 +40,52 @@ pub struct Line {
     pub recipient: Option<Private<Recipient>>,
 }
 
+/// What a line shows of a variant. Lines share it, because it takes the whole product to read it.
+#[derive(Clone)]
+struct Description {
+    title: String,
+    options: String,
+    url: String,
+    image: Option<Prepared>,
+    net_content: Option<NetContent>,
+}
+
+impl Description {
+    fn read(visit: &Visit, view: &View<'_>, id: ProductId, of: &Sku) -> Result<Option<Description>, Fault> {
+        let Some(product) = product(view, id)? else { return Ok(None) };
+        let Some(variant) = product.variants.iter().find(|variant| variant.sku == *of) else {
+            return Ok(None);
+        };
+        let offered = Offered::new(visit, view, id, &product);
+        let image = offered.image_of(variant).map(|url| offered.image(url)).transpose()?.flatten();
+        Ok(Some(Description {
+            title: offered.title().to_owned(),
+            options: offered.options(variant),
+            url: variant_path(&offered, variant),
+            image: image.map(|image| Prepared::of(&image)),
+            net_content: variant.details.net_content,
+        }))
+    }
+}
+
 impl Line {
     /// Returns the line with what the catalogue says of its SKU now.
     pub fn described(mut self, visit: &Visit, view: &View<'_>, of: &Sku) -> Result<Line, Fault> {
         let Some(record) = sku(view, of)? else { return Ok(self) };
-        let Some(product) = product(view, record.product)? else { return Ok(self) };
-        let Some(variant) = product.variants.iter().find(|variant| variant.sku == *of) else {
-            return Ok(self);
-        };
-        let offered = Offered::new(visit, view, record.product, &product);
+        let name = format!("{} {of}", record.product);
+        let found =
+            visit.part(&visit.app.response_cache.lines, &name, &mut Dependencies::default(), |shows| {
+                shows.add(record.product);
+                Description::read(visit, view, record.product, of)
+            });
+        let Some(variant) = found? else { return Ok(self) };
         // An order keeps the words with which it was placed.
         if self.title == record.title && self.options == record.options || self.id.is_some() {
-            (self.title, self.options) = (offered.title().to_owned(), offered.options(variant));
+            (self.title, self.options) = (variant.title, variant.options);
         }
-        self.url = record.sellable.then(|| variant_path(&offered, variant));
-        self.image = offered.image_of(variant).map(|url| offered.image(url)).transpose()?.flatten();
-        if let Some((content, price)) = variant.details.net_content.zip(self.price) {
+        self.url = record.sellable.then_some(variant.url);
+        self.image = variant.image;
+        if let Some((content, price)) = variant.net_content.zip(self.price) {
             self.unit_price =
                 content.unit_price(price.amount).map(|amount| Money::new(amount, price.currency));
             self.unit = Some(content.unit.base().0.as_str());

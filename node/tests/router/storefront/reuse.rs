@@ -33,6 +33,18 @@ async fn the_frame_and_the_cards_follow_each_change() {
 }
 
 #[tokio::test]
+async fn a_line_follows_its_product() {
+    let shop = Shop::open().await;
+    let mut browser = shop.browser();
+    browser.add_tea().await;
+    let tea = format!("PATCH /admin/v1/products/{}", shop.tea["id"].as_str().unwrap());
+    for title in ["Sencha", "Bancha"] {
+        shop.admin(&tea, json!({"title": title})).await;
+        has(&browser.page("/checkout").await, &[title]);
+    }
+}
+
+#[tokio::test]
 async fn only_empty_addresses_are_shared() {
     let shop = Shop::open().await;
     let (mut one, mut other) = (shop.browser(), shop.browser());
