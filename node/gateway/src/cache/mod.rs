@@ -42,7 +42,7 @@ pub const MAX_BODY_BYTES: u64 = 1 << 20;
 const MAX_FRAMES: usize = 32;
 const MAX_CARDS: usize = 1_024;
 const MAX_LINES: usize = 1_024;
-const MAX_ADDRESS_FORMS: usize = 128;
+const MAX_ADDRESS_FORMS: usize = 256;
 
 /// The cached responses of this node.
 #[derive(Debug)]
@@ -54,7 +54,7 @@ pub struct Cache {
     pub cards: Parts,
     /// What the lines of carts and orders show of a variant.
     pub lines: Parts,
-    /// The checkout's address fields while they are empty.
+    /// The checkout's fields while they are empty.
     pub address_forms: Parts,
     /// Lets one answer be compressed at a time, so that most of the CPU is left for requests.
     compressing: Arc<Semaphore>,

@@ -50,7 +50,8 @@ async fn only_empty_addresses_are_shared() {
     let (mut one, mut other) = (shop.browser(), shop.browser());
     one.add_tea().await;
     other.add_tea().await;
-    for field in ["name", "line1", "line2", "company", "city", "billing_name", "billing_city"] {
+    let address = ["name", "line1", "line2", "company", "city", "billing_name", "billing_city"];
+    for field in address.into_iter().chain(["email", "phone", "vat_id", "note"]) {
         has(&one.post("/checkout/update", &[(field, "Lovelace")]).await.text, &["Lovelace"]);
         assert!(!other.page("/checkout").await.contains("Lovelace"), "{field}");
     }
@@ -62,4 +63,18 @@ async fn only_empty_addresses_are_shared() {
     let methods = json!({"methods": [{"name": "post", "zone": ["DE", "FR"], "price": euros(490)}]});
     shop.admin("PUT /admin/v1/shipping", methods).await;
     assert!(offers_france(other.page("/checkout").await));
+}
+
+#[tokio::test]
+async fn each_shopper_sees_the_shipping_method_that_they_chose() {
+    let shop = Shop::open().await;
+    let names = ["post", "courier"];
+    let methods = names.map(|name| json!({"name": name, "zone": ["DE"], "price": euros(490)}));
+    shop.admin("PUT /admin/v1/shipping", json!({"methods": methods})).await;
+    for name in names {
+        let mut browser = shop.browser();
+        browser.add_tea().await;
+        let page = browser.post("/checkout/update", &[("shipping_method", name)]).await.text;
+        has(&page, &[format!("value=\"{name}\" checked").as_str()]);
+    }
 }

@@ -56,6 +56,18 @@ impl Field {
     pub fn required(self) -> Field {
         Field { is_required: true, is_optional: false, ..self }
     }
+
+    /// Shoppers share a field without choices while it has neither a value nor an error.
+    pub fn prepared(&self, visit: &Visit) -> Result<Prepared, Fault> {
+        let Field { name, label, value, autocomplete, is_required, is_optional, error, choices } = self;
+        if !value.is_empty() || error.is_some() || !choices.is_empty() {
+            return Ok(Prepared::of(self));
+        }
+        let key = format!("empty {name} {label} {autocomplete} {is_required} {is_optional}");
+        visit.part(&visit.app.response_cache.address_forms, &key, &mut Dependencies::default(), |_| {
+            Ok(Prepared::of(self))
+        })
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -64,10 +76,10 @@ pub struct AddressFields {
     name: Field,
     line1: Field,
     /// The second line and the company.
-    extras: Vec<Field>,
+    extras: Vec<Prepared>,
     /// The postal code, city and region, as the country has them.
     place: Vec<Field>,
-    phone: Field,
+    phone: Prepared,
     has_extras: bool,
     /// Whether the street, an extra or the place has a value or an error.
     has_street: bool,
@@ -112,7 +124,7 @@ impl AddressFields {
             }
             _ => field(name, "postal-code", is_required),
         };
-        let extras = vec![field("line2", "address-line2", false), field("company", "organization", false)];
+        let extras = [field("line2", "address-line2", false), field("company", "organization", false)];
         let place: Vec<Field> = format.fields(&country.value).into_iter().map(place).collect();
         let line1 = field("line1", "address-line1", true);
         let has_street = place
@@ -125,9 +137,9 @@ impl AddressFields {
             line1,
             has_street,
             has_extras: extras.iter().any(|field| !field.value.is_empty()),
-            extras,
+            extras: extras.iter().map(|field| field.prepared(visit)).collect::<Result<_, _>>()?,
             place,
-            phone: field("phone", "tel", false),
+            phone: field("phone", "tel", false).prepared(visit)?,
             is_filled: is_filled(&draft.form, prefix),
             country: country_field(visit, draft.currency, country, section == "billing" || is_pickup)?,
         })
