@@ -132,7 +132,7 @@ pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Pro
     };
     let problem = match placed {
         Ok(done) => {
-            let (order, _) = order_of(&done)?;
+            let (order, record) = order_of(&done)?;
             for payment in later_payments {
                 // The order's page offers to pay what is left.
                 if pay_order(&with_token(&call.follow_up()?, order), order, payment, fingerprint)
@@ -142,7 +142,7 @@ pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Pro
                     break;
                 }
             }
-            return with_codes(&visit, "", to_order(&visit, order, "/pay")?);
+            return with_codes(&visit, "", to_order(&visit, order, record.link_generation, "/pay"));
         }
         Err(problem) => problem,
     };
@@ -167,7 +167,9 @@ async fn orderable(visit: &Visit, call: &Call) -> Result<Result<OwnCart, Respons
     match cart.view.order_id {
         // The back button must not lead to the provider's page again.
         Some(order) if visit.now.since(cart.view.updated_at) < PLACED_MILLIS => {
-            to_order(visit, order, if call.method.is_safe() { "" } else { "/pay" }).map(Err)
+            let generation =
+                visit.app.read_now(|view| Ok(shop::order::queries::link_generation(view, order)?))?.value;
+            Ok(Err(to_order(visit, order, generation, if call.method.is_safe() { "" } else { "/pay" })))
         }
         // The cart's page moves the items to the visitor's currency, and shows their new prices.
         _ if call.method.is_safe() && cart.view.currency != visit.frame.currency => {
@@ -186,11 +188,9 @@ fn to_cart(visit: &Visit) -> Response {
     see_other(&visit.frame.link("/cart"))
 }
 
-fn to_order(visit: &Visit, order: OrderId, step: &str) -> Result<Response, Problem> {
-    let generation =
-        visit.app.read_now(|view| Ok(shop::order::queries::link_generation(view, order)?))?.value;
+fn to_order(visit: &Visit, order: OrderId, generation: u32, step: &str) -> Response {
     let path = visit.frame.order_path(order, &visit.app.keys.guests.for_link(order, generation));
-    Ok(see_other(&format!("{path}{step}")))
+    see_other(&format!("{path}{step}"))
 }
 
 async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -> Result<Response, Problem> {
