@@ -11,9 +11,6 @@ from typing import cast
 from . import machine, processes
 from .figures import Figure, Measure, Named, Roles, Sample
 
-#: Subjects rest when together they use less than so many cores for so long.
-RESTING_CORES, REST_SECONDS = 0.2, 0.5
-
 
 @dataclass
 class Case:
@@ -30,25 +27,30 @@ class Case:
     measure: Measure = "per_second"
     more_is_better: bool = True
     samples: list[Sample] = field(default_factory=list)
+    #: How long after a load the subject may still begin work for it.
+    defers_s: float = 0
 
-    def sample(self, seconds: float) -> None:
+    def sample(self, seconds: float, until_rest: bool = False) -> None:
+        """Measures one round. With `until_rest`, CPU time and bytes include the work that follows the load. The rate never does."""
         roles = self.roles()
         before = {role: processes.usage(pids) for role, pids in roles.items()}
         client_before, busy_before, began = _of_children(), machine.busy_seconds(), time.monotonic()
         told = self.operate(seconds)
         wall, busy, client = time.monotonic() - began, machine.busy_seconds() - busy_before, _of_children() - client_before
         operations = max(told.get("operations") or 0, 1)
-        told["cpu_s_per_1000"], told["bytes_per_operation"], told["memory_mb"] = {}, {}, {}
+        # The CPU time of all other processes, which distorts a figure: kernel threads, the row's other
+        # subjects, other users.
+        own = sum(processes.usage(pids)[0] - before[role][0] for role, pids in roles.items())
+        told["others_cores"] = max(0.0, busy - own - client) / wall
+        told["memory_mb"] = {role: processes.memory_mb(pids) for role, pids in roles.items()}
+        if until_rest:
+            _await_rest([self])
+        told["cpu_s_per_1000"], told["bytes_per_operation"] = {}, {}
         for role, pids in roles.items():
             cpu, written = (now - then for now, then in zip(processes.usage(pids), before[role]))
             told["cpu_s_per_1000"][role] = cpu / operations * 1e3
-            busy -= cpu
             told["bytes_per_operation"][role] = written / operations
-            told["memory_mb"][role] = processes.memory_mb(pids)
         told["cpu_s_per_1000"]["client"] = client / operations * 1e3
-        # The CPU time of all other processes, which distorts a figure: kernel threads, the row's other
-        # subjects, other users.
-        told["others_cores"] = max(0.0, busy - client) / wall
         self.samples.append(told)
 
     def paired(self, other: "Case", value: Callable[[Sample], float]) -> float:
@@ -90,11 +92,11 @@ def interleaved(cases: list[Case], rounds: int, seconds: float) -> list[Figure]:
     """Measures all cases `rounds` times. Each round begins with another case, so that none always follows the same one."""
     for case in cases:
         case.operate(min(seconds, 2.0) / 2)  # warms caches and connections; not counted
+    _await_rest(cases)
     for turn in range(rounds):
         first = turn * len(cases) // rounds
         for case in cases[first:] + cases[:first]:
-            _await_rest(cases)
-            case.sample(seconds)
+            case.sample(seconds, until_rest=True)
             told = case.samples[-1]
             print(f"  round {turn + 1}: {case.row}, {case.subject}, {case.clients} clients: "
                   f"{told.get(case.measure) or 0:,.1f} {case.measure}", file=sys.stderr, flush=True)
@@ -104,9 +106,9 @@ def interleaved(cases: list[Case], rounds: int, seconds: float) -> list[Figure]:
 def _await_rest(cases: list[Case]) -> None:
     """Waits until no subject catches up on an earlier load, which would take CPU time from the next one. After a minute it goes on anyway."""
     pids = {pid for case in cases for members in case.roles().values() for pid in members}
-    deadline = time.monotonic() + 60
-    while pids and time.monotonic() < deadline:
-        before = processes.usage(pids)[0]
-        time.sleep(REST_SECONDS)
-        if processes.usage(pids)[0] - before < REST_SECONDS * RESTING_CORES:
-            return
+    # The quiet time then spans the last moment at which such work can begin.
+    time.sleep(max(0, *(case.defers_s - processes.REST_S / 2 for case in cases)))
+    try:
+        processes.await_rest(list(pids), 60)
+    except RuntimeError:
+        print("  a subject is still busy after a minute, which distorts the next round", file=sys.stderr, flush=True)

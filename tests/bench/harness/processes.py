@@ -10,6 +10,10 @@ from pathlib import Path
 from typing import NotRequired, TypedDict, TypeVar
 
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
+#: A process rests when it uses less than so many cores for so long. After a rush, a node is quiet for up to 0.6 s before
+#: its read model resumes.
+RESTING_CORES, REST_S = 0.05, 1.0
+REST_STEP_S = 0.25
 T = TypeVar("T")
 
 
@@ -113,6 +117,18 @@ def usage(pids: Iterable[int]) -> tuple[float, int]:
     ticks = sum(sum(map(int, fields[11:15])) for fields in map(_stat, members) if fields)
     written = sum(_named_number(f"/proc/{pid}/io", "write_bytes:") for pid in members)
     return ticks / TICKS_PER_SECOND, written
+
+
+def await_rest(pids: Sequence[int], within: float, quiet_s: float = REST_S) -> None:
+    """Waits until all these processes and their descendants have been idle for `quiet_s`."""
+    steps = round(quiet_s / REST_STEP_S)
+    used: list[list[float]] = []
+
+    def is_resting() -> bool:
+        used.append([usage([pid])[0] for pid in pids])
+        return len(used) > steps and all(now - then < RESTING_CORES * quiet_s for now, then in zip(used[-1], used[-1 - steps]))
+    if pids:
+        until("the processes to be idle", is_resting, within, pause=REST_STEP_S)
 
 
 def cpu_seconds(pid: int) -> float:

@@ -6,7 +6,7 @@ from harness.case import Case, interleaved
 from harness.figures import Figure, Sample
 from subjects import postgres
 from subjects.postgres import Postgres
-from subjects.shop import Shop
+from subjects.shop import FLUSH_S, Shop
 
 PACKAGES = postgres.PACKAGES
 FLASH: dict[str, load.Option] = {"skus": 1, "lines": 1}
@@ -78,7 +78,7 @@ def _shop(row: str, subject: str, shop: Shop, clients: int, beside: str, options
     def operate(seconds: float) -> Sample:
         wanted: dict[str, load.Option] = {"skus": shop.skus, "lines": 3, **(options or {})}
         return load.run("orders", seconds, to=shop.addresses(), token=shop.token(), clients=clients, **wanted)
-    return Case(row, subject, clients, operate, shop.roles, beside)
+    return Case(row, subject, clients, operate, shop.roles, beside, defers_s=FLUSH_S)
 
 
 def _postgres(row: str, subject: str, server: Postgres, clients: int, script: str, pooled: bool = False) -> Case:

@@ -6,7 +6,7 @@ from harness import load
 from harness.bench import Bench
 from harness.case import Case, interleaved
 from harness.figures import Figure, Sample, known
-from subjects.shop import Shop
+from subjects.shop import FLUSH_S, Shop
 
 ROW = "previous release"
 CLIENTS, MIN_RATIO = 64, 0.95
@@ -29,8 +29,9 @@ def run(bench: Bench) -> list[Figure]:
 def _pair(bench: Bench, name: str, operate: Callable[[Shop, float], Sample], nodes: int, environment: Mapping[str, str] | None = None) -> list[Figure]:
     with bench.open(Shop, "previous", nodes, bench.skus, environment, load.EARLIER) as old, \
             bench.open(Shop, "current", nodes, bench.skus, environment) as new:
-        previous = Case(ROW, f"{name}, previous", CLIENTS, lambda seconds: operate(old, seconds), old.roles)
-        current = Case(ROW, name, CLIENTS, lambda seconds: operate(new, seconds), new.roles, previous.subject)
+        defers_s = FLUSH_S if operate is _orders else 0
+        previous = Case(ROW, f"{name}, previous", CLIENTS, lambda seconds: operate(old, seconds), old.roles, defers_s=defers_s)
+        current = Case(ROW, name, CLIENTS, lambda seconds: operate(new, seconds), new.roles, previous.subject, defers_s=defers_s)
         figures = interleaved([previous, current], bench.rounds, bench.seconds)
     ratio = current.paired(previous, lambda sample: known(sample["per_second"]))
     cpu = current.paired(previous, lambda sample: sum(used for role, used in sample["cpu_s_per_1000"].items() if role != "client"))

@@ -98,10 +98,8 @@ def _get(shop: Shop, path: str) -> Any:
 
 def _wait_until_idle(shop: Shop) -> None:
     def is_idle() -> bool:
-        before = processes.usage([shop.nodes[1]["process"].pid])[0]
-        time.sleep(0.5)
-        is_resting = processes.usage([shop.nodes[1]["process"].pid])[0] - before < 0.03
-        return is_resting and (shop.environment == OFF or shop.metric(1, "shopnode_read_model_lag_seconds") == 0)
+        processes.await_rest([shop.nodes[1]["process"].pid], growth.SETTLED_WITHIN_S)
+        return shop.environment == OFF or shop.metric(1, "shopnode_read_model_lag_seconds") == 0
     processes.until("the node to be idle", is_idle, growth.SETTLED_WITHIN_S)
 
 

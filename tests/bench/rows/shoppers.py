@@ -4,7 +4,7 @@ import contextlib
 import time
 from collections.abc import Callable, Iterator
 
-from harness import load
+from harness import load, processes
 from harness.bench import Bench
 from harness.case import Case, interleaved
 from harness.figures import Figure, Named, Sample, known
@@ -93,7 +93,8 @@ def _steps(demo: Demo, buyers: int) -> Sample:
         if "email" in step:
             demo.sold += buyers
             demo.drain()
-        demo.rest()
+        # An idle node uses CPU time too, so only the step that collects the deferred work waits long.
+        demo.rest(processes.REST_S if "email" in step else processes.REST_STEP_S)
         now_ms = demo.cpu_ms()
         account[step], before_ms = (now_ms - before_ms) / buyers, now_ms
     return {"operations": buyers, "cpu_ms": (before_ms - first_ms) / buyers, "further": account}

@@ -9,7 +9,7 @@ from harness import load, processes
 from harness.bench import Bench
 from harness.case import Case, interleaved
 from harness.figures import Figure, Sample
-from subjects.shop import Shop
+from subjects.shop import FLUSH_S, Shop
 
 KEPT, NOT_KEPT = "every trace kept, as shipped", "telemetry.keep_mb = 0"
 #: Every request writes a line. The journal's copy of it goes into the node's log file.
@@ -31,7 +31,7 @@ def keeping(bench: Bench) -> list[Figure]:
         def operate(seconds: float) -> Sample:
             shop = shops[subject]
             return load.run("orders", seconds, to=shop.addresses(), token=shop.token(), skus=shop.skus, clients=64)
-        return Case("keeping", subject, 64, operate, lambda: shops[subject].roles(), NOT_KEPT if subject == KEPT else None)
+        return Case("keeping", subject, 64, operate, lambda: shops[subject].roles(), NOT_KEPT if subject == KEPT else None, defers_s=FLUSH_S)
 
     cases, figures = [case(NOT_KEPT), case(KEPT)], []
     for _ in range(bench.rounds):

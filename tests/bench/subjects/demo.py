@@ -2,7 +2,6 @@
 
 import json
 import resource
-import time
 import urllib.request
 from pathlib import Path
 from typing import Any
@@ -12,8 +11,6 @@ from harness.figures import Roles
 from subjects.providers import Providers
 from subjects.shop import Shop, inherited
 
-#: The node rests when it uses less than so many cores for so long.
-RESTING_CORES, REST_SECONDS = 0.05, 0.25
 PATIENCE_S = 600
 #: The node has no deferred work when all series of these metrics are 0.
 BACKLOGS = ("shopnode_effects_waiting", "shopnode_queue_lag_events", "shopnode_read_model_lag_seconds")
@@ -86,13 +83,9 @@ class Demo(Shop):
         processes.until("the deferred work", lambda: not any(
             float(line.split()[-1]) for line in self._get("/metrics").splitlines() if line.startswith(BACKLOGS)), PATIENCE_S, pause=0.2)
 
-    def rest(self) -> None:
+    def rest(self, quiet_s: float = processes.REST_S) -> None:
         """Waits until the node is idle, without sending it a request."""
-        def is_resting() -> bool:
-            before = self.cpu_ms()
-            time.sleep(REST_SECONDS)
-            return self.cpu_ms() - before < RESTING_CORES * REST_SECONDS * 1e3
-        processes.until("the node to be idle", is_resting, PATIENCE_S, pause=0)
+        processes.await_rest([self.nodes[1]["process"].pid], PATIENCE_S, quiet_s)
 
     def settle(self) -> None:
         self.drain()

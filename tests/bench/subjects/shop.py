@@ -19,6 +19,8 @@ from harness import load, machine, processes
 from harness.figures import Roles
 
 SCOPES = ["catalog:read", "catalog:write", "stock:write", "orders:place"]
+#: A node begins to write changes to its state's files within this time: `flush_every` in raft/src/config.rs.
+FLUSH_S = 5.0
 
 
 class Node(TypedDict):
