@@ -191,6 +191,7 @@ impl Follower {
             self.publish(position.index);
             self.check_wishes(is_last && position.is_exact())?;
             self.rest(began.elapsed(), self.watch.position().taken - taken)?;
+            self.pace.end_batch(!position.is_exact());
             if position.is_exact() && !self.is_awaited() {
                 let is_selling = batch.keys().any(|key| key.first() == Some(&Orders::PREFIX));
                 self.shared.sleep(if is_selling { POLL_WHILE_SELLING } else { POLL });
@@ -201,7 +202,8 @@ impl Follower {
     /// Reads the records of the oldest changed keys, and returns what the rows will reflect with them.
     fn read_batch(&mut self) -> Result<(Batch, Position), Exit> {
         let (store, mut batch) = (self.shared.replica.store.clone(), Batch::new());
-        let keys = if self.pace.is_pausing() && !self.is_awaited() { RUSH_BATCH_KEYS } else { BATCH_KEYS };
+        let keys =
+            if self.pace.allows_large_batch() || self.is_awaited() { BATCH_KEYS } else { RUSH_BATCH_KEYS };
         let (first, mut bytes) = (self.watch.position(), 0);
         loop {
             let view = store.view();

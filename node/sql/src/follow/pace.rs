@@ -21,6 +21,8 @@ pub(super) struct Pace {
     /// The start of the current window, and the keys that were noted before it.
     window: (Instant, u64),
     is_pausing: bool,
+    /// Since when every batch has left keys behind, without a pause.
+    backlog_since: Option<Instant>,
 }
 
 impl Pace {
@@ -31,12 +33,20 @@ impl Pace {
             rate: 0.0,
             window: (Instant::now(), 0),
             is_pausing: false,
+            backlog_since: None,
         }
     }
 
-    /// Returns whether the last batch was followed by a pause.
-    pub fn is_pausing(&self) -> bool {
-        self.is_pausing
+    /// Records whether a batch has left keys behind. It is called after the batch's pause.
+    pub fn end_batch(&mut self, has_backlog: bool) {
+        self.backlog_since =
+            (has_backlog && !self.is_pausing).then(|| self.backlog_since.unwrap_or_else(Instant::now));
+    }
+
+    /// Returns whether the follower has worked on a backlog for a whole window. Before that, the backlog may be the
+    /// start of a rush, and a large batch would take the CPU from it.
+    pub fn allows_large_batch(&self) -> bool {
+        self.backlog_since.is_some_and(|since| since.elapsed() >= WINDOW)
     }
 
     /// Returns the pause after work on `keys` keys that `took` so long.
@@ -46,7 +56,9 @@ impl Pace {
             self.rate = (now.noted - noted) as f64 / since.elapsed().as_secs_f64();
             self.window = (Instant::now(), now.noted);
         }
-        let is_rush = keys > 0 && self.rate * took.as_secs_f64() / keys as f64 > self.duty;
+        // A rush counts as soon as the current window has enough keys.
+        let rate = self.rate.max((now.noted - self.window.1) as f64 / WINDOW.as_secs_f64());
+        let is_rush = keys > 0 && rate * took.as_secs_f64() / keys as f64 > self.duty;
         self.is_pausing = is_rush && lag < MAX_LAG && !now.is_half_full;
         if self.is_pausing { took.mul_f64(RESTRAINT * (1.0 / self.duty - 1.0)) } else { Duration::ZERO }
     }
@@ -58,14 +70,13 @@ mod tests {
 
     use storage::WatchPosition;
 
-    use super::{MAX_LAG, Pace};
+    use super::{MAX_LAG, Pace, WINDOW};
 
     #[test]
     fn the_follower_pauses_only_in_a_rush_that_it_can_make_up_for() {
         let pause = |rate, lag, is_half_full| {
             // A window that starts in the future does not end.
-            let mut pace =
-                Pace { duty: 0.25, rate, window: (Instant::now() + MAX_LAG, 0), is_pausing: false };
+            let mut pace = Pace { duty: 0.25, rate, window: (Instant::now() + MAX_LAG, 0), ..Pace::new() };
             let position = WatchPosition { is_half_full, ..WatchPosition::default() };
             pace.pause(position, lag, Duration::from_secs(1), 10_000).as_secs()
         };
@@ -73,5 +84,18 @@ mod tests {
         assert_eq!(pause(3_000.0, Duration::ZERO, false), 9);
         assert_eq!(pause(3_000.0, MAX_LAG, false), 0);
         assert_eq!(pause(3_000.0, Duration::ZERO, true), 0);
+    }
+
+    #[test]
+    fn a_rush_ends_large_batches_before_its_first_window_ends() {
+        let mut pace = Pace { duty: 0.25, window: (Instant::now() + MAX_LAG, 0), ..Pace::new() };
+        assert!(!pace.allows_large_batch());
+        pace.backlog_since = Instant::now().checked_sub(WINDOW);
+        for (noted, is_rush) in [(500, false), (750, true)] {
+            let position = WatchPosition { noted, ..WatchPosition::default() };
+            let pause = pace.pause(position, Duration::ZERO, Duration::from_secs(1), 10_000);
+            pace.end_batch(true);
+            assert_eq!((pause.is_zero(), pace.allows_large_batch()), (!is_rush, !is_rush));
+        }
     }
 }
