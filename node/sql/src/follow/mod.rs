@@ -316,6 +316,11 @@ impl Follower {
                 return Ok(());
             }
             self.mark(&store.view())?;
+            if now.noted > now.taken {
+                self.shared.status.send_modify(|status| {
+                    status.behind_since.get_or_insert_with(Instant::now);
+                });
+            }
             if self.is_awaited() {
                 return Ok(());
             }
