@@ -19,7 +19,9 @@ pub(crate) const CREATE: &str = "
     CREATE VIRTUAL TABLE catalog_attributes_words USING fts5vocab(catalog_attributes, row);
     CREATE VIRTUAL TABLE catalog_descriptions_words USING fts5vocab(catalog_descriptions, row);
     CREATE TABLE catalog_listings (product INTEGER PRIMARY KEY, card BLOB, in_stock TEXT, product_id TEXT UNIQUE) STRICT;
-    CREATE TABLE catalog_sales (key INTEGER PRIMARY KEY, units INTEGER) STRICT;";
+    CREATE TABLE catalog_sales (key INTEGER PRIMARY KEY, units INTEGER) STRICT;
+    CREATE TABLE catalog_versions (words INTEGER, sales INTEGER) STRICT;
+    INSERT INTO catalog_versions VALUES (random(), random());";
 
 /// The rows that `catalog_listings` should have. `in_stock` follows `shop::inventory::queries::availability`.
 const LISTINGS: &str = "
@@ -99,6 +101,9 @@ fn summed_sales(db: &Connection) -> rusqlite::Result<ByNumber<i64>> {
 }
 
 fn add_sales(db: &Connection, sales: ByNumber<i64>) -> rusqlite::Result<()> {
+    if sales.values().any(|units| *units != 0) {
+        db.prepare_cached("UPDATE catalog_versions SET sales = random() WHERE rowid = 1")?.execute([])?;
+    }
     let upsert =
         "INSERT INTO catalog_sales VALUES (?, ?) ON CONFLICT DO UPDATE SET units = units + excluded.units";
     let mut upsert = db.prepare_cached(upsert)?;
@@ -150,6 +155,7 @@ impl Changes {
     pub fn apply(mut self, db: &Connection) -> rusqlite::Result<()> {
         if !self.products.is_empty() {
             merge_indexes(db, SMALL_INDEX)?;
+            db.prepare_cached("UPDATE catalog_versions SET words = random() WHERE rowid = 1")?.execute([])?;
         }
         let mut select = db.prepare_cached("SELECT product_id FROM variants WHERE sku = ?")?;
         for sku in &self.skus {

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use rusqlite::{Connection, OptionalExtension};
 
 use super::ByNumber;
+use super::memo::Memos;
 use crate::Error;
 
 /// The `rowid`s of one block. The triggers have the same number.
@@ -27,9 +28,12 @@ pub(crate) const CREATE: &str = "
         REPLACE INTO catalog_blocks VALUES (old.product / 128, random()), (new.product / 128, random());
     END;";
 
-/// The cards that the searches of one read model have read.
+/// What the searches of one read model have read.
 #[derive(Default)]
-pub struct Listings(Mutex<Kept>);
+pub struct Listings {
+    kept: Mutex<Kept>,
+    pub(super) memos: Memos,
+}
 
 #[derive(Default)]
 struct Kept {
@@ -95,7 +99,7 @@ impl Listings {
     }
 
     fn kept(&self) -> MutexGuard<'_, Kept> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

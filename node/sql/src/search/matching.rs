@@ -8,6 +8,7 @@ use std::ops::Range;
 use rusqlite::Connection;
 use shopnode_api_types::catalog::{MAX_QUERY_WORDS, SynonymRule};
 
+use super::memo::{Indexes, Memos};
 use super::text::{self, is_spelled, other_forms, phrases, term};
 use super::typos;
 use crate::words::fold;
@@ -43,10 +44,16 @@ pub(super) struct Hits {
     pub is_partial: bool,
 }
 
-pub(super) fn hits(db: &Connection, query: &str, synonyms: &[String]) -> rusqlite::Result<Hits> {
+pub(super) fn hits(
+    db: &Connection,
+    memos: &Memos,
+    query: &str,
+    synonyms: &[String],
+) -> rusqlite::Result<Hits> {
     let mut words = text::words(query);
     words.truncate(MAX_QUERY_WORDS);
-    let mut matcher = Matcher { db, words: &words, points: Vec::new() };
+    let indexes = memos.indexes(db)?;
+    let mut matcher = Matcher { indexes, words: &words, points: Vec::new() };
     matcher.add_words()?;
     matcher.add_synonyms(synonyms)?;
     let (codes, mut scores) = (by_code(db, query)?, matcher.scores(0));
@@ -68,7 +75,7 @@ pub(super) fn hits(db: &Connection, query: &str, synonyms: &[String]) -> rusqlit
         scores = matcher.scores(1);
     }
     for pair in words.windows(2) {
-        each_match(db, TITLE.0, &phrases(pair), |product| {
+        each_match(indexes, TITLE.0, &phrases(pair), |product| {
             if let Ok(at) = scores.binary_search_by_key(&product, |hit| hit.0) {
                 scores[at].1 += ADJACENT;
             }
@@ -94,20 +101,20 @@ fn by_code(db: &Connection, query: &str) -> rusqlite::Result<Vec<(u64, i64)>> {
 
 /// Calls `found` with the `rowid` of each product that matches any of some FTS5 queries.
 fn each_match(
-    db: &Connection,
+    indexes: Indexes<'_>,
     table: &str,
     any_of: &[String],
-    mut found: impl FnMut(u64),
+    found: impl FnMut(u64),
 ) -> rusqlite::Result<()> {
     if any_of.is_empty() {
         return Ok(());
     }
-    let mut select = db.prepare_cached(&format!("SELECT rowid FROM {table} WHERE {table} MATCH ?"))?;
-    select.query_map([any_of.join(" OR ")], |row| row.get(0))?.try_for_each(|product| product.map(&mut found))
+    indexes.matches(table, &any_of.join(" OR "))?.iter().copied().map(u64::from).for_each(found);
+    Ok(())
 }
 
 struct Matcher<'a> {
-    db: &'a Connection,
+    indexes: Indexes<'a>,
     words: &'a [String],
     /// The points of each word's best match, for one `rowid` after the other. SQLite assigns them in sequence.
     points: Vec<u8>,
@@ -123,7 +130,7 @@ impl Matcher<'_> {
         any_of: &[String],
     ) -> rusqlite::Result<()> {
         fields.iter().try_for_each(|&(table, weight)| {
-            each_match(self.db, table, any_of, |product| {
+            each_match(self.indexes, table, any_of, |product| {
                 let start = product as usize * self.words.len();
                 if self.points.len() <= start {
                     self.points.resize(start + self.words.len(), 0);
@@ -160,7 +167,7 @@ impl Matcher<'_> {
         // Nearly every description has a word that starts with any one or two letters.
         let fields = if word.chars().count() < 3 { SHORT_FIELDS } else { FIELDS };
         for &field in fields {
-            for query in completions(self.db, field.0, word)? {
+            for query in completions(self.indexes, field.0, word)? {
                 self.add(span.clone(), PREFIX, &[field], &[query])?;
             }
         }
@@ -192,7 +199,7 @@ impl Matcher<'_> {
         for field in FIELDS {
             // Listing the words of a field reads all their occurrences, and descriptions have most of them.
             if SHORT_FIELDS.contains(field) || found.iter().all(Vec::is_empty) {
-                let more = typos::corrections(self.db, field.0, word)?;
+                let more = typos::corrections(self.indexes, field.0, word)?;
                 found.iter_mut().zip(more).for_each(|(found, more)| found.extend(more));
             }
         }
@@ -225,12 +232,9 @@ impl Matcher<'_> {
 
 /// Returns FTS5 queries that together find the longer words that start with `word`. A query for the prefix would first merge
 /// all their occurrences with those of the word itself.
-fn completions(db: &Connection, table: &str, word: &str) -> rusqlite::Result<Vec<String>> {
-    let mut select =
-        db.prepare_cached(&format!("SELECT term FROM {table}_words WHERE term >= ? AND term <= ?"))?;
-    let range = [format!("{word} "), format!("{word}{}", char::MAX)];
-    let longer = select.query_map(range, |row| Ok(term(row.get_ref(0)?.as_str()?)))?;
-    let longer = longer.take(MAX_COMPLETIONS + 1).collect::<rusqlite::Result<Vec<_>>>()?;
+fn completions(indexes: Indexes<'_>, table: &str, word: &str) -> rusqlite::Result<Vec<String>> {
+    let longer = indexes.longer_words(table, word, MAX_COMPLETIONS as u32 + 1)?;
+    let longer: Vec<String> = longer.split_ascii_whitespace().map(term).collect();
     Ok(if longer.len() > MAX_COMPLETIONS { vec![term(word) + "*"] } else { longer })
 }
 

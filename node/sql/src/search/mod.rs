@@ -9,6 +9,7 @@ pub(crate) mod derived;
 mod facets;
 pub(crate) mod listings;
 mod matching;
+mod memo;
 #[cfg(test)]
 mod tests;
 pub(crate) mod text;
@@ -16,6 +17,7 @@ mod typos;
 
 use std::collections::{BinaryHeap, HashMap};
 use std::io;
+use std::sync::Arc;
 
 use rusqlite::Connection;
 use shop::ids::ProductId;
@@ -62,11 +64,14 @@ pub fn search(
         }
         sort => sort,
     };
-    let sales =
-        if sort == SearchSort::BestSelling { derived::stored_sales(db)? } else { ByNumber::default() };
+    let sales = if sort == SearchSort::BestSelling { listings.memos.sales(db)? } else { Arc::default() };
     let order = Order { sort, sales };
     let after = query.cursor.as_ref().map(|cursor| order.rank_at(cursor)).transpose()?;
-    let hits = query.q.as_ref().map(|q| matching::hits(db, q, &settings.search_synonyms)).transpose()?;
+    let hits = query
+        .q
+        .as_ref()
+        .map(|q| matching::hits(db, &listings.memos, q, &settings.search_synonyms))
+        .transpose()?;
 
     let (currency, limit) =
         (query.currency.unwrap_or(settings.currency), query.limit.unwrap_or_default().get());
@@ -124,7 +129,7 @@ struct Rank {
 
 struct Order {
     sort: SearchSort,
-    sales: ByNumber<i64>,
+    sales: Arc<ByNumber<i64>>,
 }
 
 impl Order {

@@ -291,6 +291,15 @@ async fn each_count_is_what_choosing_that_value_finds() {
 }
 
 #[tokio::test]
+async fn a_repeated_search_finds_a_new_product() {
+    let mut bench = shop(json!([{"title": "Kettle"}]));
+    let queries = ["q=kettle", "q=kett", "q=kettel"];
+    check(&bench, &queries.map(|query| (query, "Kettle"))).await;
+    add(&mut bench, json!({"title": "Red Kettle"}));
+    check(&bench, &queries.map(|query| (query, "Kettle, Red Kettle"))).await;
+}
+
+#[tokio::test]
 async fn prices_are_those_of_a_guest_now() {
     let mut bench = shop(json!([{"title": "Plain"}]));
     let now = bench.desk.harness.now();
@@ -407,6 +416,7 @@ async fn pages_fit_although_rowids_differ() {
             db.execute_batch(
                 "BEGIN IMMEDIATE;
                  UPDATE catalog_listings SET product = 1000 - product;
+                 UPDATE catalog_versions SET words = random();
                  CREATE TEMP TABLE moved AS SELECT 1000 - rowid, words FROM catalog_titles;
                  DELETE FROM catalog_titles;
                  INSERT INTO catalog_titles (rowid, words) SELECT * FROM moved;

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use rusqlite::Connection;
-
+use super::memo::Indexes;
 use super::text::{is_spelled, other_forms};
 
 /// The most corrections of one word in one field.
@@ -20,17 +19,18 @@ pub(super) fn allowed(word: &str) -> usize {
 }
 
 /// Returns the corrections of one typo, and of two. A typo is a wrong, missing or extra letter, or two swapped ones.
-pub(super) fn corrections(db: &Connection, table: &str, word: &str) -> rusqlite::Result<[Vec<String>; 2]> {
+pub(super) fn corrections(
+    indexes: Indexes<'_>,
+    table: &str,
+    word: &str,
+) -> rusqlite::Result<[Vec<String>; 2]> {
     let (most, length) = (allowed(word), word.chars().count());
     let Some(first) = word.chars().next() else { return Ok(Default::default()) };
     let mut found = BTreeSet::new();
-    let mut select =
-        db.prepare_cached(&format!("SELECT term FROM {table}_words WHERE term >= ? AND term <= ?"))?;
-    let mut rows = select.query([first.to_string(), format!("{first}{}", char::MAX)])?;
+    let terms = indexes.longer_words(table, &word[..first.len_utf8()], u32::MAX)?;
     // The catalogue may have only the other form of the word that was meant.
     let forms: Vec<_> = other_forms(word).into_iter().chain([word.to_owned()]).collect();
-    while let Some(row) = rows.next()? {
-        let term = row.get_ref(0)?.as_str()?;
+    for term in terms.split_ascii_whitespace() {
         let letters = term.chars().count();
         if letters.abs_diff(length) > most + 2 {
             continue;
