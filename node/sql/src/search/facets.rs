@@ -109,6 +109,9 @@ impl Sieve {
 
     /// Counts a card, and returns whether it passes. `bytes` are those that it was read from.
     pub fn sift(&mut self, card: &Card, bytes: &[u8]) -> Option<Passed> {
+        if self.required == 0 {
+            return self.pass(card, bytes);
+        }
         let is_sold_out = !card.offers.iter().any(|offer| offer.is_in_stock);
         let mut met_by_product = bit(STOCK, self.in_stock == Some(false) && is_sold_out);
         self.marks.clear();
@@ -141,9 +144,7 @@ impl Sieve {
                 mark.is_counted |= missing & !mark.own == 0;
             }
             if let Some(price) = offer.price.filter(|_| missing & !PRICE == 0) {
-                price_ranges |= 1 << PRICE_STEPS[1..].partition_point(|step| *step <= price);
-                let (min, max) = counts.prices.unwrap_or((price, price));
-                counts.prices = Some((min.min(price), max.max(price)));
+                counts.add_price(price, &mut price_ranges);
             }
         }
 
@@ -151,16 +152,31 @@ impl Sieve {
         let passes_without = |own: u64| passed.is_some() || only_missing & own != 0;
         counts.in_stock += u64::from(counts_as_in_stock);
         counts.sold_out += u64::from(is_sold_out && passes_without(STOCK));
-        while price_ranges != 0 {
-            counts.by_price[price_ranges.trailing_zeros() as usize] += 1;
-            price_ranges &= price_ranges - 1;
-        }
         for ((choice, text), mark) in card.choices.iter().zip(&self.marks) {
             if mark.is_counted || !choice.is_option() && passes_without(mark.own) {
                 counts.add(*choice, &bytes[text.clone()]);
             }
         }
         passed
+    }
+
+    /// As [`Sieve::sift`] without filters, where every variant and every choice counts.
+    fn pass(&mut self, card: &Card, bytes: &[u8]) -> Option<Passed> {
+        if card.offers.is_empty() {
+            return None;
+        }
+        let prices = || card.offers.iter().filter_map(|offer| offer.price);
+        let is_in_stock = card.offers.iter().any(|offer| offer.is_in_stock);
+        if let Some(counts) = &mut self.counts {
+            counts.in_stock += u64::from(is_in_stock);
+            counts.sold_out += u64::from(!is_in_stock);
+            let mut price_ranges = 0;
+            prices().for_each(|price| counts.add_price(price, &mut price_ranges));
+            for (choice, text) in &card.choices {
+                counts.add(*choice, &bytes[text.clone()]);
+            }
+        }
+        Some(Passed { lowest_price: prices().min(), is_in_stock })
     }
 
     /// Returns the facets, if the query asks for them.
@@ -209,6 +225,7 @@ impl Sieve {
 }
 
 impl Counts {
+    #[inline]
     fn add(&mut self, Choice { facet, key }: Choice, text: &[u8]) {
         let tally = self.choices.entry(key).or_insert_with(|| Tally { facet, text: Vec::new(), count: 0 });
         // Nodes read the cards in different orders, and must show the same spelling.
@@ -216,6 +233,16 @@ impl Counts {
             tally.text = text.to_vec();
         }
         tally.count += 1;
+    }
+
+    /// `counted` has a bit for each range that the product already counts for.
+    #[inline]
+    fn add_price(&mut self, price: i64, counted: &mut u64) {
+        let range = PRICE_STEPS[1..].partition_point(|step| *step <= price);
+        self.by_price[range] += u64::from(*counted & (1_u64 << range) == 0);
+        *counted |= 1_u64 << range;
+        let (min, max) = self.prices.unwrap_or((price, price));
+        self.prices = Some((min.min(price), max.max(price)));
     }
 
     fn price_facet(&self, currency: Currency) -> Option<PriceFacet> {

@@ -30,9 +30,11 @@ pub(super) fn corrections(
     let terms = indexes.longer_words(table, &word[..first.len_utf8()], u32::MAX)?;
     // The catalogue may have only the other form of the word that was meant.
     let forms: Vec<_> = other_forms(word).into_iter().chain([word.to_owned()]).collect();
+    let typed = forms.iter().fold(0_u64, |set, form| set | letter_set(form));
     for term in terms.split_ascii_whitespace() {
         let letters = term.chars().count();
-        if letters.abs_diff(length) > most + 2 {
+        // Each typo brings at most one new letter.
+        if letters.abs_diff(length) > most + 2 || (letter_set(term) & !typed).count_ones() as usize > most {
             continue;
         }
         let near = forms.iter().filter(|form| form.chars().count().abs_diff(letters) <= most);
@@ -44,6 +46,11 @@ pub(super) fn corrections(
         corrections[typos - 1].push(term);
     }
     Ok(corrections)
+}
+
+/// Returns a bit for each letter of a word. Different letters may share one.
+fn letter_set(word: &str) -> u64 {
+    word.chars().fold(0, |set, letter| set | (1_u64 << (u32::from(letter) % u64::BITS)))
 }
 
 /// A typo in the first letter counts twice, so it is the only one. Listing those words is cheaper than reading all others.
