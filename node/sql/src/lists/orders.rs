@@ -113,6 +113,20 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
             None => WORDS.search(db, &mut list, text, by_number)?,
         }
     }
+    let has_status = query.status.is_some()
+        || query.payment_status.is_some()
+        || query.fulfilment_status.is_some()
+        || query.view.is_some();
+    if let Some(currency) =
+        query.currency.filter(|_| !totals.is_empty() && !has_status && list.filters.len() == 2)
+    {
+        // The index of totals answers both filters. It goes first to win a tie, because most orders share one currency.
+        let test = format!("currency = {}", list.bind(currency));
+        list.filters[0].test = test;
+        list.filters.truncate(1);
+        list.filter_by(BY_TOTAL, all_of(&totals), COVERED, !by_number);
+        list.filters.reverse();
+    }
     list.sorted = if by_number {
         indexed("orders", BY_NUMBER, &period)
     } else {

@@ -29,7 +29,7 @@ const WORDS: Index = Index {
 /// Whether a product has a variant that is low at a location, and the products that do.
 const IS_LOW: &str = "(SELECT 1 FROM variants AS v CROSS JOIN stock AS s ON s.sku = v.sku
     WHERE v.product_id = (SELECT id FROM products WHERE rowid = at) AND v.tracks_stock AND s.available <= s.low_at)";
-const LOW: &str = "(SELECT DISTINCT p.rowid AS at FROM stock AS s CROSS JOIN variants AS v ON v.sku = s.sku
+const LOW: &str = "(SELECT DISTINCT p.rowid AS at FROM stock AS s INDEXED BY stock_0 CROSS JOIN variants AS v ON v.sku = s.sku
     CROSS JOIN products AS p ON p.id = v.product_id WHERE v.tracks_stock AND s.available <= s.low_at)";
 
 /// Whether a product has a variant that is not tracked, or has units available.

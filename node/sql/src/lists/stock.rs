@@ -1,4 +1,4 @@
-//! The list of stock, by SKU and location. Its rows are so small that filters read them all.
+//! The list of stock, by SKU and location. Its rows are so small that most filters read them all.
 
 use rusqlite::Connection;
 use shop::catalog::Sku;

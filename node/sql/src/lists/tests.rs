@@ -313,6 +313,12 @@ async fn lists_read_the_indexes_that_were_made_for_them() {
             (of_orders(json!({"created_at[gte]": from})), "COVERING INDEX orders_3 (number>?)", false),
             (of_orders(json!({"sort": "-total"})), "COVERING INDEX orders_6", false),
             (of_orders(json!({"sort": "total", "q": "example"})), "INDEX orders_6", true),
+            (
+                of_orders(json!({"currency": "EUR", "total[gte]": "100", "sort": "total"})),
+                "COVERING INDEX orders_6 (total>?)",
+                false,
+            ),
+            (of_products(json!({"low_stock": true})), "INDEX stock_0", true),
             (of_customers(json!({"country": "DE"})), "customers_2 (country=?)", false),
             (of_customers(json!({"email": "a@example.com"})), "customers_0 (email=?)", true),
             (of_products(json!({"status": "draft"})), "products_0 (status=?)", false),

@@ -83,7 +83,7 @@ table! {
             "(number, total, currency, status, payment_status, fulfilment_status, country)",
             "(currency, status, payment_status, fulfilment_status, number, country, total)",
             "(country)",
-            "(total)",
+            "(total, number, currency)",
         ],
     }
     fn add_order(id: OrderId, order: &Order, personal: Option<&Personal>, address: Option<&Address>) {

@@ -50,7 +50,13 @@ impl Projected for Stock {
 
 table! {
     /// The stock of each SKU at each location.
-    STOCK { name: "stock", kind: INVENTORY, owner: &["sku", "location_id"], key: &["sku", "location_id"] }
+    STOCK {
+        name: "stock",
+        kind: INVENTORY,
+        owner: &["sku", "location_id"],
+        key: &["sku", "location_id"],
+        indexes: &["(sku) WHERE available <= low_at"],
+    }
     fn add_stock(sku: &Sku, location: LocationId, row: &StockRow) {
         sku TEXT = sku,
         location_id TEXT = location,
