@@ -18,6 +18,10 @@ const MAX_CHARS: usize = 256;
 const FEW_WORDS: usize = 4;
 /// The most terms that replace a prefix: enough for every Latin letter and digit that can follow it.
 const MAX_BRANCHES: usize = 40;
+/// After so many terms, a word that follows others is replaced by the tokens that their rows need.
+const FEW_BRANCHES: usize = 8;
+/// FTS5 merges fewer occurrences of a prefix faster than its terms are looked up. Tests reach it with few rows.
+const FEW_OCCURRENCES: u32 = if cfg!(test) { 4 } else { 1_000 };
 /// The most rows whose tokens are read to replace a prefix.
 const MAX_INSPECTED: usize = 1_000;
 /// The cost of reading one row's tokens.
@@ -177,6 +181,16 @@ impl Index {
     /// as they are needed. For any other prefix, it first merges all rows of all its tokens. Rows that do not match
     /// all of the queries in `others` may be left out.
     fn branches(&self, db: &Connection, prefix: &str, others: &[String]) -> Result<Vec<String>, Error> {
+        let count = format!(
+            "SELECT count(*) FROM (SELECT 1 FROM {} WHERE term >= ?1 AND term <= ?1 || char(0x10ffff) LIMIT {FEW_OCCURRENCES})",
+            self.terms
+        );
+        let occurrences: u32 = db.prepare_cached(&count)?.query_one([prefix], |row| row.get(0))?;
+        let merged = vec![format!("\"{prefix}\"*")];
+        if occurrences < FEW_OCCURRENCES {
+            return Ok(if occurrences == 0 { Vec::new() } else { merged });
+        }
+        let narrow_at = if others.is_empty() { MAX_BRANCHES + 1 } else { FEW_BRANCHES };
         let length = PREFIX_LENGTHS.into_iter().find(|length| *length >= prefix.chars().count());
         let mut next =
             db.prepare_cached(&format!("SELECT term FROM {} WHERE term >= ? LIMIT 1", self.terms))?;
@@ -192,10 +206,15 @@ impl Index {
                 branches.push(format!("\"{term}\""));
                 from = format!("{term} ");
             }
+            if branches.len() == narrow_at
+                && length.is_none()
+                && branches[0] == format!("\"{prefix}\"")
+                && let Some(tokens) = self.needed_tokens(db, prefix, others)?
+            {
+                return Ok(tokens);
+            }
         }
-        let is_long_token = length.is_none() && branches[0] == format!("\"{prefix}\"");
-        let tokens = if is_long_token { self.needed_tokens(db, prefix, others)? } else { None };
-        Ok(tokens.unwrap_or_else(|| vec![format!("\"{prefix}\"*")]))
+        Ok(merged)
     }
 
     /// As [`Index::branches`], for a whole token that is longer than the indexed prefixes. A common surname starts the tokens of
