@@ -47,7 +47,8 @@ pub(super) fn sales_key(product_id: &str) -> i64 {
 
 /// Fills the tables of a new database.
 pub(crate) fn fill(db: &Connection) -> rusqlite::Result<()> {
-    db.execute(&format!("INSERT INTO catalog_listings {LISTINGS}"), [])?;
+    // SQLite would otherwise go by the index of titles, and read every table at random.
+    db.execute(&format!("INSERT INTO catalog_listings {LISTINGS} ORDER BY products.rowid"), [])?;
     merge_indexes(db, u32::MAX)?;
     add_sales(db, summed_sales(db)?)
 }
