@@ -2,13 +2,15 @@
 
 use axum::extract::Extension;
 use axum::response::Response;
+use http::Uri;
 use http::header::SET_COOKIE;
-use http::{StatusCode, Uri};
 use serde::Serialize;
 use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, cookies, get, place_in_waiting_room};
+use shopnode_theme::format::encoded;
 
 use super::form::parameter;
-use crate::response::{local_path, page, see_other};
+use crate::language::entry_page;
+use crate::response::{local_path, see_other};
 
 /// The longest time until the page looks again.
 const LOOK_AGAIN_S: u64 = 30;
@@ -17,11 +19,24 @@ pub fn routes(routes: Routes) -> Routes {
     routes.page("/waiting-room", &["next"], get(show), Policy::open())
 }
 
+/// Returns the way to the waiting room, unless the visitor may buy now. A redirect loses the form that they have sent, so
+/// they take their place here, and go on if nobody is ahead.
+pub fn detour(call: &Call, next: &str) -> Result<Option<Response>, Problem> {
+    let place = place_in_waiting_room(&call.app, &call.headers, ClientAddress(call.address))?;
+    let now = call.app.clock.now();
+    let Some(place) = place.filter(|place| now < place.admitted_at) else { return Ok(None) };
+    let mut response = see_other(&format!("/waiting-room?next={}", encoded(next)));
+    let cookie = cookies::set_cookie(cookies::TICKET, &place.ticket, place.expires_at.since(now) / 1_000)?;
+    response.headers_mut().append(SET_COOKIE, cookie);
+    Ok(Some(response))
+}
+
 /// The content of `waiting_room.html`.
 #[derive(Serialize)]
 struct Waiting {
     minutes: u64,
     look_again_s: u64,
+    leads_to_product: bool,
 }
 
 async fn show(
@@ -39,8 +54,12 @@ async fn show(
     let mut response = if wait_s == 0 {
         see_other(next)
     } else {
-        let content = Waiting { minutes: wait_s.div_ceil(60), look_again_s: wait_s.min(LOOK_AGAIN_S) };
-        page(&call, StatusCode::OK, "waiting_room.html", &content)?
+        let content = Waiting {
+            minutes: wait_s.div_ceil(60),
+            look_again_s: wait_s.min(LOOK_AGAIN_S),
+            leads_to_product: next.contains("/products/"),
+        };
+        entry_page(&call, &uri, "waiting_room.html", &content)?
     };
     let cookie = cookies::set_cookie(cookies::TICKET, &place.ticket, place.expires_at.since(now) / 1_000)?;
     response.headers_mut().append(SET_COOKIE, cookie);

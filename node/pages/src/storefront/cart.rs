@@ -17,8 +17,7 @@ use shopnode_app::browser_carts::{BrowserCart, put_cart};
 use shopnode_app::carts::{ChangedCart, add_to_cart, remove_item, update_item};
 use shopnode_auth::CART_TOKEN;
 use shopnode_gateway::cookies::{self, cookie, set_cookie, set_readable_cookie};
-use shopnode_gateway::{Call, Problem, check_waiting_room};
-use shopnode_theme::format::encoded;
+use shopnode_gateway::{Call, Problem};
 
 use super::card::Card;
 use super::cart_links::with_linked_codes;
@@ -26,10 +25,12 @@ use super::content::not_found;
 use super::free_shipping::FreeShipping;
 use super::offer::Offered;
 use super::product::{self, chosen_variant, published};
+use super::structured::variant_path;
 use super::summary::{Bill, Line, home_country, tax_note};
 use super::visit::{Dependencies, Head, Visit, YEAR_S};
 use crate::form::{Form, parameter};
 use crate::response::{local_path, see_other};
+use crate::waiting_room::detour;
 
 pub const DAY_S: u64 = 24 * 3_600;
 
@@ -208,7 +209,7 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
             {
                 Err("sold_out")
             }
-            Some(variant) => Ok((variant.sku.clone(), offered.url())),
+            Some(variant) => Ok((variant.sku.clone(), variant_path(&offered, variant))),
             None => Err("unavailable"),
         })
     });
@@ -226,10 +227,12 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
             add_to_cart(&cart.call, cart.view.id, item, form.fingerprint()).await
         }
         Some(cart) => create(&call, visit.frame.currency, [lines(&cart.view), vec![item]].concat()).await,
-        None if check_waiting_room(&call.app, &call.headers).is_err() => {
-            return Ok(see_other(&format!("/waiting-room?next={}", encoded(&url))));
+        None => {
+            if let Some(response) = detour(&call, &url)? {
+                return Ok(response);
+            }
+            create(&call, visit.frame.currency, vec![item]).await
         }
-        None => create(&call, visit.frame.currency, vec![item]).await,
     };
     let next = if form.has("checkout") { "/checkout" } else { "/cart" };
     match added {

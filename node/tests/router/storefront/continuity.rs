@@ -25,6 +25,23 @@ async fn every_click_on_one_page_changes_the_quantity() {
 }
 
 #[tokio::test]
+async fn the_waiting_room_keeps_the_click_or_else_the_variant_and_the_language() {
+    let shop = Shop::open().await;
+    let room = r#"{"admitted_per_minute": 1}"#;
+    shop.harness.admin("PUT /admin/v1/guard/waiting-room", &[], room).await.expect(204);
+    shop.browser().add_tea().await;
+
+    let mut second = shop.browser();
+    let variant = shop.shirt["variants"][2]["id"].as_str().unwrap();
+    let form = [("product", shop.shirt["id"].as_str().unwrap()), ("variant", variant)];
+    let queued = second.post("/de/cart/add", &form).await;
+    let location = queued.header("location");
+    assert_eq!(location, format!("/waiting-room?next=%2Fde%2Fproducts%2Fshirt%3Fvariant%3D{variant}"));
+    // A second ticket would make it two minutes.
+    has(&second.page(location).await, &["in etwa 1 min", "in den Warenkorb legen"]);
+}
+
+#[tokio::test]
 async fn the_cart_follows_a_link_to_another_currency() {
     let shop = Shop::open().await;
     let mut browser = shop.browser();
