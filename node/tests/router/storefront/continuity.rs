@@ -42,6 +42,14 @@ async fn the_waiting_room_keeps_the_click_or_else_the_variant_and_the_language()
 }
 
 #[tokio::test]
+async fn a_form_that_is_too_large_says_so() {
+    let shop = Shop::open().await;
+    let long = "x".repeat(2 << 20);
+    let refused = shop.browser().post("/login", &[("email", long.as_str())]).await;
+    has(&refused.text, &["too much to send at once"]);
+}
+
+#[tokio::test]
 async fn the_cart_follows_a_link_to_another_currency() {
     let shop = Shop::open().await;
     let mut browser = shop.browser();
