@@ -13,7 +13,7 @@ use shop::catalog::ImageType;
 use webp::{Encoder, WebPConfig};
 
 use super::uploaded::Header;
-use super::webp::{with_profile, without_metadata};
+use super::webp::{is_lossless, with_profile, without_metadata};
 
 /// The most memory that decoding one image may need for a shopper, and for an upload.
 const MAX_BYTES: u64 = 256 << 20;
@@ -84,7 +84,9 @@ pub fn scale(file: &[u8], width: u32, encoding: Encoding) -> Result<Vec<u8>, Uns
     let (source, decoder) = Source::open(file, MAX_BYTES)?;
     let size = source.size_within(width);
     let as_webp = encoding == Encoding::Webp && source.suits_webp(size, file.len());
-    if size == source.size && as_webp == (source.format == ImageType::Webp) {
+    // A lossless photo gets much smaller in its own size too. With under one bit for each pixel, it is a drawing.
+    let compresses = as_webp && is_lossless(file) && file.len() as u64 >= area(source.size) / 8;
+    if size == source.size && as_webp == (source.format == ImageType::Webp) && !compresses {
         return Err(Unscaled::Small);
     }
     let scaled = source.resize(&decode(decoder)?, size)?;

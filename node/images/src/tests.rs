@@ -306,6 +306,15 @@ fn webp_keeps_orientation_colours_and_transparency() {
 }
 
 #[test]
+fn a_lossless_webp_photo_is_compressed_in_its_own_size() {
+    let lossless =
+        |image: RgbImage| ::webp::Encoder::from_rgb(image.as_raw(), 64, 64).encode_lossless().to_vec();
+    let photo = lossless(noise(64, 64));
+    assert!(scale_for(&photo, 160, Webp).unwrap().len() < photo.len());
+    assert!(matches!(scale_for(&lossless(RgbImage::new(64, 64)), 160, Webp), Err(Unscaled::Small)));
+}
+
+#[test]
 fn what_does_not_suit_webp_keeps_its_format() {
     let drawing = png(RgbImage::new(400, 400), &[]);
     let grey = jpeg(DynamicImage::from(noise(8, 8)).into_luma8(), &[], b"grey");

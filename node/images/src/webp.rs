@@ -54,6 +54,10 @@ pub fn exif(file: &[u8]) -> Option<&[u8]> {
     Some(data.strip_prefix(b"Exif\0\0").unwrap_or(data))
 }
 
+pub fn is_lossless(file: &[u8]) -> bool {
+    has(file, b"VP8L")
+}
+
 fn is_extended(file: &[u8]) -> bool {
     matches!(chunks(file).next(), Some((b"VP8X", _)))
 }
