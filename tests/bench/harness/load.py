@@ -13,6 +13,7 @@ ROOT = Path(__file__).resolve().parents[3]
 #: something out.
 PROFILE = os.environ.get("SHOPNODE_BENCH_PROFILE", "dist")
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve() / PROFILE
+CARGO = ["cargo", "build", "--profile", PROFILE, "--locked"]
 #: A switch is on when its value is True. An option whose value is None is left out.
 Option = str | float | bool | None
 #: Programs that some rows need besides the released binary and the generator. They are built separately, so
@@ -29,10 +30,14 @@ EARLIER = "shopnode-earlier"
 
 def build(further: Collection[str] = ()) -> None:
     """Builds the released binary, the generator, and the programs that rows need besides."""
-    command = ["cargo", "build", "--profile", PROFILE, "--locked"]
-    for what in (["-p", "shopnode", "--bin", "shopnode"], ["-p", "shopnode-tests", "--bin", "shopnode-load"],
-                 *(FURTHER[name] for name in sorted(further) if name != EARLIER)):
-        subprocess.run([*command, *what], cwd=ROOT, check=True)
+    subprocess.run([*CARGO, "-p", "shopnode", "--bin", "shopnode"], cwd=ROOT, check=True)
+    build_tools(further)
+
+
+def build_tools(further: Collection[str]) -> None:
+    """As [`build`], without the released binary."""
+    for what in (["-p", "shopnode-tests", "--bin", "shopnode-load"], *(FURTHER[name] for name in sorted(further) if name != EARLIER)):
+        subprocess.run([*CARGO, *what], cwd=ROOT, check=True)
     if EARLIER in further:
         subprocess.run([ROOT / "tests" / "earlier", f"--{PROFILE}"], check=True, stdout=subprocess.DEVNULL)
 
