@@ -60,24 +60,27 @@ jobs:
     runs-on: ${{ matrix.runner }}
     # Debian 12 (glibc 2.36). Binaries linked against the runner's newer glibc would not start there.
     container: rust:1-bookworm
-    timeout-minutes: 90
+    # The node is built twice, and trained in between on its own architecture.
+    timeout-minutes: 240
     permissions:
       contents: read
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - name: Install rpmbuild and the toolchain of rust-toolchain.toml
+      - name: Install rpmbuild, Python and the toolchain of rust-toolchain.toml
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends rpm
+          apt-get install --yes --no-install-recommends python3 rpm
           rustup toolchain install
+          rustup component add llvm-tools
       - name: Build the packages
         # The checkout belongs to another user than the container's, so git needs safe.directory.
         run: |
           SOURCE_DATE_EPOCH=$(git -c safe.directory="$PWD" log -1 --format=%ct)
           export SOURCE_DATE_EPOCH
           packaging/build target/packages
+          cp target/pgo/shopnode.profdata "target/packages/shopnode-${GITHUB_REF_NAME#v}.$(uname -m).profdata"
       - name: Install the .deb, and check the versions
         run: |
           version=${GITHUB_REF_NAME#v}
@@ -106,11 +109,11 @@ jobs:
         with:
           merge-multiple: true
       - name: Write the checksums
-        run: sha256sum -- *.deb *.rpm | tee SHA256SUMS
+        run: sha256sum -- *.deb *.rpm *.profdata | tee SHA256SUMS
       - name: Publish the release
         run: |
           gh release create "$GITHUB_REF_NAME" --verify-tag --title "shopnode ${GITHUB_REF_NAME#v}" --notes-file notes.md \
-            ./*.deb ./*.rpm SHA256SUMS
+            ./*.deb ./*.rpm ./*.profdata SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}

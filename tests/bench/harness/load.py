@@ -30,7 +30,8 @@ EARLIER = "shopnode-earlier"
 
 def build(further: Collection[str] = ()) -> None:
     """Builds the released binary, the generator, and the programs that rows need besides."""
-    subprocess.run([*CARGO, "-p", "shopnode", "--bin", "shopnode"], cwd=ROOT, check=True)
+    command = [str(ROOT / "packaging" / "compile")] if PROFILE == "dist" else [*CARGO, "-p", "shopnode", "--bin", "shopnode"]
+    subprocess.run(command, cwd=ROOT, check=True)
     build_tools(further)
 
 
