@@ -92,6 +92,8 @@ async fn measure(directory: &Path) {
         assert_ne!(product.header("cache-status"), "shopnode; hit");
         let checkout = meter.count("checkout_page", Box::pin(browser.get("/checkout"))).await;
         has(&checkout.text, &["name=\"totals\""]);
+        // Most shoppers find the shared parts of the page ready.
+        meter.count("warm_checkout_page", Box::pin(browser.get("/checkout"))).await;
     }
 
     // An invoice may embed only the digits that it shows, so its date is fixed.
