@@ -13,7 +13,7 @@ pub struct Founder {
     home: tempfile::TempDir,
     pub admin: String,
     pub token: String,
-    address: String,
+    pub address: String,
     pub node: Option<Running>,
 }
 
