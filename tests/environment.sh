@@ -55,18 +55,22 @@ node_environment() (
   cp "$wanted" "$home/installed"
 )
 
+# Installs a program from conda-forge as target/NAME/bin/NAME.
+conda_environment() ( # NAME
+  lock "$1"
+  [ ! -x "$target/$1/bin/$1" ] || exit 0
+  if ! conda=$(command -v micromamba || command -v mamba || command -v conda); then
+    echo "$1 is missing: install micromamba, mamba or conda, which can install it" >&2
+    exit 1
+  fi
+  "$conda" create --quiet --yes --prefix "$target/$1" --override-channels --channel conda-forge "$1" >&2
+)
+
 # Prints the path of veraPDF. Debian has no package of it, so a missing one is installed from conda-forge.
 verapdf_path() (
   command -v verapdf && exit
   home=$target/verapdf
-  lock verapdf
-  if [ ! -x "$home/bin/verapdf" ]; then
-    if ! conda=$(command -v micromamba || command -v mamba || command -v conda); then
-      echo "veraPDF is missing: put verapdf on the PATH, or install micromamba, mamba or conda, which can install it" >&2
-      exit 1
-    fi
-    "$conda" create --quiet --yes --prefix "$home" --override-channels --channel conda-forge verapdf >&2 || exit
-  fi
+  conda_environment verapdf || exit
   # The environment has its own Java.
   # shellcheck disable=SC2016 # The script expands them.
   printf '#!/bin/sh\nPATH="%s/bin:$PATH" exec verapdf "$@"\n' "$home" >"$home/run"

@@ -1,18 +1,21 @@
-# Three nodes as a StatefulSet. The image is any Debian image with the package installed:
+# Three nodes as a StatefulSet, behind an ingress that terminates TLS. See docs/container.md. Set the variables under
+# `env`, and the image: the copy of this file in a release names that release's image.
 #
-#   FROM debian:12-slim
-#   COPY shopnode_*.deb /tmp/
-#   RUN apt-get update && apt-get install --yes --no-install-recommends /tmp/shopnode_*.deb && rm /tmp/shopnode_*.deb
+# The pod that the Secret names as `first` creates the shop:
 #
-# The first pod creates the shop and stores the admin API key in /data/admin.key. Each other pod waits for a join token:
+#   kubectl create secret generic shopnode-tokens --from-literal=first=shopnode-0
+#   kubectl apply -f kubernetes.yaml
+#   kubectl wait --for=condition=Ready pod/shopnode-0 --timeout=5m
+#   kubectl exec shopnode-0 -- cat /data/welcome.txt
 #
-#   token() { shopctl token create | awk '$1 == "token" { print $2 }'; }
-#   kubectl create secret generic shopnode-tokens --from-literal=founded=yes \
-#     --from-literal=shopnode-1="$(token)" --from-literal=shopnode-2="$(token)"
+# Each other pod waits for a join token under its name. This also removes `first`, so that no pod creates a shop again:
 #
-# From then on, no pod creates a shop again. A pod that has lost its volume waits for a token under its name, and joins
-# as a new node. First remove the lost node (`shopctl member remove`), because the new one has the same address. Then
-# replace its token (`kubectl create secret … --dry-run=client -o yaml | kubectl apply -f -`): each token is single-use
+#   token() { kubectl exec shopnode-0 -- shopctl token create | awk '$1 == "token" { print $2 }'; }
+#   kubectl create secret generic shopnode-tokens --from-file=shopnode-1=<(token) --from-file=shopnode-2=<(token) \
+#     --dry-run=client -o yaml | kubectl replace -f -
+#
+# A pod that has lost its volume waits for a token too, and joins as a new node. First remove the lost node
+# (`shopctl member remove`), because the new one has the same address. Then replace its token: each token is single-use
 # and valid for an hour. A pod with an intact volume needs no token and continues as the same node.
 #
 # `kubectl rollout restart statefulset/shopnode` restarts the last pod first, and continues once it has been ready for
@@ -73,7 +76,7 @@ spec:
       labels: { app.kubernetes.io/name: shopnode }
     spec:
       automountServiceAccountToken: false
-      # Longer than preStop, http.stop_delay_ms (0 here) and http.drain_timeout_ms together.
+      # Longer than http.stop_delay_ms and http.drain_timeout_ms together.
       terminationGracePeriodSeconds: 70
       securityContext:
         runAsNonRoot: true
@@ -89,49 +92,30 @@ spec:
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels: { app.kubernetes.io/name: shopnode }
-      initContainers:
-        - name: enrol
-          image: registry.example/shopnode:0.4.0
-          command:
-            - /bin/sh
-            - -euc
-            - |
-              umask 077
-              if [ -e /data/node/FORMAT ]; then exit 0; fi
-              if [ "$POD_NAME" = shopnode-0 ] && [ ! -e /tokens/founded ]; then
-                shopnode init --data /data/node >/data/admin.key
-              else
-                # Changes to the Secret appear here within a minute or two. Exit code 3: no node is reachable yet.
-                until [ -s "/tokens/$POD_NAME" ]; do sleep 2; done
-                until shopnode join shopnode-nodes:7080 --token "$(cat "/tokens/$POD_NAME")" --data /data/node; do
-                  [ $? = 3 ] || exit 1
-                  sleep 2
-                done
-              fi
-          env: &environment
-            - name: POD_NAME
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - { name: SHOPNODE_HTTP__LISTEN, value: "0.0.0.0:8080" }
-            - { name: SHOPNODE_HTTP__PUBLIC_URL, value: "https://shop.example" }
-            - { name: SHOPNODE_CLUSTER__LISTEN, value: "0.0.0.0:7080" }
-            - { name: SHOPNODE_CLUSTER__ADVERTISE, value: "$(POD_NAME).shopnode-nodes:7080" }
-            - { name: SHOPNODE_TELEMETRY__LOG_FORMAT, value: json }
-          securityContext: &confined
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
-          volumeMounts:
-            - { name: data, mountPath: /data }
-            - { name: tokens, mountPath: /tokens, readOnly: true }
       containers:
         - name: shopnode
           image: registry.example/shopnode:0.4.0
-          command: [shopnode, run, --data, /data/node]
-          env: *environment
-          # A stopping node closes its port immediately, so keep it serving until it is removed from the endpoints.
-          lifecycle:
-            preStop: { exec: { command: [sleep, "5"] } }
-          securityContext: *confined
+          env:
+            - { name: SHOPNODE_OWNER, value: ada@example.com }
+            - { name: SHOPNODE_COUNTRY, value: US }
+            - { name: SHOPNODE_HTTP__PUBLIC_URL, value: "https://shop.example" }
+            # The addresses of the ingress. Otherwise, all clients share one rate limit.
+            - { name: SHOPNODE_HTTP__TRUSTED_PROXIES, value: "" }
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: SHOPNODE_FIRST_NODE
+              valueFrom: { secretKeyRef: { name: shopnode-tokens, key: first, optional: true } }
+            - { name: SHOPNODE_JOIN, value: "shopnode-nodes:7080" }
+            # Changes to the Secret appear here within a minute or two.
+            - { name: SHOPNODE_JOIN_TOKEN_FILE, value: "/tokens/$(POD_NAME)" }
+            - { name: SHOPNODE_CLUSTER__LISTEN, value: "0.0.0.0:7080" }
+            - { name: SHOPNODE_CLUSTER__ADVERTISE, value: "$(POD_NAME).shopnode-nodes:7080" }
+            # A stopping node keeps serving until it is removed from the endpoints.
+            - { name: SHOPNODE_HTTP__STOP_DELAY_MS, value: "5000" }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           ports:
             - { name: http, containerPort: 8080 }
             - { name: cluster, containerPort: 7080, protocol: UDP }
@@ -155,13 +139,11 @@ spec:
             limits: { memory: 2Gi }
           volumeMounts:
             - { name: data, mountPath: /data }
-            # SQLite sorts large results in temporary files.
-            - { name: tmp, mountPath: /var/tmp }
+            - { name: tokens, mountPath: /tokens, readOnly: true }
       volumes:
-        - name: tmp
-          emptyDir: {}
         - name: tokens
-          secret: { secretName: shopnode-tokens, optional: true }
+          # Mode 0440: the node rejects a secret that all users can read.
+          secret: { secretName: shopnode-tokens, optional: true, defaultMode: 288 }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
