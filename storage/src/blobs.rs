@@ -201,6 +201,13 @@ impl BlobStore {
         ))
     }
 
+    /// Returns a blob's first bytes without verifying them, which is enough to tell its format. `None` if they cannot be read.
+    pub fn peek(&self, hash: BlobHash, length: u64) -> Option<Vec<u8>> {
+        let (file, mut first) = (File::open(self.path(hash)).ok()?, Vec::new());
+        file.take(length).read_to_end(&mut first).ok()?;
+        Some(first)
+    }
+
     /// Reads a file to its end and compares its hash with its name.
     fn verify(&self, hash: BlobHash) -> Result<FileCheck, Fault> {
         let path = self.path(hash);

@@ -245,3 +245,17 @@ async fn a_sale_is_previewed_and_rounded() {
     // Rounding 1.79 would lead back to the regular price.
     assert_eq!(each(&mug["variants"], "/details/price_rules/0/price/amount"), json!([2_199, 179]));
 }
+
+#[tokio::test]
+async fn the_fields_for_google_leave_other_metadata_alone() {
+    let harness = upgraded().await;
+    let variants = json!([{"sku": "ROBE", "prices": [{"amount": 500, "currency": "EUR"}]}]);
+    let id =
+        create(&harness, json!({"title": "Robe", "variants": variants, "details": {"metadata": {"erp": 7}}}))
+            .await;
+    for (gender, expected) in [("female", json!({"erp": 7, "gender": "female"})), ("", json!({"erp": 7}))] {
+        let page = open(&harness, &format!("/console/products/{id}")).await;
+        send(&harness, &page, "product", &[("details/metadata/gender", gender)]).await;
+        assert_eq!(get(&harness, "products/robe").await["details"]["metadata"], expected);
+    }
+}

@@ -1,5 +1,6 @@
 //! The product feed for Google Merchant Center: RSS 2.0, with the attributes of its "Product data specification".
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use axum::body::Body;
@@ -7,7 +8,7 @@ use axum::response::Response;
 use futures::{StreamExt, stream};
 use http::StatusCode;
 use shop::Code;
-use shop::catalog::{Unit, Variant};
+use shop::catalog::{ImageType, Unit, Variant, image_in};
 use shop::ids::ProductId;
 use shopnode_api_types::catalog::{description_html, html_text};
 use shopnode_gateway::Problem;
@@ -24,6 +25,10 @@ use crate::response::html;
 /// The products that are read at once. Commits wait meanwhile.
 const STEP: usize = 25;
 const MAX_ID_CHARS: usize = 50;
+/// The attributes that a product's metadata can give. Google requires the first four for clothes in several countries.
+const FROM_METADATA: [&str; 5] = ["gender", "age_group", "color", "size", "google_product_category"];
+/// "Gift Cards & Certificates" in Google's product taxonomy.
+const GIFT_CARD_CATEGORY: &str = "53";
 
 /// Anybody can ask for the whole catalogue, so only a few can at once.
 static FEEDS: Semaphore = Semaphore::const_new(4);
@@ -61,11 +66,12 @@ fn items(
     for (id, product) in &products {
         let offered = Offered::new(visit, view, *id, product);
         let description = html_text(&description_html(offered.description()));
+        let mut verdicts = BTreeMap::new();
         for variant in &product.variants {
+            let mut images = offered.image_of(variant).into_iter().chain(&product.images);
+            let image = images.find(|url| *verdicts.entry(*url).or_insert_with(|| is_accepted(visit, url)));
             // Google rejects an item without an image.
-            let Some((offer, image)) = offered.offer(variant)?.zip(offered.image_of(variant)) else {
-                continue;
-            };
+            let Some((offer, image)) = offered.offer(variant)?.zip(image) else { continue };
             let availability = if offered.is_in_stock(variant)? { "in_stock" } else { "out_of_stock" };
             let mut attributes = attributes(visit, &offered, variant, offer, &description);
             attributes
@@ -78,6 +84,17 @@ fn items(
         }
     }
     Ok((text, products.last().map(|(id, _)| *id)))
+}
+
+/// Of the formats that the shop stores, Google lacks only AVIF. An image on another host has only its name to go by.
+fn is_accepted(visit: &Visit, url: &str) -> bool {
+    match image_in(url) {
+        Some(Ok(hash)) => {
+            visit.app.images.blobs().peek(hash, 64).and_then(|first| ImageType::of(&first))
+                != Some(ImageType::Avif)
+        }
+        _ => !url.split('?').next().unwrap_or_default().to_ascii_lowercase().ends_with(".avif"),
+    }
 }
 
 fn attributes(
@@ -103,6 +120,14 @@ fn attributes(
     attributes.extend((product.variants.len() > 1).then(|| ("item_group_id", offered.id.to_string())));
     let options = product.options.iter().zip(&variant.options);
     attributes.extend(options.filter_map(|(name, value)| Some((property(name)?, offered.translate(value)))));
+    attributes.extend(
+        product.details.is_gift_card.then(|| ("google_product_category", GIFT_CARD_CATEGORY.to_owned())),
+    );
+    for name in FROM_METADATA {
+        let is_new = attributes.iter().all(|(known, _)| *known != name);
+        let value = product.details.metadata.0.get(name).filter(|_| is_new);
+        attributes.extend(value.map(|value| (name, value.to_string())));
+    }
     attributes.extend(variant.details.weight_grams.map(|grams| ("shipping_weight", format!("{grams} g"))));
     if let Some(content) = variant.details.net_content {
         // Google has no millimetres or square centimetres.

@@ -21,15 +21,18 @@ const MAX_DESCRIPTION_CHARS: usize = 5_000;
 /// Returns the property of schema.org and of the Merchant feed that an option stands for.
 pub fn property(option: &str) -> Option<&'static str> {
     match option.to_lowercase().as_str() {
-        "color" | "colour" | "farbe" => Some("color"),
-        "size" | "größe" | "grösse" => Some("size"),
-        "material" => Some("material"),
-        "pattern" | "muster" => Some("pattern"),
+        "color" | "colour" | "farbe" | "couleur" | "kleur" | "colore" | "kolor" => Some("color"),
+        "size" | "größe" | "grösse" | "taille" | "pointure" | "maat" | "talla" | "taglia" | "rozmiar" => {
+            Some("size")
+        }
+        "material" | "matière" | "materiaal" | "materiale" | "materiał" => Some("material"),
+        "pattern" | "muster" | "motif" | "patroon" | "estampado" | "motivo" | "wzór" => Some("pattern"),
         _ => None,
     }
 }
 
-/// Returns a barcode if it is a GTIN with a valid check digit (GS1 General Specifications, section 7.9).
+/// Returns a barcode if it is a GTIN with a valid check digit (GS1 General Specifications, section 7.9), and not one of
+/// the numbers that shops give their own labels and coupons (section 1.4).
 pub fn gtin(variant: &Variant) -> Option<&str> {
     let code = variant.details.barcode.as_deref().filter(|code| matches!(code.len(), 8 | 12..=14))?;
     let weighted = code
@@ -37,7 +40,14 @@ pub fn gtin(variant: &Variant) -> Option<&str> {
         .rev()
         .zip([1, 3].into_iter().cycle())
         .map(|(digit, weight)| Some(digit.to_digit(10)? * weight));
-    weighted.sum::<Option<u32>>()?.is_multiple_of(10).then_some(code)
+    let is_valid = weighted.sum::<Option<u32>>()?.is_multiple_of(10);
+    // The prefixes are those of 13 digits. A UPC lacks their leading 0, and a GTIN-14 has a digit before them.
+    let (start, restricted): (_, &[&str]) = match code.len() {
+        8 => (code, &["0", "2"]),
+        12 => (code, &["2", "4"]),
+        length => (code.get(length - 13..)?, &["02", "04", "2", "98", "99"]),
+    };
+    (is_valid && !restricted.iter().any(|prefix| start.starts_with(prefix))).then_some(code)
 }
 
 /// Returns the path that selects a variant.

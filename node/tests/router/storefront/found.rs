@@ -128,6 +128,59 @@ async fn the_page_its_data_the_feed_and_the_sitemap_agree() {
 }
 
 #[tokio::test]
+async fn the_feed_has_what_google_requires_and_nothing_that_it_refuses() {
+    let shop = Shop::open().await;
+    let file = "\0\0\0\u{1c}ftypavif\0\0\0\0avifmif1miaf";
+    let avif =
+        shop.harness.admin("POST /admin/v1/images", &["content-type: image/avif"], file).await.expect(201);
+    let (avif, gif) = (&avif["url"], shop.image(3).await);
+    let barcodes = [
+        ("2001234567893", false),
+        ("212345678909", false),
+        ("12001234567890", false),
+        ("9812345678902", false),
+        ("20123451", false),
+        ("9780306406157", true),
+        ("036000291452", true),
+        ("96385074", true),
+    ];
+    let variants = barcodes.map(|(code, _)| {
+        json!({"sku": code, "options": {"Taille": code}, "prices": [euros(100)], "details": {"barcode": code}})
+    });
+    let metadata = json!({"gender": "female", "age_group": "adult", "size": "M", "google_product_category": 2271, "cost": 5});
+    let images = json!([avif, "https://cdn.example/a.AVIF?v=2", gif]);
+    shop.sell(
+        json!({"title": "Robe", "images": images, "variants": variants, "details": {"metadata": metadata}}),
+    )
+    .await;
+    for (sku, image, is_gift_card) in [("ONLY-AVIF", avif, false), ("GIFT", &gif, true)] {
+        let variants = json!([{"sku": sku, "prices": [euros(100)]}]);
+        shop.sell(json!({"title": sku, "images": [image], "variants": variants, "details": {"is_gift_card": is_gift_card}})).await;
+    }
+    let feed = shop.browser().page("/feeds/google.xml").await;
+    let item = |sku: &str| between(&feed, &format!("<g:id>{sku}<"), "</item>");
+    for (code, is_gtin) in barcodes {
+        assert_eq!(item(code).contains("<g:gtin>"), is_gtin, "{code}");
+    }
+    let dress = item("96385074");
+    has(
+        dress,
+        &[
+            "<g:gender>female<",
+            "<g:age_group>adult<",
+            "category>2271<",
+            "<g:size>96385074<",
+            gif.as_str().unwrap(),
+        ],
+    );
+    assert!(
+        !dress.contains("<g:size>M<") && !dress.contains("cost") && !feed.contains("ONLY-AVIF"),
+        "{feed}"
+    );
+    has(item("GIFT"), &["<g:google_product_category>53<"]);
+}
+
+#[tokio::test]
 async fn hostile_text_stays_text() {
     const TEXT: &str = "</script><x y='\"&{{1}}]]>";
     let shop = Shop::open().await;
