@@ -1,4 +1,4 @@
-"""Judges a PDF invoice by the schema and the EN 16931 Schematron that the `factur-x` package ships, and by veraPDF."""
+"""Judges a PDF invoice by the schema and the Schematrons that the `factur-x` package ships, and by veraPDF."""
 
 import io
 import subprocess
@@ -14,6 +14,8 @@ SCHEMA = etree.XMLSchema(file=str(RULES / "Factur-X_EN16931.xsd"))
 # The package can skip the Schematron without an error, so this runs it.
 SAXON = PySaxonProcessor(license=False)
 SCHEMATRON = SAXON.new_xslt30_processor().compile_stylesheet(stylesheet_file=str(RULES / "FACTUR-X_EN16931.xslt"))
+FRENCH_RULES = RULES.parent / "cii-schematron-fr-ctc" / "BR-FR-Flux2-Schematron-CII.xslt"
+FRENCH_SCHEMATRON = SAXON.new_xslt30_processor().compile_stylesheet(stylesheet_file=str(FRENCH_RULES))
 FX = "{urn:factur-x:pdfa:CrossIndustryDocument:invoice:1p0#}"
 
 
@@ -27,11 +29,12 @@ def embedded(pdf: bytes) -> str:
     return file["/EF"]["/F"].get_data().decode()
 
 
-def faults(xml: str) -> list[str]:
-    """Returns the errors and the warnings."""
+def faults(xml: str, *, french: bool = False) -> list[str]:
+    """Returns the errors and the warnings by the rules of EN 16931, or by those that France adds between businesses."""
     if not SCHEMA.validate(etree.fromstring(xml.encode())):
         return [str(error) for error in SCHEMA.error_log]
-    report = etree.fromstring(SCHEMATRON.transform_to_string(xdm_node=SAXON.parse_xml(xml_text=xml, encoding="UTF-8")).encode())
+    rules = FRENCH_SCHEMATRON if french else SCHEMATRON
+    report = etree.fromstring(rules.transform_to_string(xdm_node=SAXON.parse_xml(xml_text=xml, encoding="UTF-8")).encode())
     assert report.find("{*}fired-rule") is not None, "no rule applied"
     return [" ".join("".join(fault.itertext()).split()) for fault in report.iter("{*}failed-assert", "{*}successful-report")]
 

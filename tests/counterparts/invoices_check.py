@@ -25,6 +25,7 @@ BERLIN = {"name": "Ada Lovelace", "line1": "Kastanienallee 12", "postal_code": "
 ATHENS = {"name": "Ελένη Παπαδοπούλου", "line1": "Ερμού 15", "postal_code": "105 63", "city": "Αθήνα", "country": "GR"}
 BELGRADE = {"name": "Ђорђе Петровић", "line1": "Кнез Михаилова 5", "postal_code": "11000", "city": "Београд", "country": "RS"}
 LONDON = {"name": "Ada Lovelace", "line1": "12 St James Square", "postal_code": "SW1Y 4JH", "city": "London", "country": "GB"}
+LYON = {"name": "Émilie du Châtelet", "line1": "3 rue Mercière", "postal_code": "69002", "city": "Lyon", "country": "FR"}
 BUSINESS = {"shipping_address": ATHENS, "details": {"vat_id": "EL094259216"}}
 RATES = [{"area": "DE", "name": "VAT", "percent": "19"}, {"area": "DE", "category": "food", "name": "VAT", "percent": "7"}]
 pdfs: list[bytes] = []
@@ -90,6 +91,12 @@ def check(order: str, kind: str, total: str, categories: str, *words: str) -> st
     return xml
 
 
+def check_french(order: str, kind: str, total: str, categories: str, process: str, *words: str) -> None:
+    xml = check(order, kind, total, categories, *words)
+    assert (faults := factur_x.faults(xml, french=True)) == [], faults
+    assert f"<ram:ID>{process}<" in xml, xml
+
+
 threading.Thread(target=http.server.HTTPServer(("127.0.0.1", int(VIES_PORT)), Vies).serve_forever, daemon=True).start()
 admin("POST", "locations", {"name": "Warehouse"})
 admin("PATCH", "settings", {"manual_payments": True, "manual_payments_for": "everyone"})
@@ -144,6 +151,22 @@ admin("POST", f"orders/{british}/returns", {"lines": [{"line": 0, "quantity": 1}
 check(british, "381", "11.88", "S", "Return fee", "1.68 (1 EUR = 0.85 GBP)")
 admin("POST", f"orders/{british}/invoices", {"replace": True})
 check(british, "380", "29.76", "S", "Return fee", "Replaces invoice INV-")
+
+# A French seller. Its invoices for businesses also follow France's rules, which the German ones do not.
+assert any("BR-FR-05" in fault for fault in factur_x.faults(valid, french=True))
+admin("PATCH", "storefront", {"identity": {"address": {**LYON, "name": "Tern & Field"}, "vat_id": "FR40303265045"}})
+admin("PATCH", "invoice-settings", {"footer": None, "company": {"register": "RCS Lyon", "legal_form": "SAS", "share_capital": "10 000 €"}})
+admin("PUT", "tax", {"home": "FR", "prices_include_tax": True})
+cafe = {"shipping_address": LYON, "details": {"vat_id": "FR44732829320", "company": "Café du Rhône"}}
+bought = place({"MUG": 3}, codes=["TEN"], **cafe)
+check_french(bought, "380", "45.13", "S", "B2", "SIREN 303265045", "732829320", "recovery costs")
+admin("POST", f"orders/{bought}/refunds", {"amount": eur(300)})
+check_french(bought, "381", "3.00", "S", "B1")
+on_account = place({"MUG": 1, "COURSE": 1}, payment={"provider": "manual", "method": "invoice"}, **cafe)
+admin("POST", f"orders/{on_account}/invoices", {})
+check_french(on_account, "380", "138.80", "S", "M1", "due by")
+check_french(place({"COURSE": 1}, **BUSINESS), "380", "99.17", "AE", "S2")
+assert "PMT" not in check(place({"MUG": 1}, shipping_address=LYON), "380", "19.80", "S", "SIREN 303265045")
 
 for verapdf in VERAPDF:
     with tempfile.TemporaryDirectory() as directory:

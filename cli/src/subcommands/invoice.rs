@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde_json::json;
 use shop::Currency;
 use shop::ids::{InvoiceId, OrderId};
-use shop::invoice::{ExchangeRate, Kind};
+use shop::invoice::{Company, ExchangeRate, Kind};
 use shopnode_api_types::invoice::{InvoiceSettingsView, InvoiceView, InvoicesQuery, IssueInvoiceInput};
 use shopnode_api_types::{Page, Reference};
 use shopnode_operations::{self as op, Operation, Target};
@@ -68,7 +68,7 @@ pub enum Invoice {
         id: Reference<InvoiceId>,
     },
     /// Show the settings, or change them. An empty text resets a setting
-    Settings(InvoiceOptions),
+    Settings(Box<InvoiceOptions>),
     /// Set the exchange rate at which invoices state their VAT in the local currency
     ///
     /// Of the other rates for these currencies, the latest three stay.
@@ -140,6 +140,24 @@ pub struct InvoiceOptions {
     /// Your national tax number. Required without a VAT id
     #[arg(long, value_name = "TEXT")]
     tax_number: Option<String>,
+    /// Your number in the business register, e.g. the SIREN, or the KVK, KRS, REA or HRB number
+    #[arg(long, value_name = "TEXT")]
+    company_number: Option<String>,
+    /// That register, e.g. 'RCS Lyon' or 'Amtsgericht Hamburg'
+    #[arg(long, value_name = "TEXT")]
+    register: Option<String>,
+    /// Your legal form, e.g. SAS
+    #[arg(long, value_name = "TEXT")]
+    legal_form: Option<String>,
+    /// Your share capital, e.g. '10 000 €'
+    #[arg(long, value_name = "TEXT")]
+    share_capital: Option<String>,
+    /// Your registered office
+    #[arg(long, value_name = "TEXT")]
+    registered_office: Option<String>,
+    /// The names of your directors
+    #[arg(long, value_name = "TEXT")]
+    directors: Option<String>,
     /// Text for the bottom of each page
     #[arg(long, value_name = "TEXT")]
     footer: Option<String>,
@@ -210,6 +228,12 @@ impl InvoiceOptions {
         patch.set(&["next_credit_note_number"], self.next_credit_note_number);
         patch.set(&["separate_test_orders"], self.separate_test_orders);
         patch.set(&["tax_number"], self.tax_number);
+        patch.set(&["company", "number"], self.company_number);
+        patch.set(&["company", "register"], self.register);
+        patch.set(&["company", "legal_form"], self.legal_form);
+        patch.set(&["company", "share_capital"], self.share_capital);
+        patch.set(&["company", "registered_office"], self.registered_office);
+        patch.set(&["company", "directors"], self.directors);
         patch.set(&["footer"], self.footer);
         patch.set(&["exemption_note"], self.exemption_note);
         patch.set(&["retention_years"], self.retention_years);
@@ -346,5 +370,15 @@ fn settings(view: &InvoiceSettingsView) -> Vec<Table> {
         ("exemption note", Cell::maybe(view.exemption_note.as_ref())),
         ("retention years", Cell::of(view.retention_years)),
     ];
-    vec![Table::details(details.into_iter().chain(rates))]
+    let Company { number, register, legal_form, share_capital, registered_office, directors } = &view.company;
+    let company = [
+        ("company number", number),
+        ("register", register),
+        ("legal form", legal_form),
+        ("share capital", share_capital),
+        ("registered office", registered_office),
+        ("directors", directors),
+    ];
+    let company = company.into_iter().filter_map(|(name, value)| Some((name, Cell::text(value.as_ref()?))));
+    vec![Table::details(details.into_iter().chain(company).chain(rates))]
 }

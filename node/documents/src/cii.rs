@@ -3,15 +3,17 @@
 
 use shop::Money;
 use shop::calendar::Date;
-use shop::invoice::{Buyer, Invoice, Kind, Line, PaymentMeans, Seller};
+use shop::invoice::{Buyer, Invoice, Kind, Line, Note, NumberKind, PaymentMeans, Seller};
 use shop::pricing::Percent;
 use shop::user::Address;
 use shopnode_theme::format::{self, Escaped};
 
+use crate::Document;
 use crate::font::code;
+use crate::french::{ADDRESS_SCHEME, French};
 use crate::prices::{Prices, rate, rounded};
 use crate::taxes::{Category, is_vat_id, reason};
-use crate::texts::Texts;
+use crate::wording::Wording;
 
 const START: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
 <rsm:CrossIndustryInvoice xmlns:rsm="urn:un:unece:uncefact:data:standard:CrossIndustryInvoice:100" xmlns:ram="urn:un:unece:uncefact:data:standard:ReusableAggregateBusinessInformationEntity:100" xmlns:qdt="urn:un:unece:uncefact:data:standard:QualifiedDataType:100" xmlns:udt="urn:un:unece:uncefact:data:standard:UnqualifiedDataType:100">
@@ -37,7 +39,8 @@ struct Breakdown {
     reasons: Vec<String>,
 }
 
-pub fn write(invoice: &Invoice) -> Result<String, Obstacle> {
+pub fn write(document: &Document) -> Result<String, Obstacle> {
+    let (invoice, wording) = (&document.invoice, Wording::of(document));
     if invoice.currency.exponent() > 2 {
         return Err(Obstacle::Decimals);
     }
@@ -46,12 +49,21 @@ pub fn write(invoice: &Invoice) -> Result<String, Obstacle> {
         .or(invoice.destination.as_deref())
         .or_else(|| vat_country(buyer))
         .ok_or(Obstacle::Buyer)?;
-    let cii = Cii { invoice, texts: Texts::of(invoice), buyer, country, breakdowns: breakdowns(invoice)? };
+    let cii = Cii {
+        invoice,
+        wording,
+        buyer,
+        country,
+        breakdowns: breakdowns(wording)?,
+        french: French::of(invoice),
+    };
+    let process = optional("ID", cii.french.as_ref().map(|french| french.process.as_str()));
+    let process = ram("BusinessProcessSpecifiedDocumentContextParameter", [process]);
     let guideline =
         ram("GuidelineSpecifiedDocumentContextParameter", [text("ID", "urn:cen.eu:en16931:2017")]);
     let lines = invoice.lines.iter().enumerate().map(|(at, line)| cii.line(at + 1, line)).collect();
     let parts = [
-        group("rsm:ExchangedDocumentContext", [guideline]),
+        group("rsm:ExchangedDocumentContext", [process, guideline]),
         cii.document(),
         group("rsm:SupplyChainTradeTransaction", [lines, cii.agreement(), cii.delivery(), cii.settlement()]),
     ];
@@ -65,10 +77,10 @@ fn vat_country(buyer: &Buyer) -> Option<&str> {
     }
 }
 
-fn breakdowns(invoice: &Invoice) -> Result<Vec<Breakdown>, Obstacle> {
-    let mut all = Vec::<Breakdown>::new();
+fn breakdowns(wording: Wording<'_>) -> Result<Vec<Breakdown>, Obstacle> {
+    let (invoice, mut all) = (wording.invoice, Vec::<Breakdown>::new());
     for group in &invoice.groups {
-        let (category, rate, reason) = (Category::of(invoice, group), rate(group), reason(invoice, group));
+        let (category, rate, reason) = (Category::of(invoice, group), rate(group), reason(wording, group));
         match all.iter_mut().find(|known| (known.category, known.rate) == (category, rate)) {
             Some(known) => {
                 known.net += group.net;
@@ -96,14 +108,19 @@ fn breakdowns(invoice: &Invoice) -> Result<Vec<Breakdown>, Obstacle> {
 
 struct Cii<'a> {
     invoice: &'a Invoice,
-    texts: Texts<'a>,
+    wording: Wording<'a>,
     buyer: &'a Buyer,
     /// The buyer's country.
     country: &'a str,
     breakdowns: Vec<Breakdown>,
+    french: Option<French<'a>>,
 }
 
 impl Cii<'_> {
+    fn buyer_siren(&self) -> Option<&str> {
+        self.french.as_ref()?.buyer_siren.as_deref()
+    }
+
     fn has(&self, category: Category) -> bool {
         self.breakdowns.iter().any(|part| part.category == category)
     }
@@ -117,32 +134,40 @@ impl Cii<'_> {
     }
 
     fn document(&self) -> String {
-        let Self { invoice, texts, .. } = self;
+        let Self { invoice, wording, .. } = self;
         let note = |content: &str| ram("IncludedNote", [text("Content", content)]);
+        let coded = |subject: &str, content: &str| {
+            let subject = optional("SubjectCode", (!content.is_empty()).then_some(subject));
+            ram("IncludedNote", [text("Content", content), subject])
+        };
         // A line has one rate here, so taxes that apply side by side count as their sum, and a note names them.
         let side_by_side = invoice.groups.iter().filter(|group| group.taxes.len() > 1).map(|group| {
             let taxes =
-                group.taxes.iter().map(|tax| format!("{}: {}", texts.tax(tax), texts.money(tax.amount)));
+                group.taxes.iter().map(|tax| format!("{}: {}", wording.tax(tax), wording.money(tax.amount)));
             note(&taxes.collect::<Vec<_>>().join("; "))
         });
         let parts = [
             text("ID", &invoice.number),
             text("TypeCode", if invoice.kind == Kind::Invoice { "380" } else { "381" }),
             date("IssueDateTime", "udt", Some(invoice.date)),
-            note(if invoice.is_test { texts.test_mark() } else { "" }),
-            note(texts.reason().unwrap_or_default()),
+            note(if invoice.is_test { wording.get("test") } else { "" }),
+            note(wording.reason().unwrap_or_default()),
             side_by_side.collect(),
             note(invoice.seller.footer.as_deref().unwrap_or_default()),
+            coded("REG", &wording.company()),
+            invoice.notes.iter().map(|national| coded(subject(*national), wording.note(*national))).collect(),
+            // BR-FR-20: the invoice goes through the French platforms.
+            self.buyer_siren().map(|_| coded("BAR", "B2B")).unwrap_or_default(),
         ];
         group("rsm:ExchangedDocument", parts)
     }
 
     fn line(&self, number: usize, line: &Line) -> String {
-        let Self { invoice, texts, .. } = self;
+        let Self { invoice, wording, .. } = self;
         let Prices { unit, quantity, discount, amount } = Prices::without_tax(invoice, line);
         let product = [
             optional("SellerAssignedID", line.sku.as_ref().map(|sku| sku.as_str())),
-            text("Name", &texts.item(line)),
+            text("Name", &wording.item(line)),
             text("Description", &line.options),
         ];
         let price = self.decimal(unit.minor) + &unit.further_digits(invoice.currency, ".");
@@ -160,7 +185,7 @@ impl Cii<'_> {
                 ram("ChargeIndicator", [element("udt:Indicator", "", "false")]),
                 self.amount("ActualAmount", discount),
                 text("ReasonCode", "95"),
-                text("Reason", texts.say("Discount", "Rabatt")),
+                text("Reason", wording.get("discount")),
             ];
             ram("SpecifiedTradeAllowanceCharge", parts)
         });
@@ -206,7 +231,8 @@ impl Cii<'_> {
     }
 
     fn seller(&self) -> String {
-        let Seller { trading_name, address, email, phone, vat_id, tax_number, .. } = &self.invoice.seller;
+        let Seller { trading_name, address, email, phone, vat_id, tax_number, company, number_kind, .. } =
+            &self.invoice.seller;
         // There is room for one number of each kind (BT-31, BT-32), and those under which the tax is charged come first.
         let local = || self.invoice.seller.registrations.iter();
         let national =
@@ -222,10 +248,16 @@ impl Cii<'_> {
             // BR-CO-26: without a VAT id, something else must identify the seller.
             optional("ID", any_id.or(tax_number).filter(|_| vat_id.is_none())),
             text("Name", name(address)),
-            ram("SpecifiedLegalOrganization", [text("TradingBusinessName", trading_name)]),
+            ram(
+                "SpecifiedLegalOrganization",
+                [
+                    company_number(*number_kind, company.number.as_deref()),
+                    text("TradingBusinessName", trading_name),
+                ],
+            ),
             ram("DefinedTradeContact", contact),
             postal(Some(address), &address.country),
-            electronic(email.as_deref()),
+            electronic(self.french.as_ref().map(|french| french.seller_siren), email.as_deref()),
             registration("VA", vat_id),
             registration("FC", tax_number.or(any_id.filter(|id| !is_vat_id(id)))),
         ];
@@ -238,9 +270,10 @@ impl Cii<'_> {
         let person = address.as_ref().map(|address| address.name.as_str()).filter(|person| *person != name);
         let parts = [
             text("Name", name),
+            ram("SpecifiedLegalOrganization", [company_number(Some(NumberKind::Siren), self.buyer_siren())]),
             ram("DefinedTradeContact", [optional("PersonName", person)]),
             postal(address.as_ref(), self.country),
-            electronic(Some(email)),
+            electronic(self.buyer_siren(), Some(email)),
             registration("VA", self.vat_id(vat_id.as_deref())),
         ];
         ram("BuyerTradeParty", parts)
@@ -265,7 +298,7 @@ impl Cii<'_> {
     }
 
     fn settlement(&self) -> String {
-        let Self { invoice, texts, .. } = self;
+        let Self { invoice, wording, .. } = self;
         let (total, open, currency) =
             (invoice.total().amount, invoice.open_amount(), invoice.currency.as_str());
         // A payment on account makes tax chargeable (BT-7). Only one breakdown may have that date (CII-SR-461).
@@ -289,9 +322,15 @@ impl Cii<'_> {
             let start = date("StartDateTime", "udt", Some(invoice.ordered_on.min(invoice.date)));
             ram("BillingSpecifiedPeriod", [start, date("EndDateTime", "udt", Some(invoice.date))])
         });
+        // BR-FR-CO-07 forbids a day before the invoice's own, which the replacement of an overdue invoice has.
+        let may_be_overdue = self.french.as_ref().is_none_or(|french| french.is_paid);
         let terms = [
-            optional("Description", texts.terms().as_deref()),
-            date("DueDateDateTime", "udt", invoice.due_on),
+            optional("Description", wording.terms().as_deref()),
+            date(
+                "DueDateDateTime",
+                "udt",
+                invoice.due_on.filter(|day| may_be_overdue || *day >= invoice.date),
+            ),
         ];
         let local_tax = invoice.local_tax();
         let sums = [
@@ -335,7 +374,13 @@ fn payment_means(means: &PaymentMeans) -> String {
         PaymentMeans::Cash => ("10", String::new()),
         PaymentMeans::Online => ("68", String::new()),
         PaymentMeans::Transfer(account) => {
-            let parts = [text("IBANID", &account.iban), text("AccountName", &account.holder)];
+            // BT-84 is the IBAN, or else the national numbers.
+            let national = Vec::from_iter(account.national_numbers().map(|(_, value)| value)).join(" ");
+            let holder = text("AccountName", &account.holder);
+            let parts = match account.iban.as_str() {
+                "" => [holder, text("ProprietaryID", &national)],
+                iban => [text("IBANID", iban), holder],
+            };
             let bic = optional("BICID", account.bic.as_deref());
             let bank = ram("PayeeSpecifiedCreditorFinancialInstitution", [bic]);
             ("30", ram("PayeePartyCreditorFinancialAccount", parts) + &bank)
@@ -363,8 +408,30 @@ fn postal(address: Option<&Address>, country: &str) -> String {
     ram("PostalTradeAddress", parts)
 }
 
-fn electronic(email: Option<&str>) -> String {
-    ram("URIUniversalCommunication", [element("ram:URIID", r#" schemeID="EM""#, email.unwrap_or_default())])
+/// BT-34 or BT-49.
+fn electronic(siren: Option<&str>, email: Option<&str>) -> String {
+    let (scheme, address) = siren.map_or(("EM", email.unwrap_or_default()), |siren| (ADDRESS_SCHEME, siren));
+    ram("URIUniversalCommunication", [element("ram:URIID", &format!(r#" schemeID="{scheme}""#), address)])
+}
+
+/// BT-30 or BT-47, with its scheme in ISO 6523 if it has one.
+fn company_number(kind: Option<NumberKind>, number: Option<&str>) -> String {
+    let scheme = match kind {
+        Some(NumberKind::Siren) => r#" schemeID="0002""#,
+        Some(NumberKind::Kvk) => r#" schemeID="0106""#,
+        Some(NumberKind::Krs | NumberKind::Rea) | None => "",
+    };
+    element("ram:ID", scheme, number.unwrap_or_default())
+}
+
+/// BT-21, from UNTDID 4451.
+fn subject(note: Note) -> &'static str {
+    match note {
+        Note::Goods | Note::Services | Note::GoodsAndServices => "AAI",
+        Note::LatePayment => "PMD",
+        Note::RecoveryCosts => "PMT",
+        Note::EarlyPayment => "AAB",
+    }
 }
 
 fn registration(scheme: &str, id: Option<&str>) -> String {

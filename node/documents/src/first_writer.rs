@@ -11,35 +11,30 @@ use krilla::surface::Surface;
 use krilla::text::{Font, GlyphId, KrillaGlyph};
 use krilla::{Document, SerializeSettings};
 use shop::Timestamp;
-use shop::invoice::Invoice;
 
 use crate::cii::allowed_in_xml;
 use crate::flow::Mark;
 use crate::font::Fonts;
 use crate::layout::Layout;
-use crate::texts::Texts;
-use crate::{Error, xmp};
+use crate::wording::Wording;
+use crate::{Document as Record, Error, xmp};
 
-pub fn write(
-    invoice: &Invoice,
-    fonts: &Fonts,
-    layout: &Layout,
-    xml: Option<String>,
-) -> Result<Vec<u8>, Error> {
+pub fn write(record: &Record, fonts: &Fonts, layout: &Layout, xml: Option<String>) -> Result<Vec<u8>, Error> {
+    let invoice = &record.invoice;
     let failed = |what: &str| Error::Pdf(what.to_owned());
     let configuration = ConfigurationBuilder::new().with_archival_validator(Archival::A3_B).finish();
     let configuration = configuration.map_err(|_| failed("PDF/A-3 is not available"))?;
     let mut document =
         Document::new_with(SerializeSettings { configuration, enable_tagging: false, ..Default::default() });
 
-    let (texts, issued) =
-        (Texts::of(invoice), date_time(invoice.issued_at).ok_or_else(|| failed("its time is invalid"))?);
+    let (wording, issued) =
+        (Wording::of(record), date_time(invoice.issued_at).ok_or_else(|| failed("its time is invalid"))?);
     // No version: an upgrade alone must not change the bytes.
     let metadata = Metadata::new()
-        .title(allowed_in_xml(&texts.title()))
+        .title(allowed_in_xml(&wording.title()))
         .authors(vec![allowed_in_xml(&invoice.seller.trading_name)])
         .creator("shopnode".into())
-        .language(texts.language.tag().into())
+        .language(wording.texts.language.tag().into())
         .document_id(format!("{} {}", invoice.order, invoice.number))
         .creation_date(issued);
     document.set_metadata(metadata);

@@ -206,6 +206,11 @@ impl Fonts {
     }
 }
 
+/// Returns whether both fonts have every character of a text.
+pub fn has(text: &str) -> bool {
+    FACES.iter().flatten().all(|face| text.chars().all(|c| face.id(c) != 0))
+}
+
 /// Returns what stands for a character that cannot be shown.
 pub fn code(c: char) -> String {
     format!("[U+{:04X}]", u32::from(c))

@@ -6,11 +6,13 @@ use shop::invoice::{Buyer, Invoice, Kind};
 use shop::user::Address;
 use shopnode_theme::address;
 
+use crate::Document;
 use crate::cii::Obstacle;
 use crate::flow::Column::{Left, Right};
 use crate::flow::{Mark, Strip, columns, gap, height, paginate, place, together};
 use crate::font::{Fonts, Run, Style, code};
-use crate::texts::Texts;
+use crate::french::French;
+use crate::wording::Wording;
 
 const MM: f32 = 72.0 / 25.4;
 const A4: (f32, f32) = (210.0 * MM, 297.0 * MM);
@@ -46,19 +48,21 @@ pub struct Layout {
 struct Sheet<'a> {
     invoice: &'a Invoice,
     fonts: &'a Fonts,
-    texts: Texts<'a>,
+    wording: Wording<'a>,
     size: (f32, f32),
     right: f32,
 }
 
-pub fn lay_out(invoice: &Invoice, fonts: &Fonts, obstacle: Option<Obstacle>) -> Layout {
+pub fn lay_out(document: &Document, fonts: &Fonts, obstacle: Option<Obstacle>) -> Layout {
+    let invoice = &document.invoice;
     let size = if matches!(invoice.seller.address.country.as_str(), "US" | "CA") { LETTER } else { A4 };
-    let sheet = Sheet { invoice, fonts, texts: Texts::of(invoice), size, right: size.0 - 20.0 * MM };
+    let sheet = Sheet { invoice, fonts, wording: Wording::of(document), size, right: size.0 - 20.0 * MM };
     let (table_head, table) = sheet.table();
     let parts = [sheet.letterhead(), sheet.parties(), sheet.summary(), table, sheet.totals(), sheet.notes()];
     let mut strips = Vec::from_iter(parts.into_iter().flatten());
 
-    let mut footer = sheet.paragraph(invoice.seller.footer.as_deref().unwrap_or_default().trim(), SMALL);
+    let mut footer = sheet.paragraph(&sheet.wording.company(), SMALL);
+    footer.extend(sheet.paragraph(invoice.seller.footer.as_deref().unwrap_or_default().trim(), SMALL));
     if footer.len() > MAX_FOOTER_LINES {
         strips.push(gap(LEADING));
         strips.append(&mut footer);
@@ -86,7 +90,7 @@ impl Sheet<'_> {
     }
 
     fn address(&self, address: &Address) -> String {
-        address::lines(address, self.texts.language).join("\n")
+        address::lines(address, self.wording.texts).join("\n")
     }
 
     fn paragraph(&self, text: &str, style: Style) -> Vec<Strip> {
@@ -100,7 +104,7 @@ impl Sheet<'_> {
 
     fn letterhead(&self) -> Vec<Strip> {
         let (seller, width) = (&self.invoice.seller, self.right - ASIDE);
-        let mut lines = address::lines(&seller.address, self.texts.language);
+        let mut lines = address::lines(&seller.address, self.wording.texts);
         lines.retain(|line| *line != seller.trading_name);
         lines.push(
             [&seller.email, &seller.phone].into_iter().flatten().cloned().collect::<Vec<_>>().join(" · "),
@@ -110,7 +114,7 @@ impl Sheet<'_> {
             self.fonts.wrap(&lines.join("\n"), LABEL, width),
         ];
         let mut strips = columns(LEADING, [Left(ASIDE, runs.concat())]);
-        let run = self.fonts.fit(self.texts.kind(), Style { size: 20.0, ..STRONG }, WINDOW_WIDTH);
+        let run = self.fonts.fit(self.wording.kind(), Style { size: 20.0, ..STRONG }, WINDOW_WIDTH);
         strips.insert(0, Strip { marks: vec![Mark::Text { x: LEFT, y: 17.5, run }], ..gap(0.0) });
         strips.push(gap((WINDOW_TOP - TOP - height(&strips)).max(6.0)));
         strips
@@ -132,17 +136,14 @@ impl Sheet<'_> {
     }
 
     fn recipient(&self) -> Vec<Run> {
-        let Self { fonts, texts, .. } = self;
-        let mut runs = vec![fonts.fit(texts.say("Bill to", "Rechnungsempfänger"), SMALL, WINDOW_WIDTH)];
+        let Self { fonts, wording, .. } = self;
+        let mut runs = vec![fonts.fit(wording.get("bill_to"), SMALL, WINDOW_WIDTH)];
         let Some(buyer) = self.buyer() else {
-            let erased = texts.say(
-                "The name and address were erased after the retention period.",
-                "Name und Anschrift wurden nach Ablauf der Aufbewahrungsfrist gelöscht.",
-            );
+            let erased = wording.get("erased");
             return [runs, fonts.wrap(erased, LABEL, WINDOW_WIDTH)].concat();
         };
         let mut lines = match &buyer.address {
-            Some(address) => address::lines(address, texts.language),
+            Some(address) => address::lines(address, wording.texts),
             None => vec![buyer.email.clone()],
         };
         if let Some(company) = buyer.company.as_ref().filter(|company| !lines.contains(company)) {
@@ -154,39 +155,31 @@ impl Sheet<'_> {
         runs
     }
 
-    fn details(&self) -> Vec<(&'static str, String)> {
-        let Self { invoice, texts, .. } = self;
+    fn details(&self) -> Vec<(&str, String)> {
+        let Self { invoice, wording, .. } = self;
         let (seller, buyer) = (&invoice.seller, self.buyer());
         let shipped_to =
             buyer.and_then(|buyer| buyer.shipping_address.as_ref()).map(|address| self.address(address));
         let billed_to = buyer.and_then(|buyer| buyer.address.as_ref()).map(|address| self.address(address));
         let is_to_ship = invoice.kind == Kind::Invoice && shipped_to.is_some();
-        let not_shipped = is_to_ship.then(|| texts.say("Not yet shipped", "Noch nicht versandt").to_owned());
+        let not_shipped = is_to_ship.then(|| wording.get("not_shipped").to_owned());
         let local = seller.registrations.iter().map(|known| format!("{} ({})", known.number, known.area));
         let details = [
-            (texts.say("Number", "Nummer"), Some(invoice.number.clone())),
-            (texts.say("Date of issue", "Ausstellungsdatum"), Some(texts.date(invoice.date))),
+            (wording.get("number"), Some(invoice.number.clone())),
+            (wording.get("issued_on"), Some(wording.date(invoice.date))),
+            (wording.get("supplied_on"), invoice.supplied_on.map(|day| wording.date(day)).or(not_shipped)),
+            (wording.get("paid_on"), invoice.prepaid_on.map(|day| wording.date(day))),
             (
-                texts.say("Date of supply", "Lieferdatum"),
-                invoice.supplied_on.map(|day| texts.date(day)).or(not_shipped),
+                wording.get("order"),
+                Some(format!("{} · {}", invoice.order_number, wording.date(invoice.ordered_on))),
             ),
-            (texts.say("Date of payment", "Zahlungseingang"), invoice.prepaid_on.map(|day| texts.date(day))),
-            (
-                texts.say("Order", "Bestellung"),
-                Some(format!("{} · {}", invoice.order_number, texts.date(invoice.ordered_on))),
-            ),
-            (
-                texts.say("Purchase order", "Ihre Bestellnummer"),
-                buyer.and_then(|buyer| buyer.purchase_order.clone()),
-            ),
-            (texts.say("Our VAT ID", "Unsere USt-IdNr."), seller.vat_id.clone()),
-            (texts.say("Our local tax ID", "Lokale Steuer-ID"), Some(Vec::from_iter(local).join("\n"))),
-            (texts.say("Our tax number", "Steuernummer"), seller.tax_number.clone()),
-            (texts.say("Your VAT ID", "Ihre USt-IdNr."), buyer.and_then(|buyer| buyer.vat_id.clone())),
-            (
-                texts.say("Ship to", "Lieferanschrift"),
-                shipped_to.filter(|address| Some(address) != billed_to.as_ref()),
-            ),
+            (wording.get("purchase_order"), buyer.and_then(|buyer| buyer.purchase_order.clone())),
+            (wording.get("our_vat_id"), seller.vat_id.clone()),
+            (wording.get("our_local_id"), Some(Vec::from_iter(local).join("\n"))),
+            (wording.get("our_tax_number"), seller.tax_number.clone()),
+            (wording.get("your_vat_id"), buyer.and_then(|buyer| buyer.vat_id.clone())),
+            (wording.get("your_siren"), French::of(invoice).and_then(|french| french.buyer_siren)),
+            (wording.get("ship_to"), shipped_to.filter(|address| Some(address) != billed_to.as_ref())),
         ];
         details
             .into_iter()
@@ -196,88 +189,65 @@ impl Sheet<'_> {
 
     /// The one sentence that the reader needs, and what follows from it.
     fn summary(&self) -> Vec<Strip> {
-        let Self { invoice, texts, .. } = self;
-        let (total, open) = (texts.money(invoice.total().amount), texts.money(invoice.open_amount()));
-        let headline = match (invoice.kind, invoice.due_on.map(|day| texts.date(day))) {
+        let Self { invoice, wording, .. } = self;
+        let (total, open) = (wording.money(invoice.total().amount), wording.money(invoice.open_amount()));
+        let headline = match (invoice.kind, invoice.due_on.map(|day| wording.date(day))) {
             _ if invoice.is_internal() => total,
-            (Kind::CreditNote, _) => {
-                texts.say(format!("{total} credited"), format!("{total} zu Ihren Gunsten"))
-            }
-            _ if invoice.total().amount == 0 => texts.say("Nothing to pay", "Nichts zu zahlen").into(),
+            (Kind::CreditNote, _) => wording.say("headline_credited", &[("amount", &total)]),
+            _ if invoice.total().amount == 0 => wording.get("headline_free").into(),
             _ if invoice.open_amount() <= 0 && invoice.authorized > 0 => {
-                let amount = texts.money(invoice.authorized);
-                texts.say(
-                    format!("{amount} is charged to your card"),
-                    format!("Ihre Karte wird mit {amount} belastet"),
-                )
+                wording.say("headline_charged", &[("amount", &wording.money(invoice.authorized))])
             }
-            _ if invoice.open_amount() <= 0 => texts.say(format!("{total} paid"), format!("{total} bezahlt")),
-            (_, Some(day)) => texts.say(format!("{open} due by {day}"), format!("{open} fällig bis {day}")),
-            (_, None) => texts.say(format!("{open} due"), format!("{open} fällig")),
+            _ if invoice.open_amount() <= 0 => wording.say("headline_paid", &[("amount", &total)]),
+            (_, Some(day)) => wording.say("headline_due_by", &[("amount", &open), ("day", &day)]),
+            (_, None) => wording.say("headline_due", &[("amount", &open)]),
         };
-        let headline = texts.reason().map(|reason| format!("{reason}: {headline}")).unwrap_or(headline);
+        let headline = wording.reason().map(|reason| wording.labelled(reason, &headline)).unwrap_or(headline);
         let run = self.fonts.fit(&headline, Style { size: 14.0, ..STRONG }, self.right - LEFT);
         let mut strips = columns(22.0, [Left(LEFT, vec![run])]);
-        let (verb, originals) = match invoice.kind {
-            Kind::Invoice => (texts.say("Replaces", "Ersetzt"), &invoice.replaces),
-            Kind::CreditNote => (texts.say("Corrects", "Korrigiert"), &invoice.corrects),
+        let (names, originals) = match invoice.kind {
+            Kind::Invoice => (["replaces", "replaces_several"], &invoice.replaces),
+            Kind::CreditNote => (["corrects", "corrects_several"], &invoice.corrects),
         };
         if !originals.is_empty() {
-            let noun = match originals.len() {
-                1 => texts.say("invoice", "die Rechnung"),
-                _ => texts.say("invoices", "die Rechnungen"),
-            };
-            let of = texts.say("of", "vom");
-            let named = originals
-                .iter()
-                .map(|earlier| format!("{} {of} {}", earlier.number, texts.date(earlier.date)));
-            strips.extend(
-                self.paragraph(&format!("{verb} {noun} {}.", named.collect::<Vec<_>>().join(", ")), BODY),
-            );
+            let named = originals.iter().map(|earlier| {
+                wording.say("document", &[("number", &earlier.number), ("day", &wording.date(earlier.date))])
+            });
+            let documents = named.collect::<Vec<_>>().join(", ");
+            let sentence = wording.say(names[usize::from(originals.len() > 1)], &[("documents", &documents)]);
+            strips.extend(self.paragraph(&sentence, BODY));
         }
-        strips.extend(self.paragraph(&texts.terms().unwrap_or_default(), BODY));
+        strips.extend(self.paragraph(&wording.terms().unwrap_or_default(), BODY));
         strips.push(gap(20.0));
         strips
     }
 
     /// What the reader should know about the file.
     fn remarks(&self, missing: &[char], obstacle: Option<Obstacle>) -> Vec<Strip> {
-        let texts = self.texts;
-        let codes = missing.first().map(|c| code(*c)).map(|code| {
-            texts.say(
-                format!("Characters that the font lacks are shown by their Unicode numbers, such as {code}."),
-                format!(
-                    "Zeichen, die der Schrift fehlen, sind mit ihrer Unicode-Nummer angegeben, etwa {code}."
-                ),
-            )
-        });
+        let wording = self.wording;
+        let codes = missing.first().map(|c| wording.say("missing_characters", &[("code", &code(*c))]));
         let no_xml = obstacle.map(|obstacle| {
-            let german = match obstacle {
-                Obstacle::Decimals => "EN 16931 erlaubt zwei Nachkommastellen, die Währung hat drei",
-                Obstacle::Buyer => "EN 16931 verlangt Name und Land des Käufers",
-                Obstacle::Rounding => {
-                    "Die Steuer weicht stärker von Nettobetrag mal Steuersatz ab, als EN 16931 erlaubt"
-                }
+            let name = match obstacle {
+                Obstacle::Decimals => "no_xml_decimals",
+                Obstacle::Buyer => "no_xml_buyer",
+                Obstacle::Rounding => "no_xml_rounding",
             };
-            texts.say(
-                format!("This file contains no e-invoice (Factur-X): {obstacle}."),
-                format!("Diese Datei enthält keine E-Rechnung (Factur-X): {german}."),
-            )
+            wording.get(name).to_owned()
         });
         let remarks = codes.into_iter().chain(no_xml).collect::<Vec<_>>().join("\n");
         together([vec![gap(LEADING)], self.paragraph(&remarks, SMALL)].concat())
     }
 
     fn page_line(&self, page: usize, count: usize) -> Vec<Strip> {
-        let number = self.texts.say(format!("Page {page} of {count}"), format!("Seite {page} von {count}"));
+        let number = self.wording.say("page", &[("page", &page.to_string()), ("count", &count.to_string())]);
         let [title, number] =
-            [self.texts.title(), number].map(|text| vec![self.fonts.fit(&text, SMALL, 110.0 * MM)]);
+            [self.wording.title(), number].map(|text| vec![self.fonts.fit(&text, SMALL, 110.0 * MM)]);
         columns(SMALL_LEADING, [Left(LEFT, title), Right(self.right, number)])
     }
 
     fn test_mark(&self) -> Strip {
         let run = self.fonts.fit(
-            self.texts.test_mark(),
+            self.wording.get("test"),
             Style { color: [0x7a, 0x3e, 0x00], ..STRONG },
             self.size.0,
         );

@@ -4,16 +4,21 @@ mod cii;
 mod first_writer;
 mod flow;
 mod font;
+mod french;
 mod layout;
 mod prices;
 mod taxes;
 #[cfg(test)]
 mod tests;
-mod texts;
+mod wording;
 mod writer;
 mod xmp;
 
+use std::sync::Arc;
+
 use shop::invoice::{Invoice, Rendering};
+use shopnode_languages::Texts;
+use storage::{Fault, ReadBytes};
 
 pub use cii::Obstacle;
 
@@ -26,20 +31,33 @@ pub enum Error {
     Pdf(String),
 }
 
+/// A record with the texts that it names.
+#[derive(Debug, Clone)]
+pub struct Document {
+    pub invoice: Invoice,
+    texts: Arc<Texts>,
+}
+
+impl Document {
+    pub fn read(read: &dyn ReadBytes, invoice: Invoice) -> Result<Self, Fault> {
+        Ok(Self { texts: Texts::of_invoice(read, &invoice)?, invoice })
+    }
+}
+
 /// Returns the document as PDF/A-3, with [`xml`] embedded if there is one. Blocks while it computes.
-pub fn pdf(invoice: &Invoice) -> Result<Vec<u8>, Error> {
-    let (fonts, xml) = (font::Fonts::load()?, cii::write(invoice));
-    let layout = layout::lay_out(invoice, &fonts, xml.as_ref().err().copied());
-    match invoice.rendering {
-        Rendering::First => first_writer::write(invoice, &fonts, &layout, xml.ok()),
-        Rendering::Second => writer::write(invoice, &fonts, &layout, xml.as_deref().ok())
+pub fn pdf(document: &Document) -> Result<Vec<u8>, Error> {
+    let (fonts, xml) = (font::Fonts::load()?, cii::write(document));
+    let layout = layout::lay_out(document, &fonts, xml.as_ref().err().copied());
+    match document.invoice.rendering {
+        Rendering::First => first_writer::write(document, &fonts, &layout, xml.ok()),
+        Rendering::Second => writer::write(document, &fonts, &layout, xml.as_deref().ok())
             .ok_or_else(|| Error::Pdf("a font is unreadable, or its time is invalid".into())),
     }
 }
 
 /// Returns the document as a Cross Industry Invoice in the EN 16931 profile of Factur-X.
-pub fn xml(invoice: &Invoice) -> Result<String, Error> {
-    cii::write(invoice).map_err(Error::NoXml)
+pub fn xml(document: &Document) -> Result<String, Error> {
+    cii::write(document).map_err(Error::NoXml)
 }
 
 /// Returns a name for the PDF that is safe in headers and archives.
@@ -49,7 +67,7 @@ pub fn file_name(invoice: &Invoice) -> String {
 }
 
 /// Returns the characters that the PDF shows as codes, such as `[U+4E2D]`, in ascending order.
-pub fn missing_characters(invoice: &Invoice) -> Vec<char> {
+pub fn missing_characters(document: &Document) -> Vec<char> {
     // The fonts are part of the binary. If they were unreadable, `pdf` would report it.
-    font::Fonts::load().map(|fonts| layout::lay_out(invoice, &fonts, None).missing).unwrap_or_default()
+    font::Fonts::load().map(|fonts| layout::lay_out(document, &fonts, None).missing).unwrap_or_default()
 }

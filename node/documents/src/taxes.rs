@@ -5,7 +5,7 @@ use shop::invoice::{Invoice, TaxGroup};
 use shop::pricing::tax::TaxReason;
 
 use crate::prices::rate;
-use crate::texts::Texts;
+use crate::wording::Wording;
 
 /// The sellers whose documents cite the Directive for exports and gift cards.
 const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MC MT NL PL PT RO SE SI SK";
@@ -40,7 +40,7 @@ impl Category {
             Some(TaxReason::ReverseCharge) if has_buyer_id => Self::ReverseCharge,
             Some(TaxReason::IntraCommunitySupply) if has_seller_id && has_buyer_id => Self::IntraCommunity,
             Some(TaxReason::Export) if has_seller_id && is_in_eu(invoice) => Self::Export,
-            _ if reason(invoice, group).is_none() => Self::Zero,
+            _ if exemption(invoice, group).is_none() => Self::Zero,
             _ => Self::Exempt,
         }
     }
@@ -84,43 +84,30 @@ fn is_in_eu(invoice: &Invoice) -> bool {
 }
 
 /// Says why no tax is charged. `None`: the group has a rate, which may be zero.
-pub fn reason(invoice: &Invoice, group: &TaxGroup) -> Option<String> {
-    let (texts, note) = (Texts::of(invoice), invoice.seller.exemption_note.as_deref());
-    let no_tax = texts.say("No tax is charged.", "Es wird keine Steuer berechnet.");
-    let text = match group.reason {
+pub fn reason(wording: Wording<'_>, group: &TaxGroup) -> Option<String> {
+    let (name, note) = exemption(wording.invoice, group)?;
+    Some(note.unwrap_or(wording.get(name)).to_owned())
+}
+
+/// Returns the name of the reason's text, and the seller's own note if that takes its place.
+fn exemption<'a>(invoice: &'a Invoice, group: &TaxGroup) -> Option<(&'static str, Option<&'a str>)> {
+    let note = invoice.seller.exemption_note.as_deref();
+    let name = match group.reason {
         _ if rate(group) > 0 => return None,
-        Some(TaxReason::IntraCommunitySupply) => texts.say(
-            "Exempt intra-Community supply (Article 138 of Directive 2006/112/EC).",
-            "Steuerfreie innergemeinschaftliche Lieferung (Artikel 138 der Richtlinie 2006/112/EG).",
-        ),
-        Some(TaxReason::ReverseCharge) => texts.say(
-            "Reverse charge: the customer is liable for VAT (Article 196 of Directive 2006/112/EC).",
-            "Steuerschuldnerschaft des Leistungsempfängers (Reverse Charge, Artikel 196 der Richtlinie 2006/112/EG).",
-        ),
+        Some(TaxReason::IntraCommunitySupply) => "no_tax_intra_community",
+        Some(TaxReason::ReverseCharge) => "no_tax_reverse_charge",
         // The record does not say whether a line is for goods or for a service.
-        Some(TaxReason::Export) if is_in_eu(invoice) => texts.say(
-            "Exempt export of goods (Article 146 of Directive 2006/112/EC), or service supplied outside the EU.",
-            "Steuerfreie Ausfuhrlieferung (Artikel 146 der Richtlinie 2006/112/EG) oder nicht steuerbare Leistung im Drittland.",
-        ),
-        Some(TaxReason::Export) => texts.say("Export: no tax is charged.", "Ausfuhr: Es wird keine Steuer berechnet."),
-        Some(TaxReason::GiftCard) if is_in_eu(invoice) => texts.say(
-            "A gift card is a multi-purpose voucher: VAT is due when it is redeemed (Article 30b of Directive 2006/112/EC).",
-            "Eine Geschenkkarte ist ein Mehrzweck-Gutschein: Die Steuer entsteht bei der Einlösung (Artikel 30b der Richtlinie 2006/112/EG).",
-        ),
-        Some(TaxReason::GiftCard) => texts.say(
-            "Tax on a gift card is charged when it is redeemed.",
-            "Die Steuer auf eine Geschenkkarte wird bei der Einlösung berechnet.",
-        ),
-        Some(TaxReason::NotRegistered) => texts.say(
-            "The seller does not collect tax at the place of delivery.",
-            "Der Verkäufer erhebt am Lieferort keine Steuer.",
-        ),
-        Some(TaxReason::ExemptCustomer) => texts.say("The customer is exempt from tax.", "Der Kunde ist von der Steuer befreit."),
-        Some(TaxReason::ExemptGoods) => note.unwrap_or(texts.say("Exempt from tax.", "Steuerfrei.")),
+        Some(TaxReason::Export) if is_in_eu(invoice) => "no_tax_export_from_eu",
+        Some(TaxReason::Export) => "no_tax_export",
+        Some(TaxReason::GiftCard) if is_in_eu(invoice) => "no_tax_gift_card_in_eu",
+        Some(TaxReason::GiftCard) => "no_tax_gift_card",
+        Some(TaxReason::NotRegistered) => "no_tax_not_registered",
+        Some(TaxReason::ExemptCustomer) => "no_tax_exempt_customer",
+        Some(TaxReason::ExemptGoods) => return Some(("no_tax_exempt_goods", note)),
         Some(TaxReason::ZeroRated) => return None,
         _ if !group.taxes.is_empty() => return None,
-        None | Some(TaxReason::NoRate) => note.unwrap_or(no_tax),
-        Some(TaxReason::Destination | TaxReason::Origin | TaxReason::OutsideProvider) => no_tax,
+        None | Some(TaxReason::NoRate) => return Some(("no_tax", note)),
+        Some(TaxReason::Destination | TaxReason::Origin | TaxReason::OutsideProvider) => "no_tax",
     };
-    Some(text.to_owned())
+    Some((name, None))
 }

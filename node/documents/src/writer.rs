@@ -14,15 +14,14 @@ use flate2::Compression;
 use flate2::write::ZlibEncoder;
 use pdf_writer::types::{AssociationKind, OutputIntentSubtype};
 use pdf_writer::{Date, Filter, Finish, Name, Pdf, Rect, Ref, Settings, Str, TextStr};
-use shop::invoice::Invoice;
 
 use self::subset::Subset;
 use crate::cii::allowed_in_xml;
 use crate::flow::Mark;
 use crate::font::Fonts;
 use crate::layout::Layout;
-use crate::texts::Texts;
-use crate::xmp;
+use crate::wording::Wording;
+use crate::{Document, xmp};
 
 const SRGB: &[u8] = include_bytes!("../icc/sRGB-v4.icc");
 const COMPACT: Settings = Settings { pretty: false };
@@ -32,7 +31,8 @@ const USUAL: &str = "\u{a0}£§·×ÄÖÜßäéöü–’€−";
 /// The subsets of the usual characters, and the first object number after theirs.
 static PREPARED: OnceLock<Option<([Subset; 2], Ref)>> = OnceLock::new();
 
-pub fn write(invoice: &Invoice, fonts: &Fonts, layout: &Layout, xml: Option<&str>) -> Option<Vec<u8>> {
+pub fn write(document: &Document, fonts: &Fonts, layout: &Layout, xml: Option<&str>) -> Option<Vec<u8>> {
+    let invoice = &document.invoice;
     let (usual, next) = PREPARED.get_or_init(|| prepare(fonts)).as_ref()?;
     let mut next = *next;
     let own = own_subsets(fonts, usual, layout, &mut next)?;
@@ -52,9 +52,9 @@ pub fn write(invoice: &Invoice, fonts: &Fonts, layout: &Layout, xml: Option<&str
     pdf.pages(tree).count(pages.len() as i32).kids(pages);
     pdf.icc_profile(profile, SRGB).n(3);
 
-    let (texts, author, time) =
-        (Texts::of(invoice), &invoice.seller.trading_name, invoice.issued_at.to_string());
-    let (title, issued) = (texts.title(), date(&time)?);
+    let (wording, author, time) =
+        (Wording::of(document), &invoice.seller.trading_name, invoice.issued_at.to_string());
+    let (title, issued) = (wording.title(), date(&time)?);
     pdf.metadata(metadata, xmp::packet(&title, author, time.get(..19)?, xml.is_some())?.as_bytes());
     pdf.document_info(info)
         .title(TextStr(&allowed_in_xml(&title)))
@@ -70,7 +70,7 @@ pub fn write(invoice: &Invoice, fonts: &Fonts, layout: &Layout, xml: Option<&str
         None => None,
     };
     let mut catalog = pdf.catalog(root);
-    catalog.pages(tree).metadata(metadata).lang(TextStr(texts.language.tag()));
+    catalog.pages(tree).metadata(metadata).lang(TextStr(wording.texts.language.tag()));
     catalog
         .output_intents()
         .push()

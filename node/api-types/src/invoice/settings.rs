@@ -8,9 +8,10 @@ use serde_json::{Value, json};
 use shop::calendar::UtcOffsets;
 use shop::input::refused;
 use shop::invoice::{
-    ExchangeRate, InvoiceSettings, Invoicing, IssueOn, Kind, Series, UpdateInvoiceSettings, next_number,
+    Company, ExchangeRate, InvoiceSettings, Invoicing, IssueOn, Kind, Series, UpdateInvoiceSettings,
+    next_number,
 };
-use shop::{Rejection, Timestamp};
+use shop::{Rejection, Timestamp, detail};
 use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
 
@@ -45,7 +46,7 @@ pub struct InvoiceSettingsView {
     /// The seller's national tax number. Required if the shop has no VAT id.
     #[schema(max_length = 40)]
     pub tax_number: Option<String>,
-    /// Text for the bottom of each page, such as the register entry and the directors. At most 4 lines.
+    /// Text for the bottom of each page, below `company`. At most 4 lines.
     #[schema(max_length = 500)]
     pub footer: Option<String>,
     /// Why no tax is charged on exempt goods, or by a shop that charges none, such as a small business.
@@ -58,6 +59,9 @@ pub struct InvoiceSettingsView {
     /// active version 10.
     #[serde(default)]
     pub exchange_rates: Vec<ExchangeRate>,
+    /// Requires active version 10.
+    #[serde(default)]
+    pub company: Company,
     #[schema(read_only)]
     pub next: NextInvoiceNumbers,
     /// Null while the seller has no address, or neither a VAT id nor a tax number.
@@ -98,6 +102,7 @@ impl InvoiceSettingsView {
             exemption_note: settings.exemption_note,
             retention_years: settings.retention_years,
             exchange_rates: settings.exchange_rates,
+            company: settings.company,
             revision,
         })
     }
@@ -114,7 +119,7 @@ pub fn patch_invoice_settings(
             let given = patch.as_object_mut()?.remove(name).filter(|given| !given.is_null())?;
             let next = given.as_u64().filter(|next| (1..=MAX_NEXT_NUMBER).contains(next));
             if next.is_none() {
-                checks.fail(format!("/{name}"), "expected a whole number from 1 to 999999999");
+                checks.fail(format!("/{name}"), detail!("expected a whole number from 1 to 999999999"));
             }
             next
         });
@@ -128,14 +133,33 @@ pub fn patch_invoice_settings(
     checks.line("/footer", &footer.replace('\n', " "), 0..=500);
     checks.length("/retention_years", settings.retention_years.into(), 1..=30, "years");
     check_exchange_rates(&mut checks, &settings.exchange_rates);
+    read_company(&mut checks, &mut settings.company);
     let is_shared = settings.invoice_prefix == settings.credit_note_prefix;
     if is_shared && next_invoice_number.zip(next_credit_note_number).is_some_and(|(one, other)| one != other)
     {
-        checks.fail("/next_credit_note_number", "with the same prefix, both have the same next number");
+        checks.fail(
+            "/next_credit_note_number",
+            detail!("with the same prefix, both have the same next number"),
+        );
     }
     checks.finish()?;
     let if_revision = Some(current.revision);
     Ok(UpdateInvoiceSettings { if_revision, settings, next_invoice_number, next_credit_note_number })
+}
+
+/// The command checks the form of the number, which depends on the seller's country.
+fn read_company(checks: &mut Checks, company: &mut Company) {
+    let Company { number, register, legal_form, share_capital, registered_office, directors } = company;
+    for (name, text, most) in [
+        ("number", number, 40),
+        ("register", register, 160),
+        ("legal_form", legal_form, 60),
+        ("share_capital", share_capital, 60),
+        ("registered_office", registered_office, 160),
+        ("directors", directors, 160),
+    ] {
+        checks.optional_line(&format!("/company/{name}"), trimmed(text), 1..=most);
+    }
 }
 
 fn check_exchange_rates(checks: &mut Checks, rates: &[ExchangeRate]) {
@@ -145,17 +169,20 @@ fn check_exchange_rates(checks: &mut Checks, rates: &[ExchangeRate]) {
         let mut fail =
             |field: &str, detail: &str| checks.fail(format!("/exchange_rates/{at}/{field}"), detail);
         if rate.currency == rate.tax_currency {
-            fail("tax_currency", "the two currencies must differ");
+            fail("tax_currency", detail!("the two currencies must differ"));
         }
         if rate.convert(0).is_none() {
-            fail("rate", "expected a rate above 0 and below a million with up to 8 decimals, like 0.8534");
+            fail(
+                "rate",
+                detail!("expected a rate above 0 and below a million with up to 8 decimals, like 0.8534"),
+            );
         }
         // The shop compares days as texts, so only one spelling will do.
         let day = rate.valid_from.parse::<jiff::civil::Date>().ok().map(|day| day.to_string());
         if day.as_ref() != Some(&rate.valid_from) {
-            fail("valid_from", "expected the first day of the rate, like 2026-12-01");
+            fail("valid_from", detail!("expected the first day of the rate, like 2026-12-01"));
         } else if !seen.insert((rate.currency, rate.tax_currency, day)) {
-            fail("valid_from", "these currencies already have a rate from this day");
+            fail("valid_from", detail!("these currencies already have a rate from this day"));
         }
     }
 }
@@ -221,6 +248,8 @@ mod tests {
             json!({"next_invoice_number": 0}),
             json!({"next_invoice_number": "7"}),
             json!({"retention_years": 31}),
+            json!({"company": {"register": "RCS\nLyon"}}),
+            json!({"company": {"siret": "1"}}),
             json!({"footer": "1\n2\n3\n4\n5"}),
             json!({"credit_note_prefix": "INV-{year}-", "next_invoice_number": 7, "next_credit_note_number": 8}),
         ] {

@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{
-    Buyer, ExchangeRate, Invoice, Kind, Line, LineKind, LocalNumber, Reference, Seller, TaxGroup, Warning,
+    Buyer, Company, ExchangeRate, Invoice, Kind, Line, LineKind, LocalNumber, Note, Reference, Seller,
+    TaxGroup, Warning,
 };
 use shop::ledger::Reason;
 use shop::pricing::tax::TaxReason;
@@ -72,6 +73,9 @@ pub struct InvoiceView {
     pub exchange_rate: Option<ExchangeRate>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
+    /// The sentences that the seller's country requires. Each is the text `invoice.note_NAME` of the language.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<Note>,
     /// The characters that the PDF's font lacks, and that it shows as codes such as `[U+4E2D]`. Lists leave this out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing_characters: Option<Vec<String>>,
@@ -92,6 +96,8 @@ pub struct InvoiceSellerView {
     /// The seller's numbers in the other places whose tax the document charges.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub registrations: Vec<LocalNumber>,
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub company: Company,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -144,8 +150,8 @@ pub struct InvoiceTaxView {
 
 impl From<&Seller> for InvoiceSellerView {
     fn from(seller: &Seller) -> Self {
-        let Seller { address, vat_id, tax_number, registrations, .. } = seller.clone();
-        Self { address, vat_id, tax_number, registrations }
+        let Seller { address, vat_id, tax_number, registrations, company, .. } = seller.clone();
+        Self { address, vat_id, tax_number, registrations, company }
     }
 }
 
@@ -210,6 +216,7 @@ impl InvoiceView {
             local_tax: invoice.local_tax(),
             exchange_rate: invoice.exchange_rate.clone(),
             warnings: invoice.warnings.clone(),
+            notes: invoice.notes.clone(),
             missing_characters: None,
         }
     }

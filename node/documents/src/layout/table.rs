@@ -1,4 +1,4 @@
-//! The lines of a document, their sums, and the notes on tax.
+//! The lines of a document, their sums, and the notes below them.
 
 use shop::invoice::{Kind, Line, TaxGroup};
 use shop::pricing::Percent;
@@ -30,13 +30,10 @@ impl Sheet<'_> {
 
     /// Returns the head, which later pages repeat, and the whole table.
     pub(super) fn table(&self) -> (Vec<Strip>, Vec<Strip>) {
-        let Self { invoice, fonts, texts, .. } = self;
+        let Self { invoice, fonts, wording, .. } = self;
         let rows = invoice.lines.iter().map(|line| self.figures(line)).collect::<Vec<_>>();
-        let titles = texts.say(
-            ["Qty", "Unit price", "Discount", "Tax", "Amount"],
-            ["Menge", "Einzelpreis", "Rabatt", "Steuer", "Betrag"],
-        );
-        let mut titles = titles.map(|title| vec![fonts.fit(title, DETAIL, MAX_FIGURE)]);
+        let titles = ["quantity", "unit_price", "discount", "tax", "amount"];
+        let mut titles = titles.map(|name| vec![fonts.fit(wording.get(name), DETAIL, MAX_FIGURE)]);
         let (mut edges, mut edge) = ([0.0; 5], self.right);
         for (at, title) in titles.iter_mut().enumerate().rev() {
             edges[at] = edge;
@@ -52,7 +49,7 @@ impl Sheet<'_> {
             columns(LEADING - 1.0, [Left(LEFT, description)].into_iter().chain(figures))
         };
 
-        let description = fonts.wrap(texts.say("Description", "Beschreibung"), DETAIL, edge - LEFT);
+        let description = fonts.wrap(wording.get("description"), DETAIL, edge - LEFT);
         let mut head = [row(description, titles), vec![gap(4.0), self.rule(LEFT, INK)]].concat();
         head.iter_mut().for_each(|strip| strip.keeps = true);
         let mut table = head.clone();
@@ -61,7 +58,7 @@ impl Sheet<'_> {
             let detail =
                 [line.options.as_str(), sku].into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>();
             let description = [
-                fonts.wrap(&texts.item(line), BODY, edge - LEFT),
+                fonts.wrap(&wording.item(line), BODY, edge - LEFT),
                 fonts.wrap(&detail.join(" · "), DETAIL, edge - LEFT),
             ];
             let strips = [
@@ -81,14 +78,14 @@ impl Sheet<'_> {
     }
 
     fn figures(&self, line: &Line) -> Figures {
-        let Self { invoice, fonts, texts, .. } = self;
+        let Self { invoice, fonts, wording, .. } = self;
         let net = Prices::without_tax(invoice, line);
         let gross = (self.shows_gross() && line.tax != 0).then(|| Prices::with_tax(line));
         let shown = gross.as_ref().unwrap_or(&net);
         let one = |text: &str| vec![fonts.fit(text, BODY, MAX_FIGURE)];
         // A price with tax has the one without tax below it.
         let both = |write: &dyn Fn(&Prices) -> String| {
-            let below = gross.as_ref().map(|_| format!("{} {}", write(&net), texts.say("net", "netto")));
+            let below = gross.as_ref().map(|_| wording.say("net", &[("amount", &write(&net))]));
             one(&write(shown))
                 .into_iter()
                 .chain(below.map(|text| fonts.fit(&text, SMALL, MAX_FIGURE)))
@@ -96,54 +93,58 @@ impl Sheet<'_> {
         };
         let rates = invoice.groups.get(usize::from(line.group)).filter(|_| self.shows_tax()).map(|group| {
             let rates =
-                group.taxes.iter().map(|tax| texts.percent(tax.percent)).collect::<Vec<_>>().join(" + ");
-            let rates = if rates.is_empty() { texts.percent(Percent::default()) } else { rates };
+                group.taxes.iter().map(|tax| wording.percent(tax.percent)).collect::<Vec<_>>().join(" + ");
+            let rates = if rates.is_empty() { wording.percent(Percent::default()) } else { rates };
             fonts.wrap(&(rates + &self.footnote(group)), BODY, MAX_FIGURE)
         });
         let has_units = line.quantity > 0;
         [
             if has_units { one(&shown.quantity.to_string().replace('-', "\u{2212}")) } else { Vec::new() },
-            if has_units { both(&|prices| texts.unit_price(&prices.unit)) } else { Vec::new() },
-            if shown.discount != 0 { both(&|prices| texts.money(-prices.discount)) } else { Vec::new() },
+            if has_units { both(&|prices| wording.unit_price(&prices.unit)) } else { Vec::new() },
+            if shown.discount != 0 { both(&|prices| wording.money(-prices.discount)) } else { Vec::new() },
             rates.unwrap_or_default(),
-            both(&|prices| texts.money(prices.amount)),
+            both(&|prices| wording.money(prices.amount)),
         ]
     }
 
     pub(super) fn totals(&self) -> Vec<Strip> {
-        let Self { invoice, texts, .. } = self;
+        let Self { invoice, wording, .. } = self;
         let mut sums = Vec::new();
         if self.shows_tax() {
-            sums.push((texts.say("Total excluding tax", "Summe netto").to_owned(), invoice.net(), BODY));
+            sums.push((wording.get("total_net").to_owned(), invoice.net(), BODY));
             for group in &invoice.groups {
-                let base = format!("{} {}", texts.say("on", "auf"), texts.money(group.net));
-                sums.extend(
-                    group.taxes.iter().map(|tax| (format!("{} {base}", texts.tax(tax)), tax.amount, BODY)),
-                );
+                let base = wording.money(group.net);
+                sums.extend(group.taxes.iter().map(|tax| {
+                    (
+                        wording.say("tax_on", &[("tax", &wording.tax(tax)), ("amount", &base)]),
+                        tax.amount,
+                        BODY,
+                    )
+                }));
                 if group.taxes.is_empty() {
                     sums.push((
-                        format!("{} {base}{}", texts.say("No tax", "Keine Steuer"), self.footnote(group)),
+                        wording.say("no_tax_on", &[("amount", &base)]) + &self.footnote(group),
                         0,
                         BODY,
                     ));
                 }
             }
         }
-        sums.push((texts.say("Total", "Gesamtbetrag").to_owned(), invoice.total().amount, STRONG));
+        sums.push((wording.get("total").to_owned(), invoice.total().amount, STRONG));
         let is_invoice = invoice.kind == Kind::Invoice;
         for (provider, amount) in &invoice.settled {
             sums.push((
-                texts.settled(*provider).to_owned(),
+                wording.settled(*provider).to_owned(),
                 if is_invoice { -amount } else { *amount },
                 LABEL,
             ));
         }
         if invoice.authorized > 0 {
-            let label = texts.say("Charged to your card", "Belastung Ihrer Karte");
+            let label = wording.get("charged");
             sums.push((label.to_owned(), -invoice.authorized, LABEL));
         }
         if is_invoice {
-            sums.push((texts.say("Amount due", "Offener Betrag").to_owned(), invoice.open_amount(), STRONG));
+            sums.push((wording.get("due").to_owned(), invoice.open_amount(), STRONG));
         }
         let rows = sums.iter().enumerate().flat_map(|(at, (label, amount, style))| {
             let rule = (at > 0).then(|| self.rule(ASIDE, HAIRLINE));
@@ -153,7 +154,7 @@ impl Sheet<'_> {
     }
 
     fn sum(&self, label: &str, amount: i64, style: Style) -> Vec<Strip> {
-        let amount = self.fonts.fit(&self.texts.money(amount), style, 1.5 * MAX_FIGURE);
+        let amount = self.fonts.fit(&self.wording.money(amount), style, 1.5 * MAX_FIGURE);
         let label = self.fonts.wrap(label, style, self.right - ASIDE - amount.width - GUTTER);
         [
             vec![gap(3.0)],
@@ -166,7 +167,7 @@ impl Sheet<'_> {
     /// Returns the reasons for which no tax is charged, each once.
     fn reasons(&self) -> Vec<String> {
         let mut reasons = Vec::new();
-        for reason in self.invoice.groups.iter().filter_map(|group| reason(self.invoice, group)) {
+        for reason in self.invoice.groups.iter().filter_map(|group| reason(self.wording, group)) {
             if !reasons.contains(&reason) {
                 reasons.push(reason);
             }
@@ -176,7 +177,7 @@ impl Sheet<'_> {
 
     /// Returns the sign that leads from a group to its reason.
     fn footnote(&self, group: &TaxGroup) -> String {
-        let own = reason(self.invoice, group);
+        let own = reason(self.wording, group);
         let at = own.and_then(|own| self.reasons().iter().position(|reason| *reason == own));
         at.and_then(|at| self.sign(at)).map(|sign| format!("\u{a0}{sign}")).unwrap_or_default()
     }
@@ -191,7 +192,9 @@ impl Sheet<'_> {
             Some(sign) => format!("{sign} {reason}"),
             None => reason,
         });
-        let notes = self.paragraph(&notes.chain(self.texts.local_tax()).collect::<Vec<_>>().join("\n"), BODY);
+        let national = self.invoice.notes.iter().map(|note| self.wording.note(*note).to_owned());
+        let notes = Vec::from_iter(notes.chain(self.wording.local_tax()).chain(national));
+        let notes = self.paragraph(&notes.join("\n"), BODY);
         if notes.is_empty() { notes } else { together([vec![gap(20.0)], notes].concat()) }
     }
 }

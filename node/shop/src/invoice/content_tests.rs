@@ -4,15 +4,17 @@ use serde_json::{Value, from_value, json};
 
 use super::testing::{address, settings};
 use super::tests::{german_tax, shop, to_berlin};
-use super::{IssueInvoice, IssueOn, LineKind, PaymentMeans, Warning};
+use super::{IssueInvoice, IssueOn, LineKind, Note, NumberKind, PaymentMeans, Warning};
 use crate::catalog::CreateProduct;
 use crate::catalog::commands::fixtures::tea;
+use crate::codes::Code;
 use crate::ids::{OrderId, PaymentId};
 use crate::order::testing::{Desk, card};
 use crate::order::{FulfilOrder, PlaceOrder};
 use crate::payment::{CaptureMode, Operation, PaymentStatus};
 use crate::pricing::SetShipping;
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
+use crate::storefront::{StorefrontSettings, UpdateStorefront};
 use crate::version::INVOICE_DETAILS_SINCE;
 
 const DAY: u64 = 86_400_000;
@@ -142,4 +144,61 @@ fn prepaid_goods_have_the_date_of_their_payment_which_a_replacement_keeps() {
     let dates = [0, 2].map(|at| (documents[at].supplied_on, documents[at].prepaid_on));
     assert_eq!(dates, [(None, Some(documents[0].date)); 2]);
     assert!(documents.iter().all(|document| document.rendering == crate::invoice::Rendering::Second));
+}
+
+fn move_seller(desk: &mut Desk, country: &str, vat_id: &str) {
+    let mut moved = StorefrontSettings::default();
+    moved.identity.address = Some(address("Tea Ltd", country, "69001"));
+    moved.identity.vat_id = Some(vat_id.into());
+    desk.harness.ok(UpdateStorefront { if_revision: None, settings: Box::new(moved), password: None });
+}
+
+#[test]
+fn a_french_invoice_has_the_siren_and_for_a_business_the_notes() {
+    let mut desk = open(german_tax(true));
+    let mut book = tea("book", "BOOK");
+    book.variants[0].details.needs_shipping = false;
+    book.variants[0].details.tracks_stock = false;
+    desk.harness.ok(CreateProduct { content: book });
+    let sell = |desk: &mut Desk, lines: &[(&str, u32)], company: Option<&str>| {
+        let mut command = to_berlin(lines);
+        command.personal.0.details.company = company.map(str::to_owned);
+        let order = desk.place(command);
+        desk.pay(order);
+        desk.documents(order).remove(0)
+    };
+    let (mug, both, business) = ([("MUG", 1)], [("MUG", 1), ("BOOK", 1)], Some("Café SARL"));
+    assert!(sell(&mut desk, &mug, business).notes.is_empty());
+
+    move_seller(&mut desk, "FR", "FR40 303 265 045");
+    let consumer = sell(&mut desk, &mug, None);
+    assert_eq!(consumer.seller.company.number.as_deref(), Some("303265045"));
+    assert_eq!((consumer.seller.number_kind, consumer.notes), (Some(NumberKind::Siren), Vec::new()));
+    for (lines, supply) in
+        [(&mug[..], Note::Goods), (&both[1..], Note::Services), (&both[..], Note::GoodsAndServices)]
+    {
+        let invoice = sell(&mut desk, lines, business);
+        assert_eq!(invoice.notes, [supply, Note::LatePayment, Note::RecoveryCosts, Note::EarlyPayment]);
+        assert!(invoice.warnings.is_empty());
+    }
+
+    move_seller(&mut desk, "FR", "DE123456788");
+    assert_eq!(sell(&mut desk, &mug, business).warnings, [Warning::MissingCompanyNumber]);
+}
+
+#[test]
+fn a_company_number_must_have_the_form_of_its_country() {
+    let mut desk = open(german_tax(true));
+    let number = |number: &str| settings(|settings| settings.company.number = Some(number.into()));
+    for (country, right, wrong) in [
+        ("FR", "303 265 045", "303 265 046"),
+        ("RE", "303265045", "30326504500011"),
+        ("NL", "12345678", "KVK 1234"),
+    ] {
+        move_seller(&mut desk, country, "DE123456788");
+        desk.harness.ok(number(right));
+        assert_eq!(desk.harness.refused(number(wrong)).code, Code::InvalidValue, "{wrong}");
+    }
+    move_seller(&mut desk, "DE", "DE123456788");
+    desk.harness.ok(number("HRB 123456 B"));
 }

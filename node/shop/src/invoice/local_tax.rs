@@ -65,6 +65,8 @@ pub enum Warning {
     MissingExchangeRate,
     /// The rate is from an earlier month than the sale.
     StaleExchangeRate,
+    /// The seller's country requires its company number on an invoice for a business.
+    MissingCompanyNumber,
 }
 
 /// Adds the numbers and the exchange rate. `original` is the latest invoice that the document corrects or replaces.

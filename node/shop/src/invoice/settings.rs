@@ -5,12 +5,12 @@ use storage::{Fault, Read, ReadBytes, Since};
 use utoipa::ToSchema;
 
 use crate::codes::Code;
-use crate::invoice::{ExchangeRate, Seller};
+use crate::invoice::{Company, ExchangeRate, Seller};
 use crate::pricing::tax::Tax;
 use crate::rejection::{Halt, Rejection};
 use crate::storefront::{Identity, StorefrontTable};
-use crate::table;
 use crate::time::Timestamp;
+use crate::{detail, table};
 
 table!(
     /// One record. Without it, the shop issues no invoices.
@@ -57,7 +57,7 @@ pub struct InvoiceSettings {
     pub separate_test_orders: bool,
     /// The seller's national tax number. Required if the shop has no VAT id.
     pub tax_number: Option<String>,
-    /// Text for the bottom of each page, such as the register entry and the directors.
+    /// Text for the bottom of each page.
     pub footer: Option<String>,
     /// Why no tax is charged on exempt goods, or by a shop that charges none, such as a small business.
     pub exemption_note: Option<String>,
@@ -67,6 +67,8 @@ pub struct InvoiceSettings {
     /// The rates at which invoices state their tax in the currency of the country that levies it.
     #[serde(with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
     pub exchange_rates: Vec<ExchangeRate>,
+    #[serde(with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub company: Company,
 }
 
 impl Default for InvoiceSettings {
@@ -81,6 +83,7 @@ impl Default for InvoiceSettings {
             exemption_note: None,
             retention_years: 10,
             exchange_rates: Vec::new(),
+            company: Company::default(),
         }
     }
 }
@@ -97,7 +100,8 @@ pub fn seller(
     let storefront = read.get::<StorefrontTable>(&())?.unwrap_or_default().settings;
     let Identity { address, email, phone, vat_id, .. } = storefront.identity;
     let Some(address) = address else {
-        let detail = "invoices need the seller's legal name and address: set them in the shop's details";
+        let detail =
+            detail!("invoices need the seller's legal name and address: set them in the shop's details");
         return Ok(Err(Rejection::new(Code::Conflict, detail)));
     };
     let vat_id = match vat_id {
@@ -105,10 +109,12 @@ pub fn seller(
         known => known,
     };
     if vat_id.is_none() && settings.tax_number.is_none() {
-        let detail = "invoices need the seller's VAT id or tax number: set the VAT id in the shop's details, or the tax number in the invoice settings";
+        let detail = detail!(
+            "invoices need the seller's VAT id or tax number: set the VAT id in the shop's details, or the tax number in the invoice settings"
+        );
         return Ok(Err(Rejection::new(Code::Conflict, detail)));
     }
-    let InvoiceSettings { tax_number, footer, exemption_note, .. } = settings.clone();
+    let InvoiceSettings { tax_number, footer, exemption_note, company, .. } = settings.clone();
     let trading_name = crate::settings::settings(read)?.store_name;
     let seller = Seller {
         trading_name,
@@ -120,6 +126,8 @@ pub fn seller(
         footer,
         exemption_note,
         registrations: Vec::new(),
+        company,
+        number_kind: None,
     };
     Ok(Ok((seller, storefront.languages.into_iter().next().unwrap_or_else(|| "en".to_owned()))))
 }

@@ -4,12 +4,14 @@ use crate::calendar::UtcOffsets;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::invoice::{
-    Counter, Counters, Event, InvoiceSettings, Invoicing, InvoicingTable, IssueOn, Kind, Series,
+    Counter, Counters, Event, InvoiceSettings, Invoicing, InvoicingTable, IssueOn, Kind, NumberKind, Series,
     check_seller, invoicing,
 };
 use crate::outcome::Outcome;
 use crate::rejection::{Halt, Rejection};
+use crate::storefront::storefront;
 
 /// Replaces the settings of invoices.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,13 +30,17 @@ impl Execute for UpdateInvoiceSettings {
             let detail = format!("the invoice settings are at revision {}", before.revision);
             return Err(Rejection::new(Code::PreconditionFailed, detail).into());
         }
+        if let Some(number) = &self.settings.company.number {
+            check_company_number(ctx, number)?;
+        }
         let today = UtcOffsets::read(&*ctx.tx)?.date(ctx.now);
         for (kind, next) in
             [(Kind::Invoice, self.next_invoice_number), (Kind::CreditNote, self.next_credit_note_number)]
         {
             let series = Series::of(&self.settings, kind, today, false);
             if series.0.starts_with(Series::TEST) {
-                let detail = format!("only the numbers of test orders start with {}", Series::TEST);
+                let detail =
+                    detail!("only the numbers of test orders start with {prefix}", prefix = Series::TEST);
                 return Err(
                     Rejection::at(Code::InvalidValue, format!("/{}_prefix", kind.as_str()), detail).into()
                 );
@@ -62,4 +68,20 @@ impl Execute for UpdateInvoiceSettings {
         ctx.emit(crate::Event::Invoice(Event::SettingsUpdated { revision: after.revision }));
         Ok(Outcome::Done)
     }
+}
+
+fn check_company_number(ctx: &Ctx<'_, '_>, number: &str) -> Result<(), Halt> {
+    let address = storefront(&*ctx.tx)?.settings.identity.address;
+    if let Some(kind) = address.and_then(|address| NumberKind::of(&address.country))
+        && let Some(count) = kind.digits()
+        && kind.read(number).is_none()
+    {
+        let detail = detail!(
+            "this is not a valid {name} number: check its {count} digits, and enter nothing else",
+            name = kind.name(),
+            count
+        );
+        return Err(Rejection::at(Code::InvalidValue, "/company/number", detail).into());
+    }
+    Ok(())
 }
