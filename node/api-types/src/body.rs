@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Error, Value};
 use serde_path_to_error::{Deserializer, Path, Segment, Track};
 use shop::codes::Code;
-use shop::input::NOT_WHOLE;
+use shop::detail;
+use shop::input::{NOT_WHOLE, read_refusal};
 use shop::rejection::Rejection;
 use utoipa::ToSchema;
 
@@ -65,7 +66,11 @@ fn place(code: Code, error: &Error, path: &Path) -> Rejection {
     {
         detail.truncate(end);
     }
-    Rejection::at(code, pointer(path, &detail), detail)
+    let keyed = match detail.strip_prefix("missing field `").and_then(|rest| rest.strip_suffix('`')) {
+        Some(missing) => detail!("missing field `{missing}`", missing),
+        None => read_refusal(&detail),
+    };
+    Rejection::at(code, pointer(path, &detail), keyed)
 }
 
 /// Returns the message without the client's own text, which may be personal and goes into the client's logs.

@@ -8,6 +8,7 @@ use std::str::FromStr;
 use shop::codes::Code;
 use shop::money::{MAX_AMOUNT_MINOR, Money};
 use shop::rejection::{At, Rejection};
+use shop::{Detail, detail};
 
 /// Collects the errors of one body.
 #[derive(Debug, Default)]
@@ -22,15 +23,15 @@ impl Checks {
     }
 
     /// Adds an error at `pointer`.
-    pub fn fail(&mut self, pointer: impl Into<String>, detail: impl Into<String>) {
+    pub fn fail(&mut self, pointer: impl Into<String>, detail: impl Into<Detail>) {
         self.errors.push(At { pointer: pointer.into(), code: Code::InvalidValue, detail: detail.into() });
     }
 
     /// Checks a line of text: its number of characters, and that it has no control characters.
     pub fn line(&mut self, pointer: &(impl Display + ?Sized), text: &str, chars: RangeInclusive<usize>) {
-        self.length(pointer, text.chars().count(), chars, "characters");
+        self.length(pointer, text.chars().count(), chars, detail!("characters"));
         if text.chars().any(char::is_control) {
-            self.fail(pointer.to_string(), "control characters are not allowed");
+            self.fail(pointer.to_string(), detail!("control characters are not allowed"));
         }
     }
 
@@ -48,7 +49,7 @@ impl Checks {
 
     /// Checks a text with line breaks and tabs but no other control characters: at most `max_bytes` of UTF-8.
     pub fn prose(&mut self, pointer: &str, text: &str, max_bytes: usize) {
-        self.length(pointer, text.len(), 0..=max_bytes, "bytes");
+        self.length(pointer, text.len(), 0..=max_bytes, detail!("bytes"));
         if text.chars().any(|c| c.is_control() && !matches!(c, '\n' | '\r' | '\t')) {
             self.fail(pointer, "control characters other than line breaks and tabs are not allowed");
         }
@@ -64,7 +65,16 @@ impl Checks {
     ) {
         if !allowed.contains(&found) {
             let (least, most) = (allowed.start(), allowed.end());
-            self.fail(pointer.to_string(), format!("{found} {of_what}: {least} to {most} are allowed"));
+            self.fail(
+                pointer.to_string(),
+                detail!(
+                    "{found} {things}: {least} to {most} are allowed",
+                    found,
+                    things = Detail::from(of_what),
+                    least,
+                    most
+                ),
+            );
         }
     }
 
@@ -106,10 +116,11 @@ impl Checks {
     /// Returns `invalid_value` with all places, if there are errors.
     pub fn finish(self) -> Result<(), Rejection> {
         let detail = match self.errors.as_slice() {
+            [] => return Ok(()),
             [only] => only.detail.clone(),
-            several => format!("{} values are not allowed", several.len()),
+            several => detail!("{count} values are not allowed", count = several.len()),
         };
-        Rejection::of_all(Code::InvalidValue, &detail, self.errors).map_or(Ok(()), Err)
+        Rejection::of_all(Code::InvalidValue, detail, self.errors).map_or(Ok(()), Err)
     }
 
     /// Checks the number of keys, and the length of each key and value.

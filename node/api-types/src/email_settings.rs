@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use shop::Timestamp;
 use shop::email::{EmailSender, EmailSettings, EmailSettingsRecord, EmailText};
 use shop::input::refused;
 use shop::rejection::Rejection;
+use shop::{Timestamp, detail};
 use utoipa::ToSchema;
 
 use crate::user::read_email;
@@ -45,7 +45,6 @@ pub const EMAIL_KINDS: [&str; 29] = [
     "withdrawal_received",
     "new_withdrawal",
 ];
-const LANGUAGES: [&str; 2] = ["en", "de"];
 const PLACEHOLDERS: [&str; 3] = ["number}", "name}", "shop}"];
 
 /// Returns the settings after a merge patch (RFC 7396), in their stored form.
@@ -62,7 +61,7 @@ pub fn patch_email_settings(current: &EmailSettings, patch: Value) -> Result<Ema
         check_kind(&mut checks, &at, kind);
         for (language, text) in texts.iter_mut() {
             let at = member(&at, language);
-            check_language(&mut checks, &at, language);
+            checks.language(&at, language);
             read_text(&mut checks, &at, text);
         }
         texts.retain(|_, text| *text != EmailText::default());
@@ -83,12 +82,6 @@ fn check_kind(checks: &mut Checks, pointer: &str, kind: &str) {
     }
 }
 
-fn check_language(checks: &mut Checks, pointer: &str, language: &str) {
-    if !LANGUAGES.contains(&language) {
-        checks.fail(pointer, refused(language, "expected en or de"));
-    }
-}
-
 fn read_text(checks: &mut Checks, pointer: &str, text: &mut EmailText) {
     let EmailText { subject, heading, message } = text;
     for (name, text) in [("subject", subject), ("heading", heading), ("message", message)] {
@@ -98,7 +91,15 @@ fn read_text(checks: &mut Checks, pointer: &str, text: &mut EmailText) {
             _ => checks.line(&at, text, 1..=200),
         }
         if !text.split('{').skip(1).all(|rest| PLACEHOLDERS.iter().any(|known| rest.starts_with(known))) {
-            checks.fail(at, "the only placeholders are {number}, {name} and {shop}");
+            checks.fail(
+                at,
+                detail!(
+                    "the only placeholders are {number}, {name} and {shop}",
+                    number = "{number}",
+                    name = "{name}",
+                    shop = "{shop}"
+                ),
+            );
         }
     }
 }
@@ -138,7 +139,7 @@ impl SampleEmail {
             check_kind(checks, &member(pointer, "kind"), kind);
         }
         if let Some(language) = &self.language {
-            check_language(checks, &member(pointer, "language"), language);
+            checks.language(&member(pointer, "language"), language);
         }
         if let Some(text) = &mut self.text {
             read_text(checks, &member(pointer, "text"), text);

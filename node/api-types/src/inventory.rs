@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shop::broker::queries::Recorded;
 use shop::catalog::Sku;
+use shop::detail;
 use shop::ids::{LocationId, OrderId};
 use shop::inventory::queries::Availability;
 use shop::inventory::{
@@ -100,7 +101,7 @@ impl TransferStockInput {
         let mut checks = Checks::new();
         check_units(&mut checks, "/quantity", self.quantity, 1);
         if from == to {
-            checks.fail("/to_location_id", "the source and destination locations are the same");
+            checks.fail("/to_location_id", detail!("the source and destination locations are the same"));
         }
         checks.finish()?;
         Ok(TransferStock { sku: self.sku, from, to, quantity: self.quantity })
@@ -223,7 +224,7 @@ pub fn patch_location(current: &Location, patch: Value) -> Result<UpdateLocation
 
 fn check_units(checks: &mut Checks, pointer: &str, units: i64, least: i64) {
     if !(least..=MAX_UNITS).contains(&units) {
-        checks.fail(pointer, format!("{least} to {MAX_UNITS} units are allowed"));
+        checks.fail(pointer, detail!("{least} to {most} units are allowed", least, most = MAX_UNITS));
     }
 }
 

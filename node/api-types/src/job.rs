@@ -1,4 +1,5 @@
 use serde::{Deserialize, Serialize};
+use shop::Detail;
 use shop::ids::JobId;
 use shop::job::{Job, JobError, JobKind, JobStatus, Progress};
 use shop::rejection::Rejection;
@@ -28,7 +29,8 @@ pub struct JobView {
     #[serde(default)]
     pub warnings: Vec<JobError>,
     /// A human-readable summary of the result.
-    pub detail: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub detail: Option<Detail>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
     pub finished_at: Option<Timestamp>,
@@ -41,8 +43,7 @@ impl JobView {
             kind, status, dry_run, progress, errors, detail, created_at, updated_at, finished_at, ..
         } = job;
         let (warnings, errors) = errors.into_iter().partition::<Vec<_>, _>(|told| told.warning().is_some());
-        let plain =
-            |told: JobError| JobError { detail: told.warning().unwrap_or_default().to_owned(), ..told };
+        let plain = |told: JobError| JobError { detail: told.warning().unwrap_or_default(), ..told };
         let warnings = warnings.into_iter().map(plain).collect();
         Self {
             id,

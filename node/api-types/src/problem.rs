@@ -65,10 +65,10 @@ impl From<&Rejection> for Problem {
         let at = |error: &shop::rejection::At| ProblemAt {
             pointer: error.pointer.clone(),
             code: error.code.to_string(),
-            detail: error.detail.clone(),
+            detail: error.detail.to_string(),
         };
         let errors = rejection.errors.iter().take(100).map(at).collect();
-        Self { errors, ..Self::new(rejection.code, rejection.detail.clone()) }
+        Self { errors, ..Self::new(rejection.code, rejection.detail.as_str()) }
     }
 }
 

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use serde::{Deserialize, Serialize};
 use shop::providers::{MailSecurity, MailServer, MailServerRecord, StripeAccount, StripeRecord};
 use shop::rejection::Rejection;
-use shop::{Private, Timestamp};
+use shop::{Detail, Private, Timestamp, detail};
 use utoipa::ToSchema;
 
 use crate::Checks;
@@ -39,14 +39,24 @@ impl StripeInput {
         };
         let secret_key = self.secret_key.as_mut().map(|key| &mut key.0);
         let modes = ["sk_live_", "sk_test_", "rk_live_", "rk_test_"];
-        check("/secret_key", secret_key, &modes, "expected a key that starts with sk_live_, sk_test_ or rk_");
+        check(
+            "/secret_key",
+            secret_key,
+            &modes,
+            detail!("expected a key that starts with sk_live_, sk_test_ or rk_"),
+        );
         let webhook_secret = self.webhook_secret.as_mut().map(|key| &mut key.0);
-        check("/webhook_secret", webhook_secret, &["whsec_"], "expected a secret that starts with whsec_");
+        check(
+            "/webhook_secret",
+            webhook_secret,
+            &["whsec_"],
+            detail!("expected a secret that starts with whsec_"),
+        );
         check(
             "/publishable_key",
             self.publishable_key.as_mut(),
             &["pk_"],
-            "expected a key that starts with pk_",
+            detail!("expected a key that starts with pk_"),
         );
         checks.finish().map(|()| self)
     }
@@ -67,7 +77,8 @@ pub struct StripeView {
     pub webhook_url: String,
     /// Why this request could not create the webhook endpoint. Repeat it, or add the endpoint and send `webhook_secret`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub webhook_failure: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub webhook_failure: Option<Detail>,
     pub updated_at: Timestamp,
     pub revision: u64,
 }
@@ -128,7 +139,7 @@ impl MailServerInput {
             !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
         };
         if address.is_none() && (host.len() > 253 || !host.split('.').all(is_label)) {
-            checks.fail("/host", "expected only the server's name, such as smtp.example.com");
+            checks.fail("/host", detail!("expected only the server's name, such as smtp.example.com"));
         }
         let port = self.port.unwrap_or(match security {
             MailSecurity::Starttls => 587,
@@ -142,19 +153,21 @@ impl MailServerInput {
         checks.optional_line("/user", user.as_deref(), 1..=320);
         let is_local = host == "localhost" || address.is_some_and(|address| address.is_loopback());
         if security == MailSecurity::None && (user.is_some() || !is_local) {
-            checks
-                .fail("/security", "only a server on this machine that needs no password can be unencrypted");
+            checks.fail(
+                "/security",
+                detail!("only a server on this machine that needs no password can be unencrypted"),
+            );
         }
         let mut server = MailServer { host, port, security, user, sealed_password: None };
         match (&self.password, &server.user, current.filter(|current| current.login() == server.login())) {
             (None, None, _) => {}
-            (Some(_), None, _) => checks.fail("/user", "a password requires a user name"),
+            (Some(_), None, _) => checks.fail("/user", detail!("a password requires a user name")),
             (Some(password), Some(_), _) => checks.line("/password", password.reveal(), 1..=1_000),
             (None, Some(_), Some(current)) => server.sealed_password.clone_from(&current.sealed_password),
             (None, Some(_), None) => {
                 checks.fail(
                     "/password",
-                    "enter the password: a stored one is never sent to another server or user",
+                    detail!("enter the password: a stored one is never sent to another server or user"),
                 );
             }
         }

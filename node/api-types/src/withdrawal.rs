@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use shop::ids::{OrderId, ReturnId, WithdrawalId};
 use shop::order::MAX_LINES;
 use shop::withdrawal::{Declaration, Proof, Resolution, ResolveWithdrawal};
-use shop::{Money, Private, Rejection, Timestamp};
+use shop::{Money, Private, Rejection, Timestamp, detail};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::user::read_email;
@@ -210,7 +210,7 @@ impl ResolveWithdrawalInput {
         match &note {
             Some(note) => checks.prose("/note", note.reveal(), 1_000),
             None if self.resolution == Resolution::Declined => {
-                checks.fail("/note", "say why there is no right to withdraw");
+                checks.fail("/note", detail!("say why there is no right to withdraw"));
             }
             None => {}
         }

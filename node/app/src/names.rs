@@ -12,7 +12,7 @@ use shop::ids::{
 use shop::order::{self, Order};
 use shop::payment::{State, is_to_send};
 use shop::user::{self, ApiKeys, Clients, normalize_email};
-use shop::{Code, catalog, cluster, input, inventory, staff};
+use shop::{Code, catalog, cluster, detail, input, inventory, staff};
 use shopnode_api_types::cluster::NodeId;
 use shopnode_api_types::{HasName, Reference};
 use shopnode_gateway::{App, Call, Problem};
@@ -30,6 +30,11 @@ pub trait Nameable: HasName + FromStr + Display + Copy + PartialEq + Send + Sync
 
     /// Returns all objects that have this name.
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault>;
+
+    /// Returns the error for a name that no object has.
+    fn unknown() -> String {
+        format!("no {} has this id or {}", Self::NOUN, Self::NAME)
+    }
 }
 
 /// Where a request has a reference. It decides the error for an unknown name.
@@ -63,7 +68,7 @@ pub fn resolve_locally<T: Nameable>(app: &App, reference: &Reference<T>, place: 
 }
 
 fn only<T: Nameable>(view: &View<'_>, name: &str, place: Place) -> Result<T, Problem> {
-    let unknown = format!("no {} has this id or {}", T::NOUN, T::NAME);
+    let unknown = T::unknown();
     match (T::named(view, name)?.as_slice(), place) {
         ([id], _) => Ok(*id),
         ([], Place::Path) => Err(Problem::new(Code::NotFound, unknown)),
@@ -94,6 +99,10 @@ fn numbered(view: &View<'_>, name: &str) -> Result<Option<(OrderId, Order)>, Fau
 impl Nameable for OrderId {
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         Ok(Vec::from_iter(numbered(view, name)?.map(|(id, _)| id)))
+    }
+
+    fn unknown() -> String {
+        detail!("no order has this id or number").to_owned()
     }
 }
 

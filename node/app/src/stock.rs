@@ -5,7 +5,7 @@ use shop::ids::LocationId;
 use shop::inventory::{self, ChangeStock, Location, Stock, StockEdit, StockLevel, UpdateLocation, queries};
 use shop::user::Scope;
 use shop::version::LOCATION_ADDRESS_SINCE;
-use shop::{Code, Outcome, Rejection};
+use shop::{Code, Outcome, Rejection, detail};
 use shopnode_api_types::inventory::{
     LocationInput, LocationView, MovementView, MovementsQuery, StockChangeInput, StockChanges, patch_location,
 };
@@ -236,8 +236,10 @@ fn check_empty(view: &View<'_>, id: LocationId) -> Result<(), Problem> {
     for found in view.scan(Span::<Stock>::all()) {
         let ((sku, location), row) = found?;
         if location == id && row.levels != inventory::Levels::default() {
-            let detail =
-                format!("the location still has stock, such as {:?}: ship it or move it first", sku.as_str());
+            let detail = detail!(
+                "the location still has stock, such as {sku:?}: ship it or move it first",
+                sku = sku.as_str()
+            );
             return Err(Problem::at(Code::Conflict, "/is_closed", detail));
         }
     }

@@ -2,11 +2,11 @@
 
 use axum::response::Response;
 use serde_json::{Value, json};
-use shop::Code;
 use shop::ids::WithdrawalId;
 use shop::order::queries;
 use shop::user::Scope;
 use shop::withdrawal::{self, Resolution, ResolveWithdrawal, ShipWithdrawn};
+use shop::{Code, detail};
 use shopnode_api_types::order::OrderView;
 use shopnode_api_types::withdrawal::{
     AcceptWithdrawalInput, ResolveWithdrawalInput, WithdrawalsQuery, WithdrawnLine,
@@ -58,7 +58,7 @@ async fn dismiss(page: Page, form: Form) -> Response {
         let ids: Vec<WithdrawalId> =
             form.all("id").filter_map(|id| id.parse().ok()).take(PER_PAGE.into()).collect();
         if ids.is_empty() {
-            return Err(Problem::new(Code::InvalidValue, "select at least one withdrawal"));
+            return Err(Problem::new(Code::InvalidValue, detail!("select at least one withdrawal")));
         }
         for id in ids {
             let command = ResolveWithdrawal { id, resolution: Resolution::Dismissed, note: None };
@@ -119,7 +119,7 @@ async fn accept(page: Page, PathId(id): PathId<WithdrawalId>, form: Form) -> Res
             lines.push(WithdrawnLine { line, quantity: form.parse(&format!("units/={line}"))? });
         }
         if lines.is_empty() {
-            return Err(Problem::new(Code::InvalidValue, "choose at least one item"));
+            return Err(Problem::new(Code::InvalidValue, detail!("choose at least one item")));
         }
         let input = AcceptWithdrawalInput { order: Some(form.parse("order")?), lines: Some(lines) };
         accept_withdrawal(&form.call, id, input, form.fingerprint).await?;

@@ -4,6 +4,7 @@ use std::io::Cursor;
 
 use csv::StringRecord;
 use shop::order::Tracking;
+use shop::{Detail, detail};
 use shopnode_api_types::order::MAX_BATCH;
 
 use crate::spreadsheet::Spreadsheet;
@@ -29,7 +30,7 @@ const NAMES: [&[&str]; 3] = [
 ///
 /// # Errors
 /// The first row that cannot be read, and why.
-pub fn tracking_list(file: &[u8], carrier: &str) -> Result<Vec<(u64, Tracking)>, String> {
+pub fn tracking_list(file: &[u8], carrier: &str) -> Result<Vec<(u64, Tracking)>, Detail> {
     let mut file = Cursor::new(file);
     let rank = |row: &StringRecord| (columns(row).is_some(), is_data(row), row.len().min(2));
     let sheet = Spreadsheet::open(&mut file, None, None, rank).map_err(|error| error.to_string())?;
@@ -49,20 +50,30 @@ pub fn tracking_list(file: &[u8], carrier: &str) -> Result<Vec<(u64, Tracking)>,
             .unwrap_or([Some(0), Some(1), Some(2)])
             .map(|column| column.and_then(|at| cells.get(at).copied()).unwrap_or_default());
         let carrier = if own.is_empty() { carrier } else { own };
-        let order =
-            order_number(order).ok_or_else(|| format!("row {row}: {order:?} is not an order number"))?;
-        let fault = match () {
-            () if named.is_none() && cells.len() > 3 => "has more than three columns: add a header",
-            () if number.is_empty() => "has no tracking number",
-            () if number.contains("E+") => {
-                "has a tracking number that a spreadsheet has rounded: format its column as text"
+        let order = order_number(order)
+            .ok_or_else(|| detail!("row {row}: {order:?} is not an order number", row, order))?;
+        return Err(match () {
+            () if named.is_none() && cells.len() > 3 => {
+                detail!("row {row} has more than three columns: add a header", row)
             }
-            () if carrier.is_empty() => "has no carrier: enter one for the whole list",
+            () if number.is_empty() => detail!("row {row} has no tracking number", row),
+            () if number.contains("E+") => {
+                detail!(
+                    "row {row} has a tracking number that a spreadsheet has rounded: format its column as text",
+                    row
+                )
+            }
+            () if carrier.is_empty() => {
+                detail!("row {row} has no carrier: enter one for the whole list", row)
+            }
             () if found.iter().any(|(known, _)| *known == order) => {
-                "repeats an order: ship several parcels separately"
+                detail!("row {row} repeats an order: ship several parcels separately", row)
             }
             () if found.len() == MAX_BATCH => {
-                "is beyond the most orders that can be shipped at once: split the list"
+                detail!(
+                    "row {row} is beyond the most orders that can be shipped at once: split the list",
+                    row
+                )
             }
             () => {
                 found.push((
@@ -71,8 +82,7 @@ pub fn tracking_list(file: &[u8], carrier: &str) -> Result<Vec<(u64, Tracking)>,
                 ));
                 continue;
             }
-        };
-        return Err(format!("row {row} {fault}"));
+        });
     }
     if found.is_empty() { Err("the list has no rows".into()) } else { Ok(found) }
 }
@@ -109,7 +119,7 @@ mod tests {
             format!("{order}={}:{}", tracking.carrier, tracking.number)
         };
         let rows = tracking_list(text.as_bytes(), carrier);
-        rows.map_or_else(|error| error, |rows| Vec::from_iter(rows.into_iter().map(show)).join(" "))
+        rows.map_or_else(String::from, |rows| Vec::from_iter(rows.into_iter().map(show)).join(" "))
     }
 
     #[test]

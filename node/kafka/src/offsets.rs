@@ -155,7 +155,11 @@ impl Broker {
         };
         let reply = submitted.await.map_err(|_| ResponseError::CoordinatorNotAvailable)?;
         reply.result.map(drop).map_err(|rejection| {
-            tracing::warn!(group, error = rejection.detail, "cannot commit the offsets of a Kafka group");
+            tracing::warn!(
+                group,
+                error = rejection.detail.as_str(),
+                "cannot commit the offsets of a Kafka group"
+            );
             ResponseError::InvalidCommitOffsetSize
         })
     }

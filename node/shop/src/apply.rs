@@ -21,8 +21,8 @@ use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
 use crate::time::Timestamp;
 use crate::version::{
-    AUDITED_SINCE, EXTENDED_SINCE, HOSTED_PAGE_SINCE, LARGE_PRODUCTS_SINCE, MORE_KEYS_SINCE, PAY_LATER_SINCE,
-    VERSIONS, WIDE_SKUS_SINCE,
+    AUDITED_SINCE, ERROR_ARGUMENTS_SINCE, EXTENDED_SINCE, HOSTED_PAGE_SINCE, LARGE_PRODUCTS_SINCE,
+    MORE_KEYS_SINCE, PAY_LATER_SINCE, VERSIONS, WIDE_SKUS_SINCE,
 };
 use crate::{Actor, audit, order, staff};
 
@@ -165,7 +165,13 @@ impl Shop {
     ) -> Result<Reply, Fault> {
         tx.set_scope(Scope(envelope.store));
         tx.set_savepoint();
-        let reply = self.run(tx, entry, envelope).or_else(|fault| too_large(entry, fault));
+        let mut reply = self.run(tx, entry, envelope).or_else(|fault| too_large(entry, fault));
+        // The node that waits for this reply may run an older release.
+        if let Ok(Reply { result: Err(rejection), .. }) = &mut reply
+            && entry.active_version < ERROR_ARGUMENTS_SINCE
+        {
+            rejection.drop_arguments();
+        }
         match &reply {
             Ok(Reply { result: Ok(_), replayed: false, .. }) => tx.release_savepoint(),
             _ => tx.rollback(),
@@ -413,6 +419,7 @@ mod tests {
     use crate::codes::Code;
     use crate::command::Envelope;
     use crate::ids::OrderId;
+    use crate::inventory::CreateLocation;
     use crate::job::{CreateJob, JobError, JobKind, Progress, ReportJob};
     use crate::order::CancelUnits;
     use crate::outcome::Outcome;
@@ -428,6 +435,16 @@ mod tests {
         assert_eq!(harness.refused(command).code, Code::NotFound);
     }
 
+    #[test]
+    fn a_rejection_has_arguments_only_when_every_node_can_read_them() {
+        let (mut harness, create) = (Harness::new(), CreateLocation { name: "Main".into() });
+        harness.ok(create.clone());
+        for (version, needed) in [(9, 0), (10, 10)] {
+            harness.active_version = version;
+            assert_eq!(storage::since::needed_version(&harness.refused(create.clone())), needed);
+        }
+    }
+
     /// The command comes from the log: a fault would stop every node at it, again at every start.
     #[test]
     fn what_would_store_too_much_is_refused_and_the_shop_goes_on() {
@@ -437,7 +454,7 @@ mod tests {
         let report = |done: u32, bytes: usize| ReportJob {
             id,
             progress: Progress { total: 3, done, ..Progress::default() },
-            errors: vec![JobError { row: 1, column: String::new(), detail: "x".repeat(bytes) }],
+            errors: vec![JobError { row: 1, column: String::new(), detail: "x".repeat(bytes).into() }],
         };
         harness.ok(report(1, 600_000));
         assert_eq!(harness.refused(report(2, 600_000)).code, Code::CommandTooLarge);

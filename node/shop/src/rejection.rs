@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::Detail;
 use crate::codes::Code;
 
 /// The place of an error in the request: a JSON Pointer (RFC 6901) into its body.
@@ -10,7 +11,7 @@ use crate::codes::Code;
 pub struct At {
     pub pointer: String,
     pub code: Code,
-    pub detail: String,
+    pub detail: Detail,
 }
 
 /// Why the shop rejected a command.
@@ -19,18 +20,23 @@ pub struct Rejection {
     pub code: Code,
     /// What failed, on which object, for a person. Never a secret. It may hold personal data only before
     /// anything is proposed, and only for the sender of that data.
-    pub detail: String,
+    pub detail: Detail,
     pub errors: Vec<At>,
 }
 
 impl Rejection {
     /// Makes a rejection. A `detail` that is too long, because it quotes the request, is cut.
-    pub fn new(code: Code, detail: impl Into<String>) -> Self {
-        Self { code, detail: bounded(detail), errors: Vec::new() }
+    pub fn new(code: Code, detail: impl Into<Detail>) -> Self {
+        let mut detail: Detail = detail.into();
+        detail.drop_arguments_if_long();
+        if detail.len() > MAX_TEXT_BYTES {
+            detail = bounded(detail).into();
+        }
+        Self { code, detail, errors: Vec::new() }
     }
 
     /// As [`Rejection::new`], with the place of one member of the body.
-    pub fn at(code: Code, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
+    pub fn at(code: Code, pointer: impl Into<String>, detail: impl Into<Detail>) -> Self {
         Self::new(code, detail).and(pointer)
     }
 
@@ -55,9 +61,15 @@ impl Rejection {
     }
 
     /// Makes one rejection of several places; `None` if there is none. It names at most 100 places.
-    pub fn of_all(code: Code, detail: &str, mut errors: Vec<At>) -> Option<Self> {
+    pub fn of_all(code: Code, detail: impl Into<Detail>, mut errors: Vec<At>) -> Option<Self> {
         errors.truncate(100);
-        (!errors.is_empty()).then(|| Self { code, detail: detail.to_owned(), errors })
+        (!errors.is_empty()).then(|| Self { code, detail: detail.into(), errors })
+    }
+
+    /// Leaves the plain texts, which every active version can read.
+    pub fn drop_arguments(&mut self) {
+        self.detail.drop_arguments();
+        self.errors.iter_mut().for_each(|at| at.detail.drop_arguments());
     }
 }
 
@@ -126,7 +138,7 @@ impl Refusals {
     /// Rejects the command with the code of the first part that failed.
     pub fn finish(self) -> Result<(), Rejection> {
         let Some(At { code, detail, .. }) = self.0.first().cloned() else { return Ok(()) };
-        Rejection::of_all(code, &detail, self.0).map_or(Ok(()), Err)
+        Rejection::of_all(code, detail, self.0).map_or(Ok(()), Err)
     }
 }
 
@@ -154,5 +166,7 @@ mod tests {
         assert_eq!((rejection.detail.len(), rejection.errors[0].detail.len()), (4_096, 4_096));
         // The slash moves the rest by one byte, and the cut must not split a character.
         assert_eq!(rejection.errors[0].pointer.len(), 4_095);
+        let keyed = Rejection::new(Code::AlreadyExists, crate::detail!("{long} exists", long));
+        assert_eq!((keyed.detail.len(), keyed.detail.argument("long")), (4_096, None));
     }
 }

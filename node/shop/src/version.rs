@@ -72,6 +72,8 @@ pub const IMPORTS_SINCE: u32 = 9;
 pub const INVOICES_SINCE: u32 = 9;
 /// Documents state their means of payment, local tax and deductions, and a replacement keeps the date of supply.
 pub const INVOICE_DETAILS_SINCE: u32 = 10;
+/// Rejections and the errors of jobs keep the key and the arguments of their [detail](crate::Detail).
+pub const ERROR_ARGUMENTS_SINCE: u32 = 10;
 /// An email address is the same with its domain in Unicode and in ASCII.
 pub const EMAIL_SPELLINGS_SINCE: u32 = 10;
 /// An erasure reaches other people's records and the previews of imports.
@@ -152,8 +154,12 @@ pub const TEST_MONEY_SINCE: u32 = 10;
 pub const REPEATED_REFUNDS_SINCE: u32 = 10;
 /// A manual payment has the day on which it arrived, a due date and reminders.
 pub const RECEIVABLES_SINCE: u32 = 10;
+/// The settings have a country.
+pub const COUNTRY_SINCE: u32 = 10;
 /// A job can be a test restore.
 pub const TEST_RESTORE_SINCE: u32 = 10;
+/// A shop can have languages besides English and German, and its own texts.
+pub const LANGUAGES_SINCE: u32 = 10;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

@@ -1,5 +1,5 @@
 use rusqlite::ErrorCode;
-use shop::{Code, Rejection};
+use shop::{Code, Detail, Rejection};
 
 /// Why the read model has no result.
 #[derive(Debug, thiserror::Error)]
@@ -22,7 +22,7 @@ impl From<Rejection> for Error {
 }
 
 impl Error {
-    pub(crate) fn rejected(code: Code, detail: impl Into<String>) -> Self {
+    pub(crate) fn rejected(code: Code, detail: impl Into<Detail>) -> Self {
         Rejection::new(code, detail).into()
     }
 

@@ -435,7 +435,7 @@ async fn end_jobs(store: &Store, proposer: &Proposer, mut backed_up_by: Option<u
                         Some(_) => (JobStatus::Completed, "the shop was restored from this backup"),
                         None => (JobStatus::Failed, JOB_ENDED),
                     };
-                let command = FinishJob { id, status, detail: Some(detail.to_owned()) };
+                let command = FinishJob { id, status, detail: Some(detail.into()) };
                 proposer.run(Actor::System, command.into()).await?;
             }
         }

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use shop::Detail;
 use shop::ids::OrderId;
 use shopnode_api_types::order::{PackingList, PackingQuery, ShipmentInput, ShipmentResult, ShipmentsInput};
 use shopnode_api_types::{Page, Reference};
@@ -34,7 +35,7 @@ impl ShipMany {
         let mut orders =
             Vec::from_iter(self.ids.into_iter().map(|order| ShipmentInput { order, tracking: None }));
         if let Some(path) = &self.file {
-            let file = std::fs::read(path).map_err(|error| error.to_string());
+            let file = std::fs::read(path).map_err(|error| Detail::from(error.to_string()));
             let rows =
                 file.and_then(|file| tracking_list(&file, self.carrier.as_deref().unwrap_or_default()));
             for (number, tracking) in

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use shop::Currency;
 use shop::pricing::Area;
 use shop::pricing::tax::{Correction, Registration, TaxProvider, TaxRate, TaxTable};
+use shopnode_api_types::country::Country;
 use shopnode_api_types::pricing::SimulationInput;
 use shopnode_api_types::{from_value, merge_patch};
 use shopnode_operations::{self as op, Operation};
@@ -70,7 +71,7 @@ pub struct Settings {
     /// The shop's location, e.g. DE or US-TX
     #[arg(long, value_name = "PLACE")]
     home: Option<Area>,
-    /// Whether prices include tax
+    /// Whether prices include tax (initial default: as is usual in the country of --home)
     #[arg(long, value_name = "BOOL")]
     prices_include_tax: Option<bool>,
     /// Whether consumers in other EU member states pay their own country's rate
@@ -172,14 +173,18 @@ fn stored_rates(table: Option<&TaxTable>) -> &[TaxRate] {
 
 impl Settings {
     fn change(&self, current: Option<TaxTable>) -> Result<TaxTable, Failure> {
-        if current.is_none() && (self.home.is_none() || self.prices_include_tax.is_none()) {
-            return Err(Failure::Usage(
-                "the initial tax setup requires --home and --prices-include-tax".into(),
-            ));
-        }
         // Merged into nothing, the settings lose the nulls of those that were not given.
-        let given = merge_patch(Value::Null, json!(self));
-        from_value(merge_patch(json!(current), given)).map_err(|rejection| Failure::Usage(rejection.detail))
+        let mut given = merge_patch(Value::Null, json!(self));
+        if current.is_none() {
+            let home = self
+                .home
+                .as_ref()
+                .ok_or_else(|| Failure::Usage("the initial tax setup requires --home".into()))?;
+            let usual = Country::read(home.country()).ok().is_none_or(Country::prices_include_tax);
+            given["prices_include_tax"] = self.prices_include_tax.unwrap_or(usual).into();
+        }
+        from_value(merge_patch(json!(current), given))
+            .map_err(|rejection| Failure::Usage(rejection.detail.into()))
     }
 }
 

@@ -42,7 +42,7 @@ impl CopyImages {
         let job: JobView = output::read(&answer.body)?;
         if job.status == JobStatus::Failed || job.progress.failed > 0 {
             return Err(Failure::Failed(
-                job.detail.unwrap_or_else(|| "not all images were copied".to_owned()),
+                job.detail.as_deref().unwrap_or("not all images were copied").to_owned(),
             ));
         }
         Ok(())

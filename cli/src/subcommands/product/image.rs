@@ -48,6 +48,6 @@ fn read(path: &Path) -> Result<Payload, Failure> {
     let mut bytes = Vec::new();
     let file = File::open(path).map_err(wrong)?;
     file.take(MAX_IMAGE_BYTES as u64 + 1).read_to_end(&mut bytes).map_err(wrong)?;
-    let format = upload_format(&shown.to_string(), &bytes).map_err(Failure::Usage)?;
+    let format = upload_format(&shown.to_string(), &bytes).map_err(|why| Failure::Usage(why.into()))?;
     Ok(Payload::Image(format.as_str(), bytes.into()))
 }

@@ -9,6 +9,7 @@ use shop::money::{Currency, Money};
 use shop::pricing::{Percent, PriceRule};
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
+use shop::{Detail, detail};
 use utoipa::ToSchema;
 
 use super::check_content;
@@ -64,7 +65,8 @@ pub struct ProductChanged {
     pub title: Option<String>,
     /// False if the product was already as requested, or has an `error`.
     pub is_changed: bool,
-    pub error: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub error: Option<Detail>,
 }
 
 impl ProductChanges {
@@ -73,18 +75,19 @@ impl ProductChanges {
         let mut checks = Checks::new();
         checks.length("/products", self.products.len(), 1..=MAX_CHANGED_PRODUCTS, "products");
         if *self == (Self { products: self.products.clone(), ..Self::default() }) {
-            checks.fail("", "specify what to change");
+            checks.fail("", detail!("specify what to change"));
         }
         if let Some(sale) = &self.sale {
             if sale.percent_off.is_some() == sale.price.is_some() {
-                checks.fail("/sale/percent_off", "enter either a percentage or a sale price");
+                checks.fail("/sale/percent_off", detail!("enter either a percentage or a sale price"));
             }
             if sale.ending.is_some_and(|ending| ending > 99 || sale.percent_off.is_none()) {
-                checks.fail("/sale/ending", "rounding needs a percentage, and an ending from 0 to 99");
+                checks
+                    .fail("/sale/ending", detail!("rounding needs a percentage, and an ending from 0 to 99"));
             }
             sale.price.into_iter().for_each(|price| checks.money("/sale/price", price));
             if sale.until.is_some_and(|until| until <= sale.from.unwrap_or(now).max(now)) {
-                checks.fail("/sale/until", "the end must be in the future, and after the start");
+                checks.fail("/sale/until", detail!("the end must be in the future, and after the start"));
             }
         }
         checks.finish()
@@ -122,7 +125,7 @@ impl ProductChanges {
             if added.is_empty() && !variant.prices.is_empty() {
                 checks.fail(
                     "/sale",
-                    format!("the sale price is not below the price of {:?}", variant.sku.as_str()),
+                    detail!("the sale price is not below the price of {sku:?}", sku = variant.sku.as_str()),
                 );
             }
             rules.extend(added);
@@ -269,7 +272,7 @@ impl FromStr for PercentChange {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let decrease = text.strip_prefix(['-', '\u{2212}']);
         let size = decrease.or(text.strip_prefix('+')).unwrap_or(text).parse();
-        let size = size.map_err(|_| "enter a percentage between -100 and 100")?;
+        let size = size.map_err(|_| detail!("enter a percentage between -100 and 100"))?;
         Ok(Self { is_decrease: decrease.is_some(), size })
     }
 }

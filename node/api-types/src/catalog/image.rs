@@ -1,5 +1,6 @@
 use serde::{Deserialize, Serialize};
 use shop::catalog::{ImageSize, ImageType, image_in, image_url};
+use shop::{Detail, detail};
 use storage::BlobHash;
 use utoipa::{IntoParams, ToSchema};
 
@@ -10,18 +11,20 @@ pub const MAX_IMAGE_BYTES: usize = 25 << 20;
 ///
 /// # Errors
 /// A sentence that starts with `name`, and says why the shop does not accept the file.
-pub fn upload_format(name: &str, file: &[u8]) -> Result<ImageType, String> {
+pub fn upload_format(name: &str, file: &[u8]) -> Result<ImageType, Detail> {
     // The major brands of HEIF files (ISO/IEC 23008-12). An AVIF file can have the last one too.
     let is_heic = matches!(file.get(4..12), Some(b"ftypheic" | b"ftypheix" | b"ftypmif1"));
     match ImageType::of(file) {
-        Some(_) if file.len() > MAX_IMAGE_BYTES => {
-            Err(format!("{name} is larger than {} MiB: upload a smaller image", MAX_IMAGE_BYTES >> 20))
-        }
+        Some(_) if file.len() > MAX_IMAGE_BYTES => Err(detail!(
+            "{name} is larger than {most} MiB: upload a smaller image",
+            name,
+            most = MAX_IMAGE_BYTES >> 20
+        )),
         Some(format) => Ok(format),
         None if is_heic => {
-            Err(format!("{name} is a HEIC photo, which most browsers cannot show: export it as JPEG"))
+            Err(detail!("{name} is a HEIC photo, which most browsers cannot show: export it as JPEG", name))
         }
-        None => Err(format!("{name} is not a PNG, JPEG, WebP, GIF or AVIF image")),
+        None => Err(detail!("{name} is not a PNG, JPEG, WebP, GIF or AVIF image", name)),
     }
 }
 

@@ -7,6 +7,7 @@ use shop::catalog::{
     MAX_VARIANTS, Product, ProductDetails, Sku, Slug, Status, UpdateProduct, Variant, VariantContent,
     VariantDetails, image_in,
 };
+use shop::detail;
 use shop::ids::ProductId;
 use shop::money::Money;
 use shop::rejection::Rejection;
@@ -156,7 +157,9 @@ impl VariantInput {
             let at = member(&format!("{pointer}/options"), name);
             match self.options.get(name) {
                 Some(value) => options.push(value.clone()),
-                None => checks.fail(at, "each variant must have a value for each option of the product"),
+                None => {
+                    checks.fail(at, detail!("each variant must have a value for each option of the product"))
+                }
             }
         }
         for name in self.options.keys().filter(|name| !names.contains(name)) {

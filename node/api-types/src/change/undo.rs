@@ -17,7 +17,7 @@ use shop::past_order::{DeletePastOrder, PutPastOrders};
 use shop::pricing::{PutPromotion, PutPromotionIf, SetShipping, SetTax};
 use shop::storefront::{DeletePage, PageContent, PutPage, SetRedirects, UpdateStorefront, storefront};
 use shop::user::Scopes;
-use shop::{Code, Command, Halt, Rejection};
+use shop::{Code, Command, Detail, Halt, Rejection, detail};
 use storage::{Fault, ReadBytes};
 
 use super::difference::{has_fields, names};
@@ -51,8 +51,9 @@ pub fn undo_entry(read: &dyn ReadBytes, entry: &Entry, changes: &[Change]) -> Re
             return Err(not_possible());
         }
         if entry.records as usize > changes.len() {
-            return Err(conflict(&format!(
-                "a change of more than {MAX_CHANGES} records can be undone only if it was an import"
+            return Err(conflict(detail!(
+                "a change of more than {most} records can be undone only if it was an import",
+                most = MAX_CHANGES
             )));
         }
         let commands = changes.iter().map(|change| undo_change(read, change));
@@ -69,12 +70,14 @@ pub fn undo_entry(read: &dyn ReadBytes, entry: &Entry, changes: &[Change]) -> Re
 fn undo_change(read: &dyn ReadBytes, change: &Change) -> Result<Vec<Command>, Halt> {
     let subject = Subject::of(change.table, &change.key)?.ok_or_else(not_possible)?;
     if matches!(subject, Subject::Product(_)) && changes_sku(change)? {
-        return Err(conflict("a change of a SKU cannot be undone: enter the old SKU again"));
+        return Err(conflict(detail!("a change of a SKU cannot be undone: enter the old SKU again")));
     }
     let document = |kept: &Kept| match kept {
         Kept::Absent => Ok(subject.version(None)?.document),
         Kept::Record(bytes) => Ok(subject.version(Some(bytes))?.document),
-        Kept::Omitted => Err(conflict("this record is too large for the history to keep its old values")),
+        Kept::Omitted => {
+            Err(conflict(detail!("this record is too large for the history to keep its old values")))
+        }
     };
     let (before, after, now) = (document(&change.before)?, document(&change.after)?, subject.current(read)?);
     let is_possible = match subject {
@@ -92,7 +95,9 @@ fn undo_change(read: &dyn ReadBytes, change: &Change) -> Result<Vec<Command>, Ha
     let by_field =
         matches!(subject, Subject::Product(_) | Subject::Category(_) | Subject::Page(_) | Subject::Stock(..));
     let Some(target) = revert(&before, &after, &now.document, by_field) else {
-        return Err(conflict("a later change has replaced this one: undo that first, or edit the record"));
+        return Err(conflict(detail!(
+            "a later change has replaced this one: undo that first, or edit the record"
+        )));
     };
     write(read, &subject, &now, target)
 }
@@ -143,14 +148,14 @@ pub fn undo_written(read: &dyn ReadBytes, written: &Written) -> Result<Vec<Comma
         if on_hand(&now.document) != on_hand(&after.document)
             && has_moved(read, now.revision, after.revision, |movement| movement.reason == Reason::Set)?
         {
-            return Err(conflict("the stock was counted again after the import"));
+            return Err(conflict(detail!("the stock was counted again after the import")));
         }
         let reason = Some("import undone".to_owned());
         return Ok(vec![AdjustStock { sku, location: Some(location), by, reason }.into()]);
     }
     let is_as_written = now.document == after.document || differs_by_copies(&subject, &after, &now)?;
     if !is_as_written && now.document != before.document {
-        return Err(conflict("it was changed after the import"));
+        return Err(conflict(detail!("it was changed after the import")));
     }
     write(read, &subject, &now, before.document)
 }
@@ -196,7 +201,9 @@ fn write(
         Subject::Product(id) => {
             let (content, mut checks) = (content(&target)?, Checks::new());
             check_content(&content, &mut checks);
-            checks.finish().map_err(|_| conflict("the old values do not fit the product as it is now"))?;
+            checks
+                .finish()
+                .map_err(|_| conflict(detail!("the old values do not fit the product as it is now")))?;
             UpdateProduct { id, if_revision: now.revision, content }.into()
         }
         Subject::Category(slug) if target.is_null() => DeleteCategory { slug, if_revision }.into(),
@@ -287,9 +294,9 @@ fn typed<T: DeserializeOwned>(document: &Value) -> Result<T, Halt> {
 }
 
 fn not_possible() -> Halt {
-    conflict("this kind of change cannot be undone")
+    conflict(detail!("this kind of change cannot be undone"))
 }
 
-fn conflict(detail: &str) -> Halt {
-    Rejection::new(Code::Conflict, detail.to_owned()).into()
+fn conflict(detail: impl Into<Detail>) -> Halt {
+    Rejection::new(Code::Conflict, detail).into()
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use shop::cluster::{DiskSpace, Standing};
-use shop::{Timestamp, VersionRange};
+use shop::{Detail, Timestamp, VersionRange};
 use utoipa::ToSchema;
 
 use super::{
@@ -155,7 +155,8 @@ pub struct FindingView {
     #[serde(default)]
     pub subject: Option<String>,
     /// A human-readable description of the problem.
-    pub cause: String,
+    #[schema(value_type = String)]
+    pub cause: Detail,
     /// When the problem started; null if unknown.
     pub since: Option<Timestamp>,
     /// The command that fixes the problem or, if none can, shows its cause. Commands other than `shopctl` run on the

@@ -5,7 +5,7 @@ use shop::ids::OrderId;
 use shop::ledger::Reason;
 use shop::order::{AdjustOrder, Adjustment, AdjustmentKind, AdjustmentPlan, ExemptionProof, Order};
 use shop::pricing::tax::VatCheck;
-use shop::{Code, Currency, Money, Private, Rejection, Timestamp};
+use shop::{Code, Currency, Money, Private, Rejection, Timestamp, detail};
 use utoipa::ToSchema;
 
 use super::note::MAX_NOTE_BYTES;
@@ -88,18 +88,19 @@ impl OrderAdjustmentInput {
         let kind = match self.reason {
             OrderAdjustmentReason::PriceReduction => {
                 let amount = minor("/amount", self.amount, currency)?;
-                let amount = amount.ok_or_else(|| missing("/amount", "a price reduction needs an amount"))?;
+                let amount =
+                    amount.ok_or_else(|| missing("/amount", detail!("a price reduction needs an amount")))?;
                 AdjustmentKind::PriceReduction { line: self.line, amount }
             }
             OrderAdjustmentReason::TaxCorrection => AdjustmentKind::TaxCorrection(match self.proof {
                 Some(ExemptionProofKind::VatId) => {
-                    let (id, check) =
-                        checked.ok_or_else(|| missing("/vat_id", "the order has no VAT ID: enter one"))?;
+                    let (id, check) = checked
+                        .ok_or_else(|| missing("/vat_id", detail!("the order has no VAT ID: enter one")))?;
                     ExemptionProof::VatId { id: Private(id), check }
                 }
                 Some(ExemptionProofKind::Certificate) => ExemptionProof::Certificate,
                 Some(ExemptionProofKind::Export) => ExemptionProof::Export,
-                None => return Err(missing("/proof", "a tax correction needs a proof")),
+                None => return Err(missing("/proof", detail!("a tax correction needs a proof"))),
             }),
             OrderAdjustmentReason::WriteOff => AdjustmentKind::WriteOff,
         };

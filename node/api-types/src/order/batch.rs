@@ -1,6 +1,7 @@
 //! Shipping and packing many orders at once.
 
 use serde::{Deserialize, Serialize};
+use shop::Detail;
 use shop::catalog::Sku;
 use shop::ids::OrderId;
 use shop::order::Tracking;
@@ -46,7 +47,8 @@ pub struct ShipmentResult {
 pub struct ShipmentError {
     /// The error code that a request for this order alone would have had.
     pub code: String,
-    pub detail: String,
+    #[schema(value_type = String)]
+    pub detail: Detail,
 }
 
 /// The query of `GET /admin/v1/packing-list`.

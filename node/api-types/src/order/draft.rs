@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use shop::catalog::Slug;
+use shop::detail;
 use shop::ids::{CustomerId, DraftId};
 use shop::input::line;
 use shop::money::{Currency, Money};
@@ -73,7 +74,10 @@ impl DraftInput {
         if let Some(discount) = &mut discount {
             read_discount(&mut checks, discount, currency);
             if !self.codes.is_empty() {
-                checks.fail("/codes", "a discount replaces all promotions: remove the codes or the discount");
+                checks.fail(
+                    "/codes",
+                    detail!("a discount replaces all promotions: remove the codes or the discount"),
+                );
             }
         }
         check_amount(&mut checks, "/shipping_price", shipping_price, currency);
@@ -123,7 +127,10 @@ impl DraftInput {
 fn read_line(checks: &mut Checks, pointer: &str, typed: &mut DraftLine, currency: Currency) {
     let at = |name: &str| format!("{pointer}/{name}");
     if !(1..=MAX_QUANTITY).contains(&typed.quantity) {
-        checks.fail(at("quantity"), format!("1 to {MAX_QUANTITY} units are allowed"));
+        checks.fail(
+            at("quantity"),
+            detail!("{least} to {most} units are allowed", least = 1, most = MAX_QUANTITY),
+        );
     }
     check_amount(checks, &at("unit_price"), typed.unit_price, currency);
     typed.recipient = read_recipient(checks, pointer, typed.recipient.take());
@@ -141,16 +148,16 @@ fn read_line(checks: &mut Checks, pointer: &str, typed: &mut DraftLine, currency
     typed.title = typed.title.as_deref().map(line);
     match &typed.title {
         Some(title) => checks.line(&at("title"), title, 1..=200),
-        None => checks.fail(at("title"), "a custom item needs a title"),
+        None => checks.fail(at("title"), detail!("a custom item needs a title")),
     }
     if typed.unit_price.is_none() {
-        checks.fail(at("unit_price"), "a custom item needs a price");
+        checks.fail(at("unit_price"), detail!("a custom item needs a price"));
     }
 }
 
 fn read_discount(checks: &mut Checks, typed: &mut DraftDiscount, currency: Currency) {
     if typed.percent.is_some() == typed.amount.is_some() {
-        checks.fail("/discount/percent", "a discount needs either a percentage or an amount");
+        checks.fail("/discount/percent", detail!("a discount needs either a percentage or an amount"));
     }
     check_amount(checks, "/discount/amount", typed.amount, currency);
     typed.title = typed.title.as_deref().map(line);

@@ -1,4 +1,5 @@
 use serde::{Deserialize, Serialize};
+use shop::detail;
 use shop::ids::{FulfilmentId, OrderId};
 use shop::order::{FulfilOrder, MAX_LINES, MAX_QUANTITY, SetTracking, Tracking};
 use shop::rejection::Rejection;
@@ -85,7 +86,10 @@ pub(crate) fn check_units(checks: &mut Checks, pointer: &str, lines: &[Fulfilmen
     for (position, line) in lines.iter().enumerate().take(MAX_LINES) {
         if !(1..=MAX_QUANTITY).contains(&line.quantity) {
             let pointer = format!("{}/quantity", item(pointer, position));
-            checks.fail(pointer, format!("1 to {MAX_QUANTITY} units are allowed"));
+            checks.fail(
+                pointer,
+                detail!("{least} to {most} units are allowed", least = 1, most = MAX_QUANTITY),
+            );
         }
     }
 }

@@ -6,7 +6,7 @@ use shop::order::{AddNote, RecordPayment};
 use shop::private::Private;
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
-use shop::{Currency, Money, input};
+use shop::{Currency, Money, detail, input};
 use utoipa::ToSchema;
 
 use crate::Checks;
@@ -26,7 +26,7 @@ impl NoteInput {
     pub fn command(self, order: OrderId) -> Result<AddNote, Rejection> {
         let (mut checks, text) = (Checks::new(), self.text.reveal().trim());
         if text.is_empty() {
-            checks.fail("/text", "a note needs a text");
+            checks.fail("/text", detail!("a note needs a text"));
         }
         checks.prose("/text", text, MAX_NOTE_BYTES);
         checks.finish()?;
@@ -101,7 +101,9 @@ impl MarkPaidInput {
             Some(text) if !is_date(text) || text < "2000" => {
                 checks.fail("/received_on", input::refused(text, "expected a date, such as 2027-01-31"));
             }
-            Some(text) if text > latest.as_str() => checks.fail("/received_on", "the date is in the future"),
+            Some(text) if text > latest.as_str() => {
+                checks.fail("/received_on", detail!("the date is in the future"))
+            }
             _ => {}
         }
         checks.finish()?;

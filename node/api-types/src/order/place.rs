@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 use shop::catalog::{Sku, Slug};
 use shop::codes::Code;
+use shop::detail;
 use shop::ids::{CartId, ClientId, CustomerId};
 use shop::money::{Currency, Money};
 use shop::order::{LineRequest, MAX_LINES, MAX_QUANTITY, Personal, PlaceOrder, Recipient, Wanted};
@@ -71,7 +72,10 @@ impl LineInput {
 
     pub(crate) fn read(self, checks: &mut Checks, pointer: &str) -> LineRequest {
         if !(1..=MAX_QUANTITY).contains(&self.quantity) {
-            checks.fail(format!("{pointer}/quantity"), format!("1 to {MAX_QUANTITY} units are allowed"));
+            checks.fail(
+                format!("{pointer}/quantity"),
+                detail!("{least} to {most} units are allowed", least = 1, most = MAX_QUANTITY),
+            );
         }
         let recipient = read_recipient(checks, pointer, self.recipient);
         LineRequest { sku: self.sku, quantity: self.quantity, recipient }

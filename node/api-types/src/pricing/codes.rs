@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use shop::catalog::Slug;
+use shop::detail;
 use shop::pricing::AddCodes;
 use shop::pricing::promotion::codes::MAX_CODES_PER_COMMAND;
 use shop::rejection::Rejection;
@@ -37,11 +38,17 @@ impl CodesInput {
     pub fn start(&self) -> Result<String, Rejection> {
         let mut checks = Checks::new();
         if !(1..=MAX_CODES_PER_COMMAND).contains(&(self.count as usize)) {
-            checks.fail("/count", format!("generate 1 to {MAX_CODES_PER_COMMAND} codes at a time"));
+            checks.fail(
+                "/count",
+                detail!("generate 1 to {most} codes at a time", most = MAX_CODES_PER_COMMAND),
+            );
         }
         let prefix = self.prefix.as_deref().unwrap_or_default().trim().trim_end_matches('-');
         if prefix.len() > MAX_PREFIX_CHARS || !prefix.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
-            checks.fail("/prefix", format!("use up to {MAX_PREFIX_CHARS} letters from A to Z and digits"));
+            checks.fail(
+                "/prefix",
+                detail!("use up to {most} letters from A to Z and digits", most = MAX_PREFIX_CHARS),
+            );
         }
         checks.finish()?;
         Ok(if prefix.is_empty() { String::new() } else { format!("{}-", prefix.to_ascii_uppercase()) })

@@ -1,10 +1,10 @@
 use serde::{Deserialize, Serialize};
-use shop::input;
 use shop::pricing::PutPromotion;
 use shop::pricing::promotion::uses::{self, Uses};
 use shop::pricing::promotion::{Promotion, PromotionKind as Kind, codes};
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
+use shop::{detail, input};
 use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
 
@@ -71,7 +71,7 @@ pub fn read_promotion(promotion: &mut Promotion, checks: &mut Checks, pointer: &
     let at = |name| member(pointer, name);
     promotion.code = promotion.code.as_deref().map(|typed| read_code(checks, &at("code"), typed));
     if promotion.code.as_ref().is_some_and(|code| code.contains(',')) {
-        checks.fail(at("code"), "a promotion code must not contain a comma");
+        checks.fail(at("code"), detail!("a promotion code must not contain a comma"));
     }
     if promotion.single_use_codes && promotion.code.is_some() {
         checks.fail(at("code"), "a promotion with `single_use_codes` has no `code`: remove one of them");
@@ -111,7 +111,7 @@ pub fn read_promotion(promotion: &mut Promotion, checks: &mut Checks, pointer: &
         ("max_uses_per_customer", promotion.max_uses_per_customer),
     ];
     for (name, _) in counts.into_iter().filter(|(_, count)| *count == Some(0)) {
-        checks.fail(at(name), "expected 1 or more");
+        checks.fail(at(name), detail!("expected 1 or more"));
     }
     check_kind(promotion, checks, pointer);
 }

@@ -1,7 +1,6 @@
 use serde::{Deserialize, Serialize};
 use shop::catalog::Slug;
 use shop::ids::CustomerId;
-use shop::input;
 use shop::money::{Currency, Money};
 use shop::order::{Personal, PlaceOrder, Wanted};
 use shop::pricing::promotion::MAX_CODES;
@@ -11,6 +10,7 @@ use shop::pricing::{Breakdown, Checkout, Priced};
 use shop::private::Private;
 use shop::rejection::Rejection;
 use shop::user::{Address, BuyerDetails};
+use shop::{Detail, input};
 use utoipa::{IntoParams, ToSchema};
 
 use super::promotion::read_code;
@@ -121,7 +121,8 @@ pub struct QuoteView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Obstacle {
     pub code: String,
-    pub detail: String,
+    #[schema(value_type = String)]
+    pub detail: Detail,
     /// A JSON Pointer to the field in the order's body.
     pub pointer: Option<String>,
 }

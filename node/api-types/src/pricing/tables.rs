@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use shop::detail;
 use shop::pricing::shipping::{ShippingBasis, ShippingMethod, ShippingTable};
 use shop::pricing::tax::{TaxProvider, TaxRate, TaxTable};
 use shop::pricing::{Area, SetShipping, SetTax};
@@ -144,27 +145,27 @@ pub fn check_shipping_method(method: &ShippingMethod, checks: &mut Checks, point
         (
             "pickup_address",
             method.pickup_address.is_some() && method.pickup_at.is_none(),
-            "only a pickup method has an address: set its pickup location, or remove the address",
+            detail!("only a pickup method has an address: set its pickup location, or remove the address"),
         ),
         (
             "basis",
             method.basis == ShippingBasis::Flat && !method.tiers.is_empty(),
-            "`tiers` requires `basis` to be weight, subtotal or units",
+            detail!("`tiers` requires `basis` to be weight, subtotal or units"),
         ),
         (
             "tiers",
             !method.tiers.is_sorted_by(|a, b| a.from < b.from),
-            "tiers must be in ascending order of `from`",
+            detail!("tiers must be in ascending order of `from`"),
         ),
         (
             "max_grams",
             method.max_grams.is_some() && method.max_grams < method.min_grams,
-            "`max_grams` must not be less than `min_grams`",
+            detail!("`max_grams` must not be less than `min_grams`"),
         ),
         (
             "max_days",
             method.max_days.is_some() && method.max_days < method.min_days,
-            "`max_days` must not be less than `min_days`",
+            detail!("`max_days` must not be less than `min_days`"),
         ),
     ] {
         if is_wrong {

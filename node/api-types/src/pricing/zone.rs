@@ -19,6 +19,7 @@ pub fn read_time(text: &str) -> Result<Timestamp, String> {
             text,
             "expected a date or a time with its zone, like 2027-01-31 or 2027-01-31T09:00:00+01:00",
         )
+        .into()
     })
 }
 
@@ -46,7 +47,10 @@ impl ShopZone {
         }
         let expected =
             "expected a date or a time, like 2027-01-31, 2027-01-31T09:00 or 2027-01-31T09:00:00+01:00";
-        text.parse().ok().or_else(|| self.without_offset(text)).ok_or_else(|| input::refused(text, expected))
+        text.parse()
+            .ok()
+            .or_else(|| self.without_offset(text))
+            .ok_or_else(|| input::refused(text, expected).into())
     }
 
     fn without_offset(&self, text: &str) -> Option<Timestamp> {

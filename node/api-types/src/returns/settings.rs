@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use shop::detail;
 use shop::rejection::Rejection;
 use shop::returns::{ReturnSettings, StoredSettings};
 use utoipa::ToSchema;
@@ -36,7 +37,7 @@ pub fn patch_return_settings(current: &ReturnSettings, patch: Value) -> Result<R
         from_value(merge_patch(json!(current), patch))?;
     let mut checks = Checks::new();
     if window_days > MAX_WINDOW_DAYS {
-        checks.fail("/window_days", format!("0 to {MAX_WINDOW_DAYS} days are allowed"));
+        checks.fail("/window_days", detail!("0 to {most} days are allowed", most = MAX_WINDOW_DAYS));
     }
     let address = read_text(&mut checks, "/address", address, 500);
     let instructions = read_text(&mut checks, "/instructions", instructions, 2_000);

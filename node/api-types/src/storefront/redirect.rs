@@ -2,10 +2,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
-use shop::Code;
 use shop::input::refused;
 use shop::rejection::{Halt, Rejection};
 use shop::storefront::{MAX_REDIRECTS_PER_COMMAND, Redirects, SetRedirects, Target, redirect};
+use shop::{Code, Detail, detail};
 use storage::{Fault, Read, ReadBytes, Span};
 use utoipa::{IntoParams, ToSchema};
 
@@ -44,7 +44,7 @@ fn read(checks: &mut Checks, (from, from_at): (&str, &str), (to, to_at): (&str, 
     let is_under =
         |prefix: &str| key.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
     let wrong = if !path.starts_with('/') {
-        Some("expected a path such as /old-page, or a full URL")
+        Some(detail!("expected a path such as /old-page, or a full URL"))
     } else if path.contains('?') {
         Some("a redirect applies to a path with any query: remove the `?` and what follows it")
     } else if key == "/" {
@@ -52,7 +52,7 @@ fn read(checks: &mut Checks, (from, from_at): (&str, &str), (to, to_at): (&str, 
     } else if RESERVED.split(' ').any(is_under) {
         Some("the shop uses this path for its API or its console")
     } else if key.contains(char::is_control) {
-        Some("control characters are not allowed")
+        Some(detail!("control characters are not allowed"))
     } else {
         None
     };
@@ -62,7 +62,7 @@ fn read(checks: &mut Checks, (from, from_at): (&str, &str), (to, to_at): (&str, 
     checks.length(from_at, key.len(), 1..=MAX_PATH_BYTES, "bytes");
     let url = read_url(checks, to_at, to, &SCHEMES);
     if url.starts_with('/') && redirect_key(&url) == key {
-        checks.fail(to_at, refused(to, "a path cannot redirect to itself"));
+        checks.fail(to_at, refused(to, detail!("a path cannot redirect to itself")));
     }
     (key, Target { url })
 }
@@ -130,7 +130,7 @@ fn follow(
     changes: &BTreeMap<String, Option<Target>>,
     base: &str,
     mut key: String,
-) -> Result<Option<String>, Fault> {
+) -> Result<Option<Detail>, Fault> {
     let mut seen = BTreeSet::new();
     for _ in 0..=MAX_HOPS {
         let target = changes.get(&key).cloned().map_or_else(|| redirect(state, &key), Ok)?;
@@ -142,10 +142,16 @@ fn follow(
         seen.insert(key);
         key = redirect_key(path);
         if seen.contains(&key) {
-            return Ok(Some(refused(&key, "the redirects would lead back to this path: change one of them")));
+            return Ok(Some(refused(
+                &key,
+                detail!("the redirects would lead back to this path: change one of them"),
+            )));
         }
     }
-    Ok(Some(format!("more than {MAX_HOPS} redirects would follow each other: redirect to the last target")))
+    Ok(Some(detail!(
+        "more than {most} redirects would follow each other: redirect to the last target",
+        most = MAX_HOPS
+    )))
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -64,7 +64,7 @@ pub fn read_phone(checks: &mut Checks, pointer: &str, typed: &str, country: Opti
 /// An email address in its stored form; empty if it is invalid.
 pub fn read_email(checks: &mut Checks, pointer: &str, typed: &str) -> String {
     let email = normalize_email(typed);
-    email.map_err(|error| checks.fail(pointer, refused(typed, error))).unwrap_or_default()
+    email.map_err(|error| checks.fail(pointer, refused(typed, error.to_string()))).unwrap_or_default()
 }
 
 #[cfg(test)]

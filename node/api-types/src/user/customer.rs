@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use shop::codes::Code;
+use shop::detail;
 use shop::ids::{ClientId, CustomerId};
 use shop::input::line;
 use shop::private::Private;
@@ -18,8 +19,9 @@ use crate::user::address::{read_address, read_email, read_phone};
 use crate::{Checks, Cursor, Limit, Sort, from_value, item, merge_patch};
 
 /// The number identifies such a customer, so it must be complete.
-pub const NEEDS_PHONE: &str =
-    "a customer without an email address needs a phone number with its country code, like +49 30 901820";
+pub const NEEDS_PHONE: &str = detail!(
+    "a customer without an email address needs a phone number with its country code, like +49 30 901820"
+);
 
 /// The body of `POST /store/v1/customers`. The body of `PATCH` is a merge patch of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -201,14 +203,14 @@ impl CustomerPatch {
             return Err(Rejection::at(
                 Code::InvalidValue,
                 "/email",
-                "an email address can be changed, but not removed",
+                detail!("an email address can be changed, but not removed"),
             ));
         }
         if email.is_none() && phone.is_none() {
             return Err(Rejection::at(
                 Code::InvalidValue,
                 "/email",
-                "a customer needs an email address or a phone number",
+                detail!("a customer needs an email address or a phone number"),
             ));
         }
         let may_lack_email = email.is_none();

@@ -10,10 +10,10 @@ use std::sync::{LazyLock, OnceLock};
 
 use regex_lite::Regex;
 use serde::{Deserialize, Serialize};
-use shop::Private;
 use shop::order::Personal;
 use shop::pricing::Area;
 use shop::user::Address;
+use shop::{Detail, Private, detail};
 use utoipa::ToSchema;
 
 struct Format {
@@ -41,14 +41,22 @@ impl Format {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.detail())]
 pub enum PostalCodeError {
-    #[error("expected a postal code of this country, like \"{example}\"")]
     Format { example: &'static str },
-    #[error("this postal code is not in this state or province: check both")]
     Region,
 }
 
 impl PostalCodeError {
+    pub fn detail(&self) -> Detail {
+        match self {
+            Self::Format { example } => {
+                detail!("expected a postal code of this country, like \"{example}\"", example)
+            }
+            Self::Region => detail!("this postal code is not in this state or province: check both").into(),
+        }
+    }
+
     /// Returns what is wrong with an address's postal code. It may be missing, and any code passes where no format is known.
     pub fn of(address: &Address) -> Option<Self> {
         let typed = address.postal_code.as_deref().filter(|typed| !typed.trim().is_empty())?;
@@ -86,7 +94,8 @@ pub struct AddressWarning {
     /// `postal_code_invalid` or `postal_code_region_mismatch`. More may be added.
     #[schema(example = "postal_code_invalid")]
     pub code: String,
-    pub detail: String,
+    #[schema(value_type = String)]
+    pub detail: Detail,
     /// A JSON Pointer to the field.
     #[schema(example = "/shipping_address/postal_code")]
     pub pointer: String,
@@ -101,7 +110,7 @@ impl AddressWarning {
         };
         Some(Self {
             code: code.to_owned(),
-            detail: error.to_string(),
+            detail: error.detail(),
             pointer: format!("{pointer}/postal_code"),
         })
     }

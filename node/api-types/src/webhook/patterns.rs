@@ -98,7 +98,7 @@ mod tests {
     fn read(typed: &str) -> Result<Vec<String>, String> {
         let mut checks = Checks::new();
         let patterns = read_patterns(&mut checks, &[typed.to_owned()]);
-        checks.finish().map(|()| patterns).map_err(|rejection| rejection.detail)
+        checks.finish().map(|()| patterns).map_err(|rejection| rejection.detail.into())
     }
 
     #[test]

@@ -73,7 +73,7 @@ async fn record_failure(app: &App, detail: String) -> Result<(), Problem> {
         shop::Outcome::Broker(Outcome::Job { id }) => id,
         other => return Err(unexpected(&other)),
     };
-    let finish = FinishJob { id, status: JobStatus::Failed, detail: Some(detail) };
+    let finish = FinishJob { id, status: JobStatus::Failed, detail: Some(detail.into()) };
     app.submit_as(Actor::System, request, finish, deadline).await?.result?;
     Ok(())
 }
@@ -97,9 +97,9 @@ pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
     if job.report(shared.progress(), Vec::new()).await.is_err() {
         tracing::warn!("failed to store the progress of a backup job");
     }
-    done.map(Some).map_err(|error| {
+    done.map(|text| Some(text.into())).map_err(|error| {
         tracing::error!(code = error.code(), %error, "backup job failed");
-        detail(&error)
+        detail(&error).into()
     })
 }
 

@@ -43,7 +43,7 @@ pub async fn change_products(call: &Call, changes: &ProductChanges) -> Result<Ch
             Err(problem) if problem.status().is_server_error() => return Err(problem),
             Err(problem) => {
                 result.error =
-                    Some(problem.errors().first().map_or(problem.detail(), |error| &error.detail).to_owned());
+                    Some(problem.errors().first().map_or(problem.detail(), |error| &error.detail).clone());
             }
         }
         changed.products.push(result);

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::json;
-use shop::Code;
 use shop::catalog::{self, MAX_SLUG_CHARS, Sku, Slug};
 use shop::ids::ProductId;
 use shop::inventory::queries::stock_of;
+use shop::{Code, detail};
 use shopnode_api_types::catalog::{ProductInput, generated_sku, patched_product, readable_slug};
 use shopnode_gateway::Problem;
 use storage::View;
@@ -54,7 +54,7 @@ pub fn free_names(
     title: &str,
 ) -> Result<(Slug, Vec<Sku>), Problem> {
     let wrong = |detail: &str| Problem::at(Code::InvalidValue, "/title", detail);
-    let no_letter = || wrong("enter a name with a letter or a digit");
+    let no_letter = || wrong(detail!("enter a name with a letter or a digit"));
     let whole = readable_slug(title).ok_or_else(no_letter)?;
     let start: String = whole.as_str().chars().take(MAX_SLUG_CHARS - "-99".len()).collect();
     'numbers: for number in 1..=MAX_NUMBER {
@@ -74,5 +74,5 @@ pub fn free_names(
         }
         return Ok((slug, skus));
     }
-    Err(wrong("this title has been used too often: enter a different one"))
+    Err(wrong(detail!("this title has been used too often: enter a different one")))
 }

@@ -8,7 +8,7 @@ use shop::payment::gift_card_details;
 use shop::user::{self, EraseMentions, Filter, Mention, Scope, normalize_email};
 use shop::version::ERASED_MENTIONS_SINCE;
 use shop::withdrawal::EraseWithdrawals;
-use shop::{Code, Command, Private};
+use shop::{Code, Command, Private, detail};
 use shopnode_api_types::Limit;
 use shopnode_api_types::order::OrderView;
 use shopnode_api_types::user::{
@@ -306,7 +306,9 @@ async fn erase_mentions(call: &Call, email: &str, is_upgraded: bool) -> Result<M
         // These go when they are sent, or expire.
         mentions.records.retain(|record| !matches!(record, Mention::Email(_)));
         if !mentions.records.is_empty() {
-            let detail = "a gift card or a saved view still names this person: finish the upgrade, then erase them again";
+            let detail = detail!(
+                "a gift card or a saved view still names this person: finish the upgrade, then erase them again"
+            );
             return Err(Problem::new(Code::LevelTooLow, detail));
         }
     }

@@ -19,7 +19,7 @@ use shopnode_gateway::{App, Problem};
 use shopnode_workers::backlog::Part;
 use storage::{Fault, Read, Span, Table, View};
 
-use self::rules::backups::{Backups, FailedBackup};
+use self::rules::backups::{BACKUP_AGE_MS, Backups, FailedBackup};
 use self::rules::{MAX_FAILED, Messages, NEWEST, Work};
 use crate::backlog::count_backlog;
 
@@ -83,6 +83,11 @@ fn oldest<T: Table<Key = (Timestamp, u64)>>(view: &View<'_>) -> Result<Option<Ti
     Ok(view.scan::<T>(Span::all()).next().transpose()?.map(|((at, _), _)| at))
 }
 
+/// Returns whether a backup from `shopctl backup create` is young enough to cause no finding.
+pub(crate) fn has_recent_backup(view: &View<'_>, now: Timestamp) -> Result<bool, Fault> {
+    Ok(backups(view)?.last.is_some_and(|last| now.since(last) <= BACKUP_AGE_MS))
+}
+
 fn backups(view: &View<'_>) -> Result<Backups, Fault> {
     let founded = cluster::nodes(view)?.iter().map(|(_, node)| node.joined_at).min();
     let mut backups = Backups { founded, last: None, failed: None };
@@ -96,7 +101,7 @@ fn backups(view: &View<'_>) -> Result<Backups, Fault> {
                 break;
             }
             JobStatus::Failed => {
-                let why = job.detail.unwrap_or_default();
+                let why = job.detail.unwrap_or_default().into();
                 backups.failed.get_or_insert(FailedBackup { node: job.node, at: job.finished_at, why });
             }
         }

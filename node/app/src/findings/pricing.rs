@@ -24,7 +24,7 @@ pub(super) fn finding(code: &str, cause: String, command: &str) -> FindingView {
         code: code.to_owned(),
         node: None,
         subject: None,
-        cause,
+        cause: cause.into(),
         since: None,
         command: command.to_owned(),
     }

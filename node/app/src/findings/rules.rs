@@ -3,9 +3,9 @@
 pub mod backups;
 mod payments;
 
-use shop::Timestamp;
 use shop::cluster::{Room, Standing};
 use shop::settings::Settings;
+use shop::{Detail, Timestamp};
 use shopnode_api_types::cluster::{
     ClocksView, ClusterView, FindingView, NodeRole, NodeState, NodeView, ReadModelCondition, ReadModelState,
 };
@@ -78,8 +78,20 @@ pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Times
     findings
 }
 
-pub fn finding(code: &str, node: Option<u64>, cause: String, command: impl Into<String>) -> FindingView {
-    FindingView { code: code.to_owned(), node, subject: None, cause, since: None, command: command.into() }
+pub fn finding(
+    code: &str,
+    node: Option<u64>,
+    cause: impl Into<Detail>,
+    command: impl Into<String>,
+) -> FindingView {
+    FindingView {
+        code: code.to_owned(),
+        node,
+        subject: None,
+        cause: cause.into(),
+        since: None,
+        command: command.into(),
+    }
 }
 
 /// Returns the command that shows what a node's log has about `word`.

@@ -6,11 +6,11 @@ use std::io::{self, Seek};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use shop::Code;
 use shop::job::Progress;
 use shop::settings::settings;
 use shop::user::Scope;
 use shop::version::STOREFRONT_SINCE;
+use shop::{Code, detail};
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::{
@@ -56,7 +56,7 @@ pub(super) async fn read(
     hints: Hints,
 ) -> Result<ContentFile, Problem> {
     if file.metadata().map_err(store_failed)?.len() > MAX_CONTENT_BYTES {
-        let detail = format!("the file is larger than {} MiB: split it", MAX_CONTENT_BYTES >> 20);
+        let detail = detail!("the file is larger than {most} MiB: split it", most = MAX_CONTENT_BYTES >> 20);
         return Err(Problem::new(Code::InvalidValue, detail));
     }
     let zone = call.read(|view| Ok(settings(view)?.time_zone)).await?.value;
@@ -77,7 +77,7 @@ pub(super) async fn run(
 ) -> JobResult {
     import(&job, Arc::new(file), query, kept).await.unwrap_or_else(|problem| {
         tracing::error!(code = problem.code().as_str(), "import failed");
-        Err(format!("{}: upload the file again to continue", problem.code()))
+        Err(detail!("{code}: upload the file again to continue", code = problem.code().as_str()))
     })
 }
 
@@ -93,7 +93,7 @@ async fn import(
             Progress { total: 1, done: 1, failed: file.errors.len() as u32, ..Progress::default() };
         recorder.errors(&file.errors).await?;
         job.report(progress, file.errors.clone()).await?;
-        return Ok(Err("the file cannot be read: nothing was imported".to_owned()));
+        return Ok(Err(detail!("the file cannot be read: nothing was imported").into()));
     }
     let mut progress = Progress { total: file.count() as u32, ..Progress::default() };
     let (mut summary, mut has_foreign_images) = (Summary::default(), false);
@@ -115,7 +115,7 @@ async fn import(
             if !query.dry_run
                 && let Err(rejection) = recorder.write(command).await?
             {
-                notes.fail(row, "", rejection.detail.to_string());
+                notes.fail(row, "", rejection.detail);
                 continue;
             }
             progress.created += created;
@@ -140,6 +140,6 @@ async fn import(
     }
     Ok(Ok(summary.words(
         query.dry_run,
-        Source { read_as: file.read_as.as_deref(), is_list: false, unused: &file.unused() },
+        Source { read_as: file.read_as.as_ref(), is_list: false, unused: &file.unused() },
     )))
 }

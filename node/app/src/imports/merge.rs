@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::mem::take;
 
-use shop::Rejection;
 use shop::catalog::{self, Backorder, Content, CreateCategory, Safety, Slug, Status};
 use shop::inventory::SetStock;
 use shop::money::Currency;
+use shop::{Rejection, detail};
 use shopnode_api_types::Checks;
 use shopnode_api_types::catalog::check_content;
 use shopnode_files::import::{Counted, Found, Inventory, Notes, Place, Places, StockChange, Survey};
@@ -62,8 +62,11 @@ pub fn products(
         let unpriced = found.content.variants.iter().position(|variant| variant.prices.is_empty());
         if let (Status::Published, Some(variant)) = (found.content.status, unpriced) {
             let (row, column) = found.places.of_price(variant);
-            let detail =
-                format!("{}: has no price in {currency}, so it cannot be ordered", found.content.slug);
+            let detail = detail!(
+                "{slug}: has no price in {currency}, so it cannot be ordered",
+                slug = found.content.slug,
+                currency
+            );
             merged.notes.warn(row, column, detail);
         }
         merged.uncounted.extend(uncounted(&found, known.as_ref()).map(|at| found.places.of_units(at)));

@@ -30,7 +30,7 @@ use shop::ids::JobId;
 use shop::import::CreateImport;
 use shop::job::{CreateJob, Job, JobKind, Progress};
 use shop::settings::settings;
-use shop::{Code, Command};
+use shop::{Code, Command, detail};
 use shopnode_gateway::state::spool::About;
 use shopnode_gateway::{App, Call, Problem};
 use tokio::task::spawn_blocking;
@@ -84,7 +84,7 @@ pub async fn start_import(
 pub async fn start_previewed(call: &Call, id: JobId) -> Result<StartedJob, Problem> {
     let (import, has_file) = call.read(move |view| source::find_kept(view, id)).await?.value;
     if !has_file {
-        let detail = "the shop has no file for this dry run: upload the file again";
+        let detail = detail!("the shop has no file for this dry run: upload the file again");
         return Err(Problem::new(Code::Conflict, detail));
     }
     let ImportOptions { kind, hints, keep_stock, copy_images } = ImportOptions::of(&import)?;
@@ -132,7 +132,7 @@ async fn start(
     }
     let mut file = file.into_std().await;
     if query.keep_file && file.metadata().map_err(store_failed)?.len() > MAX_KEPT_BYTES {
-        let detail = format!("the file is larger than {} MiB: split it", MAX_KEPT_BYTES >> 20);
+        let detail = detail!("the file is larger than {most} MiB: split it", most = MAX_KEPT_BYTES >> 20);
         return Err(Problem::new(Code::InvalidValue, detail));
     }
     let ImportQuery { kind, dry_run, keep_stock, copy_images, keep_file, .. } = query;
@@ -168,7 +168,9 @@ async fn start(
         let (spool, id) = (job.app.spool.clone(), job.id);
         let kept = spawn_blocking(move || spool.keep(&arriving, id, &about)).await;
         if let Err(error) = kept.map_err(io::Error::other).and_then(|kept| kept) {
-            return Err(format!("this node cannot store the file ({error}): upload it to another node"));
+            return Err(
+                format!("this node cannot store the file ({error}): upload it to another node").into()
+            );
         }
         let survey = Some(Arc::new(survey));
         run::run(job, Work { about, survey, dry_run, before: Progress::default() }).await

@@ -64,7 +64,7 @@ impl Recorder {
     pub async fn errors(&mut self, told: &[JobError]) -> Result<(), Problem> {
         if self.is_on {
             let errors = told.iter().filter(|error| error.warning().is_none());
-            let items = errors.cloned().map(Item::Error).collect();
+            let items = errors.map(|error| Item::Error(self.job.storable(error.clone()))).collect();
             self.errors = self.store(self.errors, items).await?;
         }
         Ok(())

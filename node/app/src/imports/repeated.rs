@@ -22,12 +22,12 @@ impl Repeated {
         let is_full = self.0.len() >= MAX_KINDS;
         let known = self.0.iter().position(|(first, _)| {
             first.column == warning.column
-                && (first.detail == OTHER_KINDS || are_alike(&first.detail, &warning.detail))
+                && (first.detail == OTHER_KINDS || first.detail.is_like(&warning.detail))
         });
         if let Some(at) = known {
             self.0[at].1.insert(warning.row);
         } else {
-            let detail = if is_full { OTHER_KINDS.to_owned() } else { warning.detail.clone() };
+            let detail = if is_full { OTHER_KINDS.into() } else { warning.detail.clone() };
             self.0.push((JobError { detail, ..warning.clone() }, BTreeSet::from([warning.row])));
         }
     }
@@ -44,19 +44,10 @@ impl Repeated {
                 }));
             if !ranges.is_empty() {
                 first.detail =
-                    format!("{}; similar warnings follow (rows {})", first.detail, ranges.join(", "));
+                    format!("{}; similar warnings follow (rows {})", first.detail, ranges.join(", ")).into();
             }
             warnings.push(first.into_warning());
         }
         warnings
     }
-}
-
-/// Warnings of one kind differ only in their values, so they share at least two thirds of their words.
-fn are_alike(one: &str, other: &str) -> bool {
-    fn words(detail: &str) -> BTreeSet<&str> {
-        detail.split('`').step_by(2).flat_map(str::split_whitespace).collect()
-    }
-    let (one, other) = (words(one), words(other));
-    3 * one.intersection(&other).count() >= 2 * one.len().max(other.len())
 }

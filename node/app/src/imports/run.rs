@@ -13,7 +13,7 @@ use shop::inventory::SetStock;
 use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
 use shop::rejection::At;
 use shop::version::{EXTENDED_SINCE, STOREFRONT_SINCE};
-use shop::{Code, Command, Rejection};
+use shop::{Code, Command, Detail, Rejection, detail};
 use shopnode_api_types::catalog::HasImages;
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::{Counted, Edits, Found, Inventory, Listed, Notes, Place, Places, Survey};
@@ -66,7 +66,7 @@ pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
     };
     run.all(work).await.unwrap_or_else(|problem| {
         tracing::error!(code = problem.code().as_str(), "import failed");
-        Err(format!("{}: upload the file again to continue", problem.code()))
+        Err(detail!("{code}: upload the file again to continue", code = problem.code().as_str()))
     })
 }
 
@@ -135,13 +135,14 @@ impl Run {
             self.report().await?;
             let is_unreadable = survey.errors.iter().any(|error| error.column.is_empty());
             let why = if is_unreadable {
-                "the file cannot be read: nothing was imported"
+                detail!("the file cannot be read: nothing was imported")
             } else if survey.is_from_woocommerce() {
-                "every product has an error: nothing was imported"
+                detail!("every product has an error: nothing was imported")
             } else {
-                "the file contains no products"
+                detail!("the file contains no products")
             };
-            return Ok(Err(survey.read_as().map_or(why.to_owned(), |read_as| format!("{why}; {read_as}"))));
+            let causes = [Detail::from(why)].into_iter().chain(survey.read_as().cloned());
+            return Ok(Err(Detail::list(causes).unwrap_or_default()));
         }
         if about.keep_file {
             self.recorder.keep(self.job.app.spool.open(self.job.id).map_err(unreadable)?).await?;
@@ -299,7 +300,11 @@ impl Run {
         about: &About,
     ) -> Result<Vec<Found>, Problem> {
         let is_from_woocommerce = survey.is_from_woocommerce();
-        let advice = if is_from_woocommerce { "export all columns" } else { "import the inventory export" };
+        let advice = if is_from_woocommerce {
+            detail!("export all columns")
+        } else {
+            detail!("import the inventory export")
+        };
         let (survey, currency) = (Arc::clone(survey), about.currency);
         let (mut products, version) = (products, self.job.app.health.active_version());
         let gift_cards = products.iter().filter(|found| found.content.details.is_gift_card);
@@ -322,7 +327,10 @@ impl Run {
                 notes.warn(
                     0,
                     "Categories",
-                    format!("{}: has no parent, because that requires active version 9", category.slug),
+                    detail!(
+                        "{slug}: has no parent, because that requires active version 9",
+                        slug = category.slug
+                    ),
                 );
             }
         }
@@ -352,8 +360,10 @@ impl Run {
         }
         // A whole file may lack quantities, so one warning stands for all.
         if let Some((row, column)) = uncounted.first().filter(|_| self.summary.uncounted == 0) {
-            let detail =
-                format!("new variants without a quantity, like this one, are out of stock: {advice}");
+            let detail = detail!(
+                "new variants without a quantity, like this one, are out of stock: {advice}",
+                advice = Detail::from(advice)
+            );
             notes.warn(*row, if is_from_woocommerce { "Stock" } else { column }, detail);
         }
         self.summary.uncounted += uncounted.len();
@@ -510,18 +520,26 @@ fn taken_skus(
     view: &View<'_>,
     content: &Content,
     may_have: impl Fn(ProductId) -> bool,
-) -> Result<Vec<(usize, String)>, storage::Fault> {
+) -> Result<Vec<(usize, Detail)>, storage::Fault> {
     let mut taken = Vec::new();
     for (variant, VariantContent { sku, .. }) in content.variants.iter().enumerate() {
         if let Some(record) = catalog::sku(view, sku)?
             && !may_have(record.product)
         {
-            taken.push((variant, format!("SKU {sku} is a variant of product {}", record.product)));
+            taken.push((
+                variant,
+                detail!(
+                    "SKU {sku} is a variant of product {product}",
+                    sku,
+                    product = record.product.to_string()
+                ),
+            ));
         }
     }
     Ok(taken)
 }
 
-fn error(what: &impl Display, (row, column): (u32, &str), detail: &str) -> JobError {
-    JobError { row, column: column.to_owned(), detail: format!("{what}: {detail}") }
+fn error(what: &impl Display, (row, column): (u32, &str), cause: &Detail) -> JobError {
+    let detail = detail!("{subject}: {cause}", subject = what.to_string(), cause);
+    JobError { row, column: column.to_owned(), detail }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use shop::job::JobError;
+use shop::{Detail, detail};
 use shopnode_files::import::Notes;
 
 use super::repeated::Repeated;
@@ -31,7 +32,7 @@ pub struct Summary {
     /// Whether the file has data that the active version cannot store.
     pub needs_upgrade: bool,
     /// What happens to the images on other hosts.
-    pub images: Option<String>,
+    pub images: Option<Detail>,
     /// The file's locations that the shop lacks.
     unknown_locations: BTreeSet<String>,
     /// Variants whose stock differs from the file, and their units in all.
@@ -40,14 +41,14 @@ pub struct Summary {
     warnings: u32,
     later_warnings: usize,
     pub(super) repeated: Repeated,
-    /// The last words of each column's warnings.
-    endings: BTreeMap<String, BTreeSet<String>>,
+    /// The first warning of each kind, by column.
+    kinds: BTreeMap<String, Vec<Detail>>,
 }
 
 /// What the summary says about the file itself.
 #[derive(Clone, Copy)]
 pub struct Source<'a> {
-    pub read_as: Option<&'a str>,
+    pub read_as: Option<&'a Detail>,
     pub is_list: bool,
     /// The columns that the import does not read.
     pub unused: &'a [String],
@@ -71,11 +72,12 @@ impl Summary {
         reported
     }
 
-    /// Most warnings begin with a value, so the last word tells their kind.
     fn is_new_kind(&mut self, warning: &JobError) -> bool {
-        let endings = self.endings.entry(warning.column.clone()).or_default();
-        let ending = warning.detail.rsplit(' ').next().unwrap_or_default();
-        endings.len() < MAX_KINDS_PER_COLUMN && endings.insert(ending.to_owned())
+        let kinds = self.kinds.entry(warning.column.clone()).or_default();
+        let is_new =
+            kinds.len() < MAX_KINDS_PER_COLUMN && !kinds.iter().any(|kind| kind.is_like(&warning.detail));
+        kinds.extend(is_new.then(|| warning.detail.clone()));
+        is_new
     }
 
     pub fn add_unknown_locations(&mut self, names: BTreeSet<String>) {
@@ -92,53 +94,67 @@ impl Summary {
     }
 
     /// Returns the summary as text.
-    pub fn words(&self, dry_run: bool, source: Source<'_>) -> Option<String> {
-        let mut words: Vec<String> = source.read_as.map(str::to_owned).into_iter().collect();
-        let some =
-            |count: u64, one: &str, many: &str| format!("{count} {}", if count == 1 { one } else { many });
-        if self.refused > 0 {
-            let (one, many) =
-                if source.is_list { ("row is", "rows are") } else { ("product is", "products are") };
-            words.push(format!("{} skipped", some(self.refused.into(), one, many)));
-        }
-        if self.gone > 0 {
-            let done = match (dry_run, self.gone) {
-                (true, _) => "would be removed",
-                (false, 1) => "was removed",
-                (false, _) => "were removed",
-            };
-            words.push(format!("{} not in the file {done}", some(self.gone.into(), "variant", "variants")));
-        }
-        if self.counted > 0 {
-            let done = if dry_run { "would be set" } else { "was set" };
-            let variants = some(self.counted.into(), "variant", "variants");
-            words.push(format!("the stock of {variants} {done}, {} units in total", self.units));
-        }
-        if self.outdated > 0 {
-            let variants = some(self.outdated.into(), "variant", "variants");
-            words.push(format!("the stock of {variants} has changed since the export and is kept"));
-        }
-        if self.uncounted > 0 {
-            words.push(format!(
-                "{} no stock",
-                some(self.uncounted as u64, "new variant has", "new variants have")
-            ));
-        }
+    pub fn words(&self, dry_run: bool, source: Source<'_>) -> Option<Detail> {
+        let mut words: Vec<Detail> = Vec::from_iter(source.read_as.cloned());
+        words.extend(match (self.refused, source.is_list) {
+            (0, _) => None,
+            (1, true) => Some(Detail::from(detail!("1 row is skipped"))),
+            (1, false) => Some(Detail::from(detail!("1 product is skipped"))),
+            (count, true) => Some(detail!("{count} rows are skipped", count)),
+            (count, false) => Some(detail!("{count} products are skipped", count)),
+        });
+        words.extend(match (self.gone, dry_run) {
+            (0, _) => None,
+            (1, true) => Some(Detail::from(detail!("1 variant not in the file would be removed"))),
+            (1, false) => Some(Detail::from(detail!("1 variant not in the file was removed"))),
+            (count, true) => Some(detail!("{count} variants not in the file would be removed", count)),
+            (count, false) => Some(detail!("{count} variants not in the file were removed", count)),
+        });
+        let units = self.units;
+        words.extend(match (self.counted, dry_run) {
+            (0, _) => None,
+            (1, true) => Some(detail!("the stock of 1 variant would be set, {units} units in total", units)),
+            (1, false) => Some(detail!("the stock of 1 variant was set, {units} units in total", units)),
+            (count, true) => Some(detail!(
+                "the stock of {count} variants would be set, {units} units in total",
+                count,
+                units
+            )),
+            (count, false) => {
+                Some(detail!("the stock of {count} variants was set, {units} units in total", count, units))
+            }
+        });
+        words.extend(match self.outdated {
+            0 => None,
+            1 => {
+                Some(Detail::from(detail!("the stock of 1 variant has changed since the export and is kept")))
+            }
+            count => {
+                Some(detail!("the stock of {count} variants has changed since the export and is kept", count))
+            }
+        });
+        words.extend(match self.uncounted {
+            0 => None,
+            1 => Some(Detail::from(detail!("1 new variant has no stock"))),
+            count => Some(detail!("{count} new variants have no stock", count)),
+        });
         if !self.unknown_locations.is_empty() {
             let names = list(self.unknown_locations.iter());
-            words.push(format!("unknown locations count towards the default location: {names}"));
+            words.push(detail!("unknown locations count towards the default location: {names}", names));
         }
         words.extend(self.images.clone());
         if self.needs_upgrade {
-            words.push("variant images, unit prices, swatches and safety data are skipped until the upgrade is finished".to_owned());
+            words.push("variant images, unit prices, swatches and safety data are skipped until the upgrade is finished".into());
         }
-        if self.warnings > 0 {
-            words.push(some(self.warnings.into(), "warning", "warnings"));
-        }
+        words.extend(match self.warnings {
+            0 => None,
+            1 => Some(Detail::from(detail!("1 warning"))),
+            count => Some(detail!("{count} warnings", count)),
+        });
         if !source.unused.is_empty() {
-            words.push(format!("unused columns: {}", list(source.unused.iter())));
+            words.push(detail!("unused columns: {columns}", columns = list(source.unused.iter())));
         }
-        (!words.is_empty()).then(|| words.join("; "))
+        Detail::list(words)
     }
 }
 

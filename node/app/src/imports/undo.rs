@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use shop::ids::JobId;
 use shop::import::{CreateImport, Item, Part, UndoStep, queries};
 use shop::job::{CreateJob, JobError, JobKind, MAX_JOB_ERRORS, Progress};
-use shop::{Code, Halt};
+use shop::{Code, Detail, Halt, detail};
 use shopnode_api_types::change::{RecordChange, undo_written};
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::ImportOptions;
@@ -45,7 +45,7 @@ pub async fn undo_import(call: &Call, id: JobId) -> Result<StartedJob, Problem> 
     start_job(call, place, call.no_body(), command, move |job| async move {
         undo(&job, id, refuses_stock).await.unwrap_or_else(|problem| {
             tracing::error!(code = problem.code().as_str(), "undoing an import failed");
-            Err(format!("{}: undo the import again to continue", problem.code()))
+            Err(detail!("{code}: undo the import again to continue", code = problem.code().as_str()))
         })
     })
     .await
@@ -84,7 +84,7 @@ enum Restored {
     /// The record is as it was before the import.
     Needless,
     /// With the record's name and the reason.
-    Skipped(String),
+    Skipped(Detail),
 }
 
 async fn restore(job: &RunningJob, id: JobId, number: u32) -> Result<Restored, Problem> {
@@ -117,7 +117,7 @@ async fn restore(job: &RunningJob, id: JobId, number: u32) -> Result<Restored, P
             Err(Halt::Rejected(rejection)) => rejection,
             Err(Halt::Fault(fault)) => return Err(fault.into()),
         };
-        return Ok(Restored::Skipped(format!("\"{name}\": {}", rejection.detail)));
+        return Ok(Restored::Skipped(detail!("\"{name}\": {cause}", name, cause = rejection.detail)));
     }
 }
 

@@ -10,12 +10,12 @@ use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{self, Invoice, IssueInvoice, queries};
 use shop::order::ResendInvoice;
 use shop::user::Scope;
-use shop::{Code, Outcome};
+use shop::{Code, Outcome, detail};
 use shopnode_api_types::invoice::{InvoiceView, IssueInvoiceInput};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, unexpected};
 use storage::{Fault, View};
 
-use self::files::render;
+use self::files::{document, render};
 use crate::names::Nameable;
 use crate::orders::{caller, order_not_found};
 
@@ -49,9 +49,11 @@ async fn checked(
     if documents.is_empty() {
         return Ok(ReadResult { value: Vec::new(), index });
     }
-    let view = |(id, invoice): (InvoiceId, Invoice)| {
-        let missing = shopnode_documents::missing_characters(&invoice).into_iter().map(String::from);
-        InvoiceView { missing_characters: Some(missing.collect()), ..InvoiceView::of(id, &invoice) }
+    let with_texts = |(id, invoice)| Ok((id, document(&call.app, invoice)?));
+    let documents = documents.into_iter().map(with_texts).collect::<Result<Vec<_>, Problem>>()?;
+    let view = |(id, document): (InvoiceId, shopnode_documents::Document)| {
+        let missing = shopnode_documents::missing_characters(&document).into_iter().map(String::from);
+        InvoiceView { missing_characters: Some(missing.collect()), ..InvoiceView::of(id, &document.invoice) }
     };
     Ok(ReadResult { value: render(call, move || documents.into_iter().map(view).collect()).await?, index })
 }
@@ -135,7 +137,7 @@ pub async fn resend_invoice(
     if call.read_records(|view| Ok(call.app.mailer(view)?)).await?.value.is_none() {
         return Err(Problem::new(
             Code::Conflict,
-            "the shop has no mail server: set one in the email settings",
+            detail!("the shop has no mail server: set one in the email settings"),
         ));
     }
     call.execute(ResendInvoice { invoice }, fingerprint).await

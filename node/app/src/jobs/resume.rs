@@ -105,7 +105,7 @@ fn advice(kind: JobKind) -> &'static str {
 }
 
 pub(super) async fn end(app: &App, id: JobId, advice: &str) -> Result<(), Problem> {
-    let command = FinishJob { id, status: JobStatus::Failed, detail: Some(advice.to_owned()) };
+    let command = FinishJob { id, status: JobStatus::Failed, detail: Some(advice.into()) };
     let request = app.fresh_request()?;
     app.submit_as(Actor::System, request, command, Instant::now() + SUBMIT_WITHIN).await?;
     Ok(())

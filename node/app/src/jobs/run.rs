@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use shop::broker::Outcome;
 use shop::ids::{JobId, RequestId};
 use shop::job::{FinishJob, JobError, JobStatus, Progress, ReportJob};
-use shop::{Actor, Code, Command, Rejection};
+use shop::version::ERROR_ARGUMENTS_SINCE;
+use shop::{Actor, Code, Command, Detail, Rejection};
 use shopnode_gateway::{App, Call, CommandResult, Problem, unexpected};
 use shopnode_telemetry::{adopt, mark_failed};
 use tokio::sync::OwnedSemaphorePermit;
@@ -17,7 +18,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 const SUBMIT_WITHIN: Duration = Duration::from_secs(5);
 
 /// The result of a job with the text of its `detail`: completed, or failed.
-pub type JobResult = Result<Option<String>, String>;
+pub type JobResult = Result<Option<Detail>, Detail>;
 
 /// Creates the job that `command` describes and runs its work in the background. A repeated request gets the job of the
 /// first attempt.
@@ -77,10 +78,14 @@ impl RunningJob {
         adopt(&span, None);
         let task = async move {
             let _place = place;
-            let (status, detail) = match work.await.inspect_err(|_| mark_failed(&tracing::Span::current())) {
-                Ok(detail) => (JobStatus::Completed, detail),
-                Err(detail) => (JobStatus::Failed, Some(detail)),
-            };
+            let (status, mut detail) =
+                match work.await.inspect_err(|_| mark_failed(&tracing::Span::current())) {
+                    Ok(detail) => (JobStatus::Completed, detail),
+                    Err(detail) => (JobStatus::Failed, Some(detail)),
+                };
+            if !self.keeps_arguments() {
+                detail.iter_mut().for_each(Detail::drop_arguments);
+            }
             if matches!(self.submit(FinishJob { id: self.id, status, detail }).await, Ok(Ok(_))) {
                 self.app.spool.remove(self.id);
             } else {
@@ -95,8 +100,23 @@ impl RunningJob {
     /// # Errors
     /// As [`RunningJob::submit`], and when the job does not exist or has ended.
     pub async fn report(&self, progress: Progress, errors: Vec<JobError>) -> Result<(), Problem> {
+        let errors = errors.into_iter().map(|error| self.storable(error)).collect();
         let command = ReportJob { id: self.id, progress, errors };
         self.submit(command).await?.map(drop).map_err(Problem::from)
+    }
+
+    /// Returns an error as a command may carry it.
+    pub fn storable(&self, mut error: JobError) -> JobError {
+        if self.keeps_arguments() {
+            error.detail.drop_arguments_if_long();
+        } else {
+            error.detail.drop_arguments();
+        }
+        error
+    }
+
+    fn keeps_arguments(&self) -> bool {
+        self.app.health.active_version() >= ERROR_ARGUMENTS_SINCE
     }
 
     /// Reports the progress once, without retries: the next report contains it too.

@@ -1,9 +1,9 @@
 //! Reduces a price, corrects the tax, or writes off what is unpaid.
 
-use shop::Code;
 use shop::ids::OrderId;
 use shop::order::{AdjustOrder, queries};
 use shop::payment::{LimitedCommand, final_refunds};
+use shop::{Code, detail};
 use shopnode_api_types::order::{OrderAdjustmentInput, OrderAdjustmentPreview};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
 use shopnode_integrations::tax::Purpose;
@@ -59,13 +59,13 @@ async fn command(
     let (currency, vat_id, rules) = found.await?.value;
     let Some(vat_id) = vat_id else { return Ok(input.command(id, currency, None)?) };
     let unfit = || {
-        let detail = "the shop and the VAT ID must be from different EU member states";
+        let detail = detail!("the shop and the VAT ID must be from different EU member states");
         Problem::at(Code::InvalidValue, "/vat_id", detail)
     };
     let table = rules.tax.as_ref().ok_or_else(unfit)?;
     let check = Box::pin(check_vat_id(call, table, &vat_id, purpose)).await.ok_or_else(unfit)?;
     if !call.app.tax.has_vies() {
-        let detail = "VIES is not set up: set tax.vies_url in the configuration to check VAT IDs";
+        let detail = detail!("VIES is not set up: set tax.vies_url in the configuration to check VAT IDs");
         return Err(Problem::at(Code::InvalidValue, "/vat_id", detail));
     }
     Ok(input.command(id, currency, Some((vat_id, check)))?)

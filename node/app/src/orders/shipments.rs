@@ -33,7 +33,7 @@ pub async fn ship_orders(
         for (shipment, result) in some.iter().zip(join_all(sent).await) {
             let error = result.err().map(|problem| ShipmentError {
                 code: problem.code().as_str().to_owned(),
-                detail: problem.detail().to_owned(),
+                detail: problem.detail().clone(),
             });
             results.push(ShipmentResult { order: shipment.order.to_string(), error });
         }

@@ -10,18 +10,16 @@ use shop::payment::{
 use shop::private::Private;
 use shop::returns::NewGiftCard;
 use shop::settings::settings;
-use shop::storefront::storefront;
 use shop::version::GIFT_CARD_LIMIT_SINCE;
-use shop::{Code, Command, Money, Outcome, Timestamp};
+use shop::{Code, Command, Money, Outcome, Timestamp, detail};
 use shopnode_api_types::IfMatch;
 use shopnode_api_types::payment::gift_card::{
     GiftCardInput, GiftCardView, GiftDetailsInput, GiftEmailInput, GiftResendInput, RenewalInput, code_of,
 };
 use shopnode_api_types::settings::time_zone;
 use shopnode_auth::{AccountMail, Message};
-use shopnode_base::language::Language;
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, unexpected};
-use shopnode_theme::format;
+use shopnode_languages::{texts_for, texts_of};
 
 use crate::request::{derived_secret, encryption_failed};
 
@@ -93,19 +91,19 @@ pub async fn resend_card(
         Ok((
             card.balance,
             purchase,
-            queries::get(view, purchase.order)?,
-            storefront(view)?.settings.languages,
+            queries::get(view, purchase.order)?
+                .map(|order| texts_of(view, &order).map(|texts| (order, texts)))
+                .transpose()?,
         ))
     });
-    let (balance, purchase, order, languages) = seen.await?.value;
+    let (balance, purchase, order) = seen.await?.value;
     if !call.app.sends_email() {
-        return Err(Problem::new(Code::Conflict, "the shop cannot send email: set that up first"));
+        return Err(Problem::new(Code::Conflict, detail!("the shop cannot send email: set that up first")));
     }
     let (shown, code) = new_code(call, fingerprint, purchase.is_test)?;
-    let mail = order.and_then(|order| {
-        let (to, balance) =
-            (to.as_ref().map(|to| to.reveal().as_str()), |language| format::money(balance, language));
-        AccountMail::of_bought_card((&order, purchase.line), to, &languages, shown.reveal(), balance)
+    let mail = order.and_then(|(order, texts)| {
+        let (to, balance) = (to.as_ref().map(|to| to.reveal().as_str()), texts.money(balance));
+        AccountMail::of_bought_card((&order, purchase.line), to, texts.language, shown.reveal(), balance)
     });
     let erased =
         || Problem::new(Code::Conflict, "the order's personal data is erased: renew the gift card instead");
@@ -150,16 +148,14 @@ pub(crate) async fn card_for_refund(
 ) -> Result<NewGiftCard, Problem> {
     let Some(buyer) = order.personal.as_ref().map(Private::reveal).filter(|_| call.app.customers_sign_in())
     else {
-        let detail = "the gift card cannot be emailed: refund to the original payment";
+        let detail = detail!("the gift card cannot be emailed: refund to the original payment");
         return Err(Problem::at(Code::InvalidValue, "/refund/to", detail));
     };
     let active_version = call.app.health.active_version();
     let is_separate =
         call.read_records(|view| Ok(payment::test_money::is_separate(view, active_version)?)).await?.value;
     let (shown, code) = new_code(call, fingerprint, is_separate && order.is_test())?;
-    let is_german = |tag: &String| Language::accepted(tag) == Language::German;
-    let language =
-        buyer.details.language.as_ref().map(|tag| if is_german(tag) { "de" } else { "en" }.to_owned());
+    let language = buyer.details.language.clone();
     let email = GiftEmailInput { to: Private(buyer.email.clone()), message: None, language };
     let mail = sealed_email(call, Some(email), &shown, amount, None).await?;
     Ok(NewGiftCard { code, amount: amount.amount, mail })
@@ -201,18 +197,16 @@ async fn sealed_email(
         let detail = "the shop cannot send email: set that up first, or pass the code on yourself";
         return Err(Problem::at(Code::InvalidValue, "/email/to", detail));
     }
-    let seen =
-        call.read_records(|view| Ok((settings(view)?.time_zone, storefront(view)?.settings.languages)));
-    let (zone, languages) = seen.await?.value;
-    let language =
-        Language::accepted(email.language.as_ref().or(languages.first()).map_or("", String::as_str));
+    let tag = email.language.as_deref();
+    let seen = call.read_records(|view| Ok((settings(view)?.time_zone, texts_for(view, tag)?)));
+    let (zone, texts) = seen.await?.value;
     let last_day = |end: Timestamp| {
         let last = jiff::Timestamp::from_millisecond(end.millis().cast_signed().saturating_sub(1)).ok()?;
-        Some(format::date(&time_zone(zone.as_deref()).to_datetime(last).to_string(), language))
+        Some(texts.date(&time_zone(zone.as_deref()).to_datetime(last).to_string()))
     };
     let message = Message::GiftCard {
         code: code.reveal().clone(),
-        balance: format::money(balance, language),
+        balance: texts.money(balance),
         last_day: expires_at.and_then(last_day),
         message,
         recipient: None,
@@ -221,7 +215,7 @@ async fn sealed_email(
     call.app
         .keys
         .account_mails
-        .seal(&AccountMail { to, language, message })
+        .seal(&AccountMail { to, language: texts.language, message })
         .map(Some)
         .map_err(encryption_failed)
 }

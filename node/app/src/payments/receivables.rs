@@ -1,11 +1,11 @@
 //! Money that buyers pay outside the shop.
 
-use shop::Code;
 use shop::ids::OrderId;
 use shop::order::{SendReminder, queries as orders};
 use shop::payment::{LimitedCommand, MarkPaid, receivable};
 use shop::settings::settings;
 use shop::version::RECEIVABLES_SINCE;
+use shop::{Code, detail};
 use shopnode_api_types::order::MarkPaidInput;
 use shopnode_api_types::payment::OverdueView;
 use shopnode_api_types::settings::time_zone;
@@ -41,7 +41,7 @@ pub async fn record_payment(
         command.received_at = None;
     }
     if command.received_at.is_some_and(|at| ordered_at.since(at) > MAX_ADVANCE_MILLIS) {
-        let detail = "the date is more than 90 days before the order: check the year";
+        let detail = detail!("the date is more than 90 days before the order: check the year");
         return Err(Problem::at(Code::InvalidValue, "/received_on", detail));
     }
     if command.amount.is_some() {
@@ -76,7 +76,7 @@ pub async fn send_reminder(
 ) -> Result<CommandResult, Problem> {
     if !call.app.sends_email() {
         call.read_records(|view| orders::get(view, order)?.ok_or_else(order_not_found)).await?;
-        return Err(Problem::new(Code::Conflict, "the shop cannot send email: set that up first"));
+        return Err(Problem::new(Code::Conflict, detail!("the shop cannot send email: set that up first")));
     }
     call.execute(SendReminder { order }, fingerprint).await
 }

@@ -1,8 +1,8 @@
 //! Changes the sender and the texts of emails, previews an email, and sends a test email.
 
 use serde_json::Value;
-use shop::Code;
 use shop::email::{UpdateEmailSettings, email_settings};
+use shop::{Code, detail};
 use shopnode_api_types::Checks;
 use shopnode_api_types::email_settings::{
     EmailPreview, EmailSettingsView, SampleEmail, TestEmailInput, TestEmailResult, patch_email_settings,
@@ -38,7 +38,11 @@ pub async fn update_email_settings(
         [("/sender/address", &settings.sender.address), ("/sender/reply_to", &settings.sender.reply_to)];
     for (pointer, address) in sender {
         if address.as_deref().is_some_and(|address| !shopnode_integrations::email::is_address(address)) {
-            return Err(Problem::at(Code::InvalidValue, pointer, "mail servers do not accept this address"));
+            return Err(Problem::at(
+                Code::InvalidValue,
+                pointer,
+                detail!("mail servers do not accept this address"),
+            ));
         }
     }
     let done = call.execute(UpdateEmailSettings { if_revision, settings }, fingerprint).await?;
@@ -101,21 +105,25 @@ pub async fn send_test_email(call: &Call, mut input: TestEmailInput) -> Result<T
 fn advice(code: &str) -> &'static str {
     match code {
         "mail_connection" | "mail_timeout" => {
-            "the mail server cannot be reached: check its name, port and encryption"
+            detail!("the mail server cannot be reached: check its name, port and encryption")
         }
         "mail_host_not_allowed" => {
-            "the node may not connect to this server: the operator can allow it with outbound.enabled and outbound.allowed_networks"
+            detail!(
+                "the node may not connect to this server: the operator can allow it with outbound.enabled and outbound.allowed_networks"
+            )
         }
         "mail_tls" | "mail_server_lacks_extension" => {
-            "the mail server does not offer this encryption or sign-in, or its certificate is not trusted"
+            detail!(
+                "the mail server does not offer this encryption or sign-in, or its certificate is not trusted"
+            )
         }
-        "mail_authentication" => "the mail server rejects the user name or the password",
+        "mail_authentication" => detail!("the mail server rejects the user name or the password"),
         "mail_sender_refused" => {
-            "the mail server does not let you send from this address, or to this recipient"
+            detail!("the mail server does not let you send from this address, or to this recipient")
         }
-        "mail_refused" => "the mail server rejects the recipient or the email",
-        "mail_deferred" => "the mail server asks to try again later",
-        "mail_unanswered" => "the mail server did not confirm the email, which may still arrive",
-        _ => "the mail server does not accept the email",
+        "mail_refused" => detail!("the mail server rejects the recipient or the email"),
+        "mail_deferred" => detail!("the mail server asks to try again later"),
+        "mail_unanswered" => detail!("the mail server did not confirm the email, which may still arrive"),
+        _ => detail!("the mail server does not accept the email"),
     }
 }

@@ -7,7 +7,7 @@ use shop::providers::health::{ReportStripe, StripeSignal, stripe_health};
 use shop::providers::{SetStripe, StripeConnection, StripeRecord, stripe};
 use shop::settings::{Settings, settings};
 use shop::version::STRIPE_HEALTH_SINCE;
-use shop::{Actor, Code, Currency, Money, Private};
+use shop::{Actor, Code, Currency, Detail, Money, Private, detail};
 use shopnode_api_types::providers::{StripeCheck, StripeInput, StripeView};
 use shopnode_gateway::{App, Call, CommandResult, Problem, ReadResult, expected_revision};
 use shopnode_integrations::configured;
@@ -54,7 +54,7 @@ pub async fn connect_stripe(
     let current = call.read_records(|view| Ok(stripe(view)?)).await?.value;
     let mut connection = match &input.secret_key {
         Some(key) => with_key(call, key.reveal(), current.connection).await?,
-        None => current.connection.ok_or_else(|| at_key("enter the secret key"))?,
+        None => current.connection.ok_or_else(|| at_key(detail!("enter the secret key")))?,
     };
     if let Some(secret) = &input.webhook_secret {
         connection.sealed_webhook_secret = Some(seal(call, STRIPE_WEBHOOK_SECRET, secret.reveal())?);
@@ -67,7 +67,7 @@ pub async fn connect_stripe(
         let created = stripe_webhook::create(call, &view.webhook_url).await;
         match created {
             Ok(record) => view = shown(&call.app, record),
-            Err(problem) => view.webhook_failure = Some(problem.detail().to_owned()),
+            Err(problem) => view.webhook_failure = Some(problem.detail().clone()),
         }
     }
     Ok((done, view))
@@ -85,7 +85,7 @@ async fn with_key(
     // All keys in the cluster must be of one account, because another node may repeat a call.
     if let Some(configured) = &app.connections.configured_stripe {
         if !ask(call, configured.account(), at_key).await?.0.is_same(&account) {
-            return Err(at_key("the key in the configuration file belongs to another account"));
+            return Err(at_key(detail!("the key in the configuration file belongs to another account")));
         }
     } else if let Some(node) = app.cluster.others_with_cards().await.first()
         && !app.configured_providers.sandbox
@@ -117,7 +117,7 @@ pub async fn disconnect_stripe(call: &Call) -> Result<CommandResult, Problem> {
     if calculates_tax && call.app.connections.configured_stripe.is_none() {
         return Err(Problem::new(
             Code::Conflict,
-            "Stripe calculates the shop's tax: change the tax settings first",
+            detail!("Stripe calculates the shop's tax: change the tax settings first"),
         ));
     }
     Ok(set(call, revision, None, call.no_body()).await?.0)
@@ -200,23 +200,25 @@ fn trial_amount(currency: Currency) -> Money {
 pub(super) async fn ask<T>(
     call: &Call,
     request: impl Future<Output = Result<T, CallError>>,
-    refused: fn(&str) -> Problem,
+    refused: fn(Detail) -> Problem,
 ) -> Result<T, Problem> {
     let _asked = permit(call)?;
     let cause = match tokio::time::timeout(ASK_WITHIN, request).await {
         Ok(Ok(answer)) => return Ok(answer),
         Ok(Err(error)) => match error.refusal() {
-            Some(message) => return Err(refused(&format!("Stripe refused a request: \"{message}\""))),
+            Some(message) => {
+                return Err(refused(detail!("Stripe refused a request: \"{message}\"", message)));
+            }
             None => error.code().to_owned(),
         },
         Err(_) => "timeout".to_owned(),
     };
     tracing::warn!(cause, "Stripe did not answer a request about the account");
-    Err(Problem::new(Code::ProviderUnavailable, "the shop cannot reach Stripe: try again later"))
+    Err(Problem::new(Code::ProviderUnavailable, detail!("the shop cannot reach Stripe: try again later")))
 }
 
-pub(super) fn conflict(detail: &str) -> Problem {
-    Problem::new(Code::Conflict, detail.to_owned())
+pub(super) fn conflict(detail: impl Into<Detail>) -> Problem {
+    Problem::new(Code::Conflict, detail)
 }
 
 /// Records what a request has seen of Stripe, if it is new. The request continues if that fails.
@@ -231,6 +233,6 @@ pub(crate) async fn report(call: &Call, signal: StripeSignal) {
     }
 }
 
-fn at_key(detail: &str) -> Problem {
+fn at_key(detail: impl Into<Detail>) -> Problem {
     Problem::at(Code::InvalidValue, "/secret_key", detail)
 }

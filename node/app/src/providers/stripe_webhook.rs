@@ -1,6 +1,7 @@
 //! Creates the shop's webhook endpoint at Stripe.
 
 use secrecy::ExposeSecret;
+use shop::detail;
 use shop::providers::{SetStripe, StripeRecord, stripe};
 use shopnode_gateway::{Call, Problem};
 use shopnode_integrations::connections::STRIPE_WEBHOOK_SECRET;
@@ -16,10 +17,12 @@ pub(super) async fn create(call: &Call, url: &str) -> Result<StripeRecord, Probl
     let connection = record.connection.clone().filter(|stored| stored.sealed_webhook_secret.is_none());
     let Some(mut connection) = connection else { return Ok(record) };
     let connections = &call.app.connections;
-    let client = connections.stripe(connection.clone()).map_err(|error| conflict(&format!("{error:#}")))?;
+    let client = connections.stripe(connection.clone()).map_err(|error| conflict(format!("{error:#}")))?;
     let earlier = ask(call, client.endpoints(url), conflict).await?;
     if earlier.iter().any(|endpoint| !endpoint.is_own()) {
-        return Err(conflict("Stripe already has a webhook for this address: enter its signing secret"));
+        return Err(conflict(detail!(
+            "Stripe already has a webhook for this address: enter its signing secret"
+        )));
     }
     let (id, secret) = ask(call, client.create_endpoint(url), conflict).await?;
     let sealed = seal(call, STRIPE_WEBHOOK_SECRET, secret.expose_secret())?;

@@ -105,7 +105,7 @@ impl JoinServer {
         match reply.result {
             Ok(Outcome::Cluster(cluster::Outcome::Node { id })) => self.enrol(id, &key).map(Answer::Enrolled),
             Ok(other) => anyhow::bail!("unexpected outcome: {other:?}"),
-            Err(Rejection { code, detail, .. }) => Ok(refused(code.as_str(), detail)),
+            Err(Rejection { code, detail, .. }) => Ok(refused(code.as_str(), detail.into())),
         }
     }
 

@@ -1,11 +1,13 @@
 //! Content pages and policies, with their translations.
 
+use std::collections::BTreeMap;
+
 use axum::response::Response;
 use serde_json::{Value, json};
-use shop::Code;
 use shop::catalog::Slug;
 use shop::storefront::{POLICIES, PageContent, Pages};
 use shop::user::Scope;
+use shop::{Code, detail};
 use shopnode_api_types::catalog::{description_html, readable_slug};
 use shopnode_api_types::storefront::ContentQuery;
 use shopnode_api_types::{Limit, from_value};
@@ -66,7 +68,9 @@ pub async fn show(page: Page, PathId(slug): PathId<Slug>) -> Result<Screen, Prob
 
 async fn screen(page: &Page, content: Value) -> Result<Screen, Problem> {
     let languages = read_storefront(&page.call).await?.settings.languages;
-    Ok(page.show("content/page.html", content).and(json!({"languages": languages, "policies": POLICIES})))
+    let texts = page.shop_texts()?;
+    let policies = BTreeMap::from_iter(POLICIES.map(|slug| (slug, texts.get("policy", slug))));
+    Ok(page.show("content/page.html", content).and(json!({"languages": languages, "policies": policies})))
 }
 
 pub async fn create(page: Page, form: Form) -> Response {
@@ -75,7 +79,8 @@ pub async fn create(page: Page, form: Form) -> Response {
         let text = Some(form.text("_slug")).filter(|typed| !typed.is_empty()).unwrap_or(&content.title);
         let field = if text.is_empty() { "/title" } else { "/_slug" };
         let slug = if form.text("_slug").is_empty() { readable_slug(text) } else { Slug::derive(text) };
-        let slug = slug.ok_or_else(|| Problem::at(Code::InvalidValue, field, "enter letters or digits"))?;
+        let slug =
+            slug.ok_or_else(|| Problem::at(Code::InvalidValue, field, detail!("enter letters or digits")))?;
         match put_page(&form.call, slug.clone(), content, None, form.fingerprint).await {
             Err(problem)
                 if matches!(problem.code(), Code::PreconditionRequired | Code::PreconditionFailed) =>
@@ -83,7 +88,7 @@ pub async fn create(page: Page, form: Form) -> Response {
                 Err(Problem::at(
                     Code::AlreadyExists,
                     "/_slug",
-                    "another page has this address: choose a different one",
+                    detail!("another page has this address: choose a different one"),
                 ))
             }
             other => other.map(|_| done(path(&slug), "saved")),

@@ -2,9 +2,9 @@
 
 use axum::response::Response;
 use serde_json::json;
-use shop::Code;
 use shop::storefront::redirect;
 use shop::user::Scope;
+use shop::{Code, detail};
 use shopnode_api_types::storefront::{RedirectsPatch, RedirectsQuery, read_redirect};
 use shopnode_api_types::{Limit, member};
 use shopnode_app::storefront::update_redirects;
@@ -34,7 +34,7 @@ pub async fn add(page: Page, form: Form) -> Response {
             return Err(Problem::at(
                 Code::AlreadyExists,
                 "/from",
-                "this path has a redirect: change it in the list",
+                detail!("this path has a redirect: change it in the list"),
             ));
         }
         let patch = RedirectsPatch([(from.to_owned(), Some(to.to_owned()))].into());
@@ -56,7 +56,7 @@ pub async fn save(page: Page, form: Form) -> Response {
                 patch.0.insert(path, None);
                 continue;
             }
-            let empty = || Problem::at(Code::InvalidValue, format!("/{name}"), "fill in this field");
+            let empty = || Problem::at(Code::InvalidValue, format!("/{name}"), detail!("fill in this field"));
             let to = change.after.as_str().ok_or_else(empty)?;
             // Redirects have no revision.
             let stored = form.call.app.read_now(|view| Ok(redirect(view, &path)?))?.value;

@@ -5,7 +5,7 @@ use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE};
 use serde_json::{Value, json};
 use shop::ids::CustomerId;
 use shop::user::{Scope, normalize_email};
-use shop::{Code, Private};
+use shop::{Code, Private, detail};
 use shopnode_api_types::user::{CustomersQuery, PrivacyRequest};
 use shopnode_app::customer::erase_customer;
 use shopnode_app::customer::privacy::{erase_person, export_person, export_without_email, overview};
@@ -83,7 +83,7 @@ pub async fn erase(page: Page, form: Form) -> Response {
         // The box names the address whose records the page showed.
         let email = normalize_email(form.text("email")).ok().filter(|email| email == form.text("confirmed"));
         let unconfirmed =
-            || Problem::new(Code::InvalidValue, "confirm that this address's data should be erased");
+            || Problem::new(Code::InvalidValue, detail!("confirm that this address's data should be erased"));
         let erasure =
             erase_person(&form.call, PrivacyRequest { email: Private(email.ok_or_else(unconfirmed)?) })
                 .await?;

@@ -15,7 +15,7 @@ use shopnode_app::lists::list_products;
 use shopnode_gateway::Problem;
 use storage::{Read, Span};
 
-use crate::kit::{Form, Page};
+use crate::kit::{Form, Page, keyed};
 
 const SELECTIONS: [&str; 3] = ["products", "get_products", "excluded"];
 const MAX_COLLECTIONS: usize = 1_000;
@@ -115,7 +115,7 @@ async fn variants(
                 skus.sort_by_key(|sku| !sku.as_str().eq_ignore_ascii_case(words));
                 skus.truncate(MAX_FOUND_VARIANTS);
             }
-            Err(refused) => problem = Some(refused.detail().to_owned()),
+            Err(refused) => problem = Some(keyed(refused.detail())),
         }
     }
     let is_in_vain = !words.is_empty() && skus.is_empty();

@@ -2,11 +2,11 @@
 
 use axum::response::Response;
 use serde_json::{Value, json};
-use shop::Code;
 use shop::catalog::Slug;
 use shop::pricing::promotion::uses::{self, Uses};
 use shop::pricing::promotion::{Promotion, PromotionKind, Promotions};
 use shop::user::Scope;
+use shop::{Code, detail};
 use shopnode_api_types::pricing::{
     CodesInput, KIND_FIELDS, PromotionView, PromotionsQuery, SimulationInput, fields_of, put_promotion,
 };
@@ -19,7 +19,7 @@ use storage::Read;
 
 use super::{choices, sales};
 use crate::history;
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, keyed};
 
 const ROWS: u16 = 50;
 /// The most discounts with the same title.
@@ -78,7 +78,7 @@ async fn try_out(page: &Page, form: &Form, draft: Promotion) -> Value {
     let input = SimulationInput { from, promotions: vec![draft], ..SimulationInput::default() };
     match run_simulation(&page.call, input).await {
         Ok(seen) => json!(seen.value),
-        Err(problem) => json!({"problem": problem.detail()}),
+        Err(problem) => json!({"problem": keyed(problem.detail())}),
     }
 }
 
@@ -103,7 +103,7 @@ fn read(page: &Page, form: &Form, stored: Option<&Promotion>) -> Result<Promotio
                 "tiers" => "/tiers/+0/from".to_owned(),
                 _ => format!("/{name}"),
             };
-            checks.fail(field, "fill in this field");
+            checks.fail(field, detail!("fill in this field"));
         }
     }
     checks.finish()?;
@@ -116,7 +116,11 @@ fn read(page: &Page, form: &Form, stored: Option<&Promotion>) -> Result<Promotio
     fields.insert("single_use_codes".to_owned(), (method == "single_use").into());
     let promotion: Promotion = from_value(fields.into())?;
     if promotion.from.zip(promotion.until).is_some_and(|(from, until)| until <= from) {
-        return Err(Problem::at(Code::InvalidValue, "/until", "the end must be later than the start"));
+        return Err(Problem::at(
+            Code::InvalidValue,
+            "/until",
+            detail!("the end must be later than the start"),
+        ));
     }
     Ok(put_promotion(promotion)?.promotion)
 }
@@ -145,7 +149,7 @@ async fn with_free_name(form: &Form, mut promotion: Promotion) -> Result<(Promot
 async fn store(form: &Form, promotion: Promotion, expected: IfMatch) -> Result<u64, Problem> {
     match save_promotion(&form.call, promotion, expected, form.fingerprint).await {
         Err(problem) if problem.code() == Code::AlreadyExists => {
-            Err(Problem::at(Code::AlreadyExists, "/code", "another discount has this code"))
+            Err(Problem::at(Code::AlreadyExists, "/code", detail!("another discount has this code")))
         }
         other => other.map(|saved| saved.index),
     }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use shop::ids::{CustomerId, GiftCardId};
 use shop::order::queries;
 use shop::user::{Scope, customer};
-use shop::{Code, Private, Timestamp};
+use shop::{Code, Private, Timestamp, detail};
 use shopnode_api_types::order::OrderView;
 use shopnode_api_types::payment::gift_card::{
     GiftCardView, GiftCardsQuery, GiftDetailsInput, GiftResendInput,
@@ -61,7 +61,7 @@ pub async fn chosen_customer(page: &Page, form: &Form) -> Result<Option<Customer
     }
     match resolve(&form.call, Reference::Name(email.to_owned()), Place::Field("/_customer")).await {
         Err(problem) if problem.code() == Code::InvalidValue => {
-            Err(Problem::at(Code::InvalidValue, "/_customer", "no customer has this email address"))
+            Err(Problem::at(Code::InvalidValue, "/_customer", detail!("no customer has this email address")))
         }
         other => other.map(Some),
     }

@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use jiff::civil::Date;
 use serde_json::{Value, json};
 use shop::ids::{CustomerId, GiftCardId};
-use shop::{Code, Timestamp};
+use shop::{Code, Timestamp, detail};
 use shopnode_api_types::from_value;
 use shopnode_api_types::payment::gift_card::{GiftCardInput, GiftCardView, RenewalInput};
 use shopnode_app::payments::gift_cards::{find_card, issue_card, renew_card};
@@ -47,7 +47,7 @@ fn body(page: &Page, form: &Form) -> Result<Value, Problem> {
             .and_then(|end| u64::try_from(end.timestamp().as_millisecond()).ok())
             .map(Timestamp::from_millis);
         let refused =
-            || Problem::at(Code::InvalidValue, "/_last_day", "enter a date that is not in the past");
+            || Problem::at(Code::InvalidValue, "/_last_day", detail!("enter a date that is not in the past"));
         body["expires_at"] = json!(end.filter(|end| *end > page.call.app.clock.now()).ok_or_else(refused)?);
     }
     Ok(body)
@@ -57,7 +57,7 @@ pub async fn issue(page: Page, form: Form) -> Response {
     let mut given = None;
     let issued = async {
         if form.text("amount").is_empty() {
-            return Err(Problem::at(Code::InvalidValue, "/amount", "fill in this field"));
+            return Err(Problem::at(Code::InvalidValue, "/amount", detail!("fill in this field")));
         }
         let input: GiftCardInput = from_value(body(&page, &form)?)?;
         let input = GiftCardInput { customer_id: chosen_customer(&page, &form).await?, ..input };

@@ -9,8 +9,9 @@ use shop::ids::{CustomerId, DraftId, OrderId};
 use shop::order::DraftLine;
 use shop::storefront::storefront;
 use shop::user::{BuyerDetails, Scope, normalize_email};
-use shop::{Code, Private};
+use shop::{Code, Private, detail};
 use shopnode_api_types::order::DraftInput;
+use shopnode_api_types::pricing::QuoteView;
 use shopnode_api_types::user::{CustomerView, CustomersQuery};
 use shopnode_api_types::{Limit, from_value};
 use shopnode_app::customer::buyers::find_customer;
@@ -21,7 +22,7 @@ use shopnode_gateway::{PathId, Problem};
 use shopnode_theme::format::encoded;
 
 use super::{LIST, items, placed_as};
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, keyed};
 
 const MAX_CUSTOMERS: u16 = 5;
 const SEARCHES: [&str; 2] = ["_product", "_customer"];
@@ -89,10 +90,18 @@ async fn save(page: &Page, id: Option<DraftId>, form: &Form, action: &str) -> Re
         Some(("add", sku)) => add(&mut draft, sku.parse().map_err(|_| damaged())?),
         Some(("customer", id)) => address_to(page, &mut draft, id.parse().map_err(|_| damaged())?).await?,
         _ if action == "pay" && draft.lines.is_empty() => {
-            return Err(Problem::at(Code::InvalidValue, "/_product", "add a product or a custom item first"));
+            return Err(Problem::at(
+                Code::InvalidValue,
+                "/_product",
+                detail!("add a product or a custom item first"),
+            ));
         }
         _ if action == "pay" && draft.email.is_none() => {
-            return Err(Problem::at(Code::InvalidValue, "/email", "an order needs an email address"));
+            return Err(Problem::at(
+                Code::InvalidValue,
+                "/email",
+                detail!("an order needs an email address"),
+            ));
         }
         _ => {}
     }
@@ -235,24 +244,29 @@ async fn prices(page: &Page, mut draft: DraftInput) -> Result<Value, Problem> {
         }
         None => quote.shipping_options.clone(),
     };
-    Ok(json!({"quote": quote, "methods": methods}))
+    Ok(json!({"quote": quote, "obstacles": obstacles(&quote), "methods": methods}))
 }
 
 /// A search that fails must not cost the form its input.
 fn matches(found: Result<impl serde::Serialize, Problem>) -> Value {
-    found.map_or_else(|problem| json!({"wrong": problem.detail()}), |found| json!({"found": found}))
+    found.map_or_else(|problem| json!({"wrong": keyed(problem.detail())}), |found| json!({"found": found}))
 }
 
 /// Returns why a draft has no price.
-pub fn reasons(problem: &Problem) -> Vec<String> {
+pub fn reasons(problem: &Problem) -> Vec<Value> {
     match problem.errors() {
-        [] => vec![problem.detail().to_owned()],
+        [] => vec![keyed(problem.detail())],
         errors => errors
             .iter()
             .map(|error| match error.pointer.contains("_address/") {
-                true => "the address is incomplete or has a mistake".to_owned(),
-                false => error.detail.clone(),
+                true => detail!("the address is incomplete or has a mistake").into(),
+                false => keyed(&error.detail),
             })
             .collect(),
     }
+}
+
+/// Returns why a draft with a price cannot become an order.
+pub fn obstacles(quote: &QuoteView) -> Vec<Value> {
+    quote.obstacles.iter().map(|obstacle| keyed(&obstacle.detail)).collect()
 }

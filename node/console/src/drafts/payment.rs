@@ -12,9 +12,9 @@ use shopnode_app::drafts::{
 use shopnode_app::orders::order_not_found;
 use shopnode_gateway::{PathId, Problem};
 
-use super::editor::reasons;
+use super::editor::{obstacles, reasons};
 use super::{items, placed_as};
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, keyed};
 
 pub async fn show(page: Page, PathId(id): PathId<DraftId>) -> Result<Response, Problem> {
     match placed_as(&page, id).await? {
@@ -32,6 +32,7 @@ async fn screen(page: &Page, id: DraftId) -> Result<Screen, Problem> {
     let content = json!({
         "id": id, "draft": draft.content, "revision": draft.revision, "items": items,
         "unpriced": quote.as_ref().err().map(reasons), "quote": quote.as_ref().ok(),
+        "blocked": quote.as_ref().ok().map(obstacles),
         "has_links": has_order_pages(&page.call)?, "methods": methods,
     });
     Ok(page.show("drafts/payment.html", content))
@@ -57,7 +58,7 @@ fn link_path(id: OrderId) -> String {
 pub async fn show_link(page: Page, PathId(id): PathId<OrderId>) -> Result<Screen, Problem> {
     let (link, why_not) = match find_payment_link(&page.call, id).await {
         Ok(link) => (Some(link.value), None),
-        Err(problem) if problem.code() == Code::Conflict => (None, Some(problem.detail().to_owned())),
+        Err(problem) if problem.code() == Code::Conflict => (None, Some(keyed(problem.detail()))),
         Err(problem) => return Err(problem),
     };
     let order =

@@ -6,6 +6,7 @@ mod search;
 use jiff::ToSpan;
 use serde_json::{Value, json};
 use shop::user::Scope;
+use shop::version::COUNTRY_SINCE;
 use shop::{Code, Timestamp};
 use shopnode_api_types::Limit;
 use shopnode_api_types::order::OrdersQuery;
@@ -24,11 +25,10 @@ const NEWEST_ORDERS: u16 = 5;
 const RESTORE_NOTICE_MILLIS: u64 = 7 * 86_400_000;
 
 pub fn routes(routes: Routes) -> Routes {
-    routes.get("/console", show, Policy::any_staff()).get(
-        "/console/search",
-        search::show,
-        op::SearchEverything,
-    )
+    routes
+        .get("/console", show, Policy::any_staff())
+        .post("/console", checklist::answer, op::PatchSettings)
+        .get("/console/search", search::show, op::SearchEverything)
 }
 
 async fn show(page: Page) -> Result<Screen, Problem> {
@@ -69,9 +69,10 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         .filter(|at| page.call.app.clock.now().since(*at) < RESTORE_NOTICE_MILLIS);
     let content = json!({
         "to_ship": to_ship?, "unpaid": unpaid?, "payment_problems": payment_problems?, "low_stock": low_stock?,
-        "sales": sales?, "newest": newest?, "findings": findings?, "checklist": checklist?, "sample": sample?,
+        "sales": sales?, "newest": newest?, "findings": findings?.map(crate::system::keyed_findings), "checklist": checklist?, "sample": sample?,
         "returns": returns?, "has_sandbox": page.call.app.providers().sandbox,
         "withdrawals": withdrawals?, "restored_at": restored_at,
+        "can_skip": page.call.app.health.active_version() >= COUNTRY_SINCE,
         "omits_tests": crate::reports::omits_tests(&page),
     });
     Ok(page.show("home/home.html", content))

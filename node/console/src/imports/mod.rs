@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use axum::response::Response;
-use serde_json::json;
-use shop::Code;
+use serde_json::{Value, json};
 use shop::ids::JobId;
-use shop::job::{JobStatus, job};
+use shop::job::{JobError, JobStatus, job};
+use shop::{Code, Detail, detail};
 use shopnode_api_types::Limit;
 use shopnode_api_types::job::JobsQuery;
 use shopnode_app::imports::{
@@ -18,7 +18,7 @@ use shopnode_files::import::{ImportQuery, MAX_KEPT_BYTES};
 use shopnode_gateway::{Call, Media, PathId, Problem, Routes};
 use shopnode_operations::{self as op, Operation};
 
-use crate::kit::{ConsoleRoutes, Form, Page, Screen};
+use crate::kit::{ConsoleRoutes, Form, Page, Screen, keyed, with_keyed};
 
 const LIST: &str = "/console/imports";
 const ON_A_PAGE: u16 = 50;
@@ -56,22 +56,31 @@ async fn show(page: Page, PathId(id): PathId<JobId>) -> Result<Screen, Problem> 
     let has_only_errors = progress.failed > 0 && progress.created == 0 && progress.updated == 0;
     let (shown, rows) = match (page.parameter("show"), skipping) {
         (None | Some("skipped"), Some(undo)) => {
-            ("skipped", json!(list_errors(call, undo, query).await?.value))
+            let found = list_errors(call, undo, query).await?.value;
+            ("skipped", json!({"data": errors(&found.data), "next_cursor": found.next_cursor}))
         }
-        (Some("warnings"), _) => ("warnings", json!({"data": import.job.warnings})),
+        (Some("warnings"), _) => ("warnings", json!({"data": errors(&import.job.warnings)})),
         (asked, _) if asked.map_or(has_only_errors, |asked| asked == "errors") => {
-            ("errors", json!(list_errors(call, id, query).await?.value))
+            let found = list_errors(call, id, query).await?.value;
+            ("errors", json!({"data": errors(&found.data), "next_cursor": found.next_cursor}))
         }
         _ => ("changes", json!(list_changes(call, id, query).await?.value)),
     };
-    Ok(page.show("imports/import.html", json!({"it": import, "shown": shown, "rows": rows})))
+    let summary = Vec::from_iter(import.job.detail.iter().flat_map(Detail::parts).map(keyed));
+    Ok(page
+        .show("imports/import.html", json!({"it": import, "summary": summary, "shown": shown, "rows": rows})))
+}
+
+fn errors(errors: &[JobError]) -> Vec<Value> {
+    errors.iter().map(|error| with_keyed(error, "detail", &error.detail)).collect()
 }
 
 async fn upload(page: Page, form: Form) -> Response {
     let started = async {
         let file = form.files("file").next().filter(|file| !file.bytes.is_empty());
-        let file =
-            file.ok_or_else(|| Problem::at(Code::InvalidValue, "/_file", "choose a file that is not empty"))?;
+        let file = file.ok_or_else(|| {
+            Problem::at(Code::InvalidValue, "/_file", detail!("choose a file that is not empty"))
+        })?;
         let is_preview = form.action() != "import";
         let name = Some(file.name.clone());
         let query = ImportQuery { dry_run: is_preview, keep_file: is_preview, name, ..form.read()? };

@@ -7,14 +7,16 @@ use jiff::Zoned;
 use minijinja::value::{Kwargs, Serde, Value};
 use minijinja::{Environment, Error, ErrorKind, State};
 use shop::pricing::Area;
+use shop::storefront::storefront;
 use shop::user::{Address, Scopes};
-use shop::{Currency, Money, Timestamp};
-use shopnode_base::language::Language;
-use shopnode_theme::format::{self, Escaped, encoded};
-use shopnode_theme::{address, countries};
+use shop::{Currency, Detail, Money, Timestamp};
+use shopnode_languages::{Language, Texts, known, offered};
+use shopnode_theme::address;
+use shopnode_theme::format::{Escaped, encoded};
 
 use super::form::Fields;
 use super::page::{Reader, query_text};
+use super::texts::keyed;
 
 pub(super) fn add_to(templates: &mut Environment<'static>) {
     templates.add_function("_", translate);
@@ -29,7 +31,8 @@ pub(super) fn add_to(templates: &mut Environment<'static>) {
     templates.add_function("unexplained", |state: &State| {
         let reader = reader(state)?;
         let is_lost = reader.form.is_some() && !reader.is_explained.load(Ordering::Relaxed);
-        Ok::<_, Error>(reader.problem.as_ref().filter(|_| is_lost).map(|problem| problem.detail().to_owned()))
+        let problem = reader.problem.as_ref().filter(|_| is_lost);
+        Ok::<_, Error>(Value::from(Serde(problem.map(|problem| keyed(problem.detail())))))
     });
     templates.add_function(
         "fields",
@@ -39,14 +42,19 @@ pub(super) fn add_to(templates: &mut Environment<'static>) {
         },
     );
     templates.add_function("countries", |state: &State| {
-        Ok::<_, Error>(Value::from(Serde(countries::countries(language(state)?))))
+        Ok::<_, Error>(Value::from(Serde(texts(state)?.countries())))
     });
     templates.add_function("regions", regions);
+    templates.add_function("shop_languages", |state: &State| {
+        let seen = reader(state)?.page.call.app.read_now(|view| Ok(offered(&storefront(view)?.settings)));
+        Ok::<_, Error>(Value::from(Serde(seen.map_err(|problem| invalid(problem.detail()))?.value)))
+    });
+    templates.add_filter("language", language_name);
     templates.add_filter("country", |state: &State, code: &str| {
-        Ok::<_, Error>(countries::country_name(language(state)?, code).to_owned())
+        Ok::<_, Error>(texts(state)?.country(code).to_owned())
     });
     templates.add_filter("address", |state: &State, of: Serde<Address>| {
-        Ok::<_, Error>(address::lines(&of.0, language(state)?))
+        Ok::<_, Error>(address::lines(&of.0, &*texts(state)?))
     });
     templates.add_filter("money", money);
     templates
@@ -74,11 +82,15 @@ fn language(state: &State) -> Result<Language, Error> {
     Ok(reader(state)?.page.language)
 }
 
+fn texts(state: &State) -> Result<Arc<Texts>, Error> {
+    Ok(Texts::built_in(language(state)?))
+}
+
 /// Translates a text, and replaces each `{name}` by that value. What follows `|` only tells equal English texts apart.
 fn translate(state: &State, english: &str, values: Kwargs) -> Result<Value, Error> {
     let reader = reader(state)?;
     let language = reader.page.language;
-    let german = reader.files.german.get(english).filter(|_| language == Language::German);
+    let german = reader.files.german.get(english).filter(|_| language == Language::GERMAN);
     let text = german.unwrap_or_else(|| english.split('|').next().unwrap_or_default());
     let has_markup = values.args().any(|name| values.peek::<Value>(name).is_ok_and(|value| value.is_safe()));
     let plain = |text: &str| if has_markup { Escaped(text).to_string() } else { text.to_owned() };
@@ -126,6 +138,13 @@ fn regions(country: &str) -> Value {
     Value::from(Serde(Vec::from_iter(all)))
 }
 
+/// Returns the name of a language in that language, or the tag if the shop has none.
+fn language_name(state: &State, tag: &str) -> Result<String, Error> {
+    let seen = reader(state)?.page.call.app.read_now(|view| Ok(known(view)?));
+    let mut names = seen.map_err(|problem| invalid(problem.detail()))?.value;
+    Ok(tag.parse().ok().and_then(|language| names.remove(&language)).unwrap_or_else(|| tag.to_owned()))
+}
+
 /// Writes `Money`, or minor units of a currency.
 fn money(state: &State, value: Value, currency: Option<&str>) -> Result<String, Error> {
     let parse = |code: &str| code.parse::<Currency>().map_err(invalid);
@@ -136,7 +155,7 @@ fn money(state: &State, value: Value, currency: Option<&str>) -> Result<String, 
             parse(&value.get_attr("currency")?.to_string())?,
         ),
     };
-    Ok(format::money(money, language(state)?))
+    Ok(texts(state)?.money(money))
 }
 
 fn number(value: i64, language: Language) -> String {
@@ -144,7 +163,7 @@ fn number(value: i64, language: Language) -> String {
     let mut text = String::from(if value < 0 { "\u{2212}" } else { "" });
     for (position, digit) in digits.chars().enumerate() {
         if position > 0 && (digits.len() - position).is_multiple_of(3) {
-            text.push(if language == Language::German { '.' } else { ',' });
+            text.push(if language == Language::GERMAN { '.' } else { ',' });
         }
         text.push(digit);
     }
@@ -158,7 +177,7 @@ fn figure(state: &State, value: f64) -> Result<String, Error> {
         .find(|(least, _)| value.abs() >= *least)
         .map_or(100.0, |(_, scale)| scale);
     let text = ((value * scale).round() / scale).to_string();
-    Ok(if language(state)? == Language::German { text.replace('.', ",") } else { text })
+    Ok(if language(state)? == Language::GERMAN { text.replace('.', ",") } else { text })
 }
 
 pub(super) fn in_zone(reader: &Reader, time: Timestamp) -> Zoned {
@@ -176,7 +195,7 @@ fn date(state: &State, text: &str) -> Result<String, Error> {
     let day =
         if text.contains('T') { zoned(&reader, text)?.date() } else { text.parse().map_err(invalid)? };
     Ok(day
-        .strftime(if reader.page.language == Language::German { "%d.%m.%Y" } else { "%-d %b %Y" })
+        .strftime(if reader.page.language == Language::GERMAN { "%d.%m.%Y" } else { "%-d %b %Y" })
         .to_string())
 }
 
@@ -190,17 +209,25 @@ fn time(state: &State, text: &str) -> Result<String, Error> {
         () if time.year() == today.year() => ["%-d %b, %H:%M", "%d.%m., %H:%M"],
         () => ["%-d %b %Y, %H:%M", "%d.%m.%Y, %H:%M"],
     };
-    Ok(time.strftime(patterns[usize::from(reader.page.language == Language::German)]).to_string())
+    Ok(time.strftime(patterns[usize::from(reader.page.language == Language::GERMAN)]).to_string())
 }
 
-/// Makes a sentence of an error's detail. One without a translation is marked as English.
-fn explain(state: &State, detail: &str) -> Result<Value, Error> {
+/// Makes a sentence of a plain text, or of what [`keyed`] has made. One without a translation is marked as English.
+fn explain(state: &State, detail: Value) -> Result<Value, Error> {
     let reader = reader(state)?;
-    let is_german = reader.page.language == Language::German;
-    if let Some(german) = reader.files.german.error(detail).filter(|_| is_german) {
+    let detail: Detail = match detail.as_str() {
+        Some(text) => text.into(),
+        None => {
+            let bytes = detail.try_iter()?.map(u8::try_from).collect::<Result<Vec<_>, _>>()?;
+            storage::decode(&bytes).map_err(invalid)?
+        }
+    };
+    let texts = &reader.files.german;
+    let is_german = reader.page.language == Language::GERMAN;
+    if is_german && let Some(german) = texts.error(&detail, Language::GERMAN) {
         return Ok(with_quotes(&german, ['„', '“']).into());
     }
-    let detail = with_quotes(detail, ['“', '”']);
+    let detail = with_quotes(&texts.error(&detail, Language::ENGLISH).unwrap_or_default(), ['“', '”']);
     let mut letters = detail.trim_end_matches('.').chars();
     let sentence: String =
         letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect();

@@ -13,6 +13,7 @@ use shopnode_pages::StaffForms;
 
 pub use self::form::{Form, done};
 pub use self::page::{Page, Screen};
+pub use self::texts::{keyed, with_keyed};
 
 /// The form of a product with 2,048 variants is about half as large.
 const FORM_BYTES: usize = 8 << 20;

@@ -15,16 +15,19 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use shop::settings::{Settings, settings};
 use shop::staff::member;
+use shop::storefront::storefront;
 use shop::user::Scope;
 use shop::{Actor, Code, Timestamp};
 use shopnode_api_types::settings::time_zone;
 use shopnode_base::language::Language;
-use shopnode_gateway::{App, Call, Problem, Query, form_pairs, language_at};
+use shopnode_gateway::{App, Call, Problem, Query, form_pairs};
+use shopnode_languages::{Texts, offered};
 use shopnode_pages::html;
 use shopnode_theme::format::encoded;
 
 use super::files::Files;
 use super::form::Form;
+use super::texts::keyed;
 
 /// Parameters that the frame reads, on every page.
 const OF_THE_FRAME: [&str; 3] = ["done", "undo", "count"];
@@ -56,8 +59,7 @@ impl FromRequestParts<App> for Page {
                     .or_insert_with(|| value.to_owned());
             }
         }
-        let (zone, language) =
-            (time_zone(settings.time_zone.as_deref()), language_at(&call.path, &call.headers));
+        let (zone, language) = (time_zone(settings.time_zone.as_deref()), call.staff_language());
         Ok(Page { call, settings: Arc::new(settings), zone, language, query })
     }
 }
@@ -67,9 +69,27 @@ impl Page {
         self.call.principal.has(scope)
     }
 
+    /// Returns the texts of the shop's first language, for defaults that shoppers will read.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn shop_texts(&self) -> Result<Arc<Texts>, Problem> {
+        let read = self.call.app.read_now(|view| {
+            let first = offered(&storefront(view)?.settings).first().copied();
+            Ok(Texts::read(view, first.unwrap_or_default())?)
+        });
+        Ok(read?.value)
+    }
+
     /// Returns a parameter of the query, unless it is empty.
     pub fn parameter(&self, name: &str) -> Option<&str> {
         self.query.get(name).map(String::as_str)
+    }
+
+    /// Returns the path with the query, without the frame's parameters.
+    pub fn here(&self) -> String {
+        let query = query_text(self.query.iter().filter(|(name, _)| !OF_THE_FRAME.contains(&name.as_str())));
+        if query.is_empty() { self.call.path.clone() } else { format!("{}?{query}", self.call.path) }
     }
 
     /// Reads the query as the API would, without the parameters in `own`.
@@ -184,7 +204,7 @@ impl Screen {
             personal.name.clone().unwrap_or_else(|| personal.email.clone())
         });
         let status = problem.as_ref().map_or(StatusCode::OK, Problem::status);
-        let wrong = problem.as_ref().filter(|_| form.is_none()).map(|problem| problem.detail().to_owned());
+        let wrong = problem.as_ref().filter(|_| form.is_none()).map(|problem| keyed(problem.detail()));
         let reader = Reader {
             page: page.clone(),
             files: files.clone(),
@@ -201,6 +221,7 @@ impl Screen {
                 shop => page.settings.store_name.as_str(),
                 currency => page.settings.currency.as_str(),
                 zone => page.zone.iana_name().unwrap_or("UTC"),
+                weight_unit => Value::from(Serde(page.settings.weight_unit.unwrap_or_default())),
                 member => name,
                 sends_email => app.sends_email(),
                 is_rehearsal => app.backups.settings.is_rehearsal,
@@ -208,7 +229,7 @@ impl Screen {
                 done => page.parameter("done"),
                 undo => page.parameter("undo"),
                 count => page.parameter("count").and_then(|count| count.parse::<u64>().ok()),
-                wrong => wrong,
+                wrong => Value::from(Serde(wrong)),
             },
             _reader => Value::from_object(reader),
         };

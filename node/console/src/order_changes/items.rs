@@ -8,7 +8,7 @@ use shop::ids::{OrderId, ProductId};
 use shop::inventory::queries::availability;
 use shop::order::{EditOrder, Line, MAX_LINES, Order};
 use shop::pricing::public_price;
-use shop::{Code, Currency, Money};
+use shop::{Code, Currency, Money, detail};
 use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::SearchQuery;
 use shopnode_api_types::order::{EditInput, EditPreview, FulfilmentLineInput, LineInput, OrderView};
@@ -18,7 +18,7 @@ use shopnode_gateway::{PathId, Problem};
 use storage::{Fault, View};
 
 use super::{confirmed, image, quantity, read_order, review, summary};
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, keyed};
 
 /// The most variants in the results of a search, and in the choice of a swap.
 const MAX_OFFERS: usize = 40;
@@ -55,8 +55,8 @@ pub async fn save(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Result
 async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen, Problem> {
     let order = read_order(page, id).await?;
     let obstacle = EditOrder::check(id, &order).err().map(|refused| match refused.code {
-        Code::PaymentInProgress => "a payment is in progress: wait until it has finished".to_owned(),
-        _ => refused.detail,
+        Code::PaymentInProgress => detail!("a payment is in progress: wait until it has finished").into(),
+        _ => keyed(&refused.detail),
     });
     let words = form.map_or("", |form| form.text("_find")).to_owned();
     let products = search(page, &words).await;
@@ -64,7 +64,7 @@ async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen,
         "order": OrderView::of(id, &order),
         "obstacle": obstacle,
         "words": words,
-        "search_failure": products.as_ref().err().map(Problem::detail),
+        "search_failure": products.as_ref().err().map(Problem::detail).map(keyed),
         "confirmed": form.and_then(|form| confirmed(form, &order)),
     });
     let planned = preview(page, id, &order, form).await;

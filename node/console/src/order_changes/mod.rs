@@ -11,14 +11,14 @@ use shop::catalog::product;
 use shop::ids::OrderId;
 use shop::order::{Line, Order, queries};
 use shop::user::Scope;
-use shop::{Code, Money};
+use shop::{Code, Money, detail};
 use shopnode_api_types::order::OrderView;
 use shopnode_app::orders::explanation::explain_price;
 use shopnode_gateway::{PathId, Problem, Routes};
 use shopnode_operations as op;
 use storage::{Fault, View};
 
-use crate::kit::{ConsoleRoutes, Form, Page, Screen};
+use crate::kit::{ConsoleRoutes, Form, Page, Screen, keyed};
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -66,7 +66,7 @@ pub fn summary(preview: Result<Option<impl Serialize>, Problem>) -> Value {
     match preview {
         Ok(preview) => json!({"preview": preview}),
         Err(problem) => {
-            json!({"refusal": problem.errors().first().map_or(problem.detail(), |error| error.detail.as_str())})
+            json!({"refusal": keyed(problem.errors().first().map_or(problem.detail(), |error| &error.detail))})
         }
     }
 }
@@ -79,5 +79,7 @@ pub fn review(form: &Form, screen: Result<Screen, Problem>) -> Response {
 /// Reads the quantity in a field.
 pub fn quantity(name: &str, value: &Value) -> Result<u32, Problem> {
     let units = value.as_u64().and_then(|units| u32::try_from(units).ok());
-    units.ok_or_else(|| Problem::at(Code::InvalidValue, format!("/{name}"), "enter a quantity of 0 or more"))
+    units.ok_or_else(|| {
+        Problem::at(Code::InvalidValue, format!("/{name}"), detail!("enter a quantity of 0 or more"))
+    })
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use shop::ids::OrderId;
 use shop::order::{Line, Order, Status};
 use shop::user::Scope;
-use shop::{Code, Money};
+use shop::{Code, Money, detail};
 use shopnode_api_types::from_value;
 use shopnode_api_types::order::FulfilmentLineInput;
 use shopnode_api_types::payment::{OrderRefundInput, RefundPreview};
@@ -26,7 +26,7 @@ pub async fn save(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Result
         return Ok(review(&form, screen(&page, id, Some(&form)).await));
     };
     let saved = async {
-        let nothing = || Problem::new(Code::InvalidValue, "choose what to refund");
+        let nothing = || Problem::new(Code::InvalidValue, detail!("choose what to refund"));
         let input = input(&form.json()?)?.ok_or_else(nothing)?;
         let input = OrderRefundInput {
             expected_amount: Some(amount),
@@ -133,9 +133,11 @@ fn at_field(problem: Problem, input: &OrderRefundInput) -> Problem {
         Some(format!("/{list}/={}", lines.as_ref()?.get(at)?.line))
     });
     match field {
-        Some(field) => {
-            Problem::at(Code::InvalidValue, field, "a quantity is higher than what is left to refund")
-        }
+        Some(field) => Problem::at(
+            Code::InvalidValue,
+            field,
+            detail!("a quantity is higher than what is left to refund"),
+        ),
         None => problem,
     }
 }

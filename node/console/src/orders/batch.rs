@@ -2,11 +2,11 @@
 
 use axum::response::{IntoResponse, Response};
 use serde_json::json;
-use shop::Code;
 use shop::ids::OrderId;
 use shop::order::{Tracking, queries};
 use shop::storefront::storefront;
 use shop::user::Scope;
+use shop::{Code, Detail, detail};
 use shopnode_api_types::order::{MAX_BATCH, OrderView, OrdersQuery, ShipmentInput, ShipmentResult};
 use shopnode_api_types::{Limit, Reference};
 use shopnode_app::lists::list_orders;
@@ -18,7 +18,7 @@ use shopnode_pages::see_other;
 
 use super::detail::carriers;
 use super::list::{self, PER_PAGE};
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, with_keyed};
 
 /// Returns the orders in `orders`, or with `all` the first that match the list's filters.
 async fn selected(page: &Page) -> Result<Vec<OrderId>, Problem> {
@@ -85,6 +85,7 @@ pub async fn ship(page: Page, form: Form) -> Result<Response, Problem> {
         if let Some(error) = error {
             // A number from a file may be no order's.
             left.extend(named(&page, &order).await.unwrap_or_default());
+            let error = with_keyed(&error, "detail", &error.detail);
             failures.push(json!({"number": order, "error": error, "tracking": shipment.tracking}));
         }
     }
@@ -97,13 +98,13 @@ pub async fn ship(page: Page, form: Form) -> Result<Response, Problem> {
 
 /// Returns the ticked orders with their tracking. If the page lists no orders, the file names them.
 fn shipments(form: &Form) -> Result<Vec<ShipmentInput>, Problem> {
-    let wrong = |pointer: &str, detail: String| Problem::at(Code::InvalidValue, pointer, detail);
+    let wrong = |pointer: &str, detail: Detail| Problem::at(Code::InvalidValue, pointer, detail);
     let shipment =
         |number: u64, tracking| ShipmentInput { order: Reference::Name(number.to_string()), tracking };
     let file = form.files("list").next().map(|file| tracking_list(&file.bytes, form.text("carrier")));
     let mut rows = file.transpose().map_err(|detail| wrong("/_list", detail))?;
     if form.text("_listed").is_empty() {
-        let rows = rows.ok_or_else(|| wrong("/_list", "choose a file".to_owned()))?;
+        let rows = rows.ok_or_else(|| wrong("/_list", detail!("choose a file").into()))?;
         return Ok(rows.into_iter().map(|(number, tracking)| shipment(number, Some(tracking))).collect());
     }
     let mut shipments = Vec::new();
@@ -115,21 +116,25 @@ fn shipments(form: &Form) -> Result<Vec<ShipmentInput>, Problem> {
             rows.as_mut().and_then(|rows| Some(rows.remove(rows.iter().position(|row| row.0 == number)?).1));
         let tracking = match from_file {
             None if typed.is_empty() && rows.is_some() => {
-                let detail =
-                    "the file has no tracking number for this order: enter one, or clear its checkbox";
-                return Err(wrong(&format!("/{field}"), detail.to_owned()));
+                let detail = detail!(
+                    "the file has no tracking number for this order: enter one, or clear its checkbox"
+                );
+                return Err(wrong(&format!("/{field}"), detail.into()));
             }
             found if typed.is_empty() => found,
-            _ if carrier.is_empty() => return Err(wrong("/carrier", "fill in this field".to_owned())),
+            _ if carrier.is_empty() => return Err(wrong("/carrier", detail!("fill in this field").into())),
             _ => Some(Tracking { carrier: carrier.to_owned(), number: typed.to_owned(), url: None }),
         };
         shipments.push(shipment(number, tracking));
     }
     if let Some((number, _)) = rows.iter().flatten().next() {
-        return Err(wrong("/_list", format!("order {number} is in the file, but it is not selected")));
+        return Err(wrong(
+            "/_list",
+            detail!("order {number} is in the file, but it is not selected", number),
+        ));
     }
     if shipments.is_empty() {
-        return Err(Problem::new(Code::InvalidValue, "select at least one order"));
+        return Err(Problem::new(Code::InvalidValue, detail!("select at least one order")));
     }
     Ok(shipments)
 }

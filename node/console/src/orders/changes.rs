@@ -2,10 +2,10 @@
 
 use axum::response::Response;
 use serde_json::json;
-use shop::Code;
 use shop::ids::{FulfilmentId, OrderId};
 use shop::order::{DeleteNote, DeliverFulfilment, ResendEmail, Tracking};
 use shop::private::Private;
+use shop::{Code, detail};
 use shopnode_api_types::from_value;
 use shopnode_api_types::order::{FulfilmentInput, FulfilmentLineInput, NoteInput, OrderView, TrackingInput};
 use shopnode_app::orders::corrections::correct_contact;
@@ -17,7 +17,8 @@ use crate::kit::{Form, Page};
 /// Reads the fields of `tracking`. The carrier may be filled in already, so it alone is no tracking.
 fn tracking(form: &Form, url: &str) -> Result<Option<Tracking>, Problem> {
     let (carrier, number) = (form.text("tracking/carrier"), form.text("tracking/number"));
-    let missing = |pointer: &str| Err(Problem::at(Code::InvalidValue, pointer, "fill in this field"));
+    let missing =
+        |pointer: &str| Err(Problem::at(Code::InvalidValue, pointer, detail!("fill in this field")));
     match (carrier, number, url) {
         (_, "", "") => Ok(None),
         (_, "", _) => missing("/tracking/number"),
@@ -36,11 +37,11 @@ pub async fn ship(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Respon
         let mut lines = Vec::new();
         for row in rows.into_iter().filter(|row| !row["quantity"].is_null() && row["quantity"] != 0) {
             let field = format!("/lines/@{}/quantity", row["line"]);
-            let wrong = |_| Problem::at(Code::InvalidValue, field, "enter a whole number");
+            let wrong = |_| Problem::at(Code::InvalidValue, field, detail!("enter a whole number"));
             lines.push(from_value::<FulfilmentLineInput>(row).map_err(wrong)?);
         }
         if lines.is_empty() {
-            return Err(Problem::new(Code::InvalidValue, "choose at least one item"));
+            return Err(Problem::new(Code::InvalidValue, detail!("choose at least one item")));
         }
         let input = FulfilmentInput {
             lines: Some(lines.clone()),
@@ -55,7 +56,7 @@ pub async fn ship(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Respon
             match (0..lines.len()).find(is_wrong) {
                 Some(at) => {
                     let field = format!("/lines/@{}/quantity", lines[at].line);
-                    Problem::at(Code::InvalidValue, field, "fewer units are left to ship")
+                    Problem::at(Code::InvalidValue, field, detail!("fewer units are left to ship"))
                 }
                 None => problem,
             }

@@ -21,7 +21,7 @@ use shopnode_app::orders::packing::image_of;
 use shopnode_gateway::{Call, PathId, PathIds, Problem};
 use storage::{Fault, Read, View};
 
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, with_keyed};
 
 fn get(view: &View<'_>, id: OrderId) -> Result<Order, Problem> {
     queries::get(view, id)?.ok_or_else(|| Problem::new(Code::NotFound, "no order has this id"))
@@ -94,8 +94,12 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
         let is_active = matches!(order.status, Status::PendingPayment | Status::Open) && !order.cancel_wanted;
         let late = overdue(view, id, &order, now)?.map(|late| OverdueView::of(id, &order, late));
         let neighbour = |number| by_number(view, number).map(|found| found.map(|(id, _)| id));
+        let shown = OrderView::for_staff(id, &order);
+        let warnings = shown.address_warnings.iter().map(|it| with_keyed(it, "detail", &it.detail));
+        let mut shown_order = json!(shown);
+        shown_order["address_warnings"] = warnings.collect();
         Ok(json!({
-            "order": OrderView::for_staff(id, &order),
+            "order": shown_order,
             "lines": lines,
             "is_active": is_active,
             "can_cancel": is_active && (!order.any_goods_shipped() || (order.has_refunded_goods_left() && order.refundable() == 0)),

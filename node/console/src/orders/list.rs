@@ -4,7 +4,7 @@ use axum::response::Response;
 use jiff::civil::Date;
 use serde_json::json;
 use shop::user::Scope;
-use shop::{Code, Timestamp};
+use shop::{Code, Detail, Timestamp, detail};
 use shopnode_api_types::order::{MAX_BATCH, OrdersQuery};
 use shopnode_api_types::{Limit, from_value};
 use shopnode_app::lists::list_orders;
@@ -23,17 +23,17 @@ const AS_TYPED: [&str; 4] = ["from", "to", "min", "max"];
 /// Returns the API's query for the page's filters, without the parameters in `own`.
 pub(super) fn query(page: &Page, own: &[&str]) -> Result<OrdersQuery, Problem> {
     let mut query: OrdersQuery = page.query(&[&AS_TYPED[..], own].concat())?;
-    let invalid = |detail: String| Problem::new(Code::InvalidParameter, detail);
+    let invalid = |detail: Detail| Problem::new(Code::InvalidParameter, detail);
     let midnight = |text: &str, is_end: bool| {
         let day = text.parse::<Date>().and_then(|day| if is_end { day.tomorrow() } else { Ok(day) });
         let start = day.and_then(|day| day.to_zoned(page.zone.clone()));
-        let start = start.map_err(|_| invalid(format!("{text:?} is not a date")))?;
+        let start = start.map_err(|_| invalid(detail!("{text:?} is not a date", text)))?;
         Ok::<_, Problem>(Timestamp::from_millis(start.timestamp().as_millisecond().max(0).cast_unsigned()))
     };
     query.from = query.from.max(page.parameter("from").map(|text| midnight(text, false)).transpose()?);
     let until = page.parameter("to").map(|text| midnight(text, true)).transpose()?;
     query.until = query.until.into_iter().chain(until).min();
-    let sign = if page.language == Language::German { Decimal::Comma } else { Decimal::Point };
+    let sign = if page.language == Language::GERMAN { Decimal::Comma } else { Decimal::Point };
     for (name, total) in [("min", &mut query.min_total), ("max", &mut query.max_total)] {
         if let Some(text) = page.parameter(name) {
             let currency = *query.currency.get_or_insert(page.settings.currency);

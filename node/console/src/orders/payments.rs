@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use axum::response::Response;
 use serde_json::json;
-use shop::Code;
 use shop::ids::OrderId;
 use shop::order::Order;
 use shop::payment::{MarkRefundSent, RefundState};
+use shop::{Code, detail};
 use shopnode_api_types::order::{CancelInput, MarkPaidInput};
 use shopnode_api_types::payment::CaptureInput;
 use shopnode_app::payments::{capture_payment, execute_refund, receivables};
@@ -26,7 +26,7 @@ fn check_amount(form: &Form, amount: i64) -> Result<(), Problem> {
     if form.text("_amount") == amount.to_string() {
         return Ok(());
     }
-    Err(Problem::new(Code::Conflict, "the amount has changed: check it, and press the button again"))
+    Err(Problem::new(Code::Conflict, detail!("the amount has changed: check it, and press the button again")))
 }
 
 async fn wait_for_provider(call: &Call, id: OrderId) {
@@ -60,7 +60,7 @@ pub async fn cancel(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Resp
 pub async fn capture(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
     let captured = async {
         let input: CaptureInput = form.read()?;
-        let missing = || Problem::at(Code::InvalidValue, "/amount", "fill in this field");
+        let missing = || Problem::at(Code::InvalidValue, "/amount", detail!("fill in this field"));
         check_amount(&form, input.amount.ok_or_else(missing)?.amount)?;
         capture_payment(&form.call, form.parse("_payment")?, input, form.fingerprint).await?;
         wait_for_provider(&form.call, id).await;
@@ -76,7 +76,7 @@ pub async fn mark_paid(page: Page, PathId(id): PathId<OrderId>, form: Form) -> R
         let input: MarkPaidInput = form.read()?;
         let is_typed = input.amount.is_some();
         if !is_typed && !form.text("_needs_amount").is_empty() {
-            return Err(Problem::at(Code::InvalidValue, "/amount", "fill in this field"));
+            return Err(Problem::at(Code::InvalidValue, "/amount", detail!("fill in this field")));
         }
         if !is_typed && let Some(amount) = payable(&current(&form.call, id).await?) {
             check_amount(&form, amount)?;

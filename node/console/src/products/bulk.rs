@@ -3,6 +3,7 @@
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use shop::catalog::Slug;
+use shop::detail;
 use shopnode_api_types::catalog::{ProductChanges, ProductView, Sale};
 use shopnode_api_types::from_value;
 use shopnode_app::catalog::changes::{Changed, change_products};
@@ -12,7 +13,7 @@ use shopnode_theme::format::encoded;
 
 use super::{choices, list, put, wrong};
 use crate::history::undo_parameter;
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, with_keyed};
 
 const MAX_PREVIEWED_PRICES: usize = 500;
 
@@ -24,7 +25,7 @@ pub async fn act(page: Page, form: Form) -> Response {
     let ids = Vec::from_iter(form.all("id"));
     let named = encoded(&ids.join(",")).to_string();
     let changed = match form.action() {
-        _ if ids.is_empty() => Err(wrong("id", "select at least one product")),
+        _ if ids.is_empty() => Err(wrong("id", detail!("select at least one product"))),
         "grid" => return see_other(&format!("/console/products/grid?ids={named}")),
         "delete" => return see_other(&format!("/console/products/delete?ids={named}")),
         "change" => return see_other(&format!("/console/products/change?ids={named}")),
@@ -95,7 +96,8 @@ fn body_of(form: &Form) -> Result<Value, Problem> {
     put(&mut body, &["products"], json!(Vec::from_iter(form.all("id"))));
     if body.get("sale").is_some() {
         let name = Slug::derive(body["sale"]["list"].as_str().unwrap_or("sale"));
-        let name = name.ok_or_else(|| wrong("sale/list", "enter a name with a letter or a digit"))?;
+        let name =
+            name.ok_or_else(|| wrong("sale/list", detail!("enter a name with a letter or a digit")))?;
         put(&mut body, &["sale", "list"], json!(name));
     }
     Ok(body)
@@ -118,7 +120,9 @@ async fn respond(
         Err(problem) => return form.submit(async { Err(problem) }, screen).await,
     };
     let count = products.iter().filter(|product| product.is_changed).count();
-    let refused = Vec::from_iter(products.iter().filter(|product| product.error.is_some()));
+    let refused = Vec::from_iter(
+        products.iter().filter_map(|product| Some(with_keyed(product, "error", product.error.as_ref()?))),
+    );
     if refused.is_empty() {
         let undo = indexes.map(|(first, _)| undo_parameter(first, count)).unwrap_or_default();
         return see_other(&format!("{}&count={count}{undo}", done(next, "changed")));

@@ -6,7 +6,7 @@ use shop::catalog::{self, DeleteCategory, ProductsByCategory, Slug, categories, 
 use shop::ids::ProductId;
 use shop::pricing::promotion::references::excluding;
 use shop::version::WHOLE_COLLECTIONS_SINCE;
-use shop::{Code, Outcome};
+use shop::{Code, Outcome, detail};
 use shopnode_api_types::catalog::{CategoriesQuery, CategoryView, ProductsQuery, SearchQuery};
 use shopnode_api_types::{Limit, from_value};
 use shopnode_app::catalog::categories::{category_not_found, create_category, update_category};
@@ -19,7 +19,7 @@ use storage::{Read, Span};
 use super::images::Uploads;
 use super::{MAX_SHOWN, arranged, choices, conditions, put, strings, window, wrong};
 use crate::history;
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, keyed};
 
 /// How many products a search offers, and how many stand for a collection.
 const EXAMPLES: u16 = 8;
@@ -112,7 +112,7 @@ async fn screen(
         ..ProductsQuery::default()
     };
     let found = list_products(&page.call, query).await;
-    let trouble = found.as_ref().err().map(|problem| problem.detail().to_owned());
+    let trouble = found.as_ref().err().map(|problem| keyed(problem.detail()));
     for product in found.map(|found| found.value.data).unwrap_or_default() {
         if !offered.contains(&product.id) && !picked.contains(&product.id) {
             offered.push(product.id);
@@ -143,7 +143,7 @@ pub async fn create(page: Page, form: Form) -> Response {
     let shown = screen(&page, None, Some(&form), uploads.urls.clone());
     let created = async {
         let mut body = form.json()?;
-        body["title"].as_str().ok_or_else(|| wrong("title", "fill in this field"))?;
+        body["title"].as_str().ok_or_else(|| wrong("title", detail!("fill in this field")))?;
         complete(&page, &form, &mut body, &[], uploads.all_stored()?)?;
         let created =
             create_category(&form.call, from_value(body)?, form.fingerprint).await.map_err(at_rows)?;
@@ -211,7 +211,7 @@ pub async fn delete(page: Page, PathId(slug): PathId<Slug>, form: Form) -> Respo
         form.call.execute(command, form.fingerprint).await.map_err(|problem| match problem.code() {
             Code::Conflict => Problem::new(
                 Code::Conflict,
-                "products are assigned to this collection: remove them from it first",
+                detail!("products are assigned to this collection: remove them from it first"),
             ),
             _ => problem,
         })?;

@@ -1,8 +1,8 @@
 //! A collection's condition as a row of its form: `{kind, value, currency}`.
 
 use serde_json::{Value, json};
-use shop::Money;
 use shop::catalog::{Condition, Slug};
+use shop::{Detail, Money, detail};
 use shopnode_base::language::Language;
 use shopnode_files::import::{Decimal, minor_units};
 use shopnode_theme::format::decimal;
@@ -12,7 +12,7 @@ use crate::kit::Page;
 pub(super) fn row(page: &Page, condition: &Condition) -> Value {
     let text = |kind: &str, value: &str| json!({"kind": kind, "value": value});
     let price = |kind: &str, price: &Money| {
-        let value = decimal(*price).replace('.', if page.language == Language::German { "," } else { "." });
+        let value = decimal(*price).replace('.', if page.language == Language::GERMAN { "," } else { "." });
         json!({"kind": kind, "value": value, "currency": price.currency})
     };
     match condition {
@@ -29,22 +29,22 @@ pub(super) fn row(page: &Page, condition: &Condition) -> Value {
 }
 
 /// Returns the condition of a row, or what is wrong with its value.
-pub(super) fn read(page: &Page, row: &Value) -> Result<Condition, String> {
+pub(super) fn read(page: &Page, row: &Value) -> Result<Condition, Detail> {
     let value = row["value"].as_str().unwrap_or_default().to_owned();
     let price = || {
         let currency =
             row["currency"].as_str().and_then(|code| code.parse().ok()).unwrap_or(page.settings.currency);
-        let sign = if page.language == Language::German { Decimal::Comma } else { Decimal::Point };
+        let sign = if page.language == Language::GERMAN { Decimal::Comma } else { Decimal::Point };
         minor_units(&value, currency, Some(sign)).map(|amount| Money::new(amount, currency))
     };
     Ok(match row["kind"].as_str().unwrap_or("tag") {
         kind @ ("on_sale" | "not_on_sale") => Condition::OnSale(kind == "on_sale"),
         kind @ ("in_stock" | "sold_out") => Condition::InStock(kind == "in_stock"),
-        _ if value.is_empty() => return Err("fill in this field".into()),
+        _ if value.is_empty() => return Err(detail!("fill in this field").into()),
         "price_below" => Condition::PriceBelow(price()?),
         "price_from" => Condition::PriceFrom(price()?),
         "category" => {
-            Condition::Category(Slug::derive(&value).ok_or("enter a name with a letter or a digit")?)
+            Condition::Category(Slug::derive(&value).ok_or(detail!("enter a name with a letter or a digit"))?)
         }
         "title_contains" => Condition::TitleContains(value),
         "vendor" => Condition::Vendor(value),

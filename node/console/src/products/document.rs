@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use shop::catalog::{Sku, Slug};
+use shop::detail;
 use shop::ids::LocationId;
 use shopnode_api_types::catalog::{ProductInput, ProductView, generated_sku, readable_slug};
 use shopnode_api_types::from_value;
@@ -34,7 +35,8 @@ pub(super) fn read(
     free_slug: Option<Slug>,
 ) -> Result<ProductInput, Problem> {
     let mut body = current.map_or_else(|| form.json(), |current| form.changed(&record(current)))?;
-    let title = body["title"].as_str().ok_or_else(|| wrong("title", "fill in this field"))?.to_owned();
+    let title =
+        body["title"].as_str().ok_or_else(|| wrong("title", detail!("fill in this field")))?.to_owned();
     if body["slug"].is_null() {
         put(&mut body, &["slug"], json!(free_slug.or_else(|| readable_slug(&title))));
     }
@@ -60,7 +62,7 @@ pub(super) fn read(
     for (at, variant) in variants.iter_mut().enumerate() {
         if variant["sku"].is_null() {
             let sku = generated_sku(&start, &option_values(&names, variant), &mut taken)
-                .ok_or_else(|| wrong(&format!("variants/{at}/sku"), "fill in this field"))?;
+                .ok_or_else(|| wrong(&format!("variants/{at}/sku"), detail!("fill in this field")))?;
             put(variant, &["sku"], json!(sku));
         }
         let id = take(variant, "id");
@@ -85,7 +87,7 @@ pub(super) fn read(
         .iter()
         .find(|change| change.name.contains("/counts/") && change.after.is_null() && current.is_some())
     {
-        return Err(wrong(emptied.name, "enter a whole number"));
+        return Err(wrong(emptied.name, detail!("enter a whole number")));
     }
     let mut images = strings(&body["images"]);
     for url in uploaded {
@@ -124,7 +126,8 @@ pub(super) fn read(
 /// Returns the title of a new product, and the option values of each variant whose SKU is made from the slug.
 pub(super) fn name_parts(form: &Form) -> Result<(String, Vec<Vec<String>>), Problem> {
     let mut body = form.json()?;
-    let title = body["title"].as_str().ok_or_else(|| wrong("title", "fill in this field"))?.to_owned();
+    let title =
+        body["title"].as_str().ok_or_else(|| wrong("title", detail!("fill in this field")))?.to_owned();
     let mut variants = take_items(&mut body, "variants");
     variants.retain(|variant| variant["sku"].is_null());
     let names = options::apply(&take_items(&mut body, "options"), &mut variants)?;
@@ -143,7 +146,7 @@ fn name_price_rules(variant: &mut Value, at: usize) -> Result<(), Problem> {
         let name = typed.parse::<Slug>().ok().or_else(|| Slug::derive(typed)).ok_or_else(|| {
             wrong(
                 &format!("variants/{at}/details/price_rules/{number}/list"),
-                "enter a name with a letter or a digit",
+                detail!("enter a name with a letter or a digit"),
             )
         })?;
         put(rule, &["list"], json!(name));

@@ -9,7 +9,7 @@ use shop::ids::{ProductId, VariantId};
 use shop::inventory::queries::stock_of;
 use shop::pricing::tax::Tax;
 use shop::user::Scope;
-use shop::{Code, Outcome};
+use shop::{Code, Outcome, detail};
 use shopnode_api_types::catalog::{ProductView, VariantView};
 use shopnode_api_types::inventory::StockView;
 use shopnode_app::catalog::duplicate::free_names;
@@ -213,9 +213,9 @@ fn in_plain_words(problem: Problem, skus: &[Sku]) -> Problem {
         return problem;
     };
     let detail = match item_of(&error.pointer, "/variants").and_then(|(at, _)| skus.get(at)) {
-        Some(sku) => format!("another product has the SKU {:?}", sku.as_str()),
+        Some(sku) => detail!("another product has the SKU {sku:?}", sku = sku.as_str()),
         None if error.pointer == "/slug" => {
-            "another product has this address: enter a different name for it".to_owned()
+            detail!("another product has this address: enter a different name for it").into()
         }
         None => return problem,
     };

@@ -4,7 +4,7 @@ use axum::response::Response;
 use serde_json::{Value, json};
 use shop::inventory::Stock;
 use shop::user::Scope;
-use shop::{Code, Currency};
+use shop::{Code, Currency, detail};
 use shopnode_api_types::catalog::{MAX_CHANGED_VALUES, PercentChange};
 use shopnode_api_types::from_value;
 use shopnode_app::catalog::changes::change_variants;
@@ -100,7 +100,7 @@ fn cells(form: &Form) -> Result<(Vec<Cell>, Vec<Cell>), Problem> {
     for change in form.changes()? {
         let (name, before, after) = (change.name.to_owned(), change.before, change.after);
         match change.name.splitn(3, '/').collect::<Vec<_>>()[..] {
-            ["count", ..] if after.is_null() => return Err(wrong(&name, "enter a whole number")),
+            ["count", ..] if after.is_null() => return Err(wrong(&name, detail!("enter a whole number"))),
             ["count", location, sku] => {
                 counts.push((
                     name,
@@ -108,7 +108,7 @@ fn cells(form: &Form) -> Result<(Vec<Cell>, Vec<Cell>), Problem> {
                 ));
             }
             // A short pasted column must not take products off sale.
-            ["price", ..] if after.is_null() => return Err(wrong(&name, "enter a price")),
+            ["price", ..] if after.is_null() => return Err(wrong(&name, detail!("enter a price"))),
             [column, currency, sku] => {
                 let body = json!({
                     "sku": sku, "currency": currency, "compare_at": column == "compare_at",

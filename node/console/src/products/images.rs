@@ -3,7 +3,7 @@
 use serde_json::json;
 use shopnode_gateway::Problem;
 
-use crate::kit::{Form, Page, Screen};
+use crate::kit::{Form, Page, Screen, keyed};
 
 /// The images that a form has uploaded and not saved yet. A refused form shows them, because a browser forgets its files.
 pub(super) struct Uploads {
@@ -35,6 +35,6 @@ pub async fn add(page: Page, form: Form) -> Screen {
     let Uploads { urls, problem } = Uploads::of(&form).await;
     page.show(
         "products/uploaded.html",
-        json!({"uploaded": urls, "refused": problem.as_ref().map(Problem::detail)}),
+        json!({"uploaded": urls, "refused": problem.as_ref().map(Problem::detail).map(keyed)}),
     )
 }

@@ -16,10 +16,10 @@ mod options;
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use shop::Currency;
 use shop::catalog::Categories;
 use shop::storefront::storefront;
 use shop::user::Scope;
+use shop::{Currency, Detail, detail};
 use shopnode_gateway::{Media, Policy, Problem, Routes};
 use shopnode_operations::{self as op, Operation};
 use storage::{Read, Span};
@@ -65,7 +65,7 @@ fn with_images(operation: impl Operation) -> Policy {
     operation.rights().reads(Media::Any, Some(FORM_WITH_IMAGES_BYTES))
 }
 
-/// Returns what the shop's forms offer: collections as (slug, title), currencies, and the languages of translations. Every
+/// Returns what the shop's forms offer: collections as (slug, title), and currencies. Every
 /// screen calls it, also that of a refused form, so it turns away members who may change the catalogue and not read it.
 async fn choices(page: &Page) -> Result<Value, Problem> {
     page.call.require(Scope::CatalogRead)?;
@@ -80,11 +80,9 @@ async fn choices(page: &Page) -> Result<Value, Problem> {
         let settings = storefront(view)?.settings;
         let others: BTreeSet<Currency> =
             settings.currencies.into_iter().filter(|other| *other != own).collect();
-        let is_german = settings.languages.first().is_some_and(|first| first == "de");
         Ok(json!({
             "collections": collections,
             "currencies": Vec::from_iter([own].into_iter().chain(others)),
-            "second_language": if is_german { "en" } else { "de" },
         }))
     });
     Ok(read.await?.value)
@@ -104,7 +102,7 @@ fn arranged(form: &Form, items: Vec<String>) -> Result<Vec<String>, Problem> {
         let name = format!("_place/{item}");
         let place = match form.text(&name) {
             "" => at,
-            typed => typed.parse().map_err(|_| wrong(&name, "enter a whole number"))?,
+            typed => typed.parse().map_err(|_| wrong(&name, detail!("enter a whole number")))?,
         };
         placed.push(((place, place.cmp(&at)), item));
     }
@@ -112,7 +110,7 @@ fn arranged(form: &Form, items: Vec<String>) -> Result<Vec<String>, Problem> {
     Ok(placed.into_iter().map(|(_, item)| item).collect())
 }
 
-fn wrong(field: &str, detail: impl Into<String>) -> Problem {
+fn wrong(field: &str, detail: impl Into<Detail>) -> Problem {
     Problem::at(shop::Code::InvalidValue, format!("/{field}"), detail)
 }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use shop::catalog::MAX_VARIANTS;
+use shop::detail;
 use shopnode_api_types::catalog::{MAX_OPTION_NAME_CHARS, MAX_OPTION_VALUE_CHARS};
 use shopnode_api_types::{Checks, member};
 use shopnode_gateway::Problem;
@@ -17,12 +18,12 @@ pub(super) fn apply(options: &[Value], variants: &mut Vec<Value>) -> Result<Vec<
     let mut names = Vec::<String>::new();
     for (at, option) in options.iter().enumerate() {
         let field = format!("options/{at}/name");
-        let name = option["name"].as_str().ok_or_else(|| wrong(&field, "fill in this field"))?;
+        let name = option["name"].as_str().ok_or_else(|| wrong(&field, detail!("fill in this field")))?;
         if names.iter().any(|other| other == name) {
-            return Err(wrong(&field, "another option has this name"));
+            return Err(wrong(&field, detail!("another option has this name")));
         }
         if option["was"].is_null() && option["more"][0].is_null() {
-            return Err(wrong(&format!("options/{at}/more"), "fill in this field"));
+            return Err(wrong(&format!("options/{at}/more"), detail!("fill in this field")));
         }
         names.push(name.to_owned());
     }
@@ -49,7 +50,7 @@ pub(super) fn apply(options: &[Value], variants: &mut Vec<Value>) -> Result<Vec<
             if variants.len() + added.len() > MAX_VARIANTS {
                 return Err(wrong(
                     &format!("options/{at}/more"),
-                    format!("a product can have at most {MAX_VARIANTS} variants"),
+                    detail!("a product can have at most {most} variants", most = MAX_VARIANTS),
                 ));
             }
         }

@@ -13,7 +13,7 @@ use shopnode_gateway::{Call, Problem};
 
 use super::email::has_sender;
 use super::{EMAIL, PAYMENTS, secrets};
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, keyed};
 
 pub async fn find_settings(call: &Call) -> Result<SettingsView, Problem> {
     Ok(call.read_records(|view| Ok(SettingsView::from(&settings(view)?))).await?.value)
@@ -58,7 +58,7 @@ pub async fn set_stripe(page: Page, form: Form) -> Result<Response, Problem> {
         let can_charge =
             checked["check"]["charges_enabled"] == true || checked["check"]["account"]["is_live"] == false;
         if view.webhook_failure.is_some() || !can_charge {
-            checked["webhook_failure"] = json!(view.webhook_failure);
+            checked["webhook_failure"] = json!(view.webhook_failure.as_ref().map(keyed));
             unfinished = Some(checked);
         }
         // Whoever pays expects a confirmation, so a new shop goes on to its email.
@@ -83,6 +83,6 @@ pub async fn check(page: Page, form: Form) -> Result<Response, Problem> {
 async fn checked(call: &Call) -> Value {
     match check_stripe(call).await {
         Ok(check) => json!({"check": check}),
-        Err(problem) => json!({"check_failure": problem.detail()}),
+        Err(problem) => json!({"check_failure": keyed(problem.detail())}),
     }
 }

@@ -13,7 +13,7 @@ use shopnode_gateway::{PathId, Problem};
 use shopnode_pages::html;
 
 use super::email::find_storefront;
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, keyed};
 
 /// An email needs inline styles. A theme wrote it, so it may run and send nothing.
 const PREVIEW_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src 'self'; form-action 'none'; \
@@ -25,7 +25,9 @@ async fn languages(page: &Page) -> Result<(String, Vec<String>), Problem> {
     if all.is_empty() {
         all.push("en".to_owned());
     }
-    let asked = page.parameter("language").filter(|tag| ["en", "de"].contains(tag));
+    let asked = page
+        .parameter("language")
+        .filter(|tag| ["en", "de"].contains(tag) || all.iter().any(|own| own == tag));
     Ok((asked.or(all.first().map(String::as_str)).unwrap_or_default().to_owned(), all))
 }
 
@@ -63,7 +65,7 @@ async fn screen(page: &Page, kind: &str, form: Option<&Form>) -> Result<Screen, 
         "logo": find_storefront(&page.call).await?.identity.logo,
         "standard": preview(page, kind, Some(EmailText::default())).await?,
         "preview": shown.as_ref().ok(),
-        "no_preview": wrong,
+        "no_preview": wrong.map(keyed),
     });
     Ok(page.show("providers/email_text.html", content))
 }

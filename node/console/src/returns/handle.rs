@@ -7,7 +7,7 @@ use shop::inventory::queries::locations;
 use shop::order::Order;
 use shop::returns::{Status, number, texts};
 use shop::user::Scope;
-use shop::{Code, Money};
+use shop::{Code, Money, detail};
 use shopnode_api_types::from_value;
 use shopnode_api_types::order::OrderView;
 use shopnode_api_types::returns::ReturnPreview;
@@ -16,7 +16,7 @@ use shopnode_app::returns::{ReturnStep, handle_return, preview_return};
 use shopnode_app::stock::item_of;
 use shopnode_gateway::{PathId, Problem};
 
-use crate::kit::{Form, Page, Screen, done};
+use crate::kit::{Form, Page, Screen, done, keyed};
 use crate::order_changes::items::{Shelf, chosen, search};
 use crate::order_changes::{image, quantity, read_order, review, summary};
 
@@ -81,7 +81,7 @@ impl Subject {
             return review(form, self.screen(page, Some(form)).await);
         }
         let saved = async {
-            let nothing = || Problem::new(Code::InvalidValue, "choose at least one item to return");
+            let nothing = || Problem::new(Code::InvalidValue, detail!("choose at least one item to return"));
             let fields = form.json()?;
             let step = self.step(&fields, Some(form))?.ok_or_else(nothing)?;
             let handled = handle_return(&form.call, step, form.fingerprint).await;
@@ -105,7 +105,7 @@ impl Subject {
             "has_link": has_order_pages(&page.call)?,
             "sends_email": page.call.app.sends_email(),
             "words": words,
-            "search_failure": products.as_ref().err().map(Problem::detail),
+            "search_failure": products.as_ref().err().map(Problem::detail).map(keyed),
             "confirmed": form.map(|form| form.text("_confirmed")),
         });
         let planned = self.preview(page, fields, form).await;
@@ -151,8 +151,13 @@ impl Subject {
         for (line, units) in chosen_units(fields)? {
             let of = |list: &str| &fields[list][line.to_string()];
             let lost = if of("lost").is_null() { 0 } else { quantity(&format!("lost/={line}"), of("lost"))? };
-            let too_many =
-                || Problem::at(Code::InvalidValue, format!("/lost/={line}"), "this is more than came back");
+            let too_many = || {
+                Problem::at(
+                    Code::InvalidValue,
+                    format!("/lost/={line}"),
+                    detail!("this is more than came back"),
+                )
+            };
             wanted.push(json!({"line": line, "quantity": units, "reason": of("reason")}));
             received.push(json!({"line": line, "quantity": units, "restock": units.checked_sub(lost).ok_or_else(too_many)?}));
             if !of("swap").is_null() {
@@ -203,12 +208,13 @@ impl Subject {
         if !confirmed.is_empty() && named(0).is_some() != is_refund {
             return Err(Problem::new(
                 Code::TotalChanged,
-                "the summary has changed: check it, and confirm again",
+                detail!("the summary has changed: check it, and confirm again"),
             ));
         }
         if !is_refund {
-            let detail =
-                "an exchange is paid by the returned items: choose a refund, or remove the new items";
+            let detail = detail!(
+                "an exchange is paid by the returned items: choose a refund, or remove the new items"
+            );
             return if new_lines.is_empty() {
                 Ok(Value::Null)
             } else {

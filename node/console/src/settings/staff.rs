@@ -2,8 +2,8 @@
 
 use axum::response::Response;
 use serde_json::json;
-use shop::Actor;
 use shop::staff::{AssignRole, DeleteRole, RemoveMember, SetStanding, members, settings};
+use shop::{Actor, detail};
 use shopnode_api_types::Page as List;
 use shopnode_api_types::staff::{RoleScopes, StaffQuery, StaffSettings, StaffView};
 use shopnode_app::staff::members::{invite_member, reset_member};
@@ -75,7 +75,7 @@ pub async fn change_role(page: Page, form: Form) -> Response {
         if form.action() == "add"
             && roles.iter().any(|role| role.name == name && role.scopes != command.scopes)
         {
-            return Err(Problem::at(shop::Code::Conflict, "/_name", "a role with this name exists"));
+            return Err(Problem::at(shop::Code::Conflict, "/_name", detail!("a role with this name exists")));
         }
         form.call.execute(command, form.fingerprint).await?;
         Ok(done(&form.call.path, "saved"))

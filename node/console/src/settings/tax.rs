@@ -2,10 +2,11 @@
 
 use axum::response::Response;
 use serde_json::json;
-use shop::Code;
 use shop::pricing::tax::{ShippingTax, Tax, TaxRate, TaxTable};
 use shop::pricing::{Area, SetTax};
 use shop::storefront::storefront;
+use shop::{Code, Detail, detail};
+use shopnode_api_types::country::Country;
 use shopnode_api_types::from_value;
 use shopnode_app::pricing::tax_table::put_tax_table;
 use shopnode_gateway::{Call, Problem};
@@ -26,8 +27,12 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
         let identity = page.call.app.read_now(|view| Ok(storefront(view)?.settings.identity))?.value;
         let home = identity.address.as_ref().map(Area::of).filter(|home| !home.is_everywhere());
         let region = home.as_ref().filter(|home| matches!(home.country(), "US" | "CA")).map(Area::region);
-        let country = home.as_ref().map(Area::country);
-        let content = json!({"table": null, "country": country, "region": region, "vat_id": identity.vat_id});
+        let country = home.as_ref().map(Area::country).or(page.settings.country.as_deref());
+        let known = country.and_then(|code| Country::read(code).ok());
+        let content = json!({
+            "table": null, "country": country, "region": region, "vat_id": identity.vat_id,
+            "has_vat": known.is_none_or(Country::prices_include_tax), "has_eu_rules": known.is_none_or(|it| it.is_in_eea),
+        });
         return Ok(page.show("settings/tax.html", content));
     };
     let is_charged = |rate: &TaxRate| {
@@ -43,6 +48,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     others.truncate(MAX_SHOWN - charged.len());
     let content = json!({
         "table": table, "country": table.home.country(), "region": table.home.region(), "vat_id": null,
+        "has_vat": true, "has_eu_rules": true,
         "charged": charged, "others": others, "left_out": table.rates.len().saturating_sub(MAX_SHOWN),
     });
     Ok(page.show("settings/tax.html", content))
@@ -77,7 +83,7 @@ fn home(form: &Form) -> Result<Area, Problem> {
     }
     let home =
         format!("{country}-{region}").parse().ok().filter(|_| country.lacks_region() && !region.is_empty());
-    let detail = "enter the state or province for the USA and Canada, and leave it empty elsewhere";
+    let detail = detail!("enter the state or province for the USA and Canada, and leave it empty elsewhere");
     home.ok_or_else(|| Problem::at(Code::InvalidValue, "/_region", detail))
 }
 
@@ -92,7 +98,7 @@ fn changed(form: &Form, current: &TaxTable) -> Result<TaxTable, Problem> {
 /// Returns the table for the first answers. It has the standard rates that the shop knows.
 fn first(form: &Form) -> Result<TaxTable, Problem> {
     if form.text("_country").is_empty() {
-        return Err(Problem::at(Code::InvalidValue, "/_country", "fill in this field"));
+        return Err(Problem::at(Code::InvalidValue, "/_country", detail!("fill in this field")));
     }
     let (mut answers, area) = (form.json()?, home(form)?);
     (answers["home"], answers["revision"]) = (json!(area), json!(0));
@@ -102,9 +108,14 @@ fn first(form: &Form) -> Result<TaxTable, Problem> {
     let refused = |detail: &str| Problem::at(Code::InvalidValue, "/_percent", detail);
     if typed.is_empty() {
         let is_known = table.has_standard_rate(&area, form.call.app.health.active_version());
-        return if is_known { Ok(table) } else { Err(refused("enter the standard rate of this place")) };
+        return if is_known {
+            Ok(table)
+        } else {
+            Err(refused(detail!("enter the standard rate of this place")))
+        };
     }
-    let percent = typed.parse().map_err(|detail: String| refused(&detail))?;
+    let percent =
+        typed.parse().map_err(|detail: Detail| Problem::at(Code::InvalidValue, "/_percent", detail))?;
     let mut own: Vec<_> =
         table.rates.iter_mut().filter(|rate| rate.area == area && rate.category.is_none()).collect();
     match own.as_mut_slice() {
@@ -122,9 +133,9 @@ fn first(form: &Form) -> Result<TaxTable, Problem> {
         }
         [rate] => rate.percent = percent,
         _ => {
-            return Err(refused(
-                "this place has several taxes: leave the rate empty, and change them afterwards",
-            ));
+            return Err(refused(detail!(
+                "this place has several taxes: leave the rate empty, and change them afterwards"
+            )));
         }
     }
     Ok(table)

@@ -2,8 +2,8 @@
 
 use axum::response::Response;
 use serde_json::{Value, json};
-use shop::Code;
 use shop::ids::LocationId;
+use shop::{Code, detail};
 use shopnode_api_types::inventory::LocationView;
 use shopnode_app::stock::{create_location, location_not_found, update_location};
 use shopnode_gateway::{PathId, Problem};
@@ -55,7 +55,8 @@ pub async fn save(page: Page, PathId(id): PathId<LocationId>, form: Form) -> Res
 
 fn transfers(form: &Form, to: LocationId) -> Result<Vec<(String, Value)>, Problem> {
     let body = form.json()?;
-    let missing = |field: &str| Problem::at(Code::InvalidValue, format!("/{field}"), "fill in this field");
+    let missing =
+        |field: &str| Problem::at(Code::InvalidValue, format!("/{field}"), detail!("fill in this field"));
     let mut transfers = Vec::new();
     for (at, line) in body["lines"].as_array().ok_or_else(|| missing("lines/+0/sku"))?.iter().enumerate() {
         let field = |name| format!("lines/{at}/{name}");

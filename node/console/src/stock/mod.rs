@@ -6,6 +6,7 @@ mod locations;
 
 use serde_json::{Value, json};
 use shop::catalog::{self, Sku};
+use shop::detail;
 use shop::user::Scope;
 use shopnode_api_types::inventory::{LocationView, StockQuery};
 use shopnode_api_types::{Limit, from_value};
@@ -80,7 +81,11 @@ fn cells(form: &Form) -> Result<Vec<(String, Value)>, Problem> {
     for change in form.changes()? {
         let [column, location, sku] = change.name.splitn(3, '/').collect::<Vec<_>>()[..] else { continue };
         let units = change.after.as_i64().filter(|units| *units >= 0).ok_or_else(|| {
-            Problem::at(shop::Code::InvalidValue, format!("/{}", change.name), "enter a whole number from 0")
+            Problem::at(
+                shop::Code::InvalidValue,
+                format!("/{}", change.name),
+                detail!("enter a whole number from 0"),
+            )
         })?;
         let body = match column {
             "count" => {

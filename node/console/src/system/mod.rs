@@ -5,12 +5,13 @@ mod jobs;
 mod logs;
 
 use serde_json::json;
+use shopnode_api_types::cluster::FindingView;
 use shopnode_app::backups::last_restore;
 use shopnode_app::findings;
 use shopnode_gateway::{Problem, Routes};
 use shopnode_operations as op;
 
-use crate::kit::{ConsoleRoutes, Page, Screen};
+use crate::kit::{ConsoleRoutes, Page, Screen, with_keyed};
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -27,8 +28,14 @@ pub fn routes(routes: Routes) -> Routes {
 async fn cluster(page: Page) -> Result<Screen, Problem> {
     let (findings, cluster) = tokio::join!(findings::find(&page.call.app), page.call.app.cluster.view());
     let archive = cluster.archive().map(|(_, archive)| archive);
-    Ok(page
-        .show("system/cluster.html", json!({"findings": findings?, "cluster": cluster, "archive": archive})))
+    Ok(page.show(
+        "system/cluster.html",
+        json!({"findings": keyed_findings(findings?), "cluster": cluster, "archive": archive}),
+    ))
+}
+
+pub fn keyed_findings(findings: Vec<FindingView>) -> Vec<serde_json::Value> {
+    findings.iter().map(|finding| with_keyed(finding, "cause", &finding.cause)).collect()
 }
 
 async fn restore(page: Page) -> Result<Screen, Problem> {

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use shop::inventory::MAX_UNITS;
 use shop::money::{Currency, MAX_AMOUNT_MINOR};
+use shop::{Detail, detail};
 use utoipa::ToSchema;
 
 /// The decimal separator.
@@ -81,15 +82,15 @@ fn number(text: &str) -> Option<Number> {
 
 /// The advice about a number like `1.23E+11`.
 pub(super) const ROUNDED: &str =
-    "a spreadsheet has rounded this number: format the column as Text, and export again";
+    detail!("a spreadsheet has rounded this number: format the column as Text, and export again");
 
 /// Returns whole units and decimals of a number that has up to `decimals` of them.
-pub(super) fn parts(text: &str, decimals: usize, sign: Option<Decimal>) -> Result<(String, String), String> {
+pub(super) fn parts(text: &str, decimals: usize, sign: Option<Decimal>) -> Result<(String, String), Detail> {
     if is_rounded(text) {
-        return Err(ROUNDED.to_owned());
+        return Err(ROUNDED.into());
     }
     let shown = clipped(text);
-    Ok(match number(text).ok_or_else(|| format!("{shown:?} is not a decimal number like 9.99"))? {
+    Ok(match number(text).ok_or_else(|| detail!("{shown:?} is not a decimal number like 9.99", shown))? {
         Number::Whole(digits) => (digits, "0".to_owned()),
         Number::Parts(_, whole, part) => (whole, part),
         Number::Either(found, whole, part) => match sign {
@@ -98,9 +99,12 @@ pub(super) fn parts(text: &str, decimals: usize, sign: Option<Decimal>) -> Resul
             // Shopify writes amounts of currencies with three decimals in this way.
             None if decimals == 3 && found == Decimal::Point => (whole, part),
             None => {
-                return Err(format!(
+                return Err(detail!(
                     "{shown:?} may be {whole}{part} or {whole} and a fraction: specify the file's decimal separator, \
-                     point or comma (`decimal`)"
+                     point or comma (`decimal`)",
+                    shown,
+                    whole,
+                    part
                 ));
             }
         },
@@ -109,12 +113,12 @@ pub(super) fn parts(text: &str, decimals: usize, sign: Option<Decimal>) -> Resul
 
 /// Returns an amount in minor units, without floats. It may have as many decimals as its currency; zeros
 /// after them are ignored. Signs and currency marks are errors. `sign` decides how `1.234` is read.
-pub fn minor_units(text: &str, currency: Currency, sign: Option<Decimal>) -> Result<i64, String> {
+pub fn minor_units(text: &str, currency: Currency, sign: Option<Decimal>) -> Result<i64, Detail> {
     let decimals = currency.exponent() as usize;
     let (whole, part) = parts(text, decimals, sign)?;
     let (kept, behind) = part.split_at(decimals.min(part.len()));
     if behind.bytes().any(|byte| byte != b'0') {
-        return Err(format!("{currency} allows {decimals} decimal places"));
+        return Err(detail!("{currency} allows {decimals} decimal places", currency, decimals));
     }
     let minor = whole.bytes().chain(kept.bytes()).try_fold(0i64, |sum, digit| {
         let sum = sum.checked_mul(10)?.checked_add(i64::from(digit - b'0'))?;
@@ -122,12 +126,18 @@ pub fn minor_units(text: &str, currency: Currency, sign: Option<Decimal>) -> Res
     });
     let scaled =
         minor.and_then(|minor| minor.checked_mul(10i64.checked_pow((decimals - kept.len()) as u32)?));
-    scaled.filter(|minor| *minor <= MAX_AMOUNT_MINOR).ok_or_else(|| "the amount is too large".to_owned())
+    scaled.filter(|minor| *minor <= MAX_AMOUNT_MINOR).ok_or_else(|| detail!("the amount is too large").into())
 }
 
 /// Returns whole units on hand, negative ones too: `12`, `-3`, and the `12.0` that programs make of it.
-pub fn units(text: &str, sign: Option<Decimal>) -> Result<i64, String> {
-    let wrong = || format!("{:?} is not a whole number of units up to {MAX_UNITS}", clipped(text));
+pub fn units(text: &str, sign: Option<Decimal>) -> Result<i64, Detail> {
+    let wrong = || {
+        detail!(
+            "{shown:?} is not a whole number of units up to {most}",
+            shown = clipped(text),
+            most = MAX_UNITS
+        )
+    };
     let digits = text.strip_prefix(['-', '\u{2212}']);
     let (whole, part) = match number(digits.unwrap_or(text)) {
         None if !is_rounded(text) => return Err(wrong()),
@@ -232,7 +242,7 @@ mod tests {
         for bad in ["x", "1.5", "1.000", "--3", "99999999999999999999", "1E+3"] {
             check(bad, None);
         }
-        assert_eq!(units("1.2E+3", None), Err(super::ROUNDED.to_owned()));
+        assert_eq!(units("1.2E+3", None), Err(super::ROUNDED.into()));
     }
 
     #[test]

@@ -1,5 +1,5 @@
 use csv::StringRecord;
-use shop::input;
+use shop::{Detail, input};
 
 use super::amount::is_rounded;
 use super::notes::Notes;
@@ -323,7 +323,7 @@ impl<'a> Row<'a> {
         &self,
         column: Column,
         notes: &mut Notes,
-        read: impl FnOnce(&str) -> Result<T, String>,
+        read: impl FnOnce(&str) -> Result<T, Detail>,
     ) -> Option<T> {
         let text = Some(self.text(column)).filter(|text| !text.is_empty())?;
         read(text).map_err(|detail| notes.fail(self.line, self.columns.name(column), detail)).ok()

@@ -3,8 +3,10 @@
 
 use shop::catalog::{ProductDetails, Slug, VariantDetails};
 use shop::money::{Currency, Money};
+use shop::settings::WeightUnit;
+use shop::{Detail, detail};
 
-use super::amount::{ROUNDED, is_rounded, minor_units, whole_part};
+use super::amount::{Decimal, ROUNDED, is_rounded, minor_units, whole_part};
 use super::columns::{Column, Columns};
 use super::group::Numbers;
 use super::truth;
@@ -25,38 +27,31 @@ pub(crate) const EXEMPT: &str = "exempt";
 /// The most keys that the API accepts in metadata.
 const MAX_METADATA_KEYS: usize = 20;
 
-/// Returns the grams in a unit of weight.
-pub(super) fn grams_per(unit: &str) -> Option<f64> {
-    match unit.to_ascii_lowercase().as_str() {
-        "g" => Some(1.0),
-        "kg" => Some(1_000.0),
-        "oz" => Some(28.349_523),
-        "lb" | "lbs" => Some(453.592_37),
-        _ => None,
-    }
-}
-
 /// Reads a cell that is not empty.
 pub(super) fn read(
     details: &mut VariantDetails,
     column: Column,
     text: &str,
     numbers: Numbers,
-) -> Result<(), String> {
+) -> Result<(), Detail> {
     let money = || {
         minor_units(text, numbers.currency, numbers.decimal)
             .map(|amount| Money::new(amount, numbers.currency))
     };
-    let is_true = || truth(text).ok_or("expected TRUE or FALSE");
+    let is_true = || truth(text).ok_or(detail!("expected TRUE or FALSE"));
     match column {
+        Column::Grams if text.ends_with(char::is_alphabetic) => {
+            let grams = super::grams(text, WeightUnit::G, numbers.decimal.unwrap_or(Decimal::Point));
+            details.weight_grams = Some(grams.map_err(|detail| detail.to_string())?);
+        }
         Column::Grams => {
             // Weights that were entered in ounces are exported with many decimals.
             let grams = whole_part(text, numbers.decimal).and_then(|grams| grams.parse().ok());
-            details.weight_grams = Some(grams.ok_or("expected grams, like 250")?);
+            details.weight_grams = Some(grams.ok_or(detail!("expected grams, like 250"))?);
         }
-        Column::Barcode if is_rounded(text) => return Err(ROUNDED.to_owned()),
+        Column::Barcode if is_rounded(text) => return Err(ROUNDED.into()),
         Column::Barcode if text.len() > 64 || text.contains(char::is_control) => {
-            return Err("expected one line of up to 64 characters".to_owned());
+            return Err("expected one line of up to 64 characters".into());
         }
         Column::Barcode => {
             details.barcode = Some(text.trim_start_matches('\'').to_owned()).filter(|code| !code.is_empty())

@@ -2,6 +2,7 @@
 //! is a warning.
 
 use shop::catalog::{MAX_DESCRIPTION_BYTES, MAX_TAGS};
+use shop::{Detail, detail};
 use shopnode_api_types::catalog::{clean_description, is_too_tangled};
 
 use super::columns::{Column, Columns};
@@ -23,7 +24,7 @@ impl<'a> Cell<'a> {
         let mut text = self.without(text, char::is_control);
         if let Some((end, _)) = text.char_indices().nth(max_chars) {
             text.truncate(text[..end].trim_end().len());
-            self.warn(format!("the text is truncated to {max_chars} characters"));
+            self.warn(detail!("the text is truncated to {max_chars} characters", max_chars));
         }
         text
     }
@@ -31,7 +32,7 @@ impl<'a> Cell<'a> {
     pub(super) fn list(&mut self, mut items: Vec<String>, max_items: usize) -> Vec<String> {
         if items.len() > max_items {
             items.truncate(max_items);
-            self.warn(format!("only the first {max_items} are imported"));
+            self.warn(detail!("only the first {max_items} are imported", max_items));
         }
         items
     }
@@ -51,7 +52,7 @@ impl<'a> Cell<'a> {
         let mut html = self.without(html, |c| c.is_control() && !matches!(c, '\n' | '\r' | '\t'));
         if html.len() > MAX_DESCRIPTION_BYTES && html.contains(EMBEDDED) {
             html = without_embedded_files(&html);
-            self.warn("embedded images are removed: upload them, and link to them".to_owned());
+            self.warn("embedded images are removed: upload them, and link to them");
         }
         let mut kept = html.as_str();
         // Cleaning closes the tags that a cut leaves open, so the text may grow again.
@@ -64,9 +65,7 @@ impl<'a> Cell<'a> {
         };
         if kept.len() < html.len() {
             let (kept, all, most) = (kept.len(), html.len(), MAX_DESCRIPTION_BYTES / 1024);
-            self.warn(format!(
-                "the description exceeds {most} KiB or has too many HTML tags: {kept} of {all} bytes are imported"
-            ));
+            self.warn(detail!("the description exceeds {most} KiB or has too many HTML tags: {kept} of {all} bytes are imported", most, kept, all));
         }
         cleaned
     }
@@ -75,7 +74,7 @@ impl<'a> Cell<'a> {
         if !text.contains(is_unwanted) {
             return text.to_owned();
         }
-        self.warn("control characters are replaced by a space".to_owned());
+        self.warn("control characters are replaced by a space");
         text.split(is_unwanted)
             .filter(|part| !part.is_empty())
             .collect::<Vec<_>>()
@@ -84,7 +83,7 @@ impl<'a> Cell<'a> {
             .to_owned()
     }
 
-    fn warn(&mut self, detail: String) {
+    fn warn(&mut self, detail: impl Into<Detail>) {
         self.notes.warn(self.line, self.column, detail);
     }
 }

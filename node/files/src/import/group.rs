@@ -7,6 +7,7 @@ use shop::catalog::{
 };
 use shop::input::code;
 use shop::money::{Currency, Money};
+use shop::{Detail, detail};
 use shopnode_api_types::Checks;
 use shopnode_api_types::catalog::{check_content, derive_sku};
 
@@ -176,13 +177,13 @@ impl Group {
     }
 
     /// Returns the value of a cell. An unreadable one is an error in this shop's exports, and a warning in other files.
-    fn lenient<T>(&mut self, row: &Row<'_>, read: Result<Option<T>, (Column, String)>) -> Option<T> {
+    fn lenient<T>(&mut self, row: &Row<'_>, read: Result<Option<T>, (Column, Detail)>) -> Option<T> {
         read.unwrap_or_else(|(column, reason)| {
             let column = self.columns.name(column);
             if self.columns.is_own {
                 self.notes.fail(row.line, column, reason);
             } else {
-                self.notes.warn(row.line, column, format!("this cell is treated as empty: {reason}"));
+                self.notes.warn(row.line, column, detail!("this cell is treated as empty: {reason}", reason));
             }
             None
         })
@@ -303,8 +304,10 @@ impl Group {
             .map_err(|detail| self.notes.fail(row.line, column, detail))
             .ok()?;
         if is_changed {
-            let detail = format!(
-                "a SKU is limited to {MAX_SKU_LEN} printable characters: this SKU is imported as {sku}"
+            let detail = detail!(
+                "a SKU is limited to {most} printable characters: this SKU is imported as {sku}",
+                most = MAX_SKU_LEN,
+                sku
             );
             self.notes.warn(row.line, column, detail);
         }
@@ -321,10 +324,10 @@ impl Group {
                 Cell::at(&mut self.notes, &self.columns, row.line, column).line(value, 255)
             })
             .collect();
-        let mut fail = |column, detail| self.notes.fail(row.line, self.columns.name(column), detail);
+        let mut fail = |column, detail: Detail| self.notes.fail(row.line, self.columns.name(column), detail);
         for (value, (_, column)) in row.values.iter().zip(OPTIONS) {
             if value.is_empty() {
-                fail(column, "each variant must have a value for each option".to_owned());
+                fail(column, "each variant must have a value for each option".into());
             }
         }
         let mut prices = Vec::new();
@@ -344,7 +347,7 @@ impl Group {
                 Some(true) => Backorder::Allow,
                 Some(false) => Backorder::Refuse,
                 None => {
-                    fail(Column::VariantInventoryPolicy, "expected deny or continue".to_owned());
+                    fail(Column::VariantInventoryPolicy, "expected deny or continue".into());
                     Backorder::Refuse
                 }
             },
@@ -358,7 +361,7 @@ impl Group {
                 self.notes.warn(
                     row.line,
                     self.columns.name(*column),
-                    format!("this cell is treated as empty: {reason}"),
+                    detail!("this cell is treated as empty: {reason}", reason),
                 );
             }
         }
@@ -373,7 +376,10 @@ impl Group {
         let column = self.columns.name(Column::VariantInventoryQty);
         match units(&row.quantity, self.numbers.decimal) {
             Ok(units) if units < 0 => {
-                let detail = format!("{} is imported as 0: the variant was oversold", clipped(&row.quantity));
+                let detail = detail!(
+                    "{units} is imported as 0: the variant was oversold",
+                    units = clipped(&row.quantity)
+                );
                 self.notes.warn(row.line, column, detail);
                 Some(0)
             }
@@ -389,7 +395,7 @@ impl Group {
         let column = self.columns.name(Column::GiftCard);
         let is_one = if self.gift_card.is_empty() { Some(false) } else { truth(&self.gift_card) };
         if is_one.is_none() {
-            self.notes.fail(self.line, column, "expected TRUE or FALSE");
+            self.notes.fail(self.line, column, detail!("expected TRUE or FALSE"));
         }
         is_one == Some(true)
     }
@@ -399,7 +405,7 @@ impl Group {
         let published = match self.published.as_str() {
             "" => true,
             text => truth(text).unwrap_or_else(|| {
-                fail(Column::Published, "expected TRUE or FALSE");
+                fail(Column::Published, detail!("expected TRUE or FALSE"));
                 false
             }),
         };
@@ -464,7 +470,7 @@ impl Group {
     }
 }
 
-fn variant_image(row: &Row<'_>) -> Result<Option<String>, (Column, String)> {
+fn variant_image(row: &Row<'_>) -> Result<Option<String>, (Column, Detail)> {
     let url = row.text(Column::VariantImage);
     let is_url = ["https://", "http://"].iter().any(|scheme| url.starts_with(scheme))
         || matches!(image_in(url), Some(Ok(_)));
@@ -473,6 +479,6 @@ fn variant_image(row: &Row<'_>) -> Result<Option<String>, (Column, String)> {
         _ if is_url && url.chars().count() <= 2_048 && !url.contains(char::is_control) => {
             Ok(Some(url.to_owned()))
         }
-        _ => Err((Column::VariantImage, "expected the URL of an image".to_owned())),
+        _ => Err((Column::VariantImage, detail!("expected the URL of an image").into())),
     }
 }

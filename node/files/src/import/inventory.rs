@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use shop::catalog::{Content, Sku, Slug, VariantContent};
-use shop::input;
 use shop::inventory::{MAX_UNITS, queries};
+use shop::{detail, input};
 use storage::{Fault, ReadBytes};
 
 use super::amount::{Decimal, units};
@@ -69,7 +69,11 @@ pub(super) fn read(row: &Row<'_>, decimal: Option<Decimal>, levels: &mut Vec<Lev
     let for_sale = on_hand.map(|units| units - withheld).or_else(|| of(Column::Available));
     counts.extend(for_sale.map(|units| (row.text(Column::Location), units)));
     if on_hand.is_some() && withheld > 0 {
-        notes.warn(row.line, "", format!("committed and unavailable units are not imported: {withheld}"));
+        notes.warn(
+            row.line,
+            "",
+            detail!("committed and unavailable units are not imported: {withheld}", withheld),
+        );
     }
     for (location, units) in counts {
         if levels.len() >= MAX_LEVELS {
@@ -80,7 +84,7 @@ pub(super) fn read(row: &Row<'_>, decimal: Option<Decimal>, levels: &mut Vec<Lev
             );
         }
         if units < 0 {
-            notes.warn(row.line, "", format!("{units} is imported as 0: the variant was oversold"));
+            notes.warn(row.line, "", detail!("{units} is imported as 0: the variant was oversold", units));
         }
         let (sku, options) = (sku.clone(), options.clone());
         levels.push(Level { line: row.line, sku, options, location: clip(location), units: units.max(0) });

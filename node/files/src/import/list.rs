@@ -5,6 +5,7 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use shop::Detail;
 use shop::catalog::{self, Content, Sku, Slug, VariantContent};
 use shop::input::{self, code};
 use shop::inventory::{LocationBook, queries};
@@ -75,7 +76,7 @@ pub(super) fn read(row: &Row<'_>, numbers: Numbers, repeated: &BTreeSet<u64>) ->
         sku => parse::<Sku>(sku),
     };
     let sku =
-        sku.map_err(|detail: String| notes.fail(row.line, columns.name(Column::VariantSku), detail)).ok();
+        sku.map_err(|detail: Detail| notes.fail(row.line, columns.name(Column::VariantSku), detail)).ok();
     let currency = row.read(currency_column(columns), &mut notes, parse).unwrap_or(numbers.currency);
     let numbers = Numbers { currency, ..numbers };
     let amount = |text: &str| {
@@ -112,7 +113,7 @@ impl Listed {
         details.cost = self.cost.or(details.cost);
     }
 
-    fn counted(&self, on_hand: i64, book: &LocationBook) -> Result<Counted, String> {
+    fn counted(&self, on_hand: i64, book: &LocationBook) -> Result<Counted, Detail> {
         let find = |name: &String| {
             let exact = book
                 .locations

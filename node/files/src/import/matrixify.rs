@@ -1,11 +1,12 @@
 //! The columns of Matrixify's product sheet that Shopify's own export lacks.
 
+use shop::Detail;
 use shop::input::refused;
 
 use super::amount::{Decimal, parts};
 use super::columns::{Column, Row};
-use super::details::grams_per;
 use super::notes::Notes;
+use super::weight::grams_per;
 
 /// Fails a row that is not meant to be saved.
 pub(super) fn check_commands(row: &Row<'_>, notes: &mut Notes) {
@@ -19,7 +20,7 @@ pub(super) fn check_commands(row: &Row<'_>, notes: &mut Notes) {
 }
 
 /// Returns a weight with a unit as a cell of the column for grams.
-pub(super) fn grams(row: &Row<'_>, decimal: Option<Decimal>) -> Result<Option<String>, (Column, String)> {
+pub(super) fn grams(row: &Row<'_>, decimal: Option<Decimal>) -> Result<Option<String>, (Column, Detail)> {
     let (weight, unit) = (row.text(Column::Weight), row.text(Column::WeightUnit));
     if weight.is_empty() || !row.text(Column::Grams).is_empty() {
         return Ok(None);

@@ -2,6 +2,7 @@
 
 use shop::catalog::{NetContent, Unit};
 use shop::input::{code, refused};
+use shop::{Detail, detail};
 
 use super::amount::{Decimal, parts};
 use super::columns::{Column, Row};
@@ -25,7 +26,7 @@ const UNITS: [(&str, &[(Unit, usize)]); 13] = [
 
 /// Returns a row's net content, or the column and the cause of its error. It is never rounded, because the unit price is
 /// a legal statement.
-pub(super) fn read(row: &Row<'_>, sign: Option<Decimal>) -> Result<Option<NetContent>, (Column, String)> {
+pub(super) fn read(row: &Row<'_>, sign: Option<Decimal>) -> Result<Option<NetContent>, (Column, Detail)> {
     let (measure, unit) = (code(row.text(Column::Measure)), row.text(Column::MeasureUnit));
     if measure.is_empty() {
         return Ok(None);
@@ -37,10 +38,14 @@ pub(super) fn read(row: &Row<'_>, sign: Option<Decimal>) -> Result<Option<NetCon
     }
     let name = unit.to_lowercase().replace('²', "2").replace('³', "3");
     let Some((_, units)) = UNITS.iter().find(|(known, _)| *known == name) else {
-        let expected = format!("convert it to one of {}", UNITS.map(|(name, _)| name).join(", "));
+        let units = UNITS.map(|(name, _)| name).join(", ");
         return Err((
             Column::MeasureUnit,
-            format!("the unit {:?} is not supported: {expected}", super::amount::clipped(unit)),
+            detail!(
+                "the unit {unit:?} is not supported: convert it to one of {units}",
+                unit = super::amount::clipped(unit),
+                units
+            ),
         ));
     };
     let exact = units.iter().find(|(_, places)| decimals.len() <= *places).and_then(|&(unit, places)| {

@@ -1,3 +1,4 @@
+use shop::Detail;
 use shop::job::{JobError, MAX_JOB_ERRORS};
 
 /// More than a job lists, because it names the rows of the others.
@@ -17,12 +18,12 @@ pub struct Notes {
 }
 
 impl Notes {
-    pub fn fail(&mut self, row: u32, column: &str, detail: impl Into<String>) {
+    pub fn fail(&mut self, row: u32, column: &str, detail: impl Into<Detail>) {
         self.error_count = self.error_count.saturating_add(1);
         note(&mut self.errors, MAX_JOB_ERRORS, row, column, detail);
     }
 
-    pub fn warn(&mut self, row: u32, column: &str, detail: impl Into<String>) {
+    pub fn warn(&mut self, row: u32, column: &str, detail: impl Into<Detail>) {
         self.warning_count = self.warning_count.saturating_add(1);
         note(&mut self.warnings, MAX_WARNINGS, row, column, detail);
     }
@@ -40,7 +41,7 @@ impl Notes {
     }
 }
 
-fn note(notes: &mut Vec<JobError>, limit: usize, row: u32, column: &str, detail: impl Into<String>) {
+fn note(notes: &mut Vec<JobError>, limit: usize, row: u32, column: &str, detail: impl Into<Detail>) {
     if notes.len() < limit {
         notes.push(JobError { row, column: column.to_owned(), detail: detail.into() });
     }

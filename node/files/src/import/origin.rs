@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use shop::catalog::{self, Content, CreateCategory, Sku, Slug, VariantContent};
+use shop::detail;
 use shop::money::Currency;
 use storage::{Fault, ReadBytes};
 
@@ -83,9 +84,9 @@ impl Found {
         match &known {
             Some(known) => self.content.slug = known.slug.clone(),
             None if handle.has_hash() => {
-                let detail = format!(
-                    "this handle is not a valid slug: the product gets the slug {}",
-                    self.content.slug
+                let detail = detail!(
+                    "this handle is not a valid slug: the product gets the slug {slug}",
+                    slug = self.content.slug
                 );
                 notes.warn(self.places.line, self.places.columns.name(Column::Handle), detail);
             }
@@ -149,7 +150,11 @@ impl Found {
                 notes.warn(
                     line,
                     column,
-                    format!("SKU {} is not unique: this variant gets {}", row.sku, variant.sku),
+                    detail!(
+                        "SKU {sku} is not unique: this variant gets {own}",
+                        sku = row.sku,
+                        own = variant.sku
+                    ),
                 );
             }
         }

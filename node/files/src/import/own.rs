@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 use shop::catalog::{Company, Content, ProductDetails, Safety, Slug, VariantContent, VariantDetails};
 use shop::input::{self, code};
 use shop::money::{Currency, Money};
+use shop::{Detail, detail};
 use shopnode_api_types::Checks;
 use shopnode_api_types::catalog::{clean_description, read_product_details, read_variant_details};
 
@@ -83,19 +84,19 @@ impl OwnProduct {
     pub(super) fn add_collection(&mut self, row: &Row<'_>, notes: &mut Notes) {
         let title = Cell::at(notes, row.columns, row.line, Column::Collection)
             .line(row.text(Column::Collection), 100);
-        let mut skip = |why| {
+        let mut skip = |reason: Detail| {
             notes.warn(
                 row.line,
                 row.columns.name(Column::Collection),
-                format!("this cell is treated as empty: {why}"),
+                detail!("this cell is treated as empty: {reason}", reason),
             )
         };
         match Slug::derive(&title) {
             None if title.is_empty() => {}
-            None => skip("the title of a collection needs a letter or a digit".to_owned()),
+            None => skip("the title of a collection needs a letter or a digit".into()),
             Some(slug) if self.details.categories.contains(&slug) => {}
             Some(_) if self.details.categories.len() >= MAX_CATEGORIES => {
-                skip(format!("a product can be in at most {MAX_CATEGORIES} further categories"));
+                skip(detail!("a product can be in at most {most} further categories", most = MAX_CATEGORIES));
             }
             Some(slug) => {
                 self.category_titles.entry(slug.clone()).or_insert(title);
@@ -130,7 +131,7 @@ impl OwnVariant {
         let numbers = Numbers { currency, ..numbers };
         let barcode =
             |text: &str| if row.is_rounded(Column::Barcode) { Err(ROUNDED.into()) } else { parse(text) };
-        let amounts = |text: &str| -> Result<Vec<Money>, String> { text.split('|').map(money).collect() };
+        let amounts = |text: &str| -> Result<Vec<Money>, Detail> { text.split('|').map(money).collect() };
         let mut details = VariantDetails {
             barcode: row.read(Column::Barcode, notes, barcode),
             cost: row.read(Column::Cost, notes, |text| cost(text, numbers)),
@@ -156,19 +157,20 @@ impl OwnVariant {
     }
 }
 
-pub(super) fn parse<T: std::str::FromStr<Err: std::fmt::Display>>(text: &str) -> Result<T, String> {
-    text.parse().map_err(|error: T::Err| input::refused(text, error))
+pub(super) fn parse<T: std::str::FromStr<Err: std::fmt::Display>>(text: &str) -> Result<T, Detail> {
+    text.parse().map_err(|error: T::Err| input::refused(text, error.to_string()))
 }
 
-fn json<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+fn json<T: DeserializeOwned>(text: &str) -> Result<T, Detail> {
     serde_json::from_str(text).map_err(|error| {
         let cause: String = error.to_string().chars().take(200).collect();
         format!("expected JSON as the export writes it ({cause}): correct the cell, or delete the column")
+            .into()
     })
 }
 
 /// Reads an amount with its currency: `4.90 USD`.
-fn money(text: &str) -> Result<Money, String> {
+fn money(text: &str) -> Result<Money, Detail> {
     let text = code(text);
     let wrong = || input::refused(&text, "expected an amount with its currency, like 4.90 USD");
     let (number, currency) = text.rsplit_once(' ').ok_or_else(wrong)?;
@@ -177,7 +179,7 @@ fn money(text: &str) -> Result<Money, String> {
 }
 
 /// Reads a cost. One in another currency than the prices names it.
-pub(super) fn cost(text: &str, numbers: Numbers) -> Result<Money, String> {
+pub(super) fn cost(text: &str, numbers: Numbers) -> Result<Money, Detail> {
     if text.ends_with(|c: char| c.is_ascii_alphabetic()) {
         return money(text);
     }

@@ -1,6 +1,7 @@
 //! Makes the SKUs that a file lacks, repeats, or has in a form that the shop cannot store. Each is the same in every
 //! import.
 
+use shop::Detail;
 use shop::catalog::{ParseSkuError, Sku, VariantContent};
 use shopnode_api_types::catalog::{KEPT_SKU_LEN, sku_with_hash};
 
@@ -8,15 +9,15 @@ use super::amount::ROUNDED;
 use super::handle::Handle;
 
 /// Reads a cell that is not empty. Returns the SKU, and whether it had to be changed to fit.
-pub(super) fn read_sku(cell: &str, is_rounded: bool) -> Result<(Sku, bool), String> {
+pub(super) fn read_sku(cell: &str, is_rounded: bool) -> Result<(Sku, bool), Detail> {
     if is_rounded {
-        return Err(ROUNDED.to_owned());
+        return Err(ROUNDED.into());
     }
     cell.parse().map(|sku| (sku, false)).or_else(|error: ParseSkuError| {
         let is_kept = |c: char| c == ' ' || c.encode_utf8(&mut [0; 4]).parse::<Sku>().is_ok();
         let start: String =
             cell.chars().take(KEPT_SKU_LEN).map(|c| if is_kept(c) { c } else { '-' }).collect();
-        sku_with_hash(&start, cell).map(|sku| (sku, true)).ok_or_else(|| error.to_string())
+        sku_with_hash(&start, cell).map(|sku| (sku, true)).ok_or_else(|| error.to_string().into())
     })
 }
 

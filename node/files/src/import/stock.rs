@@ -1,6 +1,7 @@
 //! Decides whether a quantity of the file is set. An export of this shop also has the quantity at the time of the export,
 //! so that an old file cannot bring back units that were sold since.
 
+use shop::Detail;
 use shop::catalog::Sku;
 use shop::ids::LocationId;
 use shop::input::code;
@@ -59,9 +60,9 @@ impl Counted {
 }
 
 /// Reads units that cannot be negative.
-pub(super) fn count(text: &str, decimal: Option<Decimal>) -> Result<i64, String> {
+pub(super) fn count(text: &str, decimal: Option<Decimal>) -> Result<i64, Detail> {
     match units(&code(text), decimal)? {
-        ..0 => Err("expected the units on hand, 0 or more".to_owned()),
+        ..0 => Err("expected the units on hand, 0 or more".into()),
         units => Ok(units),
     }
 }

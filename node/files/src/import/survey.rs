@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use shop::job::JobError;
+use shop::{Detail, detail};
 
 use super::amount::Decimal;
 use super::columns::{AMOUNTS, Column, Columns};
@@ -91,7 +92,7 @@ impl Survey {
             self.errors.push(JobError {
                 row: if self.columns.known() == 0 { 1 } else { rows.line() },
                 column: self.columns.name(column).to_owned(),
-                detail: "this required column is missing: check that the file is a product export, or a list with the columns SKU and Price or Stock".to_owned(),
+                detail: detail!("this required column is missing: check that the file is a product export, or a list with the columns SKU and Price or Stock").into(),
             });
         }
         if !self.errors.is_empty() {
@@ -167,7 +168,7 @@ impl Survey {
     }
 
     /// Returns how the file was read, unless it is CSV in UTF-8.
-    pub fn read_as(&self) -> Option<&str> {
-        self.sheet.read_as.as_deref()
+    pub fn read_as(&self) -> Option<&Detail> {
+        self.sheet.read_as.as_ref()
     }
 }

@@ -1,7 +1,7 @@
 //! Recognizes the exports of other shop systems by their columns, so that a refusal can say what the file is.
 
 use csv::StringRecord;
-use shop::input;
+use shop::{Detail, detail, input};
 
 use super::ContentKind;
 
@@ -17,43 +17,46 @@ enum Use {
 const KNOWN: &[(&[&str], &str, Use)] = &[
     (
         &["Lineitem name", "Financial Status"],
-        "an order export from Shopify",
+        detail!("an order export from Shopify"),
         Use::Import(Some(ContentKind::Orders)),
     ),
     (
         &["Accepts Email Marketing"],
-        "a customer export from Shopify",
+        detail!("a customer export from Shopify"),
         Use::Import(Some(ContentKind::Customers)),
     ),
     (
         &["Accepts Marketing", "Total Spent"],
-        "a customer export from Shopify",
+        detail!("a customer export from Shopify"),
         Use::Import(Some(ContentKind::Customers)),
     ),
-    (&["Title", "Option1 Name"], "a product export from Shopify", Use::Import(None)),
-    (&["Value Type", "Times Used In Total"], "a discount export from Shopify", Use::Nothing),
-    (&["Type", "Name", "Regular price"], "a product export from WooCommerce", Use::Import(None)),
-    (&["sku", "attribute_set_code"], "a product export from Magento", Use::Nothing),
-    (&["email", "_website"], "a customer export from Magento", Use::Nothing),
-    (&["Active (0/1)"], "a file from PrestaShop", Use::Nothing),
-    (&["Impact on price"], "a file from PrestaShop", Use::Nothing),
-    (&["Reference", "Price (tax excl.)"], "a file from PrestaShop", Use::Nothing),
-    (&["Item Type", "Product Code/SKU"], "a product export from BigCommerce", Use::Nothing),
-    (&["handleId", "fieldType"], "a product export from Wix", Use::Nothing),
-    (&["Product ID [Non Editable]"], "a product export from Squarespace", Use::Nothing),
+    (&["Title", "Option1 Name"], detail!("a product export from Shopify"), Use::Import(None)),
+    (&["Value Type", "Times Used In Total"], detail!("a discount export from Shopify"), Use::Nothing),
+    (&["Type", "Name", "Regular price"], detail!("a product export from WooCommerce"), Use::Import(None)),
+    (&["sku", "attribute_set_code"], detail!("a product export from Magento"), Use::Nothing),
+    (&["email", "_website"], detail!("a customer export from Magento"), Use::Nothing),
+    (&["Active (0/1)"], detail!("a file from PrestaShop"), Use::Nothing),
+    (&["Impact on price"], detail!("a file from PrestaShop"), Use::Nothing),
+    (&["Reference", "Price (tax excl.)"], detail!("a file from PrestaShop"), Use::Nothing),
+    (&["Item Type", "Product Code/SKU"], detail!("a product export from BigCommerce"), Use::Nothing),
+    (&["handleId", "fieldType"], detail!("a product export from Wix"), Use::Nothing),
+    (&["Product ID [Non Editable]"], detail!("a product export from Squarespace"), Use::Nothing),
 ];
 
 /// Returns why a file with this header is not imported as `kind`, if it is a known file of another kind.
-pub(super) fn refusal(header: &StringRecord, kind: Option<ContentKind>) -> Option<String> {
+pub(super) fn refusal(header: &StringRecord, kind: Option<ContentKind>) -> Option<Detail> {
     let names: Vec<String> = header.iter().map(input::line).collect();
     let has = |wanted: &&str| names.iter().any(|name| name.eq_ignore_ascii_case(wanted));
     let (_, what, usage) = KNOWN.iter().find(|(columns, ..)| columns.iter().all(has))?;
-    let advice = match usage {
+    let what = Detail::from(*what);
+    Some(match usage {
         Use::Import(own) if *own == kind => return None,
-        Use::Import(None) => "import it as products",
-        Use::Import(Some(ContentKind::Orders)) => "import it as orders",
-        Use::Import(Some(_)) => "import it as customers",
-        Use::Nothing => "this import cannot read it, so copy its data into Shopify's columns",
-    };
-    Some(format!("this is {what}: {advice}"))
+        Use::Import(None) => detail!("this is {what}: import it as products", what),
+        Use::Import(Some(ContentKind::Orders)) => detail!("this is {what}: import it as orders", what),
+        Use::Import(Some(_)) => detail!("this is {what}: import it as customers", what),
+        Use::Nothing => detail!(
+            "this is {what}: this import cannot read it, so copy its data into Shopify's columns",
+            what
+        ),
+    })
 }

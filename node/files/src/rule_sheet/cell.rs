@@ -6,10 +6,11 @@ use shop::catalog::Sku;
 use shop::input;
 use shop::money::{Currency, Money};
 use shop::pricing::Area;
+use shop::settings::WeightUnit;
 
 use super::date::Dates;
 use crate::import::amount::{minor_units, units};
-use crate::import::truth;
+use crate::import::{Decimal, grams, truth};
 
 /// How a cell is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,6 +23,8 @@ pub enum Kind {
     Sku,
     Area,
     Whole,
+    /// Whole grams, or a weight with its unit.
+    Weight,
     Truth,
     /// `4.90 EUR`.
     Money,
@@ -52,9 +55,15 @@ impl Kind {
             Self::Text => json!(text),
             Self::Word => json!(input::code(text).to_lowercase()),
             Self::Category => json!(Some(input::code(text).to_lowercase()).filter(|name| name != "standard")),
-            Self::Sku => json!(text.parse::<Sku>().map_err(|error| input::refused(text, error))?),
+            Self::Sku => json!(text.parse::<Sku>().map_err(|error| input::refused(text, error.to_string()))?),
             Self::Area => json!(text.parse::<Area>()?),
-            Self::Whole => json!(
+            Self::Weight if text.ends_with(char::is_alphabetic) => {
+                json!(
+                    grams(text, WeightUnit::G, Decimal::Point)
+                        .map_err(|detail| input::refused(text, detail))?
+                )
+            }
+            Self::Whole | Self::Weight => json!(
                 units(&input::code(text), None)
                     .map_err(|_| input::refused(text, "expected a whole number, like 1000"))?
             ),
@@ -70,7 +79,8 @@ impl Kind {
                 let (from, value) = text
                     .split_once('=')
                     .ok_or_else(|| input::refused(text, "expected a tier as FROM=VALUE"))?;
-                json!({"from": Self::Whole.read(from, dates)?, member: kind.read(value, dates)?})
+                let start = if member == "price" { Self::Weight } else { Self::Whole };
+                json!({"from": start.read(from, dates)?, member: kind.read(value, dates)?})
             }
         })
     }

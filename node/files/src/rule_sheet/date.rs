@@ -71,7 +71,7 @@ impl Dates {
             self.assumes_zone |= !time.is_empty() || self.zone.name().is_some();
             Ok(self.zone.when_clocks_show(read))
         });
-        read.map_err(|cause| input::refused(cell, cause))
+        read.map_err(|cause| input::refused(cell, cause).into())
     }
 
     /// Returns what was assumed, for people.

@@ -94,12 +94,12 @@ pub struct Sheet<T> {
 /// record in `stored` has in the columns that the file lacks.
 pub fn read<T: Row>(bytes: &[u8], hints: Hints, stored: &[T]) -> Result<Sheet<T>, Vec<String>> {
     let (file, records) = records::<T>(bytes, hints.encoding).map_err(|error| match error.downcast() {
-        Ok(Unreadable { row: 0, detail }) => vec![detail],
+        Ok(Unreadable { row: 0, detail }) => vec![String::from(detail)],
         Ok(Unreadable { row, detail }) => vec![format!("row {row}: {detail}")],
         Err(error) => vec![error.to_string()],
     })?;
     let columns = columns::<T>(&file.header)
-        .map_err(|error| file.read_as.iter().cloned().chain([error]).collect::<Vec<_>>())?;
+        .map_err(|error| file.read_as.iter().map(ToString::to_string).chain([error]).collect::<Vec<_>>())?;
     let is_time =
         |at: &usize| columns.get(*at).copied().flatten().is_some_and(|column| column.2 == Kind::Time);
     let cells = records.iter().flat_map(|(_, record)| record.iter().enumerate());
@@ -116,7 +116,7 @@ pub fn read<T: Row>(bytes: &[u8], hints: Hints, stored: &[T]) -> Result<Sheet<T>
             Err(_) => break,
         }
     }
-    let notes = file.read_as.into_iter().chain(dates.note()).collect();
+    let notes = file.read_as.into_iter().map(String::from).chain(dates.note()).collect();
     if errors.is_empty() { Ok(Sheet { rows, unlisted: stored.unlisted(), notes }) } else { Err(errors) }
 }
 

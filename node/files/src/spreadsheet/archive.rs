@@ -3,6 +3,7 @@
 use std::fmt::Display;
 use std::io::{self, Cursor, Read};
 
+use shop::{Detail, detail};
 use zip::ZipArchive;
 
 use super::{unreadable, workbook, workbook_size};
@@ -24,7 +25,7 @@ pub(super) struct Unpacked {
     pub csv: Vec<u8>,
     pub is_workbook: bool,
     /// What was read, for people.
-    pub read_as: String,
+    pub read_as: Detail,
 }
 
 /// Returns whether a file with these first four bytes is a container of some kind, and no text.
@@ -51,7 +52,7 @@ pub(super) fn unpack(file: &mut dyn Read) -> io::Result<Unpacked> {
     if tables.is_empty() {
         workbook_size::check(&mut archive, bytes.len() as u64)?;
         let (csv, read_as) = workbook::to_csv(&bytes)?;
-        return Ok(Unpacked { csv, is_workbook: true, read_as });
+        return Ok(Unpacked { csv, is_workbook: true, read_as: read_as.into() });
     }
     let mut csv = Vec::new();
     for at in &tables {
@@ -66,8 +67,10 @@ pub(super) fn unpack(file: &mut dyn Read) -> io::Result<Unpacked> {
         }
     }
     let read_as = match tables.len() {
-        1 => "read from the CSV file in the archive".to_owned(),
-        count => format!("read from {count} CSV files in the archive, whose rows are numbered as one file"),
+        1 => detail!("read from the CSV file in the archive").into(),
+        count => {
+            detail!("read from {count} CSV files in the archive, whose rows are numbered as one file", count)
+        }
     };
     Ok(Unpacked { csv, is_workbook: false, read_as })
 }
@@ -97,7 +100,8 @@ fn join(csv: &mut Vec<u8>, start: usize) -> io::Result<()> {
         [before, added].map(|file| file.split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default());
     // A line of UTF-16 does not end at this byte.
     if first.trim_ascii_end() != again.trim_ascii_end() || first.contains(&0) {
-        let detail = "the CSV files in the archive cannot be joined: unpack it, and import them one by one";
+        let detail =
+            detail!("the CSV files in the archive cannot be joined: unpack it, and import them one by one");
         return Err(unreadable(0, detail));
     }
     let (end, line_break) = (start + again.len(), (!before.ends_with(b"\n")).then_some(b'\n'));
@@ -106,7 +110,7 @@ fn join(csv: &mut Vec<u8>, start: usize) -> io::Result<()> {
 }
 
 fn too_large() -> io::Error {
-    unreadable(0, "the file is too large to unpack: upload it as a plain CSV file")
+    unreadable(0, detail!("the file is too large to unpack: upload it as a plain CSV file"))
 }
 
 pub(super) fn damaged(cause: impl Display) -> io::Error {

@@ -13,6 +13,7 @@ use std::io::{self, Chain, Cursor, Read, Seek, Take};
 use std::sync::Arc;
 
 use csv::StringRecord;
+use shop::Detail;
 
 use self::archive::Unpacked;
 pub use self::encoding::{Encoding, UnknownEncoding};
@@ -31,10 +32,10 @@ const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
 pub struct Unreadable {
     /// The row, from 1; 0 stands for the whole file.
     pub row: u32,
-    pub detail: String,
+    pub detail: Detail,
 }
 
-pub(crate) fn unreadable(row: u32, detail: impl Into<String>) -> io::Error {
+pub(crate) fn unreadable(row: u32, detail: impl Into<Detail>) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, Unreadable { row, detail: detail.into() })
 }
 
@@ -50,7 +51,7 @@ pub struct Spreadsheet {
     above: usize,
     pub header: StringRecord,
     /// How the file was read, for people; `None` for CSV in UTF-8.
-    pub read_as: Option<String>,
+    pub read_as: Option<Detail>,
 }
 
 impl Spreadsheet {
@@ -67,14 +68,15 @@ impl Spreadsheet {
     ) -> io::Result<Self> {
         let mut sheet = Self { separator: b',', ..Self::default() };
         if archive::is_one(&first_bytes(file)?) {
-            let Unpacked { csv, is_workbook, mut read_as } = archive::unpack(&mut *file)?;
+            let Unpacked { csv, is_workbook, read_as } = archive::unpack(&mut *file)?;
+            let mut notes = vec![read_as];
             if !is_workbook {
                 let (found, note) = encoding_of(&mut Cursor::new(&csv[..]), encoding, charset)?;
                 sheet.encoding = found;
-                read_as.extend(note.map(|note| format!("; {note}")));
+                notes.extend(note);
             }
             (sheet.unpacked, sheet.is_workbook, sheet.read_as) =
-                (Some(csv.into()), is_workbook, Some(read_as));
+                (Some(csv.into()), is_workbook, Detail::list(notes));
         } else {
             (sheet.encoding, sheet.read_as) = encoding_of(file, encoding, charset)?;
         }
@@ -132,11 +134,12 @@ fn encoding_of(
     file: &mut (impl Read + Seek),
     chosen: Option<Encoding>,
     charset: Option<Encoding>,
-) -> io::Result<(Encoding, Option<String>)> {
-    match Encoding::shown_by(&first_bytes(file)?).or(chosen) {
-        Some(known) => Ok((known, known.read_as())),
-        None => Encoding::detect(file, charset),
-    }
+) -> io::Result<(Encoding, Option<Detail>)> {
+    let (encoding, note) = match Encoding::shown_by(&first_bytes(file)?).or(chosen) {
+        Some(known) => (known, known.read_as()),
+        None => Encoding::detect(file, charset)?,
+    };
+    Ok((encoding, note.map(Detail::from)))
 }
 
 /// Unpacked text or a file: the other one is empty.

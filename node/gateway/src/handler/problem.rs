@@ -6,7 +6,7 @@ use axum::response::{IntoResponse, Response};
 use http::header::{CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER};
 use http::{HeaderMap, StatusCode};
 use shop::rejection::At;
-use shop::{Code, Rejection};
+use shop::{Code, Detail, Rejection};
 use shopnode_api_types::Problem as Body9457;
 use shopnode_cluster::peers::membership::ChangeRejected;
 
@@ -21,7 +21,7 @@ pub const PROBLEM_JSON: &str = "application/problem+json";
 #[derive(Debug, Clone)]
 pub struct Problem {
     code: Code,
-    detail: String,
+    detail: Detail,
     errors: Vec<At>,
     /// Boxed, because every result has room for a problem.
     headers: Box<HeaderMap>,
@@ -29,12 +29,12 @@ pub struct Problem {
 
 impl Problem {
     /// Makes a problem. `detail` says what failed and on which object. It never has a secret or personal data.
-    pub fn new(code: Code, detail: impl Into<String>) -> Self {
+    pub fn new(code: Code, detail: impl Into<Detail>) -> Self {
         Self { code, detail: detail.into(), errors: Vec::new(), headers: Box::default() }
     }
 
     /// Makes a problem that points at one member of the body (RFC 6901).
-    pub fn at(code: Code, pointer: impl Into<String>, detail: impl Into<String>) -> Self {
+    pub fn at(code: Code, pointer: impl Into<String>, detail: impl Into<Detail>) -> Self {
         Rejection::at(code, pointer, detail).into()
     }
 
@@ -62,7 +62,7 @@ impl Problem {
         self.code
     }
 
-    pub fn detail(&self) -> &str {
+    pub fn detail(&self) -> &Detail {
         &self.detail
     }
 

@@ -324,7 +324,8 @@ pub fn quantity(typed: &str) -> Option<u32> {
 /// Returns the name of the text for a change that the shop has refused.
 fn refusal(problem: Problem) -> Result<&'static str, Problem> {
     let is_at = |field: &str| problem.errors().iter().any(|error| error.pointer.contains(field));
-    let has_many_cards = problem.errors().iter().any(|error| error.detail.ends_with("gift cards"));
+    let has_many_cards =
+        problem.errors().iter().any(|error| error.detail == shop::order::too_many_gift_cards());
     match problem.code() {
         Code::InvalidValue if is_at("/recipient/email") => Ok("recipient_email"),
         Code::InvalidValue if is_at("/recipient") => Ok("recipient"),

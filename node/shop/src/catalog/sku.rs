@@ -104,7 +104,7 @@ impl<'de> Deserialize<'de> for Sku {
         let is_typed = deserializer.is_human_readable();
         let text = String::deserialize(deserializer)?;
         if is_typed {
-            text.parse().map_err(|error| D::Error::custom(input::refused(&text, error)))
+            text.parse::<Self>().map_err(|error| D::Error::custom(input::refused(&text, error.to_string())))
         } else if is_sku(&text) {
             Ok(Self(text))
         } else {

@@ -20,14 +20,28 @@ pub use sku::{correct_skus, names_skus, sku};
 pub use text::{code, line, lines, visible};
 pub use whole::{NOT_WHOLE, optional_whole, whole};
 
+use crate::{Detail, detail};
+
 /// The maximum number of characters of a value that a rejection quotes.
 const MAX_TOLD: usize = 40;
 
 /// Returns the text of a rejection: the value, and what is expected in its place.
-pub fn refused(typed: &str, expected: impl std::fmt::Display) -> String {
+pub fn refused(typed: &str, expected: impl Into<Detail>) -> Detail {
     let told: String = typed.chars().take(MAX_TOLD).flat_map(char::escape_debug).collect();
     let rest = if typed.chars().nth(MAX_TOLD).is_some() { "\u{2026}" } else { "" };
-    format!("`{told}{rest}`: {expected}")
+    refusal(&(told + rest), expected.into())
+}
+
+/// Reads what [`refused`] wrote, after serde has made a plain text of it. Any other text stays plain.
+pub fn read_refusal(text: &str) -> Detail {
+    match text.strip_prefix('`').and_then(|rest| rest.rsplit_once("`: ")) {
+        Some((value, expected)) => refusal(value, expected.into()),
+        None => text.into(),
+    }
+}
+
+fn refusal(value: &str, expected: Detail) -> Detail {
+    detail!("`{value}`: {expected}", value, expected)
 }
 
 #[cfg(test)]

@@ -61,7 +61,7 @@ impl Visitor<'_> for Number {
 }
 
 fn refused<E: Error>(typed: &str) -> E {
-    E::custom(super::refused(typed, format_args!("{NOT_WHOLE}, like 2")))
+    E::custom(super::refused(typed, format!("{NOT_WHOLE}, like 2")))
 }
 
 fn out_of_range<E: Error>(number: impl fmt::Display) -> E {

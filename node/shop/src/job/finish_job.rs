@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
+use crate::Detail;
 use crate::broker::Event;
 use crate::codes::Code;
 use crate::command::Execute;
@@ -15,7 +16,7 @@ pub struct FinishJob {
     pub id: JobId,
     /// `Completed` or `Failed`.
     pub status: JobStatus,
-    pub detail: Option<String>,
+    pub detail: Option<Detail>,
 }
 
 impl Execute for FinishJob {

@@ -9,8 +9,8 @@ use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::ids::JobId;
 use crate::pagination::Found;
-use crate::table;
 use crate::time::Timestamp;
+use crate::{Detail, table};
 
 pub use create_job::CreateJob;
 pub use finish_job::FinishJob;
@@ -72,7 +72,7 @@ pub struct Job {
     pub progress: Progress,
     /// The first [`MAX_JOB_ERRORS`].
     pub errors: Vec<JobError>,
-    pub detail: Option<String>,
+    pub detail: Option<Detail>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
     pub finished_at: Option<Timestamp>,
@@ -101,7 +101,8 @@ pub struct JobError {
     pub row: u32,
     /// The column name. Empty if the error applies to the whole row.
     pub column: String,
-    pub detail: String,
+    #[schema(value_type = String)]
+    pub detail: Detail,
 }
 
 /// The prefix of a warning, because warnings are stored among the errors. Errors begin with a word, a slug or
@@ -112,12 +113,12 @@ impl JobError {
     /// Makes a warning of the error: nothing is left out because of it.
     #[must_use]
     pub fn into_warning(self) -> Self {
-        Self { detail: format!("{WARNING}{}", self.detail), ..self }
+        Self { detail: self.detail.with_text(&format!("{WARNING}{}", self.detail)), ..self }
     }
 
     /// Returns the text of a warning; `None` for an error.
-    pub fn warning(&self) -> Option<&str> {
-        self.detail.strip_prefix(WARNING)
+    pub fn warning(&self) -> Option<Detail> {
+        self.detail.strip_prefix(WARNING).map(|text| self.detail.with_text(text))
     }
 }
 

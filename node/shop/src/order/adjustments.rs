@@ -9,6 +9,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use crate::codes::Code;
+use crate::detail;
 use crate::ledger::{Reason, Subject};
 use crate::order::{Order, Totals};
 use crate::payment::{Purpose, RefundedLine, has_failed_refund};
@@ -150,5 +151,5 @@ pub(super) fn off_line(line: u8, amount: i64) -> RefundedLine {
 }
 
 pub(super) fn failed_refund() -> Rejection {
-    Rejection::new(Code::Conflict, "a refund of the order has failed: send it again first")
+    Rejection::new(Code::Conflict, detail!("a refund of the order has failed: send it again first"))
 }

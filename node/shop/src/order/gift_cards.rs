@@ -17,9 +17,9 @@ use crate::order::{self, GiftCardsChanged, Line, Order, Status};
 use crate::payment::gift_card::{self, GiftCard, GiftCards};
 use crate::payment::{Attempt, RefundCause, RefundOrigin, gift_card_history};
 use crate::rejection::{Halt, Rejection};
-use crate::table;
 use crate::tables::Present;
 use crate::user::is_same_email;
+use crate::{Detail, detail, table};
 
 /// The maximum number of gift cards in one order. One command issues them all.
 pub const MAX_GIFT_CARDS: u32 = 50;
@@ -124,10 +124,14 @@ pub fn to_issue(read: &dyn ReadBytes, limit: usize) -> Result<Vec<OrderId>, Faul
 /// Rejects more gift cards than one order can have.
 pub(crate) fn check_units(units: impl Iterator<Item = u32>, pointer: &str) -> Result<(), Rejection> {
     if units.fold(0, u32::saturating_add) > MAX_GIFT_CARDS {
-        let detail = format!("an order can have at most {MAX_GIFT_CARDS} gift cards");
-        return Err(Rejection::at(Code::InvalidValue, pointer, detail));
+        return Err(Rejection::at(Code::InvalidValue, pointer, too_many_gift_cards()));
     }
     Ok(())
+}
+
+/// Returns the detail by which a page knows this rejection, which has no code of its own.
+pub fn too_many_gift_cards() -> Detail {
+    detail!("an order can have at most {most} gift cards", most = MAX_GIFT_CARDS)
 }
 
 /// Returns the rejection of a recipient on a line that is no gift card.
@@ -194,9 +198,9 @@ pub(crate) fn reconcile(
     let lost: i64 = order.attempts.iter().map(Attempt::lost).sum();
     let spent = take_back(order, &mut cards) - lost;
     if spent > 0 && before.is_request(order) {
-        let detail = format!(
-            "{} of this would be for gift cards that are already spent: refund a smaller amount",
-            Money::new(spent, order.currency)
+        let detail = detail!(
+            "{spent} of this would be for gift cards that are already spent: refund a smaller amount",
+            spent = Money::new(spent, order.currency)
         );
         return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
     }

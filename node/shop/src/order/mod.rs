@@ -49,7 +49,7 @@ pub use event::{
     Adjusted, CancelOptions, Corrected, Delivered, Edited, EmailResent, Event, GiftCardsChanged,
     OrderChanged, Placed, Shipped, TrackingChanged, UnitsCanceled,
 };
-pub use gift_cards::{MAX_GIFT_CARDS, Recipient};
+pub use gift_cards::{MAX_GIFT_CARDS, Recipient, too_many_gift_cards};
 pub(crate) use guest_orders::unclaimed_under;
 pub use guest_orders::{GuestOrders, GuestOrdersIndexed, guest_orders_are_indexed, unclaimed};
 pub use model::{

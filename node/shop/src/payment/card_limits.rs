@@ -6,6 +6,7 @@
 
 use crate::codes::Code;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::money::{Currency, Money};
 use crate::payment::Provider;
 use crate::rejection::Rejection;
@@ -71,7 +72,12 @@ impl CardLimits {
             return Ok(());
         }
         let [minimum, maximum] = [self.minimum, self.maximum].map(|limit| Money::new(limit, amount.currency));
-        let detail = format!("{amount} is due, and a card can be charged from {minimum} to {maximum}");
+        let detail = detail!(
+            "{amount} is due, and a card can be charged from {minimum} to {maximum}",
+            amount,
+            minimum,
+            maximum
+        );
         Err(Rejection::at(Code::AmountNotChargeable, pointer, detail))
     }
 }

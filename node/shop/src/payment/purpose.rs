@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::codes::Code;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::money::Money;
 use crate::order::{Order, Totals};
 use crate::payment::{RefundState, has_failed_refund};
@@ -116,9 +117,9 @@ impl Purpose {
         }
         let left = shipping_left(order);
         if !(0..=left).contains(&items.shipping) {
-            let detail = format!(
-                "at most {} of the shipping charge can be refunded",
-                Money::new(left, order.currency)
+            let detail = detail!(
+                "at most {left} of the shipping charge can be refunded",
+                left = Money::new(left, order.currency)
             );
             return Err(Rejection::at(Code::AmountExceeded, "/shipping", detail));
         }

@@ -3,6 +3,7 @@
 use storage::{Fault, ReadBytes};
 
 use crate::codes::Code;
+use crate::detail;
 use crate::invoice::invoicing;
 use crate::order::Order;
 use crate::payment::State;
@@ -35,7 +36,9 @@ pub fn check_payment(
     let detail = if is_test {
         "this order has a real payment, so it cannot take a test payment: pay in another way"
     } else {
-        "this is a test order, so it cannot take a real payment: pay with a test card, or place a new order"
+        detail!(
+            "this is a test order, so it cannot take a real payment: pay with a test card, or place a new order"
+        )
     };
     Err(Rejection::new(Code::Conflict, detail).into())
 }

@@ -4,6 +4,7 @@ use std::fmt;
 
 use storage::{Fault, Read, ReadBytes};
 
+use crate::detail;
 use crate::ids::{OrderId, PaymentId};
 use crate::money::Money;
 use crate::order::{Order, Orders, Status, payment_id};
@@ -104,9 +105,9 @@ impl fmt::Display for Warning {
                     _ => f.write_str("; the bank has not decided yet"),
                 }
             }
-            Self::Refunded { .. } => {
-                f.write_str("items that have not shipped are refunded: cancel them, or the whole order")
-            }
+            Self::Refunded { .. } => f.write_str(detail!(
+                "items that have not shipped are refunded: cancel them, or the whole order"
+            )),
             Self::BalanceDue { amount, .. } => {
                 write!(f, "the order was edited, and {amount} is not paid yet")
             }

@@ -7,6 +7,7 @@ use super::quote::Labels;
 use super::{Area, Basket, Breakdown, Checkout, Item, Occasion, Priced, PricedLine, Rules, Shopper, price};
 use crate::catalog::SkuRecord;
 use crate::codes::Code;
+use crate::detail;
 use crate::order::{Line, LineRequest, Order, totals};
 use crate::rejection::{Halt, Rejection};
 
@@ -82,7 +83,9 @@ pub(crate) fn add_lines(
         price(&basket, &without_shipping, &candidates).map_err(|refused| refused.of_lines_in("/add"))?;
     // The provider has one calculation for each order, and its reports would lack these lines.
     if stored.tax_calculation.is_some() || tax_question.is_some() {
-        return refuse("items cannot be added while Stripe Tax calculates the tax: place a separate order");
+        return refuse(detail!(
+            "items cannot be added while Stripe Tax calculates the tax: place a separate order"
+        ));
     }
     obstacles.into_iter().next().map_or(Ok(()), Err)?;
     let has_tax = |pricing: &Breakdown| pricing.lines.iter().any(|line| line.tax_reason.is_some());

@@ -7,7 +7,7 @@ use std::str::FromStr;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::input;
+use crate::{Detail, detail, input};
 
 /// 100 % in millionths.
 pub(crate) const WHOLE: i64 = 1_000_000;
@@ -78,9 +78,9 @@ pub fn spread(amount: i64, weights: &[i64]) -> Vec<i64> {
 
 /// Reads a rate as people type it: `19`, `8.875`, `5,5 %`.
 impl FromStr for Percent {
-    type Err = String;
+    type Err = Detail;
 
-    fn from_str(text: &str) -> Result<Self, String> {
+    fn from_str(text: &str) -> Result<Self, Detail> {
         let folded = input::code(text);
         let number = folded.trim_end_matches('%').trim_end();
         let (whole, part) = number.split_once(['.', ',']).unwrap_or((number, ""));
@@ -90,7 +90,7 @@ impl FromStr for Percent {
             !whole.is_empty() && part.len() <= 4 && digits.bytes().all(|byte| byte.is_ascii_digit());
         let millionths = digits.parse().ok().filter(|rate| is_number && *rate <= Self::ALL.0);
         millionths.map(Self).ok_or_else(|| {
-            input::refused(text, "expected 0 to 100 per cent with up to 4 decimals, like 8.875")
+            input::refused(text, detail!("expected 0 to 100 per cent with up to 4 decimals, like 8.875"))
         })
     }
 }

@@ -9,7 +9,7 @@ use crate::order::{Order, OrdersByStatus, Status};
 use crate::payment::{PaymentWork, PaymentsByState, Provider, State};
 use crate::rejection::check_revision;
 use crate::version::STRIPE_HEALTH_SINCE;
-use crate::{Code, Ctx, Halt, Outcome, Rejection};
+use crate::{Code, Ctx, Halt, Outcome, Rejection, detail};
 
 /// The most orders that the command reads.
 const MAX_ORDERS: usize = 10_000;
@@ -55,12 +55,12 @@ fn require_no_payment(read: &dyn ReadBytes, has_key: bool) -> Result<(), Halt> {
     for (count, id) in ids.enumerate() {
         let (_, order) = load(read, id?)?;
         let detail = if is_unfinished(&order, has_key) {
-            format!(
-                "order {} has an unfinished payment or refund at Stripe: change the account when it has ended",
-                order.number
+            detail!(
+                "order {number} has an unfinished payment or refund at Stripe: change the account when it has ended",
+                number = order.number
             )
         } else if count == MAX_ORDERS {
-            "too many orders are being paid: change the Stripe account later".to_owned()
+            detail!("too many orders are being paid: change the Stripe account later").into()
         } else {
             continue;
         };

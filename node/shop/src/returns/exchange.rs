@@ -12,13 +12,13 @@ use crate::order::drafts::DraftContent;
 use crate::order::record::{Draft, erased};
 use crate::order::{self, Agreement, DraftLine, Order, Personal, PlaceOrder, Settlement, Status};
 use crate::outcome::Outcome;
-use crate::payment;
 use crate::pricing::tax::{ExternalTax, VatCheck};
 use crate::pricing::{Checkout, KeptPrice, Replaced, Rules};
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
 use crate::user::{BuyerDetails, InternalDetails};
 use crate::version::{KEPT_PRICES_SINCE, TEST_MONEY_SINCE};
+use crate::{detail, payment};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Exchange {
@@ -103,7 +103,7 @@ impl Exchange {
         match new.execute(ctx).map_err(Self::locate)? {
             // The card would outlive a dispute of the first order's payment.
             Outcome::Order(order::Outcome::Order(_, order)) if order.has_gift_cards() => {
-                let detail = "an exchange cannot buy a gift card: refund to a gift card instead";
+                let detail = detail!("an exchange cannot buy a gift card: refund to a gift card instead");
                 Err(Self::locate(Rejection::at(Code::InvalidValue, "/lines", detail).into()))
             }
             Outcome::Order(order::Outcome::Order(id, order)) => Ok((id, order.totals.total)),

@@ -12,6 +12,7 @@ use crate::returns::queries::relist;
 use crate::returns::texts::{self, Texts};
 use crate::returns::{Changed, Event, Line, MAX_RETURNS, Origin, Return, Status, WantedLine, number};
 use crate::time::Timestamp;
+use crate::{Detail, detail};
 
 /// Loads the order of a return that exists for this caller.
 pub(crate) fn load(ctx: &Ctx<'_, '_>, id: ReturnId, caller: Caller) -> Result<Draft, Halt> {
@@ -63,28 +64,34 @@ pub(super) fn add(
         ));
     }
     if wanted.is_empty() {
-        return Err(Rejection::at(Code::InvalidValue, "/lines", "choose at least one item to return"));
+        return Err(Rejection::at(
+            Code::InvalidValue,
+            "/lines",
+            detail!("choose at least one item to return"),
+        ));
     }
     let mut lines: Vec<Line> = Vec::with_capacity(wanted.len());
     for (at, &WantedLine { line, quantity, reason, .. }) in wanted.iter().enumerate() {
-        let invalid =
-            |field, detail| Err(Rejection::at(Code::InvalidValue, format!("/lines/{at}/{field}"), detail));
+        let invalid = |field, detail: Detail| {
+            Err(Rejection::at(Code::InvalidValue, format!("/lines/{at}/{field}"), detail))
+        };
         let Some(sold) = order.lines.get(usize::from(line)) else {
-            return invalid("line", format!("the order has no line {line}"));
+            return invalid("line", detail!("the order has no line {line}", line));
         };
         if sold.is_gift_card() {
-            return invalid("line", "a gift card cannot be returned: refund it on the order".to_owned());
+            return invalid("line", detail!("a gift card cannot be returned: refund it on the order").into());
         }
         if lines.iter().any(|earlier| earlier.line == line) {
-            return invalid("line", format!("line {line} appears more than once"));
+            return invalid("line", detail!("line {line} appears more than once", line));
         }
         let left = order.returnable_units(line);
         if quantity == 0 {
-            return invalid("quantity", "the quantity must be at least 1".to_owned());
+            return invalid("quantity", detail!("the quantity must be at least 1").into());
         }
         if quantity > left {
-            let detail = format!(
-                "only {left} can be returned: units must have shipped, and be neither refunded nor in another return"
+            let detail = detail!(
+                "only {left} can be returned: units must have shipped, and be neither refunded nor in another return",
+                left
             );
             return invalid("quantity", detail);
         }
@@ -125,7 +132,8 @@ pub(super) fn set_status(
         return Err(Rejection::new(Code::Conflict, detail));
     }
     if status == Status::Rejected && one.withdrawn_at.is_some() {
-        let detail = "a withdrawal cannot be rejected: receive the items, and deduct any loss of value";
+        let detail =
+            detail!("a withdrawal cannot be rejected: receive the items, and deduct any loss of value");
         return Err(Rejection::new(Code::Conflict, detail));
     }
     one.updated_at = now;

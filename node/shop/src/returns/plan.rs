@@ -1,6 +1,7 @@
 //! Computes what a received return is worth, and where that value goes.
 
 use crate::codes::Code;
+use crate::detail;
 use crate::ids::ReturnId;
 use crate::money::Money;
 use crate::order::{Order, Totals};
@@ -71,14 +72,14 @@ impl Plan {
         let units = Vec::from_iter(lines.iter().map(|line| (line.line, line.quantity)));
         plan.shipping = refund.shipping.unwrap_or(if is_withdrawn { order.delivery_with(&units) } else { 0 });
         if !(0..=order.refundable_shipping()).contains(&plan.shipping) {
-            let detail = format!(
-                "at most {} of the shipping charge can be refunded",
-                money(order.refundable_shipping())
+            let detail = detail!(
+                "at most {left} of the shipping charge can be refunded",
+                left = money(order.refundable_shipping())
             );
             return Err(Rejection::at(Code::AmountExceeded, "/refund/shipping", detail));
         }
         if !(0..=plan.items.total).contains(&deduction) {
-            let detail = format!("at most {} can be deducted", money(plan.items.total));
+            let detail = detail!("at most {most} can be deducted", most = money(plan.items.total));
             return Err(Rejection::at(Code::AmountExceeded, "/refund/deduction", detail));
         }
         let due = order.unpaid().max(0);

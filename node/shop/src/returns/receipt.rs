@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::codes::Code;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::{LocationId, ReturnId};
 use crate::inventory::{self, Outstanding};
 use crate::order::Order;
@@ -74,19 +75,24 @@ impl Receipt {
             };
             let mut known = lines.iter_mut().zip(&elsewhere);
             let Some((line, elsewhere)) = known.find(|(line, _)| line.line == position) else {
-                return invalid("line", format!("line {position} is not in this return"));
+                return invalid("line", detail!("line {line} is not in this return", line = position));
             };
             if arrived[..at].iter().any(|earlier| earlier.line == position) {
-                return invalid("line", format!("line {position} appears more than once"));
+                return invalid("line", detail!("line {line} appears more than once", line = position));
             }
             if quantity > line.quantity {
-                let detail =
-                    format!("only {} were announced: enter another return for the rest", line.quantity);
+                let detail = detail!(
+                    "only {count} were announced: enter another return for the rest",
+                    count = line.quantity
+                );
                 return invalid("quantity", detail);
             }
             let restock = restock.unwrap_or(if self.restock { quantity } else { 0 });
             if restock > quantity {
-                return invalid("restock", format!("only the {quantity} that have arrived can be restocked"));
+                return invalid(
+                    "restock",
+                    detail!("only the {quantity} that have arrived can be restocked", quantity),
+                );
             }
             (line.received, line.restocked) = (quantity, restock.saturating_sub(elsewhere.restocked));
             let sold = &order.lines[usize::from(position)];

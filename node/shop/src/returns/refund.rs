@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::{GiftCardId, ReturnId};
 use crate::money::Money;
 use crate::order::Order;
@@ -87,7 +88,7 @@ impl ReturnRefund {
         for (expected, found) in [(self.expected, plan.amount()), (on_card, plan.refund())] {
             if let Some(expected) = expected.filter(|expected| *expected != found) {
                 let [found, expected] = [found, expected].map(|minor| Money::new(minor, order.currency));
-                let detail = format!("the refund is {found}, not {expected}");
+                let detail = detail!("the refund is {total}, not {expected}", total = found, expected);
                 return Err(Rejection::at(Code::TotalChanged, "/refund/expected_amount", detail));
             }
         }

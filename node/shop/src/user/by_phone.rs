@@ -9,7 +9,7 @@ use super::Personal;
 use crate::codes::Code;
 use crate::ids::CustomerId;
 use crate::rejection::{Halt, Rejection};
-use crate::table;
+use crate::{detail, table};
 
 table!(
     /// By the number in E.164 form. It is empty below [`crate::version::PHONE_CUSTOMERS_SINCE`].
@@ -25,7 +25,7 @@ pub(super) fn check_free(tx: &Txn<'_>, own: Option<CustomerId>, personal: &Perso
     if let Some(number) = key(personal)
         && tx.get::<CustomersByPhone>(number)?.is_some_and(|holder| Some(holder) != own)
     {
-        let detail = "a customer with this phone number already exists";
+        let detail = detail!("a customer with this phone number already exists");
         return Err(Rejection::at(Code::AlreadyExists, "/phone", detail).into());
     }
     Ok(())

@@ -9,7 +9,7 @@ use crate::order::{Fulfilment, Line, Order, Orders, Status};
 use crate::returns::{self, MAX_RETURNS, Origin, Return, WantedLine};
 use crate::version::WITHDRAWN_DELIVERY_SINCE;
 use crate::withdrawal::{Event, Resolution, Resolved, Withdrawal, queries, record};
-use crate::{Code, Ctx, Halt, Rejection, Timestamp};
+use crate::{Code, Ctx, Halt, Rejection, Timestamp, detail};
 
 /// The 14 days of Article 9, which start after the day of delivery.
 const PERIOD_MILLIS: u64 = 15 * DAY_MILLIS;
@@ -79,8 +79,9 @@ pub(crate) fn check_shipping(ctx: &Ctx<'_, '_>, id: OrderId, lines: &[(u8, u32)]
         let named = lines.iter().filter(|(at, _)| *at == position).map(|(_, units)| u64::from(*units));
         let wanted = if lines.is_empty() { u64::MAX } else { named.sum() };
         if free < line.outstanding() && wanted > u64::from(free) {
-            let detail = format!(
-                "the customer has withdrawn, so these items cannot ship: see `shopctl withdrawal get {withdrawal}`"
+            let detail = detail!(
+                "the customer has withdrawn, so these items cannot ship: see `shopctl withdrawal get {withdrawal}`",
+                withdrawal = withdrawal.to_string()
             );
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
@@ -92,13 +93,14 @@ pub(crate) fn check_shipping(ctx: &Ctx<'_, '_>, id: OrderId, lines: &[(u8, u32)]
 pub(super) fn check_lines(lines: &[(u8, u32)], most: &[u32]) -> Result<(), Rejection> {
     for (at, &(position, units)) in lines.iter().enumerate() {
         let (field, detail) = match most.get(usize::from(position)) {
-            None => ("line", format!("the order has no line {position}")),
+            None => ("line", detail!("the order has no line {line}", line = position)),
             _ if lines[..at].iter().any(|(earlier, _)| *earlier == position) => {
-                ("line", format!("line {position} appears more than once"))
+                ("line", detail!("line {line} appears more than once", line = position))
             }
-            Some(most) if !(1..=*most).contains(&units) => {
-                ("quantity", format!("line {position} has {most} units that can be withdrawn"))
-            }
+            Some(most) if !(1..=*most).contains(&units) => (
+                "quantity",
+                detail!("line {line} has {most} units that can be withdrawn", line = position, most),
+            ),
             Some(_) => continue,
         };
         return Err(Rejection::at(Code::InvalidValue, format!("/lines/{at}/{field}"), detail));
@@ -134,7 +136,7 @@ pub(super) fn choose(
     Ok(if units.shipped.is_empty() && units.keeps.is_empty() && !adopts {
         Err(Rejection::new(
             Code::Conflict,
-            "everything in the order is already canceled, refunded or withdrawn",
+            detail!("everything in the order is already canceled, refunded or withdrawn"),
         ))
     } else if !units.shipped.is_empty() && order.returns.len() >= MAX_RETURNS {
         Err(Rejection::new(Code::LimitReached, format!("an order can have at most {MAX_RETURNS} returns")))

@@ -31,6 +31,7 @@ mod invoices;
 mod kept_carts;
 mod kept_errors;
 mod keys;
+mod languages;
 mod ledger;
 mod manual_refunds;
 mod mentions;
@@ -131,6 +132,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_failed_debit", hosted::play_failed_debit),
     ("from7_manual_refunds", manual_refunds::play),
     ("from7_receivables", receivables::play),
+    ("from7_languages", languages::play),
     ("from7_ledger", ledger::play),
     ("from7_payments", payments::play),
     ("from7_phone_customers", phone_customers::play),
@@ -162,7 +164,13 @@ impl Replay {
         let mut replies = Vec::new();
         for entry in entries {
             let info = EntryInfo { active_version: self.active_version, ..entry.info };
-            let reply = self.shop.apply(&mut tx, &info, &entry.payload).expect("no fault");
+            let mut reply = self.shop.apply(&mut tx, &info, &entry.payload).expect("no fault");
+            // Arguments only choose a translation, so a later release may add them to any rejection.
+            if let Err(rejection) = &mut reply.result
+                && info.active_version >= shop::version::ERROR_ARGUMENTS_SINCE
+            {
+                rejection.drop_arguments();
+            }
             let encoded = reply.encode(self.shop.take_emitted().first()).expect("a reply");
             assert_eq!(encoded, storage::encode(&reply).expect("a reply"));
             self.active_version = self.shop.take_raised().unwrap_or(self.active_version);

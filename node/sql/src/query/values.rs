@@ -3,7 +3,7 @@
 use rusqlite::Statement;
 use rusqlite::types::{Value, ValueRef};
 use serde_json::Value as Json;
-use shop::{Code, Rejection};
+use shop::{Code, Detail, Rejection};
 use shopnode_api_types::sql::SqlResult;
 use shopnode_api_types::{item, member};
 
@@ -88,7 +88,7 @@ fn from_json(value: &Json, pointer: String) -> Result<Value, Rejection> {
     }
 }
 
-fn invalid(pointer: impl Into<String>, detail: impl Into<String>) -> Rejection {
+fn invalid(pointer: impl Into<String>, detail: impl Into<Detail>) -> Rejection {
     Rejection::at(Code::QueryInvalid, pointer, detail)
 }
 

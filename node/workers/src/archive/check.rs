@@ -82,7 +82,7 @@ fn adopt_tests(holder: &Holder, since: Timestamp) -> Timestamp {
         newest = newest.max(at);
         if job.status != JobStatus::Completed {
             let ended_at = if at > since { holder.progress.after_known_tests(at) } else { at };
-            holder.progress.fail_test(FailedTest { ended_at, cause: job.detail.unwrap_or_default() });
+            holder.progress.fail_test(FailedTest { ended_at, cause: job.detail.unwrap_or_default().into() });
         } else if at > since {
             // An earlier success counts only if the survey found its proof: the destination may be another by now.
             holder.progress.proven(job.created_at);

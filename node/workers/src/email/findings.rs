@@ -115,7 +115,9 @@ impl FindingMails {
         fence: &Fence,
         changes: &mut Changes,
     ) -> Result<(), WorkerError> {
-        let read = context.read(|view| Ok((view.get::<MailedFindingsTable>(&())?, Letterhead::read(view)?)));
+        let read = context.read(|view| {
+            Ok((view.get::<MailedFindingsTable>(&())?, Letterhead::read(view, Language::ENGLISH)?))
+        });
         let (mailed, letterhead) = read.await?;
         let MailedFindings(mailed) = mailed.unwrap_or_default();
         let Some(found) = (self.find)().await else { return Ok(()) };
@@ -136,7 +138,7 @@ impl FindingMails {
             .await?;
         let now_ms = context.now().millis();
         let content = compose(&letterhead.shop, &found, &(&lasting - &mailed), &(&lasting & &mailed));
-        let content = letterhead.apply(mail, content, Language::English, Highlights::default());
+        let content = letterhead.apply(mail, content, Highlights::default());
         let letter = |to: &String| email::Mail {
             to: to.clone(),
             message_id: message_id(&format!("findings-{now_ms}"), &mail.domain),
@@ -201,7 +203,7 @@ mod tests {
             code: "group_behind".to_owned(),
             node: None,
             subject: Some(group.to_owned()),
-            cause: format!("{group} lags"),
+            cause: format!("{group} lags").into(),
             since: None,
             command: String::new(),
         };

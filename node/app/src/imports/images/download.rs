@@ -41,7 +41,7 @@ impl Downloads {
             Err(why) => return Ok(Err(why)),
         };
         if let Err(why) = upload_format("the file", &file) {
-            return Ok(Err(why));
+            return Ok(Err(why.into()));
         }
         let Accepted { bytes, size } = match accept(file).await {
             Ok(image) => image,

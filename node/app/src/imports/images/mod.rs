@@ -9,12 +9,12 @@ mod run;
 
 pub use run::image_copier;
 
-use shop::Code;
 use shop::broker::Outcome;
 use shop::ids::JobId;
 use shop::job::{CreateJob, JobKind};
 use shop::storefront::{Access, storefront};
 use shop::version::STOREFRONT_SINCE;
+use shop::{Code, Detail, detail};
 use shopnode_gateway::{App, Call, Problem, unexpected};
 
 use crate::jobs::{RunningJob, StartedJob};
@@ -50,18 +50,19 @@ pub(super) async fn copy_after(
     import: &RunningJob,
     wanted: Option<bool>,
     dry_run: bool,
-) -> Result<Option<String>, Problem> {
+) -> Result<Option<Detail>, Problem> {
     // A shop without the built-in storefront keeps the URLs of its CDN.
     let access = import.app.read_local(|view| Ok(storefront(view)?.settings.access)).await?.value;
     if !wanted.unwrap_or(access != Access::Off) {
         return Ok(None);
     }
     Ok(Some(if check_possible(&import.app).is_err() {
-        "images are not copied, because outbound.enabled is false".to_owned()
+        detail!("images are not copied, because outbound.enabled is false").into()
     } else if dry_run {
-        "images would be copied into the shop".to_owned()
+        detail!("images would be copied into the shop").into()
     } else {
-        format!("job {} copies the images into the shop", job_id(&import.submit(CREATE).await??)?)
+        let job = job_id(&import.submit(CREATE).await??)?.to_string();
+        detail!("job {job} copies the images into the shop", job)
     }))
 }
 

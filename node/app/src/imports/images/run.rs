@@ -8,7 +8,7 @@ use futures::{StreamExt, TryStreamExt};
 use shop::ids::JobId;
 use shop::job::{FinishJob, JobError, JobStatus, MAX_JOB_ERRORS, Progress};
 use shop::lease::Fence;
-use shop::{Actor, Code};
+use shop::{Actor, Code, Detail};
 use shopnode_api_types::catalog::Copies;
 use shopnode_base::terms::Consistency;
 use shopnode_gateway::{App, Problem};
@@ -65,7 +65,7 @@ async fn run(app: &App, id: JobId, fence: Fence) -> Result<(), Problem> {
         }
         Err(problem) => return Err(problem),
     };
-    run.job.submit(FinishJob { id, status, detail: detail.map(str::to_owned) }).await??;
+    run.job.submit(FinishJob { id, status, detail: detail.map(Detail::from) }).await??;
     Ok(())
 }
 
@@ -184,7 +184,7 @@ impl Run {
     fn fail(&mut self, detail: String) {
         self.progress.failed += 1;
         if self.errors.len() < MAX_JOB_ERRORS {
-            self.errors.push(JobError { row: 0, column: String::new(), detail });
+            self.errors.push(JobError { row: 0, column: String::new(), detail: detail.into() });
         }
     }
 }

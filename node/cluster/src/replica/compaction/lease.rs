@@ -72,6 +72,6 @@ async fn set_holder(resources: &Resources, holder: u64, after_epoch: u64) -> Res
         Err(rejection) if rejection.code == Code::StaleEpoch => {
             Err("another node acquired the compaction lease first".to_owned())
         }
-        Err(rejection) => Err(rejection.detail),
+        Err(rejection) => Err(rejection.detail.into()),
     }
 }

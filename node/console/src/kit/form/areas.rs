@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use shop::pricing::Area;
+use shop::{Detail, detail};
 
 /// What the choice `EU` stands for.
 const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
@@ -24,18 +25,18 @@ pub(super) fn gather(values: &mut BTreeMap<String, String>, name: &str) {
 }
 
 /// Checks one area, and returns it as the API writes it.
-pub(super) fn read(text: &str) -> Result<String, String> {
+pub(super) fn read(text: &str) -> Result<String, Detail> {
     if text.contains('\n') {
-        return Err("enter only one postal code or range".to_owned());
+        return Err(detail!("enter only one postal code or range").into());
     }
     let (place, postal) = text.split_once('/').unwrap_or((text, ""));
     if !postal.is_empty() && matches!(place, "" | "*" | "EU") {
-        return Err(format!("the postal code \"{postal}\" needs one country or state"));
+        return Err(detail!("the postal code \"{postal}\" needs one country or state", postal));
     }
     let area: Area = text.parse()?;
     // A code of only punctuation would silently stand for the whole country.
     if area.is_impossible() || area.postal_code().is_empty() != postal.is_empty() {
-        return Err(format!("no postal code of this country starts with \"{postal}\""));
+        return Err(detail!("no postal code of this country starts with \"{postal}\"", postal));
     }
     Ok(area.to_string())
 }

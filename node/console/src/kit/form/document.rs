@@ -85,7 +85,7 @@ pub(super) fn build(typed: &Typed, record: Option<Value>) -> Result<(Value, Vec<
             }
         }
         if let Some(error) = postal_code_error(typed, name) {
-            checks.fail(format!("/{name}"), error.to_string());
+            checks.fail(format!("/{name}"), error.detail());
         }
         located.push((name, steps));
     }

@@ -7,11 +7,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use minijinja::value::{Object, Serde, Value, from_args};
 use minijinja::{Error, ErrorKind, State, context};
 use serde_json::Value as Json;
-use shop::Code;
+use shop::{Argument, Code, detail};
 
 use super::kind::{Kind, Locale};
 use super::{Form, Seen, document};
 use crate::kit::filters::invalid;
+use crate::kit::keyed;
 use crate::kit::page::Reader;
 
 /// The most new items of one list.
@@ -26,7 +27,7 @@ pub(in crate::kit) struct Fields {
     /// This form, if it was sent, with the position of each of its fields.
     sent: Option<(Form, HashMap<String, usize>)>,
     /// The errors by field. Those of no field are under the empty name.
-    errors: BTreeMap<String, Vec<String>>,
+    errors: BTreeMap<String, Vec<Json>>,
     shown: Mutex<Vec<Seen>>,
 }
 
@@ -44,16 +45,19 @@ impl Fields {
             reader.is_explained.store(true, Ordering::Relaxed);
             for error in problem.errors() {
                 // The pointer of a missing member is that of its object.
-                let missing =
-                    error.detail.strip_prefix("missing field `").and_then(|rest| rest.split('`').next());
+                let missing = match error.detail.argument("missing") {
+                    Some(Argument::Text(name)) => Some(name),
+                    _ => None,
+                };
                 let own = missing.and_then(|name| form.field_at(&format!("{}/{name}", error.pointer)));
                 let field = own.or_else(|| form.field_at(&error.pointer));
                 let is_missing = field.is_some() && missing.is_some();
-                let detail = if is_missing { "fill in this field" } else { &error.detail };
-                errors.entry(field.unwrap_or_default()).or_default().push(detail.to_owned());
+                let detail =
+                    if is_missing { detail!("fill in this field").into() } else { keyed(&error.detail) };
+                errors.entry(field.unwrap_or_default()).or_default().push(detail);
             }
             if errors.is_empty() {
-                errors.insert(String::new(), vec![problem.detail().to_owned()]);
+                errors.insert(String::new(), vec![keyed(problem.detail())]);
             }
         }
         let sent = form.map(|form| {
@@ -89,7 +93,7 @@ impl Fields {
         let (value, theirs) = self.value(name, kind, &stored);
         let mut shown = self.shown.lock().unwrap_or_else(PoisonError::into_inner);
         shown.push(Seen(name.to_owned(), kind, stored));
-        let error = self.errors.get(name).and_then(|errors| errors.first()).cloned();
+        let error = Value::from(Serde(self.errors.get(name).and_then(|errors| errors.first())));
         // A secret is never sent back to the browser, so a refused form has lost it.
         let is_cleared = kind == Kind::Secret
             && self.problem().is_some()

@@ -1,7 +1,7 @@
 //! Stores the images that come with a form.
 
-use shop::Code;
 use shop::user::Scope;
+use shop::{Code, Detail, detail};
 use shopnode_api_types::catalog::upload_format;
 use shopnode_app::catalog::images::{store_image, upload_permit};
 use shopnode_gateway::Problem;
@@ -25,13 +25,13 @@ impl Form {
     pub async fn store_image(&self, file: &File, position: usize) -> Result<String, Problem> {
         self.call.require(Scope::CatalogWrite)?;
         let File { field, name, bytes } = file;
-        let refused = |detail: String| Problem::at(Code::InvalidValue, format!("/_{field}"), detail);
+        let refused = |detail: Detail| Problem::at(Code::InvalidValue, format!("/_{field}"), detail);
         let format = upload_format(&format!("{name:?}"), bytes).map_err(refused)?;
         let call = self.step(format!("{field} {position}"))?;
         let _permit = upload_permit(&call).await?;
         match store_image(&call, bytes.clone(), format).await {
             Err(problem) if [Code::InvalidValue, Code::BodyTooLarge].contains(&problem.code()) => {
-                Err(refused(format!("{name:?}: {}", problem.detail())))
+                Err(refused(detail!("{name:?}: {cause}", name, cause = problem.detail())))
             }
             stored => Ok(stored?.url),
         }

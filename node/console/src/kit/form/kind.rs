@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use shop::{Currency, Money, Timestamp};
+use shop::settings::WeightUnit;
+use shop::{Currency, Detail, Money, Timestamp, detail};
 use shopnode_base::language::Language;
-use shopnode_files::import::{Decimal, minor_units};
+use shopnode_files::import::{Decimal, grams, minor_units, weight_text};
 use shopnode_theme::format::decimal;
 
 use super::areas;
@@ -34,6 +35,8 @@ pub(super) enum Kind {
     Money(Currency),
     /// An integer of minor units.
     Minor(Currency),
+    /// Whole grams, shown in this unit and typed in any.
+    Weight(WeightUnit),
     /// A date and a time in the shop's zone.
     Time,
     /// As `Lines`, for codes: commas separate them too.
@@ -72,13 +75,14 @@ impl Kind {
         text.split(separators).map(str::trim).filter(|item| !item.is_empty())
     }
 
-    pub fn read(self, text: &str, locale: &Locale) -> Result<Value, String> {
-        let sign = Some(if locale.language == Language::German { Decimal::Comma } else { Decimal::Point });
+    pub fn read(self, text: &str, locale: &Locale) -> Result<Value, Detail> {
+        let sign = if locale.language == Language::GERMAN { Decimal::Comma } else { Decimal::Point };
         let amount = |currency: Currency| {
             // As pasted from a spreadsheet.
-            let symbol = shopnode_theme::format::symbol(currency).unwrap_or_default();
+            let texts = shopnode_languages::Texts::built_in(locale.language);
+            let symbol = texts.symbol(&currency);
             let digits = text.replace(currency.as_str(), "").replace(symbol, "");
-            minor_units(digits.trim(), currency, sign)
+            minor_units(digits.trim(), currency, Some(sign))
         };
         Ok(match self {
             Kind::String => text.into(),
@@ -89,19 +93,22 @@ impl Kind {
             _ if text.is_empty() => Value::Null,
             Kind::Area => areas::read(text)?.into(),
             Kind::Text | Kind::Secret => text.into(),
-            Kind::Int => shopnode_files::import::units(text.trim_start_matches('+'), sign)
-                .map_err(|_| "enter a whole number")?
+            Kind::Int => shopnode_files::import::units(text.trim_start_matches('+'), Some(sign))
+                .map_err(|_| detail!("enter a whole number"))?
                 .into(),
-            Kind::Number => {
-                text.replace(',', ".").parse::<serde_json::Number>().map_err(|_| "enter a number")?.into()
-            }
+            Kind::Number => text
+                .replace(',', ".")
+                .parse::<serde_json::Number>()
+                .map_err(|_| detail!("enter a number"))?
+                .into(),
             Kind::Decimal => text.trim_end_matches('%').trim().replace(',', ".").into(),
             Kind::Money(currency) => json!(Money::new(amount(currency)?, currency)),
             Kind::Minor(currency) => amount(currency)?.into(),
+            Kind::Weight(unit) => grams(text, unit, sign)?.into(),
             Kind::Time => {
                 let time = text.parse().ok().and_then(|clock| locale.zone.to_timestamp(clock).ok());
                 let millis = time.and_then(|time| u64::try_from(time.as_millisecond()).ok());
-                json!(Timestamp::from_millis(millis.ok_or("enter a date and a time")?))
+                json!(Timestamp::from_millis(millis.ok_or(detail!("enter a date and a time"))?))
             }
             Kind::Json => serde_json::from_str(text).map_err(|_| "enter valid JSON")?,
         })
@@ -112,7 +119,7 @@ impl Kind {
             value.as_str().map_or_else(|| value.to_string(), |text| text.replace("\r\n", "\n"))
         };
         let local = |number: String| {
-            if locale.language == Language::German { number.replace('.', ",") } else { number }
+            if locale.language == Language::GERMAN { number.replace('.', ",") } else { number }
         };
         let items =
             |separator| Vec::from_iter(value.as_array().into_iter().flatten().map(plain)).join(separator);
@@ -129,6 +136,10 @@ impl Kind {
                 let time = plain(value).parse::<jiff::Timestamp>();
                 time.map(|time| locale.zone.to_datetime(time).strftime(LOCAL_TIME).to_string())
                     .unwrap_or_default()
+            }
+            Kind::Weight(unit) => {
+                let grams = value.as_u64().and_then(|grams| grams.try_into().ok());
+                grams.map(|grams| local(weight_text(grams, unit, Decimal::Point))).unwrap_or_default()
             }
             Kind::List => items(", "),
             Kind::Lines | Kind::Set | Kind::Areas => items("\n"),

@@ -1,8 +1,8 @@
-use shop::Command;
 use shop::catalog::{self, CategoryDetails, CategorySort, Condition, Slug, UpdateCategory};
 use shop::ids::ProductId;
 use shop::input::{code, refused};
 use shop::money::Money;
+use shop::{Command, Detail, detail};
 use shopnode_api_types::catalog::{CategoryInput, HasImages};
 use storage::{Fault, View};
 
@@ -64,11 +64,11 @@ pub(super) fn plan(
             plan.notes.warn(
                 row.line,
                 file.name(PUBLISHED),
-                format!("{slug} is skipped, because a collection cannot be hidden"),
+                detail!("{slug} is skipped, because a collection cannot be hidden", slug),
             );
             return Ok(());
         }
-        (_, None) => plan.notes.fail(row.line, file.name(PUBLISHED), "expected TRUE or FALSE"),
+        (_, None) => plan.notes.fail(row.line, file.name(PUBLISHED), detail!("expected TRUE or FALSE")),
     }
     let known = catalog::category(view, &slug)?;
     let if_revision = known.as_ref().map(|known| known.revision);
@@ -163,7 +163,7 @@ fn products(
             None => notes.warn(
                 row.line,
                 file.name(PRODUCT),
-                format!("there is no product {slug}: import it, then this file again"),
+                detail!("there is no product {slug}: import it, then this file again", slug),
             ),
         }
     }
@@ -171,7 +171,7 @@ fn products(
 }
 
 /// A rule that the shop cannot express is an error, because the collection would have other products without it.
-fn condition(file: &ContentFile, shop: &Shop, row: &Row) -> Result<Condition, String> {
+fn condition(file: &ContentFile, shop: &Shop, row: &Row) -> Result<Condition, Detail> {
     let (field, relation, value) =
         (words(file, row, FIELD), words(file, row, RELATION), file.text(row, VALUE));
     let amount = || minor_units(&code(value), shop.currency, file.decimal);

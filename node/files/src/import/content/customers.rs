@@ -9,6 +9,7 @@ use shop::user::{
     Address, Customer, Customers, CustomersByPhone, Personal, holder_of, is_same_email, normalize_email,
 };
 use shop::version::PHONE_CUSTOMERS_SINCE;
+use shop::{Detail, detail};
 use shopnode_api_types::user::{CustomerPatch, NEEDS_PHONE, read_address, read_phone};
 use shopnode_api_types::{Checks, from_value};
 use storage::{Fault, Read, View};
@@ -168,7 +169,9 @@ fn find(
 
 fn without_values(mut rejection: Rejection) -> Rejection {
     for at in &mut rejection.errors {
-        at.detail = at.detail.rsplit("`: ").next().unwrap_or_default().to_owned();
+        if let Some((_, expected)) = at.detail.rsplit_once("`: ") {
+            at.detail = expected.into();
+        }
     }
     rejection
 }
@@ -184,7 +187,7 @@ impl Reader<'_> {
         self.file.value(self.row, column)
     }
 
-    fn warn(&mut self, column: Column, detail: impl Into<String>) {
+    fn warn(&mut self, column: Column, detail: impl Into<Detail>) {
         self.notes.warn(self.row.line, self.file.name(column), detail);
     }
 
@@ -206,7 +209,10 @@ impl Reader<'_> {
         internal.marketing.sms = self.consent(BY_SMS, internal.marketing.sms);
         let has_exemption = before.is_some_and(|before| !before.terms.tax_exemptions.is_empty());
         if truth(self.file.text(self.row, TAX_EXEMPT)) == Some(true) && !has_exemption {
-            self.warn(TAX_EXEMPT, "a tax exemption needs its country or state: add it to the customer");
+            self.warn(
+                TAX_EXEMPT,
+                detail!("a tax exemption needs its country or state: add it to the customer"),
+            );
         }
         let mut patch = json!({"addresses": addresses, "internal": internal});
         let phone = if email.is_some() { self.phone(PHONE) } else { number(self.file, self.row) };
@@ -223,7 +229,7 @@ impl Reader<'_> {
         match (truth(&text), known) {
             (None, _) => self.notes.fail(self.row.line, self.file.name(column), "expected yes or no"),
             (Some(true), Some(false)) => {
-                self.warn(column, "the customer has declined in this shop, which is kept")
+                self.warn(column, detail!("the customer has declined in this shop, which is kept"))
             }
             (said, _) => return said,
         }
@@ -233,7 +239,10 @@ impl Reader<'_> {
     fn phone(&mut self, column: Column) -> Option<String> {
         let (typed, mut checks) = (self.value(column)?, Checks::new());
         if is_rounded(&typed) {
-            self.warn(column, format!("this cell is treated as empty: {ROUNDED}"));
+            self.warn(
+                column,
+                detail!("this cell is treated as empty: {reason}", reason = Detail::from(ROUNDED)),
+            );
             return None;
         }
         let phone = read_phone(
@@ -254,7 +263,7 @@ impl Reader<'_> {
         if self.value(LINE1).is_none() {
             let parts = [COUNTRY, REGION, CITY, ZIP, LINE2, ADDRESS_PHONE];
             let stated = parts.into_iter().find(|column| self.value(column).is_some())?;
-            self.warn(stated, "the address is not imported, because it has no street");
+            self.warn(stated, detail!("the address is not imported, because it has no street"));
         }
         let typed = Address {
             line1: self.value(LINE1)?,
@@ -276,7 +285,7 @@ impl Reader<'_> {
                 .iter()
                 .find(|(pointer, _)| at.pointer.starts_with(pointer))
                 .map_or(LINE1, |field| field.1);
-            self.warn(column, format!("the address is not imported: {}", at.detail));
+            self.warn(column, detail!("the address is not imported: {cause}", cause = at.detail));
         }
         None
     }

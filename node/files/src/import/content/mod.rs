@@ -15,9 +15,9 @@ mod table;
 mod tests;
 
 use serde::{Deserialize, Serialize};
-use shop::Command;
 use shop::job::JobError;
 use shop::money::Currency;
+use shop::{Command, Detail};
 use storage::{Fault, View};
 use utoipa::ToSchema;
 
@@ -129,6 +129,6 @@ impl ContentFile {
     }
 }
 
-fn error(row: u32, column: &str, detail: impl Into<String>) -> JobError {
+fn error(row: u32, column: &str, detail: impl Into<Detail>) -> JobError {
     JobError { row, column: column.to_owned(), detail: detail.into() }
 }

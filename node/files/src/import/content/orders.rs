@@ -7,8 +7,8 @@ use shop::ids::PastOrderId;
 use shop::past_order::{
     self, Buyer, PastFulfilment, PastLine, PastOrder, PastOrders, PastPayment, PutPastOrders,
 };
-use shop::user::{CustomersByPhone, normalize_email};
-use shop::{Command, Currency, Money, Private, Timestamp, catalog, input};
+use shop::user::{CustomersByPhone, ParseEmailError, normalize_email};
+use shop::{Command, Currency, Detail, Money, Private, Timestamp, catalog, detail, input};
 use shopnode_api_types::pricing::ShopZone;
 use storage::{Fault, Read, View};
 
@@ -75,7 +75,7 @@ const MAX_WITH_ONE_NUMBER: usize = 20;
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// The line of the file, the column and the cause.
-type Failure = (u32, Column, String);
+type Failure = (u32, Column, Detail);
 
 pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut Plan) -> Result<(), Fault> {
     let (row, mut order) = match read(file, item) {
@@ -102,8 +102,12 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
     // An order keeps its customer, so that another import does not bring back one who was erased.
     order.customer_id = known.as_ref().and_then(|known| known.customer_id);
     let buyer = file.value(row, EMAIL).filter(|_| order.customer_id.is_none()).and_then(|typed| {
-        let skip = |error| {
-            plan.notes.warn(row.line, file.name(EMAIL), format!("this cell is treated as empty: {error}"))
+        let skip = |error: ParseEmailError| {
+            plan.notes.warn(
+                row.line,
+                file.name(EMAIL),
+                detail!("this cell is treated as empty: {reason}", reason = Detail::from(error.to_string())),
+            )
         };
         let name = file.value(row, BUYER).map(|name| cut(&name, MAX_NAME_BYTES));
         Some(Private(Buyer { email: normalize_email(&typed).map_err(skip).ok()?, name }))
@@ -112,7 +116,9 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
         let number = file.phone(row, PHONE, order.country.as_deref());
         order.customer_id = number.map(|number| view.get::<CustomersByPhone>(&number)).transpose()?.flatten();
         if order.customer_id.is_none() {
-            let detail = "the order gets no customer, because none was added with only this phone number: import the customers first";
+            let detail = detail!(
+                "the order gets no customer, because none was added with only this phone number: import the customers first"
+            );
             plan.notes.warn(row.line, file.name(PHONE), detail);
         }
     }
@@ -142,16 +148,20 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
 /// Returns the order, and the row with its totals.
 fn read<'a>(file: &ContentFile, item: &'a Item) -> Result<(&'a Row, PastOrder), Failure> {
     let mut totals = item.rows().filter(|row| !file.text(row, TOTAL).is_empty());
-    let row = totals.next().ok_or((item.first.line, TOTAL, "no row of this order has a total".to_owned()))?;
+    let row = totals.next().ok_or((item.first.line, TOTAL, "no row of this order has a total".into()))?;
     if let Some(again) = totals.next() {
         return Err((
             again.line,
             NUMBER,
-            format!("row {} has an order with this number too: remove one of them", row.line),
+            detail!("row {row} has an order with this number too: remove one of them", row = row.line),
         ));
     }
     if let Some(excess) = item.rows().nth(MAX_LINES) {
-        return Err((excess.line, NUMBER, format!("an order can have at most {MAX_LINES} lines")));
+        return Err((
+            excess.line,
+            NUMBER,
+            detail!("an order can have at most {most} lines", most = MAX_LINES),
+        ));
     }
     let fail = |column, detail: &str| (row.line, column, input::refused(file.text(row, column), detail));
     let currency: Currency = file
@@ -165,8 +175,12 @@ fn read<'a>(file: &ContentFile, item: &'a Item) -> Result<(&'a Row, PastOrder), 
             .map(|amount| Money::new(amount, currency))
             .map_err(|detail| (row.line, column, detail)),
     };
-    let time =
-        |column| file.dates.clone().read(file.text(row, column)).map_err(|detail| (row.line, column, detail));
+    let time = |column| {
+        file.dates
+            .clone()
+            .read(file.text(row, column))
+            .map_err(|detail| (row.line, column, Detail::from(detail)))
+    };
     let line = |row: &Row| {
         let quantity = units(file.text(row, QUANTITY), file.decimal)
             .ok()
@@ -175,11 +189,9 @@ fn read<'a>(file: &ContentFile, item: &'a Item) -> Result<(&'a Row, PastOrder), 
             title: cut(&file.value(row, TITLE).unwrap_or_default(), MAX_TITLE_BYTES),
             sku: file.value(row, SKU).map(|sku| cut(&sku, MAX_CODE_BYTES)),
             product_id: None,
-            quantity: quantity.ok_or((
-                row.line,
-                QUANTITY,
-                format!("expected a whole number from 0 to {MAX_QUANTITY}"),
-            ))? as u32,
+            quantity: quantity.ok_or_else(|| {
+                (row.line, QUANTITY, detail!("expected a whole number from 0 to {most}", most = MAX_QUANTITY))
+            })? as u32,
             unit_price: money(row, PRICE)?,
         })
     };
@@ -285,7 +297,11 @@ fn warn_of_changes(file: &ContentFile, item: &Item, row: &Row, order: &PastOrder
     let of_lines = item.rows().flat_map(|row| [(row, TITLE, MAX_TITLE_BYTES), (row, SKU, MAX_CODE_BYTES)]);
     for (row, column, max_bytes) in of_order.into_iter().chain(of_lines) {
         if file.value(row, column).is_some_and(|text| text.len() > max_bytes) {
-            notes.warn(row.line, file.name(column), format!("this text is truncated to {max_bytes} bytes"));
+            notes.warn(
+                row.line,
+                file.name(column),
+                detail!("this text is truncated to {max_bytes} bytes", max_bytes),
+            );
         }
     }
 }

@@ -1,3 +1,4 @@
+use shop::detail;
 use shop::storefront::{PutPage, page};
 use shopnode_api_types::catalog::HasImages;
 use shopnode_api_types::storefront::read_page;
@@ -36,7 +37,7 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
         ("", _) => {}
         (_, Some(is_published)) => content.hidden = !is_published,
         (_, None) => {
-            plan.notes.fail(row.line, file.name(PUBLISHED), "expected TRUE or FALSE");
+            plan.notes.fail(row.line, file.name(PUBLISHED), detail!("expected TRUE or FALSE"));
             return Ok(());
         }
     }

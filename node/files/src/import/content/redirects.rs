@@ -63,7 +63,7 @@ pub(super) fn plan(
             }
         }
         if rows.len() == before {
-            rows.values().for_each(|(line, ..)| plan.notes.fail(*line, "", rejection.detail.to_string()));
+            rows.values().for_each(|(line, ..)| plan.notes.fail(*line, "", &rejection.detail));
             break;
         }
     }

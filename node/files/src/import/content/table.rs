@@ -9,6 +9,7 @@ use shop::input::{self, refused};
 use shop::job::JobError;
 use shop::rejection::Rejection;
 use shop::user::{ascii_email, normalize_email};
+use shop::{Detail, detail};
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_api_types::storefront::redirect_key;
 
@@ -44,7 +45,7 @@ pub struct ContentFile {
     pub(super) decimal: Option<Decimal>,
     pub(super) dates: Dates,
     /// How the file was read, unless it is CSV in UTF-8.
-    pub read_as: Option<String>,
+    pub read_as: Option<Detail>,
     /// The reasons why nothing of the file can be imported.
     pub errors: Vec<JobError>,
 }
@@ -89,8 +90,8 @@ impl ContentFile {
         }
         if kind == ContentKind::Orders {
             read.dates = orders::dates(&read, hints.date_order, zone);
-            let notes = read.read_as.take().into_iter().chain(read.dates.note());
-            read.read_as = notes.reduce(|first, second| format!("{first}; {second}"));
+            let note = read.dates.note().map(Detail::from);
+            read.read_as = Detail::list(read.read_as.take().into_iter().chain(note));
         }
         Ok(read)
     }
@@ -111,8 +112,9 @@ impl ContentFile {
         let mut rows = sheet.rows(file)?;
         let has_phones = self.kind == ContentKind::Customers && self.has(customers::PHONE);
         let missing = columns[..required].iter().filter(|column| !self.has(column) && !has_phones);
-        self.errors =
-            missing.map(|column| error(rows.number, column[0], "this required column is missing")).collect();
+        self.errors = missing
+            .map(|column| error(rows.number, column[0], detail!("this required column is missing")))
+            .collect();
         let (mut places, mut count, mut cells) = (BTreeMap::<String, usize>::new(), 0, 0);
         while self.errors.is_empty() && rows.advance()? {
             (count, cells) = (count + 1, cells + rows.record.len());
@@ -239,7 +241,7 @@ impl ContentFile {
         notes: &mut Notes,
     ) {
         if rejection.errors.is_empty() {
-            notes.fail(row.line, "", rejection.detail.to_string());
+            notes.fail(row.line, "", rejection.detail);
         }
         for at in rejection.errors {
             let field = fields.iter().find(|(pointer, _)| at.pointer.starts_with(pointer));

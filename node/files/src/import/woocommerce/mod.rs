@@ -25,6 +25,7 @@ use std::sync::Arc;
 use csv::StringRecord;
 use shop::catalog::Slug;
 use shop::job::JobError;
+use shop::{Detail, detail};
 use shopnode_api_types::pricing::ShopZone;
 
 use self::layout::Field;
@@ -62,7 +63,7 @@ pub(super) struct Converted {
 
 impl Converted {
     /// Keeps more errors than [`Notes::fail`], because these are the errors of the whole file.
-    fn fail(&mut self, row: u32, column: &str, detail: impl Into<String>) {
+    fn fail(&mut self, row: u32, column: &str, detail: impl Into<Detail>) {
         self.notes.error_count = self.notes.error_count.saturating_add(1);
         if self.notes.error_count <= MAX_KEPT_ITEMS {
             self.notes.errors.push(JobError { row, column: column.to_owned(), detail: detail.into() });
@@ -82,7 +83,10 @@ impl Layout {
     ) -> io::Result<(Converted, Columns)> {
         let (mut lines, mut converted, mut bytes) = (Vec::new(), Converted::default(), 0);
         if !self.assumed.is_empty() {
-            let detail = format!("unknown columns are read by their position: {}", self.assumed.join(", "));
+            let detail = detail!(
+                "unknown columns are read by their position: {columns}",
+                columns = self.assumed.join(", ")
+            );
             converted.notes.warn(rows.number, "", detail);
         }
         let mut filled = BTreeSet::new();

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use shop::detail;
 use shop::input::refused;
 
 use super::family::Family;
@@ -40,8 +41,9 @@ impl Converted {
         } else if product.is("simple") || product.is("external") {
             (Vec::new(), vec![Variant { line: product, values: Vec::new() }])
         } else {
-            let detail =
-                "only simple, variable and external products are imported: create this one in the console";
+            let detail = detail!(
+                "only simple, variable and external products are imported: create this one in the console"
+            );
             return self.fail(product.number, Field::Type.name(), refused(product.text(Field::Type), detail));
         };
         let Some(stock) = self.stock(product, &variants) else { return };

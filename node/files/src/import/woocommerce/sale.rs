@@ -1,5 +1,6 @@
 //! Reads prices. A sale with dates becomes a price rule.
 
+use shop::Detail;
 use shop::money::Money;
 use shop::pricing::PriceRule;
 use shop::time::Timestamp;
@@ -47,7 +48,7 @@ impl Sale {
         is_period.then(|| Self { price: line.amount(Field::SalePrice), from, until })
     }
 
-    pub fn rule(&self, numbers: Numbers) -> Result<PriceRule, String> {
+    pub fn rule(&self, numbers: Numbers) -> Result<PriceRule, Detail> {
         Ok(PriceRule {
             price: Money::new(minor_units(&self.price, numbers.currency, numbers.decimal)?, numbers.currency),
             list: parse(SALE_LIST)?,

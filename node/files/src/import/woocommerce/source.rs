@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use shop::catalog::{self, Content, CreateCategory, Slug, VariantContent};
+use shop::detail;
 use shop::ids::ProductId;
 use shop::metadata::{self, Holder, MetadataValue};
 use shop::settings::settings;
@@ -62,9 +63,11 @@ impl Converted {
         for (variant, line) in content.variants.iter_mut().zip(&found.places.variants) {
             match self.sales.get(line).map(|sale| sale.rule(numbers)) {
                 Some(Ok(rule)) => variant.details.price_rules.push(rule),
-                Some(Err(cause)) => {
-                    notes.warn(*line, Field::SalePrice.name(), format!("the sale is not imported: {cause}"))
-                }
+                Some(Err(cause)) => notes.warn(
+                    *line,
+                    Field::SalePrice.name(),
+                    detail!("the sale is not imported: {cause}", cause),
+                ),
                 None => {}
             }
         }
@@ -178,7 +181,10 @@ impl Source {
         }
         let Some(known) = known else { return Ok(()) };
         if known.title != content.title && known.slug != found.origin.handle.slug {
-            let detail = format!("this row renames the product {}, which has the same ID or SKU", known.slug);
+            let detail = detail!(
+                "this row renames the product {slug}, which has the same ID or SKU",
+                slug = known.slug
+            );
             notes.warn(line, Field::Name.name(), detail);
         }
         // Active version 7 stores no IDs.
@@ -186,9 +192,9 @@ impl Source {
             && !known.details.metadata.0.contains_key(ID)
             && found.origin.skus.iter().all(|row| !row.is_given)
         {
-            let detail = format!(
-                "this row overwrites the product {}, which matches only by name: if they are different products, give each a SKU",
-                known.slug
+            let detail = detail!(
+                "this row overwrites the product {slug}, which matches only by name: if they are different products, give each a SKU",
+                slug = known.slug
             );
             notes.warn(line, Field::Name.name(), detail);
         }

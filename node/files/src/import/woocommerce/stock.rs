@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use shop::detail;
+
 use super::layout::Field;
 use super::line::Line;
 use super::variants::Variant;
@@ -55,7 +57,9 @@ impl Converted {
                 self.warn(
                     holder,
                     Field::Stock,
-                    "several variants share this stock, so it is divided among them: count each variant",
+                    detail!(
+                        "several variants share this stock, so it is divided among them: count each variant"
+                    ),
                 );
             }
             for (rank, at) in (0_i64..).zip(sharers) {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use shop::catalog::MAX_VARIANTS;
+use shop::detail;
 use shop::input::refused;
 
 use super::family::Family;
@@ -27,7 +28,7 @@ impl Converted {
         let mut options = product.attributes();
         for &line in &family.variations {
             if truth(line.text(Field::Published)) == Some(false) {
-                self.warn(line, Field::Published, "a disabled variation is not imported");
+                self.warn(line, Field::Published, detail!("a disabled variation is not imported"));
                 continue;
             }
             let own = line.attributes();
@@ -117,12 +118,14 @@ impl Converted {
         let holder = |field: Field| if line.has(field) { line } else { product };
         let tax_class = Some(line.text(Field::TaxClass)).filter(|class| *class != "parent");
         if !["", "standard"].contains(&tax_class.unwrap_or(product.text(Field::TaxClass))) {
-            let detail =
-                "tax classes are not imported: give the variant a tax category, or the standard rate applies";
+            let detail = detail!(
+                "tax classes are not imported: give the variant a tax category, or the standard rate applies"
+            );
             self.warn(line, Field::TaxClass, detail);
         }
         if line.is("downloadable") {
-            let detail = "the shop does not deliver downloads: the product is imported without its files";
+            let detail =
+                detail!("the shop does not deliver downloads: the product is imported without its files");
             self.warn(line, Field::Type, detail);
         }
         let (price, compare_at) = self.prices(line, dates);

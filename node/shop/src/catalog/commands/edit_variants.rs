@@ -9,7 +9,7 @@ use crate::ids::ProductId;
 use crate::inventory::SetStock;
 use crate::money::{Currency, Money};
 use crate::rejection::Refusals;
-use crate::{Code, Ctx, Halt, Outcome, Rejection};
+use crate::{Code, Ctx, Halt, Outcome, Rejection, detail};
 
 /// Changes prices and stock of the variants of any products: all of them or none. Each change compares only its own value,
 /// so other changes of the same product are no conflict.
@@ -67,7 +67,7 @@ impl PriceEdit {
         let prices = if self.is_compare_at { &mut variant.details.compare_at } else { &mut variant.prices };
         let place = prices.iter().position(|price| price.currency == self.currency);
         if self.if_amount.is_some_and(|expected| expected != place.map(|at| prices[at].amount)) {
-            let detail = "the price has changed meanwhile";
+            let detail = detail!("the price has changed meanwhile");
             return Err(Rejection::at(Code::PreconditionFailed, "/if_amount", detail).into());
         }
         match (place, self.amount) {

@@ -6,7 +6,7 @@ use crate::ids::JobId;
 use crate::import::{IMPORT_KEPT_MILLIS, Import, Imports, ImportsByExpiry, PREVIEW_KEPT_MILLIS};
 use crate::job::{CreateJob, JobStatus, job};
 use crate::tables::Present;
-use crate::{Code, Ctx, Halt, Outcome, Rejection, broker};
+use crate::{Code, Ctx, Halt, Outcome, Rejection, broker, detail};
 
 /// Creates the job of a dry run, an import or an undo, with its [`Import`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,10 +40,14 @@ fn followed(ctx: &Ctx<'_, '_>, id: JobId) -> Result<Import, Halt> {
     let import = find(ctx, id)?;
     let status = |id| job(&*ctx.tx, id).map(|job| job.map(|job| job.status));
     if status(id)? == Some(JobStatus::Running) {
-        return Err(Rejection::new(Code::Conflict, "this import is still running: wait until it ends").into());
+        return Err(Rejection::new(
+            Code::Conflict,
+            detail!("this import is still running: wait until it ends"),
+        )
+        .into());
     }
     if import.next.map(status).transpose()?.flatten().is_some_and(|status| status != JobStatus::Failed) {
-        return Err(Rejection::new(Code::Conflict, "this has been started already").into());
+        return Err(Rejection::new(Code::Conflict, detail!("this has been started already")).into());
     }
     Ok(import)
 }

@@ -4,6 +4,7 @@ use storage::Read;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::event::Event;
 use crate::ids::LocationId;
 use crate::inventory::{self, Location, LocationCreated, Locations, MAX_LOCATIONS};
@@ -21,7 +22,7 @@ impl Execute for CreateLocation {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut book = ctx.tx.get::<Locations>(&())?.unwrap_or_default();
         if book.locations.iter().any(|location| location.name == self.name) {
-            let detail = format!("a location named {:?} already exists", self.name);
+            let detail = detail!("a location named {name:?} already exists", name = self.name);
             return Err(Rejection::at(Code::AlreadyExists, "/name", detail).into());
         }
         if book.locations.len() >= MAX_LOCATIONS {

@@ -5,6 +5,7 @@ use storage::{Read, Span};
 use crate::catalog::{Backorder, Sku, Skus};
 use crate::codes::Code;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::LocationId;
 use crate::inventory::{Levels, Locations, Stock, StockRow};
 use crate::rejection::{Halt, Rejection};
@@ -45,7 +46,7 @@ pub(super) fn keep_closed(ctx: &Ctx<'_, '_>, id: LocationId, added: i64, pointer
     let book = ctx.tx.get::<Locations>(&())?.unwrap_or_default();
     match book.get(id).filter(|location| location.details.is_closed && added > 0) {
         Some(closed) => {
-            let detail = format!("the location {:?} is closed: reopen it first", closed.name);
+            let detail = detail!("the location {name:?} is closed: reopen it first", name = closed.name);
             Err(Rejection::at(Code::Conflict, pointer, detail).into())
         }
         None => Ok(()),

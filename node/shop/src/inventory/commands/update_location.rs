@@ -6,7 +6,7 @@ use crate::ids::LocationId;
 use crate::inventory::{self, LocationDetails, Locations};
 use crate::rejection::check_revision;
 use crate::user::Address;
-use crate::{Code, Ctx, Event, Halt, Outcome, Rejection};
+use crate::{Code, Ctx, Event, Halt, Outcome, Rejection, detail};
 
 /// Changes a location's name and address, and closes or reopens it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,7 +23,7 @@ impl Execute for UpdateLocation {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut book = ctx.tx.get::<Locations>(&())?.unwrap_or_default();
         if book.locations.iter().any(|other| other.id != self.id && other.name == self.name) {
-            let detail = format!("a location named {:?} already exists", self.name);
+            let detail = detail!("a location named {name:?} already exists", name = self.name);
             return Err(Rejection::at(Code::AlreadyExists, "/name", detail).into());
         }
         if self.is_closed && book.default_location() == Some(self.id) {

@@ -7,12 +7,12 @@ use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::invoice::issue::Issuer;
 use crate::invoice::{self, Invoiced, IssueOn, Ledgers, invoicing, settings};
-use crate::ledger;
 use crate::order::record::Draft;
 use crate::order::{Status, record};
 use crate::outcome::Outcome;
 use crate::rejection::{Halt, Rejection};
 use crate::version::LEDGER_SINCE;
+use crate::{detail, ledger};
 
 /// The maximum number of documents that an order can have when staff ask for more.
 const MAX_DOCUMENTS: usize = 250;
@@ -33,10 +33,10 @@ impl Execute for IssueInvoice {
         let (order, settings) = (&draft.order, invoicing(&*ctx.tx)?.settings);
         let conflict = |detail: &str| Err(Rejection::new(Code::Conflict, detail).into());
         if settings.issue_on == IssueOn::Never {
-            return conflict("invoices are off: switch them on in the invoice settings");
+            return conflict(detail!("invoices are off: switch them on in the invoice settings"));
         }
         if matches!(order.status, Status::Canceled | Status::Expired) || order.cancel_wanted {
-            return conflict("the order is canceled or has expired");
+            return conflict(detail!("the order is canceled or has expired"));
         }
         if order.personal.is_none() {
             return Err(record::erased(order).into());
@@ -44,7 +44,7 @@ impl Execute for IssueInvoice {
         settings::seller(&*ctx.tx, &settings)??;
         let mut invoiced = match ctx.tx.get::<Ledgers>(&self.order)? {
             Some(invoiced) => invoiced,
-            None if self.replace => return conflict("the order has no invoice to replace"),
+            None if self.replace => return conflict(detail!("the order has no invoice to replace")),
             None => Invoiced::new(&settings, order),
         };
         let first = invoiced.documents.len();
@@ -56,10 +56,12 @@ impl Execute for IssueInvoice {
         if self.replace && ctx.active_version >= LEDGER_SINCE {
             // The new invoice would show the buyer what the shop has given up.
             if order.bad_debt() > 0 || order.disputes().any(|dispute| dispute.status.is_lost()) {
-                return conflict("an invoice cannot be replaced after a write-off or a lost dispute");
+                return conflict(detail!(
+                    "an invoice cannot be replaced after a write-off or a lost dispute"
+                ));
             }
             if ledger::total(&invoiced.postings) == 0 {
-                return conflict("the order has no invoice to replace");
+                return conflict(detail!("the order has no invoice to replace"));
             }
         }
         if self.replace {
@@ -72,7 +74,9 @@ impl Execute for IssueInvoice {
         issuer.catch_up(ctx, &mut invoiced)?;
         let issued = invoiced.documents.split_off(first);
         if issued.is_empty() {
-            return conflict("nothing is left to invoice: all of the order is invoiced, refunded or free");
+            return conflict(detail!(
+                "nothing is left to invoice: all of the order is invoiced, refunded or free"
+            ));
         }
         draft.save(ctx)?;
         Ok(Outcome::Invoice(invoice::Outcome::Issued(issued)))

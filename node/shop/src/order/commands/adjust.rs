@@ -4,6 +4,7 @@ use storage::{Read, ReadBytes};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::event::Event;
 use crate::ids::OrderId;
 use crate::ledger::{self, Posting, Reason, Subject};
@@ -88,7 +89,11 @@ impl Execute for AdjustOrder {
         let plan = self.plan(&*ctx.tx, &draft.order)?;
         let (reason, amount) = (self.kind.reason(), Money::new(plan.amount, draft.order.currency));
         if let Some(expected) = self.expected.filter(|expected| *expected != plan.amount) {
-            let detail = format!("the amount is {amount}, not {}", Money::new(expected, amount.currency));
+            let detail = detail!(
+                "the amount is {amount}, not {expected}",
+                amount,
+                expected = Money::new(expected, amount.currency)
+            );
             return Err(Rejection::at(Code::TotalChanged, "/expected_amount", detail).into());
         }
         let adjusted = Adjusted { order_id: self.order, number: draft.order.number, reason, amount };
@@ -128,10 +133,10 @@ impl AdjustOrder {
     /// Rejects an order whose price cannot be changed now.
     pub fn check(id: OrderId, order: &Order) -> Result<(), Rejection> {
         Err(conflict(match order.status {
-            Status::PendingPayment => "the order is not confirmed yet: adjust it once it is paid",
-            Status::Canceled | Status::Expired => "the order is canceled or has expired",
-            _ if order.cancel_wanted => "the order is canceled or has expired",
-            _ if order.bad_debt() > 0 => "the order is written off",
+            Status::PendingPayment => detail!("the order is not confirmed yet: adjust it once it is paid"),
+            Status::Canceled | Status::Expired => detail!("the order is canceled or has expired"),
+            _ if order.cancel_wanted => detail!("the order is canceled or has expired"),
+            _ if order.bad_debt() > 0 => detail!("the order is written off"),
             _ if order.adjustments.len() >= MAX_ADJUSTMENTS => {
                 "the order has reached its limit of adjustments"
             }
@@ -154,7 +159,8 @@ impl AdjustOrder {
         let owed = plan.amount - plan.refunded_before - plan.credit;
         let to_send = payments.after_assigning(owed);
         if to_send > payments.left() {
-            let detail = format!("only {} can be refunded", Money::new(payments.left(), order.currency));
+            let detail =
+                detail!("only {left} can be refunded", left = Money::new(payments.left(), order.currency));
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }
         payments.take(to_send);
@@ -199,10 +205,11 @@ fn reduction(
         }
     }
     if amount < 1 {
-        return Err(Rejection::at(Code::InvalidValue, "/amount", "the amount must be more than 0"));
+        return Err(Rejection::at(Code::InvalidValue, "/amount", detail!("the amount must be more than 0")));
     }
     if amount > most {
-        let detail = format!("the price can be reduced by at most {}", Money::new(most, order.currency));
+        let detail =
+            detail!("the price can be reduced by at most {most}", most = Money::new(most, order.currency));
         return Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
     }
     // If the tax was corrected since that refund, only its net amount is left to move to the line.
@@ -213,13 +220,13 @@ fn reduction(
 
 fn write_off(order: &Order) -> Result<AdjustmentPlan, Rejection> {
     if order.is_paid() {
-        return Err(conflict("the order is paid, so there is nothing to write off"));
+        return Err(conflict(detail!("the order is paid, so there is nothing to write off")));
     }
     if !order.all_shipped() {
-        return Err(conflict("some items have not shipped: cancel them first"));
+        return Err(conflict(detail!("some items have not shipped: cancel them first")));
     }
     if order.open_attempt().is_some_and(|(_, attempt)| attempt.provider != Provider::Manual) {
-        return Err(conflict("a payment is authorized: capture or void it first"));
+        return Err(conflict(detail!("a payment is authorized: capture or void it first")));
     }
     Ok(AdjustmentPlan { amount: order.due(), ..AdjustmentPlan::default() })
 }
@@ -233,7 +240,7 @@ fn tax_correction(
     let mut plan =
         AdjustmentPlan { amount: sold.iter().map(Posting::tax).sum(), ..AdjustmentPlan::default() };
     if plan.amount <= 0 {
-        return Err(conflict("the order has no tax left to correct").into());
+        return Err(conflict(detail!("the order has no tax left to correct")).into());
     }
     let deliveries = Deliveries::of(read, order)?;
     for posting in sold.iter().filter(|posting| !posting.taxes.is_empty() && posting.has_amount()) {
@@ -286,10 +293,10 @@ impl ExemptionProof {
                     && ![place.country(), check.country.as_str()].contains(&table.home.country())
             });
         let detail = match check.result {
-            VatResult::Invalid => "VIES does not know this VAT ID",
-            VatResult::Unavailable => "VIES did not respond: try again later",
+            VatResult::Invalid => detail!("VIES does not know this VAT ID"),
+            VatResult::Unavailable => detail!("VIES did not respond: try again later"),
             VatResult::Valid if !crosses_border => {
-                "the VAT ID and the delivery must both be in another EU member state than the shop"
+                detail!("the VAT ID and the delivery must both be in another EU member state than the shop")
             }
             VatResult::Valid if is_goods => return Ok(TaxReason::IntraCommunitySupply),
             VatResult::Valid => return Ok(TaxReason::ReverseCharge),

@@ -8,7 +8,7 @@ use crate::ids::OrderId;
 use crate::inventory::{self, AdjustStock, Movement, Reason};
 use crate::order::record::Draft;
 use crate::order::{self, CancelOptions, CancelOrder, CancelReason, CancelUnits, Status};
-use crate::{Code, Ctx, Event, Halt, Outcome, Rejection};
+use crate::{Code, Ctx, Event, Halt, Outcome, Rejection, detail};
 
 /// Cancels an order or some of its units for staff, with a reason, without an email, or without selling the units again.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,8 +38,9 @@ impl Execute for CancelWithOptions {
         // A later command would cancel the order, and know nothing of these choices.
         let is_deferred = draft.order.cancel_wanted && draft.order.status != Status::Canceled;
         if is_deferred && !(notify && restock) {
-            let detail =
-                "a payment is in progress: wait for it, or cancel with the email and with restocking";
+            let detail = detail!(
+                "a payment is in progress: wait for it, or cancel with the email and with restocking"
+            );
             return Err(Rejection::new(Code::PaymentInProgress, detail).into());
         }
         if !restock {

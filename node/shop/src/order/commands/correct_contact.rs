@@ -13,7 +13,7 @@ use crate::private::Private;
 use crate::rejection::check_revision;
 use crate::user::{Address, has_email, is_same_email_at};
 use crate::version::{NEW_LINKS_SINCE, SAME_TAX_SINCE};
-use crate::{Code, Ctx, Event, Halt, Outcome, Rejection};
+use crate::{Code, Ctx, Detail, Event, Halt, Outcome, Rejection, detail};
 
 /// Corrects how the customer is reached. An order's amounts never change with it, so an address that is taxed
 /// differently is rejected. So is one for which only amounts may differ, unless `keep_amounts` is set.
@@ -49,7 +49,7 @@ impl Execute for CorrectContact {
         };
         let Contact { email, phone, shipping_address, billing_address } = self.contact.reveal().clone();
         if personal.shipping_address.is_some() && shipping_address.is_none() {
-            let detail = "a shipping address can be corrected, but not removed";
+            let detail = detail!("a shipping address can be corrected, but not removed");
             return Err(Rejection::at(Code::InvalidValue, "/shipping_address", detail).into());
         }
         let before = places([&personal.shipping_address, &personal.billing_address]);
@@ -150,7 +150,8 @@ fn check_amounts(
     }
     if ctx.active_version >= SAME_TAX_SINCE && !is_taxed_alike(&old, &new) {
         let pointer = if before[0] == after[0] { "/billing_address" } else { "/shipping_address" };
-        let detail = "this address is taxed differently: cancel or refund the order, and place a new one";
+        let detail =
+            detail!("this address is taxed differently: cancel or refund the order, and place a new one");
         return Err(Rejection::at(Code::Conflict, pointer, detail).into());
     }
     if keep_amounts {
@@ -159,17 +160,20 @@ fn check_amounts(
     let shipping = |priced: &Priced| priced.breakdown.shipping.as_ref().map(|charge| charge.price);
     let reasons = |priced: &Priced| Vec::from_iter(priced.breakdown.lines.iter().map(|line| line.tax_reason));
     let cause = if shipping(&old).is_some() && shipping(&new).is_none() {
-        "the order's shipping method does not deliver to this address"
+        detail!("the order's shipping method does not deliver to this address")
     } else if shipping(&old) != shipping(&new) {
-        "shipping to this address has a different price"
+        detail!("shipping to this address has a different price")
     } else if old.breakdown.taxes != new.breakdown.taxes || reasons(&old) != reasons(&new) {
-        "this address is taxed differently"
+        detail!("this address is taxed differently")
     } else if rules.tax.as_ref().is_some_and(|table| table.provider != TaxProvider::Own) {
-        "the tax provider may tax this address differently"
+        detail!("the tax provider may tax this address differently")
     } else {
         return Ok(());
     };
-    let detail = format!("{cause}: confirm that the amounts stay as they are, or cancel and order again");
+    let detail = detail!(
+        "{cause}: confirm that the amounts stay as they are, or cancel and order again",
+        cause = Detail::from(cause)
+    );
     Err(Rejection::at(Code::Conflict, "/keep_amounts", detail).into())
 }
 

@@ -19,6 +19,7 @@ use crate::payment::{self, Provider, Purpose, Refundable, State};
 use crate::pricing::{self, KeptPrice, Occasion, Replaced, Rules};
 use crate::rejection::{Halt, Rejection};
 use crate::version::KEPT_PRICES_SINCE;
+use crate::{Detail, detail};
 
 /// Adds items to a confirmed order, and removes units that have not shipped. It does all of this or nothing.
 ///
@@ -57,7 +58,7 @@ impl Execute for EditOrder {
         let EditPlan { order, released, removed, added, records, .. } =
             self.plan(&*ctx.tx, &rules, occasion, &draft.order)?;
         if let Some(expected) = self.expected_total.filter(|expected| *expected != order.total()) {
-            let detail = format!("the total is {}, not {expected}", order.total());
+            let detail = detail!("the total is {total}, not {expected}", total = order.total(), expected);
             return Err(Rejection::at(Code::TotalChanged, "/expected_total", detail).into());
         }
         let first = draft.order.lines.len();
@@ -101,13 +102,15 @@ impl EditOrder {
             .zip(&order.lines)
             .any(|(position, line)| order.refunded_units(position) > line.shipped());
         let obstacle = match order.status {
-            Status::PendingPayment => "the order is not confirmed yet: edit it once it is paid",
-            Status::Canceled | Status::Expired => "the order is canceled or has expired",
-            _ if order.cancel_wanted => "the order is canceled or has expired",
-            _ if order.all_shipped() => "all of the order has shipped: refund items, or place a new order",
+            Status::PendingPayment => detail!("the order is not confirmed yet: edit it once it is paid"),
+            Status::Canceled | Status::Expired => detail!("the order is canceled or has expired"),
+            _ if order.cancel_wanted => detail!("the order is canceled or has expired"),
+            _ if order.all_shipped() => {
+                detail!("all of the order has shipped: refund items, or place a new order")
+            }
             // Otherwise these units could be refunded twice.
             _ if is_refunded => {
-                "the unshipped items are refunded already: cancel them, and place a new order"
+                detail!("the unshipped items are refunded already: cancel them, and place a new order")
             }
             _ if order.edits.len() >= MAX_EDITS => "the order has reached its limit of edits",
             Status::Open | Status::Completed => return payment::check_at_rest(id, order),
@@ -125,7 +128,12 @@ impl EditOrder {
     ) -> Result<EditPlan, Halt> {
         Self::check(self.order, before)?;
         if self.add.is_empty() && self.remove.is_empty() {
-            return Err(Rejection::at(Code::InvalidValue, "/add", "add or remove at least one item").into());
+            return Err(Rejection::at(
+                Code::InvalidValue,
+                "/add",
+                detail!("add or remove at least one item"),
+            )
+            .into());
         }
         let (mut added, replaced) = (self.add.clone(), self.replaced(before, occasion.active_version));
         let kept = KeptPrice::find(read, rules, before, replaced, &mut added, |line| {
@@ -139,7 +147,7 @@ impl EditOrder {
         let (released, mut removed) =
             take_out(&mut order, &self.remove).map_err(|refused| refused.of_lines_in("/remove"))?;
         if self.add.is_empty() && order.all_shipped() && !order.any_shipped() {
-            let detail = "no item would be left: cancel the order instead";
+            let detail = detail!("no item would be left: cancel the order instead");
             return Err(Rejection::at(Code::InvalidValue, "/remove", detail).into());
         }
         let records = Self::records(&added, read, &order, &released)?;
@@ -190,22 +198,25 @@ impl EditOrder {
         let mut records = Vec::with_capacity(added.len());
         for (position, LineRequest { sku, quantity, recipient }) in added.iter().enumerate() {
             let refuse =
-                |code, detail: String| Err(Rejection::at(code, format!("/add/{position}"), detail).into());
+                |code, detail: Detail| Err(Rejection::at(code, format!("/add/{position}"), detail).into());
             if !(1..=MAX_QUANTITY).contains(quantity) {
-                return refuse(Code::InvalidValue, format!("a line's quantity must be 1 to {MAX_QUANTITY}"));
+                return refuse(
+                    Code::InvalidValue,
+                    detail!("a line's quantity must be 1 to {most}", most = MAX_QUANTITY),
+                );
             }
             let Some(record) = read.get::<Skus>(sku)?.filter(|record| record.sellable) else {
-                return refuse(Code::SkuNotSellable, format!("\"{sku}\" is not for sale"));
+                return refuse(Code::SkuNotSellable, detail!("\"{sku}\" is not for sale", sku));
             };
             // An order that was paid with a gift card could otherwise buy one.
             if record.is_gift_card || recipient.is_some() {
                 return refuse(
                     Code::InvalidValue,
-                    "a gift card cannot be added: place a separate order".to_owned(),
+                    detail!("a gift card cannot be added: place a separate order").into(),
                 );
             }
             if record.price_in(order.currency).is_none() {
-                return refuse(Code::SkuNotSellable, format!("\"{sku}\" has no price in this currency"));
+                return refuse(Code::SkuNotSellable, detail!("\"{sku}\" has no price in this currency", sku));
             }
             let of_sku = added.iter().filter(|other| other.sku == *sku);
             let wanted: i64 = of_sku.map(|other| i64::from(other.quantity)).sum();
@@ -213,7 +224,10 @@ impl EditOrder {
             let rows = inventory::queries::stock_of(read, sku)?;
             let available = freed + rows.iter().map(|level| level.row.available().max(0)).sum::<i64>();
             if available < wanted && record.backorder == Backorder::Refuse {
-                return refuse(Code::OutOfStock, format!("only {available} of \"{sku}\" are available"));
+                return refuse(
+                    Code::OutOfStock,
+                    detail!("only {available} of \"{sku}\" are available", available, sku),
+                );
             }
             records.push(record);
         }
@@ -228,8 +242,10 @@ fn ask_for_due(order: &mut Order) -> Result<(), Rejection> {
         Some(attempt) if attempt.state == State::Created => attempt.amount = due,
         Some(attempt) if due > attempt.authorized + attempt.waived => {
             let authorized = Money::new(attempt.authorized, currency);
-            let detail =
-                format!("only {authorized} is authorized: capture the payment before you raise the total");
+            let detail = detail!(
+                "only {authorized} is authorized: capture the payment before you raise the total",
+                authorized
+            );
             return Err(Rejection::at(Code::AmountExceeded, "/add", detail));
         }
         _ => {}

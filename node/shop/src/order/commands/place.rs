@@ -29,6 +29,7 @@ use crate::private::Private;
 use crate::rejection::{At, Halt, Rejection};
 use crate::settings::SettingsTable;
 use crate::tables::Present;
+use crate::{Detail, detail};
 
 /// Places an order: prices it, reserves its stock and its promotions, gives it a number, opens its payment,
 /// closes its cart. It does all of this or nothing.
@@ -294,7 +295,7 @@ impl PlaceOrder {
     fn check_total(&self, total: Money) -> Result<(), Rejection> {
         match self.expected_total {
             Some(expected) if expected != total => {
-                let detail = format!("the total is {total}, not {expected}");
+                let detail = detail!("the total is {total}, not {expected}", total, expected);
                 Err(Rejection::at(Code::TotalChanged, "/expected_total", detail))
             }
             Some(_) | None => Ok(()),
@@ -337,17 +338,19 @@ pub(super) fn line(((wanted, record), priced): ((&LineRequest, &SkuRecord), &Pri
 }
 
 fn check_sellable(ordered: &Ordered, records: &[Option<SkuRecord>]) -> Result<(), Rejection> {
-    let refuse = |(position, wanted, why): (usize, &LineRequest, &str)| At {
+    let refuse = |(position, detail): (usize, Detail)| At {
         pointer: format!("/lines/{position}"),
         code: Code::SkuNotSellable,
-        detail: format!("{} {why}", wanted.sku),
+        detail,
     };
     let lines = ordered.lines.iter().zip(records).enumerate();
     let errors = lines.filter_map(|(position, (wanted, record))| match record {
-        None => Some((position, wanted, "is not known")),
-        Some(record) if !record.sellable => Some((position, wanted, "is not for sale")),
+        None => Some((position, detail!("{sku} is not known", sku = wanted.sku))),
+        Some(record) if !record.sellable => {
+            Some((position, detail!("{sku} is not for sale", sku = wanted.sku)))
+        }
         Some(record) if record.price_in(ordered.currency).is_none() => {
-            Some((position, wanted, "has no price in this currency"))
+            Some((position, detail!("{sku} has no price in this currency", sku = wanted.sku)))
         }
         Some(_) => None,
     });
@@ -364,7 +367,7 @@ fn check_gift_cards(ordered: &Ordered, records: &[Option<SkuRecord>]) -> Result<
         }
         // Only a draft can set such a price.
         if record.is_gift_card && record.price_in(ordered.currency).is_some_and(|price| price.amount == 0) {
-            let detail = "a gift card is worth its price, which must be more than 0";
+            let detail = detail!("a gift card is worth its price, which must be more than 0");
             return Err(Rejection::at(Code::InvalidValue, format!("/lines/{position}/unit_price"), detail));
         }
     }
@@ -404,7 +407,7 @@ fn claim_stock(
             let errors = shortages.into_iter().map(|shortage| At {
                 pointer: format!("/lines/{}", shortage.line),
                 code: Code::OutOfStock,
-                detail: format!("{} are available", shortage.available),
+                detail: detail!("{count} are available", count = shortage.available),
             });
             let mut rejection = Rejection::new(Code::OutOfStock, "some lines exceed the available stock");
             rejection.errors = errors.collect();

@@ -5,6 +5,7 @@ use crate::catalog::Slug;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::{DraftId, OrderId};
 use crate::money::Money;
 use crate::order::drafts::{self, Drafts, PlacedDrafts};
@@ -43,7 +44,12 @@ impl Execute for PlaceDraft {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut place = drafts::open(&*ctx.tx, self.id, Some(self.if_revision))?.content.order();
         if place.personal.reveal().email.is_empty() {
-            return Err(Rejection::at(Code::InvalidValue, "/email", "an order needs an email address").into());
+            return Err(Rejection::at(
+                Code::InvalidValue,
+                "/email",
+                detail!("an order needs an email address"),
+            )
+            .into());
         }
         place.expected_total = self.expected_total;
         place.checkout.vat_check.clone_from(&self.vat_check);

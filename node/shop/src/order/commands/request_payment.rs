@@ -3,6 +3,7 @@ use serde::{Deserialize, Serialize};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::OrderId;
 use crate::order::record::Draft;
 use crate::order::{self, Hold, Order, Status, lifecycle};
@@ -26,7 +27,7 @@ pub struct RequestPayment {
 impl Execute for RequestPayment {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         if !(1..=MAX_LINK_DAYS).contains(&self.days) {
-            let detail = format!("a link can be valid for 1 to {MAX_LINK_DAYS} days");
+            let detail = detail!("a link can be valid for 1 to {most} days", most = MAX_LINK_DAYS);
             return Err(Rejection::at(Code::InvalidValue, "/days", detail).into());
         }
         let mut draft = Draft::load(ctx, self.order)?;
@@ -48,7 +49,7 @@ impl Order {
             (Status::PendingPayment, Hold::Active { expires_at }) if !self.cancel_wanted => {
                 return Ok(expires_at);
             }
-            _ => "the order is not waiting for its buyer to choose a way to pay",
+            _ => detail!("the order is not waiting for its buyer to choose a way to pay"),
         };
         Err(Rejection::new(Code::Conflict, detail))
     }

@@ -5,7 +5,7 @@ use crate::ids::OrderId;
 use crate::order::record::{Draft, erased};
 use crate::payment::receivable::overdue;
 use crate::payment::reminders;
-use crate::{Code, Ctx, Halt, Outcome, Rejection, order};
+use crate::{Code, Ctx, Halt, Outcome, Rejection, detail, order};
 
 const HOUR_MILLIS: u64 = 60 * 60 * 1_000;
 
@@ -22,10 +22,14 @@ impl Execute for SendReminder {
             return Err(erased(&draft.order).into());
         }
         let Some(overdue) = overdue(&*ctx.tx, self.order, &draft.order, ctx.now)? else {
-            return Err(Rejection::new(Code::Conflict, "the order has no overdue payment").into());
+            return Err(Rejection::new(Code::Conflict, detail!("the order has no overdue payment")).into());
         };
         if overdue.receivable.reminded_at.is_some_and(|at| ctx.now.since(at) < HOUR_MILLIS) {
-            return Err(Rejection::new(Code::Conflict, "the last reminder was less than an hour ago").into());
+            return Err(Rejection::new(
+                Code::Conflict,
+                detail!("the last reminder was less than an hour ago"),
+            )
+            .into());
         }
         reminders::send(ctx, &mut draft)?;
         reminders::plan(ctx, self.order, &draft.order, Some(overdue.due_at))?;

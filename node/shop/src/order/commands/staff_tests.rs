@@ -103,7 +103,7 @@ fn an_address_with_other_amounts_needs_a_confirmation() {
             Contact { email: "eve@example.com".into(), phone: None, shipping_address, billing_address: None };
         let if_revision = desk.order(order).revision;
         let command = CorrectContact { order, if_revision, contact: Private(contact), keep_amounts };
-        desk.harness.run(command).err().map(|rejection| rejection.detail).unwrap_or_default()
+        desk.harness.run(command).err().map(|rejection| rejection.detail.to_string()).unwrap_or_default()
     };
     assert_eq!(correct(address("DE", "80331"), false), "");
     assert!(correct(address("FR", "75001"), false).contains("different price"));

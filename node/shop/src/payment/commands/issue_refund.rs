@@ -14,6 +14,7 @@ use crate::payment::purpose::value_of;
 use crate::payment::{self, Provider, Purpose, RefundItems, RefundReason, Refundable};
 use crate::pricing::half_up;
 use crate::rejection::{Halt, Rejection};
+use crate::{Detail, detail};
 
 /// Refunds shipped units, unshipped units, shipping and goodwill at once, and changes the stock. It is a [`CancelUnits`]
 /// and a [`RefundOrder`], of which both happen or neither.
@@ -59,7 +60,7 @@ impl Execute for IssueRefund {
         let plan = self.plan(&before, ctx.active_version)?;
         if let Some(expected) = self.expected.filter(|expected| *expected != plan.total) {
             let [total, expected] = [plan.total, expected].map(|minor| Money::new(minor, before.currency));
-            let detail = format!("the refund is {total}, not {expected}");
+            let detail = detail!("the refund is {total}, not {expected}", total, expected);
             return Err(Rejection::at(Code::TotalChanged, "/expected_amount", detail).into());
         }
         if !self.unshipped.is_empty() {
@@ -101,7 +102,7 @@ impl IssueRefund {
     pub fn plan(&self, order: &Order, active_version: u32) -> Result<RefundPlan, Rejection> {
         let RefundOrder { amount, items, .. } = &self.refund;
         let money = |minor| Money::new(minor, order.currency);
-        let wrong = |detail: String| Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
+        let wrong = |detail: Detail| Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
         Purpose::of_items(order, items)?;
         let mut payments = Refundable::of(order, active_version);
         let most = payments.left();
@@ -132,16 +133,19 @@ impl IssueRefund {
         let is_assignable = has_items || (amount.is_some() && order.has_unassigned_refund(plan.requested));
         let to_send = if is_assignable { payments.after_assigning(plan.requested) } else { plan.requested };
         if to_send > payments.left() || most + payments.assigned == 0 {
-            return wrong(format!("only {} can be refunded", money(most)));
+            return wrong(detail!("only {left} can be refunded", left = money(most)));
         }
         if plan.requested < 0 || (plan.requested == 0 && !items.lines.is_empty() && priced > 0) {
             let least = for_unshipped + i64::from(!items.lines.is_empty());
-            return wrong(format!("the refund for these items must be at least {}", money(least)));
+            return wrong(detail!(
+                "the refund for these items must be at least {least}",
+                least = money(least)
+            ));
         }
         payments.take(to_send);
         plan.total = payments.total();
         if plan.total == 0 {
-            return wrong("nothing was paid for these items, so there is nothing to refund".into());
+            return wrong(detail!("nothing was paid for these items, so there is nothing to refund").into());
         }
         let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
         plan.shipping_tax = charge.map_or(0, |charge| half_up(charge.tax, plan.shipping, charge.total));

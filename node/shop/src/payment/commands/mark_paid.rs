@@ -3,6 +3,7 @@ use serde::{Deserialize, Serialize};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::event::Event;
 use crate::ids::OrderId;
 use crate::money::Money;
@@ -36,7 +37,12 @@ impl MarkPaid {
         received_at: Option<Timestamp>,
     ) -> Result<Outcome, Halt> {
         if amount.is_some_and(|amount| amount < 1) {
-            return Err(Rejection::at(Code::InvalidValue, "/amount", "a payment must be more than 0").into());
+            return Err(Rejection::at(
+                Code::InvalidValue,
+                "/amount",
+                detail!("a payment must be more than 0"),
+            )
+            .into());
         }
         let mut draft = Draft::load(ctx, self.order)?;
         let amount = amount.or(Some(draft.order.bad_debt()).filter(|debt| *debt > 0));

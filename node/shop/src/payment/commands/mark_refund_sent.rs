@@ -3,6 +3,7 @@ use serde::{Deserialize, Serialize};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::event::Event;
 use crate::ids::RefundId;
 use crate::money::Money;
@@ -76,7 +77,7 @@ fn record_transfer(ctx: &mut Ctx<'_, '_>, mut draft: Draft, failed: RefundId) ->
         refund.is_by_transfer() && refund.repeats.iter().flatten().any(|(repeated, _)| *repeated == at)
     };
     let Some(transfer) = draft.order.refunds.iter().rposition(is_its_transfer) else {
-        let detail = "nothing is owed for this refund: a later refund or a dispute covers it";
+        let detail = detail!("nothing is owed for this refund: a later refund or a dispute covers it");
         return Err(Rejection::new(Code::Conflict, detail).into());
     };
     let (id, order) = if transfer < first { draft.unchanged() } else { draft.save(ctx)? };

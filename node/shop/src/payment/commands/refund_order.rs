@@ -4,6 +4,7 @@ use storage::Since;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::{OrderId, RefundId};
 use crate::money::Money;
 use crate::order::Order;
@@ -41,10 +42,10 @@ impl Execute for RefundOrder {
             None => 0,
         };
         if !(1..=left + assigned).contains(&amount) {
-            let detail = format!(
-                "for order {}, only {} can be refunded",
-                self.order,
-                Money::new(left, draft.order.currency)
+            let detail = detail!(
+                "for order {order}, only {left} can be refunded",
+                order = self.order.to_string(),
+                left = Money::new(left, draft.order.currency)
             );
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }

@@ -4,6 +4,7 @@ use super::of_call::OfAttempt;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::PaymentId;
 use crate::money::Money;
 use crate::outcome::Outcome;
@@ -41,7 +42,10 @@ impl Execute for RequestCapture {
         };
         let mut amount = self.amount.unwrap_or(all);
         if !(1..=attempt.authorized).contains(&amount) {
-            let detail = format!("only {} is authorized", Money::new(attempt.authorized, currency));
+            let detail = detail!(
+                "only {authorized} is authorized",
+                authorized = Money::new(attempt.authorized, currency)
+            );
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }
         if let Some(limits) = CardLimits::of(ctx, attempt.provider, currency) {

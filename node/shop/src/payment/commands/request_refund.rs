@@ -4,6 +4,7 @@ use super::of_call::OfAttempt;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::PaymentId;
 use crate::money::Money;
 use crate::outcome::Outcome;
@@ -32,7 +33,11 @@ impl Execute for RequestRefund {
         let amount = self.amount.unwrap_or(left);
         if !(1..=left).contains(&amount) {
             let left = Money::new(left, draft.order.currency);
-            let detail = format!("for payment {}, only {left} can be refunded", self.payment);
+            let detail = detail!(
+                "for payment {payment}, only {left} can be refunded",
+                payment = self.payment.to_string(),
+                left
+            );
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }
         let purpose = Purpose::of_amount(&draft.order, amount, amount == refundable_of_all(&draft));

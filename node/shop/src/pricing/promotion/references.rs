@@ -8,7 +8,7 @@ use super::{Promotion, Promotions};
 use crate::catalog::{Sku, Slug};
 use crate::pricing::rules;
 use crate::version::{SKU_CHANGES_SINCE, WHOLE_COLLECTIONS_SINCE};
-use crate::{Code, Ctx, Halt, Rejection, Timestamp};
+use crate::{Code, Ctx, Halt, Rejection, Timestamp, detail};
 
 /// Promotions have no index by what they name.
 const MAX_SEARCHED: usize = 100_000;
@@ -58,8 +58,10 @@ pub(crate) fn keep_excluded(ctx: &Ctx<'_, '_>, category: &Slug) -> Result<(), Ha
         return Ok(());
     }
     let Some(Promotion { name, .. }) = excluding(&*ctx.tx, category, ctx.now)? else { return Ok(()) };
-    let detail =
-        format!("the discount \"{name}\" excludes this collection: change or delete the discount first");
+    let detail = detail!(
+        "the discount \"{name}\" excludes this collection: change or delete the discount first",
+        name = name.to_string()
+    );
     Err(Rejection::new(Code::Conflict, detail).into())
 }
 

@@ -13,6 +13,7 @@ use super::price::BuyerAddress;
 use super::{Area, Basket};
 use crate::catalog::Slug;
 use crate::codes::Code;
+use crate::detail;
 use crate::money::{MAX_AMOUNT_MINOR, Money};
 use crate::rejection::Rejection;
 
@@ -68,7 +69,7 @@ impl<'a> Delivery<'a> {
             return delivery;
         }
         if basket.destination.is_none() {
-            let detail = "a shipping address is required for goods that are shipped";
+            let detail = detail!("a shipping address is required for goods that are shipped");
             obstacles.push(Rejection::at(Code::InvalidValue, "/shipping_address", detail));
             return delivery;
         }

@@ -4,6 +4,7 @@ use crate::actor::Actor;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::{ClientId, CustomerId};
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
@@ -36,7 +37,7 @@ impl Execute for CreateCustomer {
             let rejection = Rejection::at(
                 Code::AlreadyExists,
                 "/email",
-                "a customer with this email address already exists",
+                detail!("a customer with this email address already exists"),
             );
             return Err(rejection.into());
         }

@@ -4,6 +4,7 @@ use storage::Read;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::{ClientId, CustomerId};
 use crate::oauth::{Person, end_all_grants};
 use crate::private::Private;
@@ -44,7 +45,7 @@ impl Execute for UpdateCustomer {
             if holder_of(&*ctx.tx, &key.0, customer.owner, ctx.active_version)?
                 .is_some_and(|holder| holder != self.id)
             {
-                let detail = "a customer with this email address already exists";
+                let detail = detail!("a customer with this email address already exists");
                 return Err(Rejection::at(Code::AlreadyExists, "/email", detail).into());
             }
             ctx.tx.put::<CustomersByEmail>(&key, &self.id)?;

@@ -5,7 +5,7 @@ use crate::broker::queries::event_at;
 use crate::command::Execute;
 use crate::ids::{EventId, WebhookId};
 use crate::webhook::{MAX_RETRIES, Progresses, Retry};
-use crate::{Code, Ctx, Halt, Outcome, Rejection, Timestamp};
+use crate::{Code, Ctx, Halt, Outcome, Rejection, Timestamp, detail};
 
 /// Sends one event to an endpoint now, whether or not it has accepted it before.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,9 +18,11 @@ impl Execute for ResendWebhook {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let ((endpoint, mut progress), seq) = (find(ctx, self.id)?, self.event.seq());
         if !endpoint.is_enabled {
-            return Err(
-                Rejection::new(Code::Conflict, "the webhook endpoint is disabled: enable it first").into()
-            );
+            return Err(Rejection::new(
+                Code::Conflict,
+                detail!("the webhook endpoint is disabled: enable it first"),
+            )
+            .into());
         }
         if event_at(&*ctx.tx, seq)?.is_none_or(|recorded| EventId::of(recorded.at, seq) != self.event) {
             return Err(Rejection::at(

@@ -4,7 +4,7 @@ use crate::command::Execute;
 use crate::ids::{OrderId, WithdrawalId};
 use crate::order::record::{Draft, erased};
 use crate::withdrawal::{Event, Proof, goods, record};
-use crate::{Code, Ctx, Halt, Outcome, Rejection};
+use crate::{Code, Ctx, Halt, Outcome, Rejection, detail};
 
 /// Matches a withdrawal to an order and to its units. Those that have shipped become an approved return, and the others
 /// are held back. A withdrawal that was resolved without being accepted is open again.
@@ -20,7 +20,7 @@ impl Execute for AcceptWithdrawal {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut found = record::load(ctx, self.id)?;
         if found.is_accepted {
-            return Err(Rejection::new(Code::Conflict, "the withdrawal is already accepted").into());
+            return Err(Rejection::new(Code::Conflict, detail!("the withdrawal is already accepted")).into());
         }
         let order = Draft::load(ctx, self.order)?.order;
         if order.personal.is_none() {

@@ -5,7 +5,7 @@ use crate::ids::WithdrawalId;
 use crate::order::record::Draft;
 use crate::private::Private;
 use crate::withdrawal::{Event, Resolution, Resolved, record};
-use crate::{Code, Ctx, Halt, Outcome, Rejection};
+use crate::{Code, Ctx, Halt, Outcome, Rejection, detail};
 
 /// Ends a withdrawal by hand, so that its order can ship again. Its returns stay as they are, and no email is sent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,7 +19,7 @@ impl Execute for ResolveWithdrawal {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut found = record::load(ctx, self.id)?;
         if !found.is_open() {
-            return Err(Rejection::new(Code::Conflict, "the withdrawal is already resolved").into());
+            return Err(Rejection::new(Code::Conflict, detail!("the withdrawal is already resolved")).into());
         }
         let note = self.note.clone().filter(|_| found.declaration.is_some());
         found.resolved = Some(Resolved { at: ctx.now, resolution: self.resolution, note });
