@@ -22,6 +22,7 @@ mod import;
 mod input;
 mod invoice;
 mod job;
+mod language;
 mod leader;
 mod location;
 mod login;
@@ -42,6 +43,7 @@ mod role;
 mod saved_view;
 mod search;
 mod settings;
+mod setup;
 mod signing_key;
 mod sms;
 pub mod sql;
@@ -77,6 +79,8 @@ pub enum Noun {
     Storefront(storefront::Storefront),
     #[command(subcommand)]
     Page(page::Page),
+    #[command(subcommand)]
+    Language(language::Language),
     #[command(subcommand)]
     Redirect(redirect::Redirect),
     #[command(subcommand)]
@@ -117,6 +121,7 @@ pub enum Noun {
     Sms(sms::Sms),
     #[command(subcommand)]
     Settings(settings::Settings),
+    Setup(setup::Setup),
     #[command(subcommand)]
     Stripe(stripe::Stripe),
     #[command(subcommand)]
@@ -195,6 +200,7 @@ impl Noun {
             Self::Category(verb) => verb.run(context).await,
             Self::Storefront(verb) => verb.run(context).await,
             Self::Page(verb) => verb.run(context).await,
+            Self::Language(verb) => verb.run(context).await,
             Self::Redirect(verb) => verb.run(context).await,
             Self::Stock(verb) => verb.run(context).await,
             Self::Location(verb) => verb.run(context).await,
@@ -215,6 +221,7 @@ impl Noun {
             Self::Notification(verb) => verb.run(context).await,
             Self::Sms(verb) => verb.run(context).await,
             Self::Settings(verb) => verb.run(context).await,
+            Self::Setup(verb) => verb.run(context).await,
             Self::Stripe(verb) => verb.run(context).await,
             Self::Email(verb) => verb.run(context).await,
             Self::Theme(verb) => verb.run(context).await,

@@ -6,11 +6,12 @@ use shop::money::Currency;
 use shop::payment::ManualPayers;
 use shop::payment::offline::OfflineMethod;
 use shop::rejection::Rejection;
-use shop::settings::{Settings, UpdateSettings};
+use shop::settings::{Settings, SetupStep, UpdateSettings, WeightUnit};
 use shop::time::Timestamp;
 use utoipa::ToSchema;
 
 use crate::catalog::check_synonyms;
+use crate::country::Country;
 use crate::payment::read_offline_methods;
 use crate::{Checks, from_value, merge_patch};
 
@@ -20,6 +21,20 @@ use crate::{Checks, from_value, merge_patch};
 pub struct SettingsInput {
     #[schema(min_length = 1, max_length = 100)]
     pub store_name: String,
+    /// The shop's country (ISO 3166-1). Setting it gives `currency`, `time_zone`, `weight_unit` and the storefront's
+    /// `languages`, `withdrawal_function` and `guarantee_notice` that country's defaults, unless they were changed. A shop that has orders and is
+    /// not behind a password keeps them all. Requires active version 10, as do `weight_unit` and `skipped_setup_steps`.
+    #[serde(default)]
+    #[schema(example = "US")]
+    pub country: Option<String>,
+    /// The unit in which the console shows weights. Null means grams. The API always uses grams.
+    #[serde(default)]
+    pub weight_unit: Option<WeightUnit>,
+    /// The steps of the setup checklist that the shop does not need.
+    #[serde(default)]
+    #[schema(max_items = 50)]
+    pub skipped_setup_steps: Vec<SetupStep>,
+    /// Changing it converts no prices: see `GET /admin/v1/prices/missing`.
     pub currency: Currency,
     /// How long stock is held for an unpaid order.
     #[schema(minimum = 1, maximum = 10080)]
@@ -107,6 +122,9 @@ impl SettingsInput {
             time_zone: settings.time_zone.clone(),
             search_synonyms: settings.search_synonyms.clone(),
             offline_methods: settings.offline_methods.clone(),
+            country: settings.country.clone(),
+            weight_unit: settings.weight_unit,
+            skipped_setup_steps: settings.skipped_setup_steps.clone(),
         }
     }
 
@@ -151,7 +169,10 @@ impl SettingsInput {
             checks.fail("/time_zone", "the time zone must be an IANA name, such as `Europe/Berlin`");
         }
         check_synonyms(&self.search_synonyms, &mut checks);
-        read_offline_methods(&mut self.offline_methods, &mut checks);
+        let country = self.country.as_deref().map(Country::read).transpose();
+        let country = country.map_err(|detail| checks.fail("/country", detail)).unwrap_or_default();
+        checks.length("/skipped_setup_steps", self.skipped_setup_steps.len(), 0..=50, "items");
+        read_offline_methods(&mut self.offline_methods, country, &mut checks);
         checks.finish()?;
         let settings = Settings {
             store_name: self.store_name,
@@ -172,6 +193,9 @@ impl SettingsInput {
             time_zone: zone.flatten().and_then(|zone| zone.iana_name().map(str::to_owned)),
             search_synonyms: self.search_synonyms,
             offline_methods: self.offline_methods,
+            country: country.map(|country| country.code.to_owned()),
+            weight_unit: self.weight_unit.filter(|unit| *unit != WeightUnit::G),
+            skipped_setup_steps: self.skipped_setup_steps,
             ..Settings::default()
         };
         Ok(UpdateSettings { if_revision, settings })
@@ -232,6 +256,12 @@ pub struct SettingsView {
     pub search_synonyms: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub offline_methods: Vec<OfflineMethod>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub country: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub weight_unit: Option<WeightUnit>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub skipped_setup_steps: Vec<SetupStep>,
     pub updated_at: Timestamp,
     pub revision: u64,
 }
@@ -257,6 +287,9 @@ impl From<&Settings> for SettingsView {
             time_zone: settings.time_zone.clone(),
             search_synonyms: settings.search_synonyms.clone(),
             offline_methods: settings.offline_methods.clone(),
+            country: settings.country.clone(),
+            weight_unit: settings.weight_unit,
+            skipped_setup_steps: settings.skipped_setup_steps.clone(),
             updated_at: settings.updated_at,
             revision: settings.revision,
         }

@@ -4,6 +4,7 @@ use http::StatusCode;
 use shop::settings::settings;
 use shopnode_api_types::settings::SettingsView;
 use shopnode_app::settings::update_settings;
+use shopnode_app::setup::check_setup;
 use shopnode_gateway::Tagged;
 use shopnode_operations as op;
 
@@ -14,6 +15,7 @@ pub fn routes(api: &mut Api) {
         let seen = call.read(|view| Ok(SettingsView::from(&settings(view)?))).await?;
         seen.answer_revision(seen.value.revision, &call)
     });
+    api.add(op::GetSetup, async |call, ()| check_setup(&call).await?.answer());
     api.add(op::PatchSettings, async |call, body| {
         let (done, view) = update_settings(&call, body.value, body.fingerprint).await?;
         done.answer(StatusCode::OK, &view)?.tagged(view.revision)

@@ -2,11 +2,17 @@
 
 use serde_json::Value;
 use shop::broker::Outcome;
-use shop::settings::settings;
+use shop::order::queries::{Filter, list};
+use shop::settings::{Settings, settings};
+use shop::storefront::{Access, Storefront, UpdateStorefront, storefront};
+use shop::version::COUNTRY_SINCE;
+use shopnode_api_types::country::Country;
 use shopnode_api_types::settings::{SettingsView, patch_settings};
 use shopnode_gateway::{Call, CommandResult, Problem, expected_revision, unexpected};
+use storage::View;
 
-/// Updates the settings with a merge patch, and returns them. The request must have `If-Match`.
+/// Updates the settings with a merge patch, and returns them. A new country brings its defaults. The request must have
+/// `If-Match`.
 ///
 /// # Errors
 /// `invalid_value`, `precondition_failed`, and as [`Call::execute`].
@@ -16,11 +22,23 @@ pub async fn update_settings(
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, SettingsView), Problem> {
     let expected = expected_revision(&call.headers)?;
-    let current = call.read(|view| Ok(settings(view)?)).await?;
-    let mut command = patch_settings(&current.value, patch)?;
+    let (mut current, mut front, is_trading) = call.read(read).await?.value;
+    let (revision, before) = (current.revision, front.settings.clone());
+    let country = patch["country"].as_str().and_then(|typed| Country::read(typed).ok());
+    if let Some(country) =
+        country.filter(|_| !is_trading && call.app.health.active_version() >= COUNTRY_SINCE)
+    {
+        country.apply(&mut current, &mut front.settings);
+    }
+    let mut command = patch_settings(&current, patch)?;
     // The state machine compares the revision. A repeated request therefore gets its first response, whatever the
     // revision is now.
-    command.if_revision = Some(expected.revision(current.value.revision));
+    command.if_revision = Some(expected.revision(revision));
+    // The storefront comes first: once the settings have the country, a repeated request would leave it as it is.
+    if front.settings != before && command.if_revision == Some(revision) {
+        let (if_revision, settings) = (Some(front.revision), Box::new(front.settings));
+        call.execute_further(UpdateStorefront { if_revision, settings, password: front.password }).await?;
+    }
     let done = call.execute(command, fingerprint).await?;
     crate::invoices::settings::follow_time_zone(call).await?;
     let view = match &done.outcome {
@@ -28,4 +46,12 @@ pub async fn update_settings(
         other => return Err(unexpected(other)),
     };
     Ok((done, view))
+}
+
+/// Also returns whether the shop has customers, for whom a country must change nothing.
+fn read(view: &View<'_>) -> Result<(Settings, Storefront, bool), Problem> {
+    let front = storefront(view)?;
+    let has_orders = !list(view, Filter::default(), None, 1)?.items.is_empty();
+    let is_trading = has_orders && front.settings.access != Access::Password;
+    Ok((settings(view)?, front, is_trading))
 }

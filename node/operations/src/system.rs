@@ -7,6 +7,7 @@ use shopnode_api_types::ErrorPage;
 use shopnode_api_types::job::{JobView, JobsQuery};
 use shopnode_api_types::probe::ProbeView;
 use shopnode_api_types::settings::{SettingsInput, SettingsView};
+use shopnode_api_types::setup::SetupView;
 
 use crate::Policy;
 use crate::declare::operations;
@@ -60,4 +61,10 @@ operations! { "settings":
     /// Updates the settings with a JSON merge patch (RFC 7396).
     PatchSettings: PATCH "/admin/v1/settings", Policy::only(SettingsWrite).conditional(),
         (Patch<SettingsInput> = "The fields to update") -> 200 "The updated settings": SettingsView;
+
+    /// Checks what the shop still lacks for selling.
+    ///
+    /// Products, shipping, tax and payments are checked with a quote for a guest at the shop's own address.
+    GetSetup: GET "/admin/v1/setup", Policy::staff(SettingsWrite),
+        () -> 200 "The checklist": SetupView;
 }

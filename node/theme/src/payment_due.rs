@@ -7,12 +7,15 @@ use shop::order::Order;
 use shop::payment::offline::{BankAccount, OfflineKind, OfflineMethod};
 use shop::settings::Settings;
 use shop::{Currency, Money, Timestamp};
+use shopnode_api_types::country::Country;
 
 use crate::{Frame, format};
 
 /// The limits of EPC069-12.
 const MAX_QR_BYTES: usize = 331;
 const MAX_QR_CENTS: i64 = 99_999_999_999;
+/// The countries of the IBANs that a SEPA transfer reaches outside the EEA (EPC409-09). Their codes must have the BIC.
+const SEPA_OUTSIDE_EEA: [&str; 12] = ["AD", "AL", "CH", "GB", "GI", "MC", "MD", "ME", "MK", "RS", "SM", "VA"];
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct PaymentDue {
@@ -24,9 +27,12 @@ pub struct PaymentDue {
     pub pay_by: Option<Timestamp>,
     /// Its IBAN is in groups of four.
     pub account: Option<BankAccount>,
+    /// The label and the value of the account's national numbers, such as the sort code.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub national_numbers: Vec<(String, String)>,
     /// What the customer quotes with the payment.
     pub reference: String,
-    /// A data URL of a QR code that fills in the transfer in a banking app. Only for euros.
+    /// A data URL of a QR code that fills in the transfer in a banking app. Only for a SEPA transfer.
     pub qr: Option<String>,
 }
 
@@ -50,7 +56,12 @@ impl PaymentDue {
             amount,
             pay_by: order.pay_by(),
             account: account.map(|account| BankAccount { iban: grouped(&account.iban), ..account.clone() }),
-            qr: account.and_then(|account| qr_code(&transfer(account, amount, &reference)?)),
+            national_numbers: (account.iter().flat_map(|account| account.national_numbers()))
+                .map(|(name, value)| (frame.texts.get("bank", name).to_owned(), value.to_owned()))
+                .collect(),
+            qr: account
+                .filter(|account| !account.iban.is_empty())
+                .and_then(|account| qr_code(&transfer(account, amount, &reference)?)),
             reference,
         })
     }
@@ -63,7 +74,11 @@ fn grouped(iban: &str) -> String {
 /// Writes a SEPA credit transfer as in version 002 of the European Payments Council's EPC069-12: in UTF-8, without a
 /// purpose code, and with an unstructured reference.
 fn transfer(account: &BankAccount, amount: Money, reference: &str) -> Option<String> {
-    let BankAccount { holder, iban, bic } = account;
+    let BankAccount { holder, iban, bic, .. } = account;
+    let country = Country::read(iban.get(..2)?).ok()?;
+    if !(country.is_in_eea || bic.is_some() && SEPA_OUTSIDE_EEA.contains(&country.code)) {
+        return None;
+    }
     let (bic, euros) = (bic.as_deref().unwrap_or_default(), format::decimal(amount));
     let text = format!("BCD\n002\n1\nSCT\n{bic}\n{holder}\n{iban}\nEUR{euros}\n\n\n{reference}");
     (amount.currency == Currency::EUR && amount.amount <= MAX_QR_CENTS && text.len() <= MAX_QR_BYTES)
@@ -85,11 +100,34 @@ mod tests {
 
     #[test]
     fn only_a_transfer_in_euros_has_a_qr_code() {
-        let account =
-            BankAccount { holder: "Müller".into(), iban: "DE02120300000000202051".into(), bic: None };
+        let account = BankAccount {
+            holder: "Müller".into(),
+            iban: "DE02120300000000202051".into(),
+            ..BankAccount::default()
+        };
         let text = transfer(&account, Money::new(123_405, Currency::EUR), "1001").unwrap();
         assert_eq!(text, "BCD\n002\n1\nSCT\n\nMüller\nDE02120300000000202051\nEUR1234.05\n\n\n1001");
         assert!(qr_code(&text).unwrap().starts_with("data:image/svg+xml,%3C"));
         assert_eq!(transfer(&account, Money::new(100, "CHF".parse().unwrap()), "1001"), None);
+    }
+
+    #[test]
+    fn an_account_outside_the_eea_needs_sepa_and_a_bic() {
+        for (iban, bic, has_code) in [
+            ("NO9386011117947", None, true),
+            ("CH9300762011623852957", None, false),
+            ("CH9300762011623852957", Some("UBSWCHZH80A"), true),
+            ("GB29NWBK60161331926819", None, false),
+            ("TR330006100519786457841326", Some("TGBATRIS"), false),
+            ("", Some("CHASUS33"), false),
+        ] {
+            let account =
+                BankAccount { iban: iban.into(), bic: bic.map(Into::into), ..BankAccount::default() };
+            assert_eq!(
+                transfer(&account, Money::new(100, Currency::EUR), "1").is_some(),
+                has_code,
+                "{iban} {bic:?}"
+            );
+        }
     }
 }

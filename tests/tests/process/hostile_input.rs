@@ -613,6 +613,9 @@ fn of_people(customer: &str, client: &str) -> Vec<Route> {
     let key = json!({"algorithm": "EdDSA"});
     let algorithms = vec![("unknown", changed(&key, "/algorithm", json!("none")), &[422][..], "/algorithm")];
 
+    let conversion = json!({"from": "EUR", "to": "USD", "rate": "1.08"});
+    let rates = vec![("no rate", changed(&conversion, "/rate", json!("0")), &[422][..], "/rate")];
+
     let pie = json!({"title": "Pie", "slug": "pie"});
     let titles = |valid: &Value| -> Vec<Case> {
         vec![
@@ -641,6 +644,7 @@ fn of_people(customer: &str, client: &str) -> Vec<Route> {
         post("/admin/v1/clients", 201, app, addresses),
         post("/admin/v1/signing-keys", 201, key, algorithms),
         post(format!("/admin/v1/clients/{client}/keys"), 201, named.clone(), names(greedy)),
+        post("/admin/v1/prices/convert", 200, conversion, rates),
         post("/admin/v1/categories", 201, pie, categories),
         patch("/admin/v1/categories/cake", cakes, renames),
     ]
@@ -896,6 +900,7 @@ const WANT_NONE: &[&str] = &[
     "quote",
     "quote_draft",
     "simulate",
+    "convert_prices",
     "preview_close_return",
     "preview_create_return",
     "preview_receive_return",

@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 use shop::Money;
 use shop::catalog::{Sku, Status};
+use shop::settings::WeightUnit;
 use shopnode_api_types::catalog::{ProductView, generated_sku};
+use shopnode_files::import::{Decimal, grams};
 use shopnode_operations::{self as op, Operation};
 
 use super::{image_url, view};
@@ -123,11 +125,16 @@ pub struct Variant {
     /// An empty value removes the barcode
     #[arg(long)]
     barcode: Option<String>,
-    #[arg(long, value_name = "GRAMS")]
+    /// Grams, or a weight with its unit, e.g. 0.5kg, 12oz or 1.5lb
+    #[arg(long, value_parser = weight)]
     weight: Option<u32>,
     /// JSON merge patch of any fields of the variant (`-` for stdin)
     #[arg(long)]
     file: Option<PathBuf>,
+}
+
+fn weight(typed: &str) -> Result<u32, String> {
+    grams(typed, WeightUnit::G, Decimal::Point).map_err(|detail| detail.to_string())
 }
 
 impl Variant {

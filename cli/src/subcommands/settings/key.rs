@@ -8,7 +8,9 @@ const SIMILAR_ENOUGH: f64 = 0.75;
 pub const KEYS: &[Key] = &[
     Key { name: "store_name", kind: Kind::Text },
     Key { name: "currency", kind: Kind::Currency },
+    Key { name: "country", kind: Kind::Text },
     Key { name: "time_zone", kind: Kind::Text },
+    Key { name: "weight_unit", kind: Kind::Word },
     Key { name: "hold_minutes", kind: Kind::Number },
     Key { name: "guest_hold_percent", kind: Kind::Number },
     Key { name: "guest_hold_units", kind: Kind::Number },
@@ -23,6 +25,7 @@ pub const KEYS: &[Key] = &[
     Key { name: "offline_methods", kind: Kind::Objects },
     Key { name: "cart_days", kind: Kind::Number },
     Key { name: "event_days", kind: Kind::Number },
+    Key { name: "skipped_setup_steps", kind: Kind::List(&[';', '\n', ',']) },
     // A rule has commas itself.
     Key { name: "search_synonyms", kind: Kind::List(&[';', '\n']) },
 ];

@@ -7,11 +7,15 @@ use shopnode_api_types::settings::SettingsView;
 use shopnode_operations::{self as op, Operation};
 
 use self::key::{Assignment, KEYS, Key, Operator};
+use super::pricing::warn_of_missing_prices;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::{self, clean};
 use crate::table::{Cell, Table};
+
+/// The settings for which a country has defaults.
+const OF_COUNTRY: [&str; 3] = ["currency", "time_zone", "weight_unit"];
 
 /// Show and change the shop's settings, such as its name, currency and time zone
 #[derive(Debug, clap::Subcommand)]
@@ -66,9 +70,15 @@ impl Settings {
         };
         let answer =
             context.client.change_if(&op::PatchSettings.at([]), Payload::json(&patch)?, None).await?;
+        let follows_country = |name: &str| patch.contains_key("country") && OF_COUNTRY.contains(&name);
         context.changed(&answer, |settings: &Value| {
-            ("updated the settings".to_owned(), vec![table(settings, |name| patch.contains_key(name))])
-        })
+            let is_shown = |name: &str| patch.contains_key(name) || follows_country(name);
+            ("updated the settings".to_owned(), vec![table(settings, is_shown)])
+        })?;
+        if patch.contains_key("currency") || follows_country("currency") {
+            warn_of_missing_prices(context).await;
+        }
+        Ok(())
     }
 }
 

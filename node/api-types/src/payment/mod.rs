@@ -1,5 +1,6 @@
 //! Payments and refunds in the HTTP API.
 
+mod bank_account;
 pub mod gift_card;
 mod input;
 mod list;

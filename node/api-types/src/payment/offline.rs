@@ -1,14 +1,20 @@
 //! The rules of the setting `offline_methods`.
 
 use shop::input;
-use shop::payment::offline::{BankAccount, DEFAULT_DAYS, OfflineKind, OfflineMethod};
+use shop::payment::offline::{DEFAULT_DAYS, OfflineKind, OfflineMethod};
 
+use super::bank_account::read_account;
 use crate::Checks;
+use crate::country::Country;
 
 const MAX_METHODS: usize = 20;
 
 /// Checks the methods, and brings what was typed into its stored form.
-pub(crate) fn read_offline_methods(methods: &mut [OfflineMethod], checks: &mut Checks) {
+pub(crate) fn read_offline_methods(
+    methods: &mut [OfflineMethod],
+    home: Option<Country>,
+    checks: &mut Checks,
+) {
     checks.length("/offline_methods", methods.len(), 0..=MAX_METHODS, "methods");
     let mut ids = Vec::new();
     for (position, method) in methods.iter_mut().enumerate().take(MAX_METHODS) {
@@ -26,13 +32,13 @@ pub(crate) fn read_offline_methods(methods: &mut [OfflineMethod], checks: &mut C
             (None, OfflineKind::Prepayment) => {
                 checks.fail(
                     format!("{at}/account"),
-                    "a prepayment requires an account with `holder` and `iban`",
+                    "a prepayment requires an account with `holder`, and `iban` or `account_number`",
                 );
             }
             (Some(_), OfflineKind::CashOnDelivery) => {
                 checks.fail(format!("{at}/account"), "cash on delivery has no account: remove it");
             }
-            (Some(account), _) => read_account(account, &format!("{at}/account"), checks),
+            (Some(account), _) => read_account(account, home, &format!("{at}/account"), checks),
             (None, _) => {}
         }
         checks.length(&format!("{at}/countries"), method.countries.len(), 0..=250, "countries");
@@ -71,42 +77,6 @@ fn check_days(method: &OfflineMethod, at: &str, checks: &mut Checks) {
             format!("the order is canceled after {days} days: remind earlier, or use 0 for no reminder");
         checks.fail(format!("{at}/remind_after_days"), detail);
     }
-}
-
-fn read_account(account: &mut BankAccount, at: &str, checks: &mut Checks) {
-    let compact = |typed: &str| input::code(typed).replace([' ', '-'], "").to_ascii_uppercase();
-    account.holder = input::line(&account.holder);
-    // The limit of a SEPA credit transfer.
-    checks.line(&format!("{at}/holder"), &account.holder, 1..=70);
-    account.iban = compact(&account.iban).trim_start_matches("IBAN").trim_start_matches(':').to_owned();
-    if let Some(fault) = iban_fault(account.iban.as_bytes()) {
-        checks.fail(format!("{at}/iban"), fault);
-    }
-    account.bic = account.bic.as_deref().map(compact).filter(|bic| !bic.is_empty());
-    if account.bic.as_ref().is_some_and(|bic| !is_bic(bic.as_bytes())) {
-        checks.fail(format!("{at}/bic"), "expected a BIC of 8 or 11 characters, such as `BYLADEM1001`");
-    }
-}
-
-/// Checks the form and the check digits of ISO 13616.
-fn iban_fault(iban: &[u8]) -> Option<&'static str> {
-    let has_form = (15..=34).contains(&iban.len())
-        && iban[..2].iter().all(u8::is_ascii_uppercase)
-        && iban[2..4].iter().all(u8::is_ascii_digit)
-        && iban.iter().all(u8::is_ascii_alphanumeric);
-    if !has_form {
-        return Some("expected an IBAN, such as `DE02 1203 0000 0000 2020 51`");
-    }
-    let digits = iban[4..].iter().chain(&iban[..4]).filter_map(|byte| char::from(*byte).to_digit(36));
-    let rest = digits.fold(0, |rest, digit| (rest * if digit < 10 { 10 } else { 100 } + digit) % 97);
-    (rest != 1).then_some("the check digits do not match the rest of the IBAN: look for a typing error")
-}
-
-/// Checks the form of ISO 9362, whose fifth and sixth characters are a country.
-fn is_bic(bic: &[u8]) -> bool {
-    matches!(bic.len(), 8 | 11)
-        && bic.iter().all(u8::is_ascii_alphanumeric)
-        && bic[4..6].iter().all(u8::is_ascii_uppercase)
 }
 
 #[cfg(test)]

@@ -4,7 +4,8 @@ use axum::response::Response;
 use serde_json::{Value, json};
 use shop::Code;
 use shop::catalog::Slug;
-use shop::payment::offline::OfflineKind;
+use shop::payment::offline::{BankAccount, OfflineKind};
+use shopnode_api_types::country::Country;
 use shopnode_api_types::settings::SettingsView;
 use shopnode_app::settings::update_settings;
 use shopnode_gateway::{PathId, Problem};
@@ -33,13 +34,28 @@ fn new_kind(page: &Page) -> (OfflineKind, &'static str) {
 
 pub async fn show_new(page: Page) -> Result<Screen, Problem> {
     let settings = find_settings(&page.call).await?;
-    Ok(page.show(TEMPLATE, json!({"settings": settings, "kind": new_kind(&page).0, "id": NEW})))
+    let (kind, texts) = (json!(new_kind(&page).0), page.shop_texts()?);
+    let title = texts.get("payment", kind.as_str().unwrap_or_default());
+    let content = json!({"settings": settings, "kind": kind, "id": NEW, "usual_title": title});
+    Ok(page.show(TEMPLATE, content).and(bank(&page, None)))
 }
 
 pub async fn show(page: Page, PathId(id): PathId<Slug>) -> Result<Screen, Problem> {
     let settings = find_settings(&page.call).await?;
     let method = &settings.offline_methods[position(&settings, &id)?];
-    Ok(page.show(TEMPLATE, json!({"settings": settings, "kind": method.kind, "id": id, "method": method})))
+    let content = json!({"settings": settings, "kind": method.kind, "id": id, "method": method});
+    Ok(page.show(TEMPLATE, content).and(bank(&page, method.account.as_ref())))
+}
+
+/// Tells the template which numbers the account's country uses.
+fn bank(page: &Page, account: Option<&BankAccount>) -> Value {
+    let own = account.and_then(|account| Country::read(account.country.as_deref()?).ok());
+    let country = own.or_else(|| Country::of(&page.settings));
+    json!({"bank": {
+        "country": country.map(|country| country.code),
+        "code_name": BankAccount::code_name(country.map_or("", |country| country.code)),
+        "prefers_iban": own.is_none() && country.is_none_or(|country| country.is_in_eea || country.code == "CH"),
+    }})
 }
 
 pub async fn add(page: Page, form: Form) -> Response {

@@ -6,17 +6,24 @@ use jiff::tz::TimeZoneDatabase;
 use serde_json::{Map, Value, json};
 use shop::settings::{Settings, settings};
 use shop::storefront::storefront;
+use shop::user::Address;
+use shop::version::COUNTRY_SINCE;
+use shop::{Code, detail};
+use shopnode_api_types::country::Country;
 use shopnode_api_types::etag;
-use shopnode_api_types::settings::patch_settings;
+use shopnode_api_types::settings::{SettingsView, patch_settings};
 use shopnode_api_types::storefront::StorefrontView;
+use shopnode_app::settings::update_settings;
+use shopnode_app::setup::missing_part;
 use shopnode_app::storefront::update_storefront;
 use shopnode_gateway::{Call, Problem};
 
+use super::prices::after_change;
 use super::{check_revision, unknown_action};
 use crate::kit::{Form, Page, Screen, done};
 
 /// The fields that belong to the settings. All others belong to the storefront.
-const OF_SETTINGS: [&str; 3] = ["store_name", "currency", "time_zone"];
+const OF_SETTINGS: [&str; 5] = ["store_name", "country", "currency", "time_zone", "weight_unit"];
 /// The database also has old names such as `US/Eastern` and `EST`.
 const CONTINENTS: [&str; 9] = [
     "Africa/",
@@ -45,9 +52,10 @@ impl Records {
 
     fn joined(&self) -> Value {
         let mut record = json!(self.storefront);
-        record["store_name"] = json!(self.settings.store_name);
-        record["currency"] = json!(self.settings.currency);
-        record["time_zone"] = json!(self.settings.time_zone);
+        let settings = json!(SettingsView::from(&self.settings));
+        for name in OF_SETTINGS {
+            record[name] = settings[name].clone();
+        }
         record
     }
 
@@ -64,6 +72,8 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     zones.sort_unstable();
     let content = json!({
         "shop": records.joined(), "revision": records.revision(), "zones": zones,
+        "has_country": page.call.app.health.active_version() >= COUNTRY_SINCE,
+        "has_vat": Country::of(&records.settings).is_none_or(Country::prices_include_tax),
         "is_built_in": page.call.app.storefront.is_none(), "shop_url": page.call.app.public_base,
     });
     Ok(page.show("settings/shop.html", content))
@@ -74,27 +84,58 @@ pub async fn save(page: Page, form: Form) -> Response {
         let records = Records::read(&form.call).await?;
         check_revision(&form, records.revision())?;
         let Value::Object(mut patch) = form.patch(&records.joined())? else { return Err(unknown_action()) };
+        if let Some(address) = patch.get_mut("identity").and_then(|identity| identity.get_mut("address")) {
+            complete_address(&form, address)?;
+        }
         let own: Map<_, _> = OF_SETTINGS.iter().filter_map(|name| patch.remove_entry(*name)).collect();
         // The form's own fingerprint covers the password, and the log keeps it.
         let (has_own, own) = (!own.is_empty(), Value::Object(own));
         let fingerprint = form.call.fingerprint(own.to_string().as_bytes());
         // Both patches are checked before either is stored.
-        let command = patch_settings(&records.settings, own)?;
+        patch_settings(&records.settings, own.clone())?;
         if let Some(url) = form.image("logo").await? {
             patch.entry("identity").or_insert(Value::Null)["logo"] = url.into();
         }
+        for position in 0..records.storefront.languages.len().max(1) {
+            if let Some(url) = form.image(&format!("guarantee{position}")).await? {
+                let language = records.storefront.languages.get(position).map_or("en", String::as_str);
+                patch.entry("guarantee_images").or_insert(Value::Null)[language] = url.into();
+            }
+        }
         if !patch.is_empty() {
-            let expected =
-                HeaderValue::try_from(etag(records.storefront.revision)).map_err(|_| unknown_action())?;
-            let call = form.step("storefront")?.with_header(IF_MATCH, expected);
+            let call = step(&form, "storefront", records.storefront.revision)?;
             update_storefront(&call, patch.into(), form.fingerprint).await?;
             form.mark_partly_saved();
         }
+        let mut next = None;
         if has_own {
-            form.step("settings")?.execute(command, fingerprint).await?;
-            shopnode_app::invoices::settings::follow_time_zone(&form.call).await?;
+            let call = step(&form, "settings", records.settings.revision)?;
+            let (_, settings) = update_settings(&call, own, fingerprint).await?;
+            next = after_change(&page, settings.currency).await;
         }
-        Ok(done(&form.call.path, "saved"))
+        Ok(done(next.unwrap_or(&form.call.path), "saved"))
     };
-    form.submit(saved, show(page)).await
+    form.submit(saved, show(page.clone())).await
+}
+
+fn step(form: &Form, name: &str, revision: u64) -> Result<Call, Problem> {
+    let expected = HeaderValue::try_from(etag(revision)).map_err(|_| unknown_action())?;
+    Ok(form.step(name)?.with_header(IF_MATCH, expected))
+}
+
+/// Adds the preselected country to the patch of an address, and checks the parts that this country requires.
+fn complete_address(form: &Form, patch: &mut Value) -> Result<(), Problem> {
+    let typed = |part: &str| form.text(&format!("identity/address/{part}")).to_owned();
+    let country = typed("country");
+    let Some(patch) = patch.as_object_mut().filter(|_| !country.is_empty()) else { return Ok(()) };
+    patch.insert("country".to_owned(), json!(country));
+    let (region, postal_code) = (Some(typed("region")), Some(typed("postal_code")));
+    let Some(part) = missing_part(&Address { country, region, postal_code, ..Address::default() }) else {
+        return Ok(());
+    };
+    let detail = match part {
+        "region" => detail!("enter the state or province by its name or code, such as NY"),
+        _ => detail!("fill in this field"),
+    };
+    Err(Problem::at(Code::InvalidValue, format!("/identity/address/{part}"), detail))
 }

@@ -2,6 +2,7 @@
 
 mod clients;
 mod general;
+pub mod prices;
 mod shipping;
 mod staff;
 mod tax;
@@ -24,6 +25,8 @@ pub fn routes(routes: Routes) -> Routes {
     routes
         .get("/console/settings/shop", general::show, op::GetSettings)
         .post("/console/settings/shop", general::save, with_logo)
+        .get(prices::PATH, prices::show, op::GetMissingPrices)
+        .post(prices::PATH, prices::convert, op::ConvertPrices)
         .get("/console/settings/tax", tax::show, op::GetTax)
         .post("/console/settings/tax", tax::save, op::PutTax)
         .get("/console/settings/shipping", shipping::show, op::GetShipping)

@@ -3,7 +3,7 @@
 use storage::{Fault, ReadBytes};
 
 use crate::calendar::{Date, UtcOffsets};
-use crate::invoice::{Buyer, Kind, Line, LineKind, PaymentMeans, Seller, Tax, TaxGroup};
+use crate::invoice::{Buyer, Kind, Line, LineKind, Note, PaymentMeans, Seller, Tax, TaxGroup};
 use crate::ledger::{Posting, Subject};
 use crate::order::{Deliveries, Delivery, Order, Personal};
 use crate::payment::offline::{OfflineKind, OfflineTerms};
@@ -42,6 +42,21 @@ pub(super) fn supplied_without_shipment(
     }
     let paid = order.attempts.iter().rfind(|attempt| attempt.captured > 0);
     Ok(Some(paid.map_or(invoiced_on, |attempt| offsets.date(attempt.updated_at).min(invoiced_on))))
+}
+
+/// Says whether the items of the postings are goods or services. Without items, it says that of the whole order.
+pub(super) fn supply(read: &dyn ReadBytes, order: &Order, postings: &[Posting]) -> Result<Note, Fault> {
+    let Deliveries(all) = Deliveries::of(read, order)?;
+    let items = Vec::from_iter(postings.iter().filter_map(|posting| match posting.subject {
+        Subject::Item(position) => all.get(usize::from(position)).copied(),
+        Subject::Shipping | Subject::Goodwill => None,
+    }));
+    let items = if items.is_empty() { all } else { items };
+    Ok(match items.iter().filter(|delivery| **delivery == Delivery::Nothing).count() {
+        0 => Note::Goods,
+        services if services == items.len() => Note::Services,
+        _ => Note::GoodsAndServices,
+    })
 }
 
 /// Returns the lines of a posting: its units at the price that the buyer paid, and any difference as a line of its own.
@@ -240,7 +255,9 @@ pub(super) fn terms(
     let mut lines = vec![terms.title.clone()];
     lines.extend(terms.instructions.clone());
     if let Some(account) = &terms.account {
-        lines.extend([account.holder.clone(), format!("IBAN {}", account.iban)]);
+        // The names of national numbers need the invoice's language, so the document adds them from `payment_means`.
+        lines.push(account.holder.clone());
+        lines.extend((!account.iban.is_empty()).then(|| format!("IBAN {}", account.iban)));
         lines.extend(account.bic.as_ref().map(|bic| format!("BIC {bic}")));
     }
     Ok((attempt.act_until, Some(lines.join("\n"))))

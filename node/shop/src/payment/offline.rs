@@ -1,7 +1,8 @@
 //! Named ways to pay outside the shop, on top of the provider `manual`. Types are stored by position: append only.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, ReadBytes};
+use storage::since::is_omitted;
+use storage::{Fault, ReadBytes, Since};
 use utoipa::ToSchema;
 
 use crate::actor::Actor;
@@ -65,15 +66,49 @@ pub enum OfflineKind {
     CashOnDelivery,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+/// A bank account with an IBAN, a national account number, or both.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BankAccount {
     #[schema(min_length = 1, max_length = 70)]
     pub holder: String,
+    /// Empty if the account has none.
+    #[serde(default)]
     #[schema(example = "DE02120300000000202051")]
     pub iban: String,
     #[serde(default)]
     pub bic: Option<String>,
+    /// The national account number. Requires active version 10, as do `bank_code` and `country`.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub account_number: Option<String>,
+    /// The routing number (US), sort code (GB), transit and institution number (CA), BSB (AU), IFSC (IN), or another
+    /// country's code of the bank.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub bank_code: Option<String>,
+    /// The country of `account_number` and `bank_code`. Defaults to the shop's.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub country: Option<String>,
+}
+
+impl BankAccount {
+    /// Returns what a country calls its `bank_code`.
+    pub fn code_name(country: &str) -> &'static str {
+        match country {
+            "US" | "AS" | "GU" | "MP" | "PR" | "VI" => "routing_number",
+            "GB" | "GG" | "IM" | "JE" => "sort_code",
+            "CA" => "transit_number",
+            "AU" => "bsb",
+            "IN" => "ifsc",
+            _ => "bank_code",
+        }
+    }
+
+    /// Returns the name and the value of each national number.
+    pub fn national_numbers(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        let code = Self::code_name(self.country.as_deref().unwrap_or_default());
+        let all = [(code, &self.bank_code), ("account_number", &self.account_number)];
+        all.into_iter().filter_map(|(name, value)| Some((name, value.as_deref()?)))
+    }
 }
 
 /// What a payment attempt keeps of its method, which may be changed or deleted later.

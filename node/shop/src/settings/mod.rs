@@ -1,6 +1,8 @@
 //! The settings that the shop's staff can change, in one record.
 
+mod setup_step;
 mod update_settings;
+mod weight_unit;
 
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes, Since};
@@ -13,7 +15,9 @@ use crate::table;
 use crate::time::Timestamp;
 use crate::version::GUEST_HOLDS_SINCE;
 
+pub use setup_step::SetupStep;
 pub use update_settings::UpdateSettings;
+pub use weight_unit::WeightUnit;
 
 table!(
     /// The settings: one record.
@@ -73,6 +77,14 @@ pub struct Settings {
     /// An order that is paid online is exempt from the limit for guests with up to so many units of a variant.
     #[serde(with = "Since::<10>")]
     pub guest_hold_exempt_units: Option<u32>,
+    /// The country whose defaults the shop has. No command reads it, nor the two fields below.
+    #[serde(with = "Since::<10>")]
+    pub country: Option<String>,
+    /// The unit in which the console shows weights; `None`: grams.
+    #[serde(with = "Since::<10>")]
+    pub weight_unit: Option<WeightUnit>,
+    #[serde(with = "Since::<10>")]
+    pub skipped_setup_steps: Vec<SetupStep>,
 }
 
 storage::versioned!(Settings, 1);
@@ -100,6 +112,9 @@ impl Default for Settings {
             guest_hold_percent: None,
             guest_hold_units: None,
             guest_hold_exempt_units: None,
+            country: None,
+            weight_unit: None,
+            skipped_setup_steps: Vec::new(),
         }
     }
 }

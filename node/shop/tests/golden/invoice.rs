@@ -1,9 +1,9 @@
 use shop::calendar::{Date, UtcOffsets};
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{
-    Buyer, Counter, Event, ExchangeRate, Invoice, InvoiceSettings, Invoiced, Invoicing, IssueOn, Issued,
-    Kind, Line, LineKind, LocalNumber, Outcome, PaymentMeans, Reference, Rendering, Seller, Tax, TaxGroup,
-    Warning,
+    Buyer, Company, Counter, Event, ExchangeRate, Invoice, InvoiceSettings, Invoiced, Invoicing, IssueOn,
+    Issued, Kind, Line, LineKind, LocalNumber, Note, NumberKind, Outcome, PaymentMeans, Reference, Rendering,
+    Seller, Tax, TaxGroup, Warning,
 };
 use shop::ledger::{Class, Posting, Reason, Subject};
 use shop::payment::Provider;
@@ -53,6 +53,8 @@ fn credit_note() -> Invoice {
             footer: some("Footer"),
             exemption_note: some("Exempt"),
             registrations: Vec::new(),
+            company: Company::default(),
+            number_kind: None,
         },
         buyer: Some(Private(Buyer {
             email: "ada@example.com".into(),
@@ -92,6 +94,8 @@ fn credit_note() -> Invoice {
         exchange_rate: None,
         prepaid_on: None,
         rendering: Rendering::First,
+        texts: Vec::new(),
+        notes: Vec::new(),
         reason: None,
         warnings: Vec::new(),
     }
@@ -125,6 +129,7 @@ fn invoice() {
         holder: "Tea Ltd".into(),
         iban: "DE02120300000000202051".into(),
         bic: Some("BYLADEM1001".into()),
+        ..BankAccount::default()
     };
     let rate = ExchangeRate {
         currency: Currency::EUR,
@@ -140,15 +145,27 @@ fn invoice() {
         exchange_rate: Some(rate),
         prepaid_on: Some(day(2)),
         rendering: Rendering::Second,
+        texts: vec![[7; 32]],
         warnings: vec![
             Warning::MissingRegistrationNumber,
             Warning::MissingExchangeRate,
             Warning::StaleExchangeRate,
         ],
+        notes: vec![Note::Goods],
         ..credit_note()
     };
     detailed.seller.registrations =
         vec![LocalNumber { area: "GB".parse().expect("an area"), number: "GB123456789".into() }];
+    detailed.seller.company = Company {
+        number: some("303265045"),
+        register: some("RCS Lyon"),
+        legal_form: some("SAS"),
+        share_capital: some("1 EUR"),
+        registered_office: some("Lyon"),
+        directors: some("Ada"),
+    };
+    detailed.seller.number_kind = Some(NumberKind::Siren);
+    let with_rates = InvoiceSettings { company: detailed.seller.company.clone(), ..with_rates };
     detailed.buyer.as_mut().expect("a buyer").0.purchase_order = some("PO-7");
     let found = vec![
         issued(Kind::Invoice),
@@ -168,6 +185,10 @@ fn invoice() {
             &[PaymentMeans::Other, PaymentMeans::Online, PaymentMeans::Cash, PaymentMeans::Transfer(account)],
         ),
         part("line kind of a deduction", &LineKind::Deduction),
+        part("number kinds", &[NumberKind::Siren, NumberKind::Kvk, NumberKind::Krs, NumberKind::Rea]),
+        part("notes on supplies", &[Note::Goods, Note::Services, Note::GoodsAndServices]),
+        part("notes on payment", &[Note::LatePayment, Note::RecoveryCosts, Note::EarlyPayment]),
+        part("warning of a company number", &Warning::MissingCompanyNumber),
         value("Invoice of version 10", &detailed),
         value("Invoice with a reason", &Invoice { reason: Some(Reason::Dispute), ..credit_note() }),
         value("Invoicing with exchange rates", &Invoicing { settings: with_rates, ..Invoicing::default() }),

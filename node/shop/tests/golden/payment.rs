@@ -319,7 +319,12 @@ fn since_9() -> Vec<crate::Golden> {
         kind: OfflineKind::Prepayment,
         title: "Bank transfer".into(),
         instructions: Some("Thank you".into()),
-        account: Some(BankAccount { holder: "Tea".into(), iban: "DE02".into(), bic: Some("BYLA".into()) }),
+        account: Some(BankAccount {
+            holder: "Tea".into(),
+            iban: "DE02".into(),
+            bic: Some("BYLA".into()),
+            ..BankAccount::default()
+        }),
         countries: vec!["DE".into()],
         max_total: Some(money()),
         days: Some(7),

@@ -1,11 +1,13 @@
-//! From active version 10, guests' unpaid orders have limits, and a corrected email address ends an order's link.
+//! From active version 10, guests' unpaid orders have limits, and a corrected email address ends an order's link. The
+//! settings can have a country, and a bank account without an IBAN.
 
 use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
 use shop::inventory::SetStock;
 use shop::order::{Contact, CorrectContact, PlaceOrder};
+use shop::payment::offline::{BankAccount, OfflineKind, OfflineMethod};
 use shop::payment::{Choice, MarkPaid, Provider};
-use shop::settings::{Settings, UpdateSettings};
+use shop::settings::{Settings, SetupStep, UpdateSettings, WeightUnit};
 use shop::withdrawal::{Contract, Declaration, DeclareWithdrawal};
 use shop::{Actor, Private};
 
@@ -38,5 +40,34 @@ pub fn play() -> Vec<Entry> {
     player.ok(place);
     let declaration = Private(Declaration { email, ..Declaration::default() });
     player.ok(DeclareWithdrawal { declaration, contract: Contract::Number(Some(1001)) });
+
+    let [bank_code, account_number, country] =
+        ["021000021", "123456789", "US"].map(|text| Some(text.to_owned()));
+    let account = BankAccount {
+        holder: "Tea".into(),
+        bank_code,
+        account_number,
+        country: country.clone(),
+        ..Default::default()
+    };
+    let transfer = OfflineMethod {
+        id: "transfer".parse().expect("a slug"),
+        kind: OfflineKind::Prepayment,
+        title: "Transfer".into(),
+        instructions: None,
+        account: Some(account),
+        countries: Vec::new(),
+        max_total: None,
+        days: None,
+        remind_after_days: None,
+    };
+    let settings = Settings {
+        country,
+        weight_unit: Some(WeightUnit::Lb),
+        skipped_setup_steps: vec![SetupStep::Invoices],
+        offline_methods: vec![transfer],
+        ..Settings::of_new_shop(10)
+    };
+    player.ok(UpdateSettings { if_revision: None, settings });
     player.into_entries()
 }

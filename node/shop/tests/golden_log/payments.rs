@@ -88,7 +88,11 @@ fn prepay(player: &mut Player) {
         kind: OfflineKind::Prepayment,
         title: "Bank transfer".into(),
         instructions: None,
-        account: Some(BankAccount { holder: "Tea".into(), iban: "DE02120300000000202051".into(), bic: None }),
+        account: Some(BankAccount {
+            holder: "Tea".into(),
+            iban: "DE02120300000000202051".into(),
+            ..BankAccount::default()
+        }),
         countries: Vec::new(),
         max_total: None,
         days: None,

@@ -13,7 +13,7 @@ use shopnode_theme::PaymentDue;
 use storage::{Fault, Read};
 
 use super::Facts;
-use super::page::{Page, Payment};
+use super::page::{Page, Payment, Row};
 
 impl Facts<'_> {
     /// Says what the customer has paid.
@@ -71,7 +71,9 @@ impl Facts<'_> {
 
         let mut rows = Vec::new();
         if let Some(account) = due.account {
-            rows.extend([self.row("holder", harmless(&account.holder)), self.row("iban", account.iban)]);
+            rows.push(self.row("holder", harmless(&account.holder)));
+            rows.extend(due.national_numbers.into_iter().map(|(label, value)| Row { label, value }));
+            rows.extend((!account.iban.is_empty()).then(|| self.row("iban", account.iban)));
             rows.extend(account.bic.map(|bic| self.row("bic", bic)));
             rows.extend([self.row("amount", amount), self.row("reference", due.reference)]);
         }
