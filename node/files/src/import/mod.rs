@@ -39,6 +39,7 @@ mod tests;
 mod unsaid;
 mod variant_images;
 mod view;
+mod weight;
 mod woocommerce;
 
 pub use amount::{Decimal, minor_units, units};
@@ -57,6 +58,7 @@ pub use stock::{Counted, StockChange};
 pub use survey::{Hints, Survey};
 pub(crate) use variant_images::images_by_sku;
 pub use view::{ImportOptions, ImportQuery, ImportView, MAX_KEPT_BYTES};
+pub use weight::{grams, weight_text};
 
 /// The largest file: 256 MiB.
 pub const MAX_FILE_BYTES: u64 = 256 * 1024 * 1024;

@@ -405,9 +405,13 @@ fn fields_are_read_as_people_type_them() {
 
 #[test]
 fn a_weight_keeps_its_thousands() {
-    for (cell, grams) in
-        [("1,360.78", Some(1360)), ("1.360,78", Some(1360)), ("453.592", Some(453)), ("1.5 kg", None)]
-    {
+    for (cell, grams) in [
+        ("1,360.78", Some(1360)),
+        ("1.360,78", Some(1360)),
+        ("453.592", Some(453)),
+        ("1.5 kg", Some(1500)),
+        ("1.5 t", None),
+    ] {
         let csv = format!("Handle;Title;SKU;Price;Variant Grams\ntea;Tea;TEA;9.99;{cell}\n");
         assert_eq!(
             parse(csv.as_bytes(), Currency::EUR).products[0].variants[0].details.weight_grams,

@@ -9,7 +9,7 @@ use shop::pricing::tax::TaxRate;
 use shopnode_api_types::Checks;
 use shopnode_api_types::pricing::{check_price_rule, check_shipping_method, read_promotion, read_tax_rate};
 
-use super::Kind::{self, Area, Category, List, Money, Text, Tier, Time, Truth, Whole, Word};
+use super::Kind::{self, Area, Category, List, Money, Text, Tier, Time, Truth, Weight, Whole, Word};
 use super::{Column, Row};
 
 /// One price rule of a variant.
@@ -68,8 +68,8 @@ impl Row for ShippingMethod {
         ("price", "/price", Money),
         ("tiers", "/tiers", List(&Tier("price", &Money))),
         ("free_from", "/free_from", Money),
-        ("min_grams", "/min_grams", Whole),
-        ("max_grams", "/max_grams", Whole),
+        ("min_grams", "/min_grams", Weight),
+        ("max_grams", "/max_grams", Weight),
         ("min_days", "/min_days", Whole),
         ("max_days", "/max_days", Whole),
         ("tax_category", "/tax_category", Word),

@@ -8,7 +8,7 @@ use shop::input;
 use super::names;
 use crate::import::amount::clipped;
 use crate::import::columns::{Column, Columns, OPTIONS};
-use crate::import::details::grams_per;
+use crate::import::weight::grams_per;
 
 macro_rules! fields {
     ($($field:ident: $name:literal at $position:literal => [$($column:ident),*];)*) => {
