@@ -7,8 +7,9 @@ use shop::pricing::shipping::ShippingTable;
 use shop::pricing::tax::TaxTable;
 use shop::user::Scope::{CatalogWrite, OrdersPlace, OrdersRead, SettingsWrite};
 use shopnode_api_types::pricing::{
-    CodesInput, GeneratedCodes, PricesInput, PromotionView, PromotionsQuery, QuoteInput, QuoteView,
-    RulesQuery, SimulationInput, SimulationView, VariantPrices,
+    CodesInput, ConversionInput, ConversionView, GeneratedCodes, MissingPricesQuery, MissingPricesView,
+    PricesInput, PromotionView, PromotionsQuery, QuoteInput, QuoteView, RulesQuery, SimulationInput,
+    SimulationView, VariantPrices,
 };
 
 use crate::declare::operations;
@@ -65,6 +66,18 @@ operations! { "pricing":
     /// If the shop has set `time_zone`, `from` and `until` also accept a date, or a time without an offset.
     PutPrices: PUT "/admin/v1/prices", Policy::only(CatalogWrite),
         (Json<Value, PricesInput>) -> 204 "The price rules apply from the next order on";
+
+    /// Returns the products, shipping methods, payment methods and promotions that have no price in a currency.
+    ///
+    /// Also requires the scope `catalog:write`.
+    GetMissingPrices: GET "/admin/v1/prices/missing", Policy::staff(SettingsWrite),
+        (Query<MissingPricesQuery>) -> 200 "What has no price": MissingPricesView;
+
+    /// Adds the missing prices in a currency, by converting those in another.
+    ///
+    /// Existing prices stay, so the request is safe to repeat. Also requires the scope `catalog:write`.
+    ConvertPrices: POST "/admin/v1/prices/convert", Policy::staff(SettingsWrite),
+        (Json<ConversionInput>) -> 200 "The progress": ConversionView;
 
     /// Simulates the effect of draft promotions, tax or shipping on past orders.
     ///

@@ -1,5 +1,6 @@
 //! `shopctl price`, `promotion`, `tax` and `shipping`: the rules by which orders are priced.
 
+mod conversion;
 mod file;
 mod idle;
 mod price;
@@ -15,6 +16,7 @@ use shopnode_api_types::pricing::RulesQuery;
 use shopnode_api_types::{Limit, Page};
 use shopnode_operations::Target;
 
+pub use self::conversion::warn_of_missing_prices;
 pub use self::price::Price;
 pub use self::promotion::Promotion;
 pub use self::shipping::Shipping;

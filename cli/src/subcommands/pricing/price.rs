@@ -10,6 +10,7 @@ use shopnode_api_types::pricing::{PricesInput, QuoteView, RulesQuery, VariantPri
 use shopnode_files::rule_sheet::PriceRow;
 use shopnode_operations::{self as op, Operation};
 
+use super::conversion::{Convert, Missing};
 use super::file::{Sheet, export};
 use super::{idle, view};
 use crate::client::Payload;
@@ -40,6 +41,8 @@ pub enum Price {
     },
     /// Show what an order would cost now, with a breakdown
     Quote(Quote),
+    Missing(Missing),
+    Convert(Convert),
 }
 
 #[derive(Debug, clap::Args)]
@@ -98,6 +101,8 @@ impl Price {
                 replace(context, &list, found.into_iter().map(|row| (row.sku, Vec::new())).collect()).await
             }
             Self::Quote(quote) => quote.run(context).await,
+            Self::Missing(missing) => missing.run(context).await,
+            Self::Convert(convert) => convert.run(context).await,
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Quotes and the merchant's rules in the HTTP API.
 
 mod codes;
+mod conversion;
 mod list;
 mod prices;
 mod promotion;
@@ -10,6 +11,7 @@ mod tables;
 mod zone;
 
 pub use codes::*;
+pub use conversion::*;
 pub use list::*;
 pub use prices::*;
 pub use promotion::*;

@@ -2,6 +2,7 @@
 
 use crate::adapter::Api;
 
+mod conversion;
 mod promotions;
 mod quotes;
 mod simulations;
@@ -12,5 +13,6 @@ pub fn routes(api: &mut Api) {
     quotes::routes(api);
     promotions::routes(api);
     tables::routes(api);
+    conversion::routes(api);
     simulations::routes(api);
 }

@@ -1,5 +1,6 @@
 //! Promotions, quotes, calls to tax services, and simulations of pricing rules.
 
+pub mod conversion;
 pub mod promotions;
 pub mod quotes;
 pub mod simulations;
