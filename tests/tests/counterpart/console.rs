@@ -1,7 +1,14 @@
 //! Staff use the console in a real browser, Chromium. axe checks each page for barriers.
 
-use anyhow::Result;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use serde_json::json;
+use shopnode_tests::Node;
 use shopnode_tests::browser::{Content, Site, visit};
+use shopnode_tests::front::Front;
+use shopnode_tests::node::{counterpart, python};
+use shopnode_tests::ports::free_port;
 
 #[tokio::test]
 async fn staff_see_what_happens_in_a_browser() -> Result<()> {
@@ -11,6 +18,21 @@ async fn staff_see_what_happens_in_a_browser() -> Result<()> {
             .await?;
     let (invitation, described) = (site.invite("owner").await?, site.dev.home().join("dev.json"));
     site.visit("console_check.py", &[&invitation, &described.to_string_lossy()]).await
+}
+
+#[tokio::test]
+async fn the_owner_of_a_shop_without_https_signs_in_through_a_tunnel() -> Result<()> {
+    let (node, port) = (Node::start(&[]).await?, free_port()?);
+    let _tunnel = Front::listen(port, vec![node.url.replace("http://", "")]).await?;
+    let owner = json!({"email": "ada@example.com", "role": "owner"});
+    let invited = node.api.post("/admin/v1/staff", &owner).await?.expect(201)?;
+    let (shop, link) = (format!("http://localhost:{port}"), invited["url"].as_str().context("a link")?);
+    let link = link.replace(&node.url.replace("127.0.0.1", "localhost"), &shop);
+    let mut script = tokio::process::Command::new(python()?);
+    script.arg("-B").arg(counterpart("console_tunnel_check.py")).args([&shop, "", &link]).kill_on_drop(true);
+    let status = tokio::time::timeout(Duration::from_secs(300), script.status()).await??;
+    ensure!(status.success(), "{}", node.output());
+    Ok(())
 }
 
 #[tokio::test]
@@ -35,5 +57,8 @@ async fn no_role_sees_or_changes_more_than_through_the_api() -> Result<()> {
 
 #[tokio::test]
 async fn an_empty_shop_gets_to_a_paid_order_in_the_browser_alone() -> Result<()> {
-    visit("console_first_sale_check.py", Content::Empty, &[]).await
+    for country in ["US", "DE", "FR", "GB"] {
+        visit("console_first_sale_check.py", Content::Empty, &[country]).await?;
+    }
+    Ok(())
 }

@@ -6,27 +6,9 @@ pub mod mail_server;
 pub mod stripe;
 pub mod stripe_webhook;
 
-use serde::Serialize;
 use shop::Code;
-use shop::settings::settings;
 use shop::user::Scopes;
-use shopnode_gateway::{App, Call, Problem};
-
-/// What a new shop has set up.
-#[derive(Debug, Clone, Copy, Serialize)]
-pub struct Setup {
-    /// Whether shoppers have a way to pay.
-    pub has_payments: bool,
-    pub has_email: bool,
-}
-
-/// # Errors
-/// When the state cannot be read.
-pub fn setup(app: &App) -> Result<Setup, Problem> {
-    let (settings, cards) = (app.read_now(|view| Ok(settings(view)?))?.value, app.providers());
-    let has_offline = settings.manual_payments && !settings.offline_methods.is_empty();
-    Ok(Setup { has_payments: cards.stripe || cards.sandbox || has_offline, has_email: app.sends_email() })
-}
+use shopnode_gateway::{Call, Problem};
 
 /// Whoever chooses these providers receives the shop's money and everybody's sign-in codes.
 fn require_every_scope(call: &Call) -> Result<(), Problem> {

@@ -1,85 +1,69 @@
-//! What a new shop has yet to set up. Nothing is stored: each step is read from the state.
+//! The checklist of a new shop, and its two answers: the country, and a step to skip.
 
-use serde::Serialize;
-use shop::catalog::{self, Backorder, Status, Variant};
-use shop::ids::{ProductId, VariantId};
-use shop::inventory::queries::stock_of;
-use shop::order;
-use shop::pricing::shipping::Shipping;
-use shop::pricing::tax::Tax;
+use axum::response::Response;
+use serde_json::{Value, json};
+use shop::order::queries::{Filter, list};
+use shop::settings::SetupStep;
 use shop::storefront::{Access, storefront};
 use shop::user::Scope;
-use shopnode_app::providers::setup;
+use shopnode_api_types::setup::{SetupStatus, SetupStepView};
+use shopnode_app::settings::update_settings;
+use shopnode_app::setup::{self, Sample, check_setup};
 use shopnode_gateway::Problem;
-use storage::{Fault, Read, View};
 
-use crate::kit::Page;
+use crate::kit::{Form, Page, done, keyed};
+use crate::settings::prices::after_change;
 
-/// A shop with this many orders is set up as its owner wants it, such as without tax or with another storefront.
+/// A shop with this many orders is set up as its owner wants it.
 const ESTABLISHED_ORDERS: usize = 10;
-/// The most products in which something to order is looked for.
-const MAX_TRIED: usize = 20;
 
-/// Returns the name of each step that the member can see, and whether it is done. It is empty once the shop is set up.
-pub async fn steps(page: &Page) -> Result<Vec<(&'static str, bool)>, Problem> {
-    let (providers, scopes) = (setup(&page.call.app)?, page.call.principal.scopes());
-    let read = page.call.app.read_local(move |view| {
-        let orders = order::queries::list(view, order::queries::Filter::default(), None, ESTABLISHED_ORDERS)?;
-        let (orders, storefront) = (orders.items.len(), storefront(view)?.settings);
-        let has_product = !catalog::products(view, &published(), None, 1)?.items.is_empty();
-        let has_shipping = view.get::<Shipping>(&())?.is_some_and(|table| !table.methods.is_empty());
-        let all = [
-            ("shop", Scope::SettingsWrite, storefront.identity.address.is_some()),
-            ("product", Scope::CatalogWrite, has_product),
-            ("shipping", Scope::SettingsWrite, has_shipping),
-            ("tax", Scope::SettingsWrite, view.contains::<Tax>(&())?),
-            ("payments", Scope::SettingsWrite, providers.has_payments),
-            ("email", Scope::SettingsWrite, providers.has_email),
-            ("order", Scope::OrdersRead, orders > 0),
-            ("open", Scope::SettingsWrite, storefront.access == Access::Open),
-        ];
-        let own = all.into_iter().filter(|(_, scope, _)| scopes.allows(*scope));
-        let steps: Vec<_> = own.map(|(name, _, is_done)| (name, is_done)).collect();
-        let is_set_up = orders >= ESTABLISHED_ORDERS || steps.iter().all(|(_, is_done)| *is_done);
-        Ok(if is_set_up { Vec::new() } else { steps })
+/// Returns the steps that the member can see. It is empty once the shop is set up.
+pub async fn steps(page: &Page) -> Result<Vec<Value>, Problem> {
+    let orders =
+        page.call.app.read_local(|view| Ok(list(view, Filter::default(), None, ESTABLISHED_ORDERS)?));
+    if orders.await?.value.items.len() >= ESTABLISHED_ORDERS {
+        return Ok(Vec::new());
+    }
+    let mut steps = check_setup(&page.call.local()).await?.value.steps;
+    steps.retain(|step| match step.step {
+        SetupStep::Product | SetupStep::LegalPages => page.may(Scope::CatalogWrite),
+        SetupStep::Backups => page.may(Scope::ClusterRead),
+        SetupStep::Order => page.may(Scope::OrdersRead),
+        _ => true,
     });
-    Ok(read.await?.value)
-}
-
-/// The fields of the storefront's form that adds an item to the cart.
-#[derive(Serialize)]
-pub struct Sample {
-    product: ProductId,
-    variant: VariantId,
+    if steps.iter().all(|step| step.status != SetupStatus::Incomplete) {
+        return Ok(Vec::new());
+    }
+    let shown = |SetupStepView { step, status, path, missing }| {
+        let missing = Vec::from_iter(missing.iter().map(|gap| json!([keyed(&gap.detail), gap.path])));
+        json!({"name": step, "status": status, "path": path, "missing": missing})
+    };
+    Ok(steps.into_iter().map(shown).collect())
 }
 
 /// Returns something that can be ordered in the storefront now.
 pub async fn sample(page: &Page) -> Result<Option<Sample>, Problem> {
     let (currency, is_built_in) = (page.settings.currency, page.call.app.storefront.is_none());
     let read = page.call.app.read_local(move |view| {
-        if !is_built_in || storefront(view)?.settings.access == Access::Off {
-            return Ok(None);
-        }
-        for (id, product) in catalog::products(view, &published(), None, MAX_TRIED)?.items {
-            for variant in product.variants.iter().take(MAX_TRIED) {
-                if variant.prices.iter().any(|price| price.currency == currency)
-                    && is_in_stock(view, variant)?
-                {
-                    return Ok(Some(Sample { product: id, variant: variant.id }));
-                }
-            }
-        }
-        Ok(None)
+        let is_on = is_built_in && storefront(view)?.settings.access != Access::Off;
+        Ok(if is_on { setup::sample(view, currency)? } else { None })
     });
     Ok(read.await?.value)
 }
 
-fn published() -> catalog::Filter {
-    catalog::Filter { status: Some(Status::Published), ..catalog::Filter::default() }
-}
-
-fn is_in_stock(view: &View<'_>, variant: &Variant) -> Result<bool, Fault> {
-    Ok(!variant.details.tracks_stock
-        || variant.backorder == Backorder::Allow
-        || stock_of(view, &variant.sku)?.iter().any(|level| level.row.available() > 0))
+pub async fn answer(page: Page, form: Form) -> Response {
+    let saved = async {
+        let patch = if form.text("_form") == "country" {
+            json!({"country": form.text("country")})
+        } else {
+            let mut skipped =
+                Vec::from_iter(page.settings.skipped_setup_steps.iter().map(|step| json!(step)));
+            skipped.retain(|step| *step != form.text("step"));
+            skipped.extend((form.action() == "skip").then(|| json!(form.text("step"))));
+            json!({"skipped_setup_steps": skipped})
+        };
+        let (_, settings) = update_settings(&form.call, patch, form.fingerprint).await?;
+        Ok(done(after_change(&page, settings.currency).await.unwrap_or("/console"), "saved"))
+    };
+    form.submit(saved, super::show(page.clone())).await
 }

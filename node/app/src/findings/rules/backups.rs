@@ -8,7 +8,7 @@ use shopnode_api_types::cluster::{ClusterView, FindingView, NodeView};
 use super::{DAY_MS, MINUTE_MS, finding, in_log};
 
 /// Allows for nightly backups with one missed run.
-const BACKUP_AGE_MS: u64 = 2 * DAY_MS;
+pub const BACKUP_AGE_MS: u64 = 2 * DAY_MS;
 /// The time that a new shop has to configure backups.
 const GRACE_MS: u64 = 60 * MINUTE_MS;
 
