@@ -4,6 +4,7 @@ use shop::Code;
 use shop::catalog::{Product, Status, product};
 use shop::inventory::queries::availability;
 use shop::settings::settings;
+use shop::storefront::storefront;
 use shopnode_api_types::catalog::{ProductView, SearchQuery, SearchResults};
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_sql::Lane;
@@ -16,7 +17,8 @@ use storage::{Fault, View};
 /// `not_found` for an unknown collection, `invalid_parameter` for the cursor of another list, and as [`Call::query`].
 pub async fn find_products(call: &Call, query: SearchQuery) -> Result<ReadResult<Found>, Problem> {
     let now = call.app.clock.now();
-    let settings = call.read_records(|view| Ok(settings(view)?)).await?.value;
+    let read = call.read_records(|view| Ok((settings(view)?, storefront(view)?.settings.languages)));
+    let (settings, languages) = read.await?.value;
     let mut collection = None;
     if let Some(slug) = query.collection.clone() {
         let found = call.app.read_local(move |view| {
@@ -26,8 +28,10 @@ pub async fn find_products(call: &Call, query: SearchQuery) -> Result<ReadResult
         collection = Some(found.await?.value);
     }
     let listings = call.app.read_model.listings();
-    call.query(Lane::Quick, move |db| search(db, &listings, &query, collection.as_ref(), &settings, now))
-        .await
+    call.query(Lane::Quick, move |db| {
+        search(db, &listings, &query, collection.as_ref(), &settings, &languages, now)
+    })
+    .await
 }
 
 /// Returns one page of products. The read model selects and orders them. It may lag, so they are read from the state.

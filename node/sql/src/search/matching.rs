@@ -8,23 +8,32 @@ use std::ops::Range;
 use rusqlite::Connection;
 use shopnode_api_types::catalog::{MAX_QUERY_WORDS, SynonymRule};
 
+use super::compounds::Compounds;
+use super::languages::{Language, MIN_LETTERS, Stems};
 use super::memo::{Indexes, Memos};
-use super::text::{self, is_spelled, other_forms, phrases, term};
+use super::quantities::quantities;
+use super::text::{self, Word, is_spelled, other_forms, phrases, term};
 use super::typos;
 use crate::words::fold;
 
 /// The table and the weight of each field.
 pub(super) type Field = (&'static str, u8);
 const TITLE: Field = ("catalog_titles", 10);
-const SHORT_FIELDS: &[Field] = &[TITLE, ("catalog_attributes", 7)];
-pub(super) const FIELDS: &[Field] = &[SHORT_FIELDS[0], SHORT_FIELDS[1], ("catalog_descriptions", 4)];
+const ATTRIBUTES: Field = ("catalog_attributes", 7);
+pub(super) const SHORT_FIELDS: &[Field] = &[TITLE, ATTRIBUTES];
+pub(super) const FIELDS: &[Field] = &[TITLE, ATTRIBUTES, ("catalog_descriptions", 4)];
 
 // A word earns the weight of its field times one of these. A typo in a title stays below the word itself in a description.
 const EXACT: u8 = 20;
 const PLURAL: u8 = 19;
 const EQUIVALENT: u8 = 17;
+/// A stem also joins unrelated words, so in a title it stays below the word itself in an attribute.
+const SAME_STEM: u8 = 13;
+const COMPOUND: u8 = 12;
 const PREFIX: u8 = 11;
 const TYPOS: [u8; 2] = [6, 4];
+/// Divides the points for a number and a unit that are not the quantity of the query, such as `1,2 kg` for `2 kg`.
+const OTHER_QUANTITY: u8 = 3;
 /// The points for two words that also follow each other in the title.
 const ADJACENT: i64 = 15;
 /// The least score of a product whose SKU or barcode is the query.
@@ -34,6 +43,10 @@ pub(super) const CODE: i64 = 1 << 32;
 const MAX_SYNONYMS: usize = 64;
 const MAX_CORRECTED_WORDS: usize = 6;
 const MAX_SPLIT_LETTERS: usize = 24;
+const MAX_STEMMED_WORDS: usize = 8;
+const MAX_RELATED_WORDS: usize = 256;
+/// FTS5 visits every branch of an `OR` for each match.
+const MAX_BRANCHES: usize = 8;
 /// Up to so many words with a prefix are looked up one by one.
 const MAX_COMPLETIONS: usize = 8;
 
@@ -49,28 +62,57 @@ pub(super) fn hits(
     memos: &Memos,
     query: &str,
     synonyms: &[String],
+    languages: &[String],
 ) -> rusqlite::Result<Hits> {
-    let mut words = text::words(query);
-    words.truncate(MAX_QUERY_WORDS);
-    let indexes = memos.indexes(db)?;
-    let mut matcher = Matcher { indexes, words: &words, points: Vec::new() };
+    let mut split = text::split(query);
+    split.truncate(MAX_QUERY_WORDS);
+    let words = Vec::from_iter(split.iter().map(|word| word.text.clone()));
+    let (indexes, languages) = (memos.indexes(db)?, Language::all(db, languages)?);
+    let function_words = function_words(&split, &languages);
+    let compounds = Compounds::read(indexes, &languages)?;
+
+    let mut matcher = Matcher::new(indexes, &words);
     matcher.add_words()?;
     matcher.add_synonyms(synonyms)?;
+    let content_words =
+        || (0..words.len()).filter(|at| is_spelled(&words[*at]) && !function_words.contains(at));
+    for at in content_words().take(MAX_STEMMED_WORDS) {
+        matcher.add_forms(at, &languages)?;
+        if let Some(compounds) = &compounds {
+            matcher.add_compounds(at, compounds)?;
+            matcher.add_splits(at, compounds)?;
+        }
+    }
+    quantities(&split).try_for_each(|(span, token)| matcher.add_quantity(span, &token))?;
     let (codes, mut scores) = (by_code(db, query)?, matcher.scores(0));
 
-    // Correct the words that no product has. If that is not enough, correct the others too.
-    let correctable = (0..words.len()).filter(|at| typos::allowed(&words[*at]) > 0);
-    let (known, unknown): (Vec<_>, Vec<_>) =
+    if scores.is_empty() && codes.is_empty() && !function_words.is_empty() {
+        matcher.optional = &function_words;
+        scores = matcher.scores(0);
+    }
+    // Complete and correct the words that no product has. If that is not enough, correct the others too.
+    let correctable = content_words().filter(|at| words[*at].chars().count() >= MIN_LETTERS);
+    let (mut known, unknown): (Vec<_>, Vec<_>) =
         correctable.partition(|at| matcher.products().any(|points| points[*at] > 0));
-    for positions in [unknown, known] {
+    known.retain(|at| typos::allowed(&words[*at]) > 0);
+    // A known word may still start a compound whose other part the catalogue lacks.
+    for (positions, is_completed) in [(unknown, true), (known, compounds.is_some())] {
         if scores.is_empty() && codes.is_empty() {
-            positions.into_iter().take(MAX_CORRECTED_WORDS).try_for_each(|at| matcher.add_typos(at))?;
+            for at in positions.into_iter().take(MAX_CORRECTED_WORDS) {
+                if is_completed {
+                    matcher.add_completions(at..at + 1, SHORT_FIELDS, &words[at])?;
+                }
+                if typos::allowed(&words[at]) > 0 {
+                    matcher.add_typos(at)?;
+                }
+            }
             scores = matcher.scores(0);
         }
     }
     // One of two words is too little: a search for a phone case would show all phones.
     let typed = query.split_whitespace().filter(|word| word.contains(char::is_alphanumeric)).count();
-    let is_partial = scores.is_empty() && codes.is_empty() && typed.min(words.len()) > 2;
+    let is_partial =
+        scores.is_empty() && codes.is_empty() && typed.min(words.len() - function_words.len()) > 2;
     if is_partial {
         scores = matcher.scores(1);
     }
@@ -87,6 +129,16 @@ pub(super) fn hits(
         scores.dedup_by_key(|hit| hit.0);
     }
     Ok(Hits { is_partial: is_partial && !scores.is_empty(), scores })
+}
+
+/// Returns the positions of the words that only join others, such as `de` and the `d` of `d'abricot`.
+fn function_words(words: &[Word], languages: &[Language]) -> Vec<usize> {
+    let joins = |&at: &usize| {
+        let word = &words[at].text;
+        let is_elided = word.len() == 1 && is_spelled(word) && matches!(words[at + 1].after, '\'' | '’');
+        is_elided || languages.iter().any(|language| language.is_function_word(word))
+    };
+    (0..words.len().saturating_sub(1)).filter(joins).collect()
 }
 
 /// Returns the products with this SKU or barcode. The same punctuation scores higher, because `A-11` is not `A1-1`.
@@ -118,9 +170,15 @@ struct Matcher<'a> {
     words: &'a [String],
     /// The points of each word's best match, for one `rowid` after the other. SQLite assigns them in sequence.
     points: Vec<u8>,
+    /// The positions of the words that a product may lack.
+    optional: &'a [usize],
 }
 
-impl Matcher<'_> {
+impl<'a> Matcher<'a> {
+    fn new(indexes: Indexes<'a>, words: &'a [String]) -> Matcher<'a> {
+        Matcher { indexes, words, points: Vec::new(), optional: &[] }
+    }
+
     /// Lets any of some FTS5 queries stand for the words at `span`.
     fn add(
         &mut self,
@@ -131,15 +189,34 @@ impl Matcher<'_> {
     ) -> rusqlite::Result<()> {
         fields.iter().try_for_each(|&(table, weight)| {
             each_match(self.indexes, table, any_of, |product| {
-                let start = product as usize * self.words.len();
-                if self.points.len() <= start {
-                    self.points.resize(start + self.words.len(), 0);
-                }
-                for best in &mut self.points[start + span.start..start + span.end] {
-                    *best = (kind * weight).max(*best);
-                }
+                self.award(product as usize, &span, kind * weight)
             })
         })
+    }
+
+    fn award(&mut self, product: usize, span: &Range<usize>, points: u8) {
+        let start = product * self.words.len();
+        if self.points.len() <= start {
+            self.points.resize(start + self.words.len(), 0);
+        }
+        for best in &mut self.points[start + span.start..start + span.end] {
+            // In the category "Kaffee und Tee", the title tells the teas from the coffees.
+            let confirms = *best == EXACT * ATTRIBUTES.1 && points >= COMPOUND * TITLE.1 && points < *best;
+            *best = points.max(*best + u8::from(confirms));
+        }
+    }
+
+    /// Lets any of some words of the catalogue stand for the word at `at`. If there are too many, the shortest do.
+    fn add_related(
+        &mut self,
+        at: usize,
+        kind: u8,
+        fields: &[Field],
+        mut related: Vec<&str>,
+    ) -> rusqlite::Result<()> {
+        related.sort_by_key(|word| word.len());
+        let terms = Vec::from_iter(related.into_iter().take(MAX_RELATED_WORDS).map(term));
+        terms.chunks(MAX_BRANCHES).try_for_each(|any_of| self.add(at..at + 1, kind, fields, any_of))
     }
 
     fn add_words(&mut self) -> rusqlite::Result<()> {
@@ -154,9 +231,64 @@ impl Matcher<'_> {
                 let joined = format!("{word}{next}");
                 self.add(at..at + 2, EQUIVALENT, FIELDS, &phrases(&[&joined]))?;
                 self.add_prefix(at..at + 2, &joined)?;
+                // `vit c` must find vitamin C also if some product has `Vit. C`.
+                if next.chars().count() == 1 && word.chars().count() >= MIN_LETTERS {
+                    self.add(
+                        at..at + 2,
+                        PREFIX,
+                        SHORT_FIELDS,
+                        &[format!("{}* + {}", term(word), term(next))],
+                    )?;
+                }
             }
         }
         Ok(())
+    }
+
+    /// Adds the words with the same stem.
+    fn add_forms(&mut self, at: usize, languages: &[Language]) -> rusqlite::Result<()> {
+        let words = self.words;
+        let (stems, plurals) = (Stems::new(&words[at], languages), other_forms(&words[at]));
+        let is_new = |form: &&str| *form != stems.word && !plurals.iter().any(|plural| plural == form);
+        for start in stems.starts() {
+            for &field in FIELDS {
+                let longer = self.indexes.longer_words(field.0, start, u32::MAX)?;
+                let forms =
+                    longer.split_ascii_whitespace().chain([start]).filter(|form| stems.has_form(form));
+                self.add_related(at, SAME_STEM, &[field], forms.filter(is_new).collect())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the compounds that have the word as a part.
+    fn add_compounds(&mut self, at: usize, compounds: &Compounds) -> rusqlite::Result<()> {
+        let found = compounds.containing(&self.words[at]);
+        self.add_related(at, COMPOUND, SHORT_FIELDS, Vec::from_iter(found.as_last))?;
+        self.add_related(at, PREFIX, SHORT_FIELDS, Vec::from_iter(found.as_earlier))
+    }
+
+    /// Adds the products that have both parts of a compound, in any order.
+    fn add_splits(&mut self, at: usize, compounds: &Compounds) -> rusqlite::Result<()> {
+        for parts in compounds.splits(&self.words[at]) {
+            let mut both = Matcher::new(self.indexes, &parts);
+            for (at, part) in parts.iter().enumerate() {
+                both.add_related(at, EXACT, SHORT_FIELDS, compounds.forms(part))?;
+                both.add_compounds(at, compounds)?;
+            }
+            for (product, points) in both.products().enumerate().filter(|(_, points)| !points.contains(&0)) {
+                let least = u16::from(points[0].min(points[1]));
+                self.award(product, &(at..at + 1), (least * u16::from(COMPOUND) / u16::from(EXACT)) as u8);
+            }
+        }
+        Ok(())
+    }
+
+    fn add_quantity(&mut self, span: Range<usize>, token: &str) -> rusqlite::Result<()> {
+        for points in self.points.chunks_exact_mut(self.words.len()) {
+            points[span.clone()].iter_mut().for_each(|points| *points = points.div_ceil(OTHER_QUANTITY));
+        }
+        self.add(span, EXACT, FIELDS, &[term(token)])
     }
 
     /// The shopper may still be typing the last word. The word itself has been added already.
@@ -166,6 +298,10 @@ impl Matcher<'_> {
         }
         // Nearly every description has a word that starts with any one or two letters.
         let fields = if word.chars().count() < 3 { SHORT_FIELDS } else { FIELDS };
+        self.add_completions(span, fields, word)
+    }
+
+    fn add_completions(&mut self, span: Range<usize>, fields: &[Field], word: &str) -> rusqlite::Result<()> {
         for &field in fields {
             for query in completions(self.indexes, field.0, word)? {
                 self.add(span.clone(), PREFIX, &[field], &[query])?;
@@ -222,7 +358,8 @@ impl Matcher<'_> {
     fn scores(&self, missing: usize) -> Vec<(u64, i64)> {
         let mut scores = Vec::new();
         for (product, points) in (0_u64..).zip(self.products()) {
-            if points.iter().filter(|points| **points == 0).count() == missing {
+            let excused = self.optional.iter().filter(|at| points[**at] == 0).count();
+            if points.iter().filter(|points| **points == 0).count() == missing + excused {
                 scores.push((product, points.iter().copied().map(i64::from).sum::<i64>()));
             }
         }

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use rusqlite::Connection;
 
+use super::vocabulary::Vocabulary;
 use super::{ByNumber, derived};
 
 /// A memo that would grow beyond this starts again.
@@ -19,6 +20,7 @@ const ENTRY_BYTES: usize = 160;
 pub(super) struct Memos {
     matches: Memo<Vec<u32>>,
     terms: Memo<String>,
+    vocabulary: Memo<Vocabulary>,
     sales: Memo<ByNumber<i64>>,
 }
 
@@ -58,6 +60,13 @@ impl Indexes<'_> {
             let mut products = rows.collect::<rusqlite::Result<Vec<u32>>>()?;
             products.shrink_to_fit();
             Ok((size_of_val(products.as_slice()), products))
+        })
+    }
+
+    pub fn vocabulary(self) -> rusqlite::Result<Arc<Vocabulary>> {
+        self.memos.vocabulary.get(self.version, String::new(), &|| {
+            let vocabulary = Vocabulary::read(self.db)?;
+            Ok((vocabulary.size(), vocabulary))
         })
     }
 

@@ -5,15 +5,19 @@
 
 pub(crate) mod card;
 mod collection;
+mod compounds;
 pub(crate) mod derived;
 mod facets;
+mod languages;
 pub(crate) mod listings;
 mod matching;
 mod memo;
+mod quantities;
 #[cfg(test)]
 mod tests;
 pub(crate) mod text;
 mod typos;
+mod vocabulary;
 
 use std::collections::{BinaryHeap, HashMap};
 use std::io;
@@ -46,7 +50,7 @@ pub struct Found {
 }
 
 /// Searches the published products, with the prices that a guest pays at `now`. `collection` is the one that the query
-/// names.
+/// names, and `languages` are the tags of the storefront.
 ///
 /// # Errors
 /// `invalid_parameter` for the cursor of another list.
@@ -56,6 +60,7 @@ pub fn search(
     query: &SearchQuery,
     collection: Option<&Collection>,
     settings: &Settings,
+    languages: &[String],
     now: Timestamp,
 ) -> Result<Found, Error> {
     let sort = match query.sort.unwrap_or(SearchSort::Relevance) {
@@ -70,7 +75,7 @@ pub fn search(
     let hits = query
         .q
         .as_ref()
-        .map(|q| matching::hits(db, &listings.memos, q, &settings.search_synonyms))
+        .map(|q| matching::hits(db, &listings.memos, q, &settings.search_synonyms, languages))
         .transpose()?;
 
     let (currency, limit) =

@@ -8,6 +8,7 @@ use shop::inventory::SetStock;
 use shop::order::testing::{fence, lines, sku};
 use shop::order::{CancelOrder, CancelUnits, ExpireOrder, FulfilOrder, PlaceOrder};
 use shop::settings::settings;
+use shop::storefront::{StorefrontSettings, UpdateStorefront, storefront};
 use shop::{Code, VERSIONS};
 use shopnode_api_types::catalog::{FacetValue, ProductInput, SearchQuery};
 
@@ -63,8 +64,9 @@ async fn try_find(bench: &Bench, query: &str) -> Result<Found, Error> {
         .collection
         .as_ref()
         .map(|slug| Collection::read(&bench.desk.harness.view(), slug).unwrap().unwrap());
+    let languages = storefront(&bench.desk.harness.view()).unwrap().settings.languages;
     let listings = bench.model.listings();
-    bench.read(move |db| search(db, &listings, &query, collection.as_ref(), &settings, now)).await
+    bench.read(move |db| search(db, &listings, &query, collection.as_ref(), &settings, &languages, now)).await
 }
 
 fn titles(bench: &Bench, found: &Found) -> Vec<String> {
@@ -123,7 +125,8 @@ async fn words_match_as_shoppers_type_them() {
         &[
             ("q=tea", "Green tea, Organic green tea, Earl Grey, Teak table"),
             ("q=TEA gre", "Green tea, Organic green tea, Earl Grey"),
-            ("q=gre tea", ""),
+            ("q=gre tea", "Green tea, Organic green tea, Earl Grey"),
+            ("q=gr tea", ""),
             ("q=muller", "Organic green tea"),
             ("q=BRULEE creme", "Crème brûlée torch"),
             ("q=grosser", "Crème brûlée torch"),
@@ -154,6 +157,97 @@ async fn words_match_as_shoppers_type_them() {
             ("q=words:tea", ""),
             ("q=green NOT organic", "~Organic green tea"),
             ("q=\"\0*¦", ""),
+        ],
+    )
+    .await;
+}
+
+fn shop_in(language: &str, titles: &[&str]) -> Bench {
+    let mut bench = shop(titles.iter().map(|title| json!({"title": title})).collect());
+    set_language(&mut bench, language);
+    bench
+}
+
+fn set_language(bench: &mut Bench, language: &str) {
+    let settings = Box::new(StorefrontSettings { languages: vec![language.into()], ..Default::default() });
+    bench.desk.harness.ok(UpdateStorefront { if_revision: None, settings, password: None });
+}
+
+#[tokio::test]
+async fn compounds_are_split_by_the_words_of_the_catalogue() {
+    let titles = "Kräutertee Bergwiese, Teenager Rucksack, Grüner Tee lose, Meersalz grob, Magnesium 90 Kapseln, \
+        Hut aus Filz, Ledertasche braun, Rotes Kleid, Brot, Vollkornbrot, Schal weinrot, Lampen, Oliven, Olivenöl, \
+        Orangenlimonade, Limonade, Reis, Milchreis, Wassereis, Wasser, Eis";
+    let mut bench = shop_in("de-AT", &Vec::from_iter(titles.split(", ")));
+    check(
+        &bench,
+        &[
+            ("q=tee", "Grüner Tee lose, Kräutertee Bergwiese, Teenager Rucksack"),
+            ("q=salz", "Meersalz grob"),
+            ("q=braune taschen", "Ledertasche braun"),
+            ("q=hüte", "Hut aus Filz"),
+            ("q=huete", "Hut aus Filz"),
+            ("q=kleider", "Rotes Kleid"),
+            ("q=kleid in rot", "Rotes Kleid"),
+            ("q=magnesiumkapseln", "Magnesium 90 Kapseln"),
+            ("q=filzhüte", "Hut aus Filz"),
+            ("q=filzkapseln", ""),
+            ("q=orange limonade", "Orangenlimonade"),
+            ("q=öl", "Olivenöl, Oliven"),
+            ("q=brot", "Brot, Vollkornbrot"),
+            ("q=rot", "Rotes Kleid, Schal weinrot"),
+            ("q=pen", ""),
+            ("q=reis", "Reis, Milchreis"),
+            ("q=eis", "Eis, Wassereis"),
+            ("q=tee rucksack", ""),
+        ],
+    )
+    .await;
+    for title in ["Espresso", "Milder Früchtetee"] {
+        add(&mut bench, json!({"title": title, "category": "Kaffee und Tee"}));
+    }
+    check(&bench, &[("q=tee&category=kaffee-und-tee", "Milder Früchtetee, Espresso")]).await;
+}
+
+#[tokio::test]
+async fn the_languages_are_those_of_the_storefront_and_of_translations() {
+    let mut bench =
+        shop_in("en-US", &["Steak", "Folding chair", "Spring", "Earring", "Ring", "Hut", "Catering"]);
+    check(&bench, &[("q=tea", ""), ("q=folded", "Folding chair"), ("q=ring", "Ring"), ("q=hüte", "")]).await;
+    let rebuilds = bench.model.status().rebuilds;
+    set_language(&mut bench, "de");
+    check(&bench, &[("q=hüte", "Hut"), ("q=folded", "")]).await;
+
+    set_language(&mut bench, "en");
+    let translations = json!({"fr": {"title": "Confiture allégée, abricots"}, "sv": {"title": "Sylt"}});
+    add(&mut bench, json!({"title": "Jam", "details": {"translations": translations}}));
+    check(
+        &bench,
+        &[("q=confiture d'abricot", "Jam"), ("q=sylten", "Jam"), ("q=ring", "Ring, Earring"), ("q=tea", "")],
+    )
+    .await;
+    set_status(&mut bench, "jam", Status::Draft);
+    check(&bench, &[("q=ring", "Ring")]).await;
+    assert_eq!(bench.model.status().rebuilds, rebuilds);
+}
+
+#[tokio::test]
+async fn abbreviations_and_quantities_are_understood() {
+    let bench = shop(json!([
+        {"title": "Vitamin C 1000"},
+        {"title": "Vit. C"},
+        {"title": "Vitamin D3"},
+        {"title": "Rice 1.2 kg"},
+        {"title": "Long grain rice 2,000 g"},
+        {"title": "Wild rice", "variants": [{"sku": "W", "options": {"Size": "2 kg"}}]},
+    ]));
+    check(
+        &bench,
+        &[
+            ("q=vit c", "Vit. C, Vitamin C 1000"),
+            ("q=vit d3", "Vitamin D3"),
+            ("q=rice 2kg", "Long grain rice 2,000 g, Wild rice, Rice 1.2 kg"),
+            ("q=1200g", "Rice 1.2 kg"),
         ],
     )
     .await;

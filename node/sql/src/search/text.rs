@@ -2,10 +2,11 @@
 
 use unicode_normalization::char::is_combining_mark;
 
+use super::quantities::quantities;
 use crate::words::{compact, fold};
 
-/// Stands between two texts of one field, so that no phrase spans both. No query has this token.
-const BREAK: &str = "¦";
+/// Stands between two texts of one field, so that no phrase spans both. No word has this character.
+pub(super) const BREAK: &str = "¦";
 /// The endings of HTML entities for letters with accents, such as `&eacute;`.
 const ACCENTS: [&str; 9] = ["acute", "grave", "circ", "uml", "tilde", "ring", "cedil", "slash", "caron"];
 
@@ -17,12 +18,22 @@ enum Class {
     Unspaced,
 }
 
+pub(super) struct Word {
+    pub text: String,
+    /// The character before the word.
+    pub after: char,
+}
+
+pub(super) fn words(text: &str) -> Vec<String> {
+    split(text).into_iter().map(|word| word.text).collect()
+}
+
 /// Returns the folded words of a text. Digits are words of their own, so `8GB` equals `8 GB`. In a script without spaces, a
 /// word is a whole run of characters.
-pub(super) fn words(text: &str) -> Vec<String> {
+pub(super) fn split(text: &str) -> Vec<Word> {
     // Folding would append `™` to its word as `tm`.
     let folded = fold(&text.replace('™', " ").replace('\u{ad}', ""));
-    let (mut words, mut last) = (Vec::<String>::new(), Class::Gap);
+    let (mut words, mut last) = (Vec::<Word>::new(), Class::Gap);
     for (at, letter) in folded.char_indices() {
         let is_possessive = || {
             let rest = folded[at + letter.len_utf8()..].strip_prefix('s');
@@ -39,8 +50,9 @@ pub(super) fn words(text: &str) -> Vec<String> {
         };
         match words.last_mut() {
             _ if class == Class::Gap => {}
-            Some(word) if class == last => word.push(letter),
-            _ => words.push(letter.into()),
+            Some(word) if class == last => word.text.push(letter),
+            _ => words
+                .push(Word { text: letter.into(), after: folded[..at].chars().next_back().unwrap_or(' ') }),
         }
         last = class;
     }
@@ -82,9 +94,12 @@ pub(crate) fn indexed(texts: impl Iterator<Item = impl AsRef<str>>) -> String {
         if !tokens.is_empty() {
             tokens.push(BREAK.to_owned());
         }
-        for word in words(text.as_ref()) {
+        let words = split(text.as_ref());
+        let quantities = Vec::from_iter(quantities(&words).map(|(_, token)| token));
+        for Word { text: word, .. } in words {
             if word.starts_with(is_unspaced) { tokens.extend(pairs(&word)) } else { tokens.push(word) }
         }
+        tokens.extend(quantities);
     }
     tokens.join(" ")
 }

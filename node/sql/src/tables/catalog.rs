@@ -25,6 +25,7 @@ impl Projected for Products {
         &PRODUCT_TAGS,
         &listings::CATALOG_CARDS,
         &listings::CATALOG_CODES,
+        &listings::CATALOG_LANGUAGES,
         &listings::CATALOG_TITLES,
         &listings::CATALOG_ATTRIBUTES,
         &listings::CATALOG_DESCRIPTIONS,

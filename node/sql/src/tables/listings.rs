@@ -28,6 +28,8 @@ pub(super) fn add_all(rows: &mut Rows, id: ProductId, product: &Product) {
         add_code(rows, id, code, spelling);
     }
 
+    product.details.translations.keys().for_each(|language| add_language(rows, id, language));
+
     let titles = translations().filter_map(|translation| translation.title.as_ref());
     add_titles(rows, text::indexed([&product.title].into_iter().chain(titles)));
 
@@ -65,6 +67,20 @@ table! {
         code TEXT = code,
         /// The code with its punctuation
         spelling TEXT = spelling,
+    }
+}
+
+table! {
+    /// The languages of the translations.
+    CATALOG_LANGUAGES {
+        name: "catalog_languages",
+        owner: &["product_id"],
+        key: &["product_id", "language"],
+        indexes: &["(language)"],
+    }
+    fn add_language(id: ProductId, language: &str) {
+        product_id TEXT = id,
+        language TEXT = language,
     }
 }
 
