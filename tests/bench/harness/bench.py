@@ -41,6 +41,8 @@ class Bench:
     log_bytes: int = 10**9
     #: The directory of the photos for the row `images`, and how many of them it uses. More would reach the rate limit.
     photos: Path | None = None
+    #: Copies of the catalogues that `search-quality` would download.
+    catalogues: Path | None = None
     max_photos: int = 40
     #: How often a node is killed.
     kills: int = 7
