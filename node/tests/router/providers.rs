@@ -204,6 +204,25 @@ async fn a_test_email_has_the_sender_and_own_words_or_says_why_it_failed() {
 }
 
 #[tokio::test]
+async fn the_form_names_the_key_that_allows_a_mail_server() {
+    let check = async |change: fn(&mut Config), host: &str, expect: Option<&str>| {
+        let harness = harness_with(change);
+        let seen = r#"[["host","string",""]]"#;
+        let body = format!("_form=server&_key=1&_revision=0&_seen={seen}&host={host}");
+        let headers = ["content-type: application/x-www-form-urlencoded", "sec-fetch-site: same-origin"];
+        let sent = harness.admin("POST /console/settings/email/server", &headers, &body).await;
+        assert_eq!(sent.status, if expect.is_some() { 422 } else { 303 }, "{}", sent.text);
+        assert!(sent.text.contains(expect.unwrap_or_default()), "{}", sent.text);
+        let saved = harness.admin("GET /admin/v1/providers/smtp", &[], "").await.expect(200);
+        assert_eq!(saved["host"].is_null(), expect.is_some());
+    };
+    check(|_| {}, "127.0.0.1", Some("its own machine: set outbound.allowed_networks")).await;
+    check(|config| config.outbound.enabled = false, "127.0.0.1", Some("outbound.enabled = true")).await;
+    check(|config| config.outbound.allowed_networks = vec!["127.0.0.1".parse().unwrap()], "127.0.0.1", None)
+        .await;
+}
+
+#[tokio::test]
 async fn the_configuration_file_wins_and_the_page_says_so() {
     let (in_file, entered) = (
         Scripted::start(Protection::None, Vec::new()).await,

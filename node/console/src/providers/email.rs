@@ -7,7 +7,7 @@ use shop::storefront::storefront;
 use shopnode_api_types::email_settings::{EMAIL_KINDS, patch_email_settings};
 use shopnode_api_types::storefront::StorefrontView;
 use shopnode_app::providers::email::{find_email_settings, send_test_email, update_email_settings};
-use shopnode_app::providers::mail_server::{find_mail_server, set_mail_server};
+use shopnode_app::providers::mail_server::{check_allowed, find_mail_server, set_mail_server};
 use shopnode_app::storefront::update_storefront;
 use shopnode_gateway::{Call, Problem};
 
@@ -63,6 +63,7 @@ pub async fn set_server(page: Page, form: Form) -> Response {
             let checked = patch_email_settings(&EmailSettings::default(), patch.clone());
             checked.map_err(|wrong| Problem::from(wrong).renamed("/sender/address", "/_from"))?;
         }
+        check_allowed(&form.call, form.text("host")).await?;
         set_mail_server(&form.call, Some(form.read()?), form.fingerprint).await?;
         if let Some(patch) = sender {
             form.mark_partly_saved();
