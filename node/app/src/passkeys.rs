@@ -30,6 +30,8 @@ use shopnode_gateway::{
     App, Call, ClientAddress, CommandResult, Problem, ReadResult, recent_sign_in, verify,
 };
 
+use crate::staff::localhost::{self, Localhost};
+
 /// The maximum age of the sign-in with which a person may add a passkey: 10 minutes.
 const RECENT_MILLIS: u64 = 10 * 60 * 1_000;
 /// How long a browser waits for the person: 5 minutes, within the range of section 15.1 of the specification, and less than the
@@ -69,7 +71,10 @@ impl Person {
 /// Warns the operator if no passkey works any more, because the host of `http.public_url` has changed.
 pub fn warn_if_host_changed(app: &App) {
     let Ok(seen) = app.read_now(|view| Ok(parties(view, PARTIES_CHECKED)?)) else { return };
-    let present = RelyingParty::of(&app.http).map(|party| party.id);
+    let present = match app.staff_sign_in {
+        true => RelyingParty::of(&app.http).map(|party| party.id),
+        false => Some(localhost::NAME.to_owned()),
+    };
     if let Some(before) = seen.value.first()
         && present.as_ref().is_none_or(|present| !seen.value.contains(present))
     {
@@ -327,8 +332,14 @@ fn passkey(call: &Call, owner: Owner, credential: &[u8]) -> Result<Option<(Passk
     Ok(passkeys.into_iter().find(|(_, passkey)| passkey.credential == credential))
 }
 
+/// Returns the shop as this request's browser knows it, or `None` if it cannot have passkeys there.
+pub fn relying_party(call: &Call) -> Option<RelyingParty> {
+    let Some(local) = Localhost::of(call) else { return RelyingParty::of(&call.app.http) };
+    local.is_named().then(|| RelyingParty { id: localhost::NAME.to_owned(), origin: local.origin() })
+}
+
 fn party(call: &Call) -> Result<RelyingParty, Problem> {
-    RelyingParty::of(&call.app.http).ok_or_else(|| {
+    relying_party(call).ok_or_else(|| {
         let detail = "passkeys require an https URL with a domain name in http.public_url";
         Problem::new(Code::SignInOff, detail)
     })

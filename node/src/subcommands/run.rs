@@ -198,7 +198,7 @@ fn gateway_app(node: &Arc<Node>) -> Result<App> {
     let staff_sign_in = node.config.staff_sign_in();
     if !staff_sign_in {
         tracing::info!(
-            "staff and customers cannot sign in: sign-in requires an https URL in http.public_url"
+            "http.public_url is not an https URL: customers cannot sign in, and staff only at http://localhost"
         );
     }
     Ok(App::new(shopnode_gateway::Resources {

@@ -8,6 +8,7 @@ use shopnode_auth::Message;
 use shopnode_gateway::{Call, CommandResult, Problem, unexpected};
 
 use super::invitation::Secret;
+use super::localhost::Localhost;
 use super::member_not_found;
 use crate::request::sealed_email;
 
@@ -67,7 +68,8 @@ fn invited(
 ) -> Result<(CommandResult, StaffInvited), Problem> {
     match &done.outcome {
         shop::Outcome::Staff(Outcome::Invited { id, expires_at }) => {
-            let url = secret.link(&call.app.public_base);
+            let local = Localhost::of(call).map(|local| local.origin());
+            let url = secret.link(local.as_deref().unwrap_or(&call.app.public_base));
             let view = StaffInvited { id: *id, url, expires_at: *expires_at };
             Ok((done, view))
         }

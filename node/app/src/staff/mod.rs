@@ -3,6 +3,7 @@
 pub mod account;
 pub mod identity_provider;
 pub mod invitation;
+pub mod localhost;
 pub mod members;
 pub mod passkeys;
 pub mod roles;
@@ -14,15 +15,18 @@ use shopnode_base::clock::NoRandomness;
 use shopnode_base::secrets::SealError;
 use shopnode_gateway::{Call, Problem};
 
+use self::localhost::Localhost;
+
 /// Checks whether staff can sign in to this shop.
 ///
 /// # Errors
 /// `sign_in_off` with the setting that is missing.
 pub fn require_enabled(call: &Call) -> Result<(), Problem> {
-    if call.app.staff_sign_in {
+    if call.app.staff_sign_in || Localhost::of(call).is_some() {
         return Ok(());
     }
-    Err(Problem::new(Code::SignInOff, "staff sign-in requires an https URL in http.public_url"))
+    let detail = "staff sign-in requires an https URL in http.public_url, or a browser at http://localhost";
+    Err(Problem::new(Code::SignInOff, detail))
 }
 
 /// Checks whether staff can have passwords in this shop.

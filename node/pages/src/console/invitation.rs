@@ -9,11 +9,11 @@ use axum::response::Response;
 use http::StatusCode;
 use serde::Serialize;
 use shop::Code;
+use shopnode_app::passkeys::relying_party;
 use shopnode_app::staff::identity_provider::provider_link;
 use shopnode_app::staff::invitation::{Invitation, PAGE};
 use shopnode_app::staff::require_enabled;
 use shopnode_app::staff::sign_in::SignedIn;
-use shopnode_auth::passkey::RelyingParty;
 use shopnode_gateway::{Call, ClientAddress, Policy, Problem, Routes, get, post};
 
 use super::{App, named};
@@ -65,7 +65,7 @@ impl Second {
             role,
             app: App::of(&found.totp(call)?)?,
             has_passwords: call.app.staff_passwords,
-            has_passkeys: RelyingParty::of(&call.app.http).is_some(),
+            has_passkeys: relying_party(call).is_some(),
             provider: provider.map(|(name, href)| ProviderLink { name, href }),
         })
     }
