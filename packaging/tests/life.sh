@@ -101,7 +101,7 @@ status=/proc/$(main_pid)/status
 is 'its user' "$(stat -c %U "/proc/$(main_pid)")" shopnode
 is 'NoNewPrivs' "$(awk '/^NoNewPrivs/ { print $2 }' "$status")" 1
 is 'Seccomp' "$(awk '/^Seccomp:/ { print $2 }' "$status")" 2
-is 'its capabilities' "$(awk '/^CapBnd/ { print $2 }' "$status")" 0000000000000000
+is 'its capabilities' "$(awk '/^CapBnd/ { print $2 }' "$status")" 0000000000000400 # CAP_NET_BIND_SERVICE
 # A machine whose own limit is lower, and cannot be raised, gives what it has.
 limit() { awk '/^Max open files/ { print $5 }' "/proc/$1/limits"; }
 most=$(limit 1)

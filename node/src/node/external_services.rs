@@ -85,7 +85,7 @@ fn ordered_from(acme: &Acme) -> Option<&Url> {
 }
 
 /// Reads certificates, which everybody may read.
-fn roots(file: &SecretFile) -> Result<Vec<u8>> {
+pub(crate) fn roots(file: &SecretFile) -> Result<Vec<u8>> {
     let unusable = |problem: String| ExitError {
         code: "tls_certificate_unusable",
         text: format!("http.tls.acme.root_file: {problem}"),

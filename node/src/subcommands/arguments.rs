@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use clap::Args;
 use reqwest::Url;
 use shop::user::normalize_email;
+use shopnode_api_types::country::Country;
 use shopnode_base::config::{S3, SecretFile};
 
 #[derive(Debug, Args)]
@@ -27,12 +28,12 @@ pub struct DevArguments {
     pub verbose: bool,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct InitArguments {
     /// The data directory to create
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,
-    /// Listen address of the HTTP API
+    /// Listen address of the HTTP API (default: 127.0.0.1:8080; with --domain, port 443 of all interfaces)
     #[arg(long, value_name = "ADDR")]
     pub http: Option<SocketAddr>,
     /// Listen address for cluster traffic
@@ -47,6 +48,66 @@ pub struct InitArguments {
     /// Invite the shop's owner to the console, and print the invitation link
     #[arg(long, value_name = "EMAIL", value_parser = normalize_email)]
     pub owner: Option<String>,
+    /// The shop's country, such as US, which sets its currency, time zone, language and units (default: the console asks)
+    #[arg(long, value_name = "CODE")]
+    pub country: Option<Country>,
+    #[command(flatten)]
+    pub https: HttpsArguments,
+}
+
+/// The shop's public address, and the CA that issues its certificate.
+#[derive(Debug, Default, Clone, Args)]
+#[command(next_help_heading = "HTTPS")]
+pub struct HttpsArguments {
+    /// Serve the shop at https://NAME, with a certificate from Let's Encrypt or --acme-directory. You thereby agree to
+    /// that CA's terms of service
+    #[arg(long, value_name = "NAME", value_parser = parse_domain)]
+    pub domain: Option<Url>,
+    /// Listen address for plain HTTP, which answers the CA and redirects to HTTPS (default: port 80 of all interfaces)
+    #[arg(long, value_name = "ADDR", requires = "domain")]
+    pub redirect: Option<SocketAddr>,
+    /// The ACME directory of another CA
+    #[arg(long, value_name = "URL", requires = "domain")]
+    pub acme_directory: Option<Url>,
+    /// The root certificates (PEM) that verify that directory's server (default: those of the system)
+    #[arg(long, value_name = "FILE", requires = "acme_directory")]
+    pub acme_ca: Option<PathBuf>,
+}
+
+/// Returns the shop's URL for a host name, which may have a port, or be copied from a browser's address bar.
+///
+/// # Errors
+/// When the text has more than that, or a CA cannot issue a certificate for it.
+pub fn parse_domain(text: &str) -> Result<Url, String> {
+    let text = text.trim().to_ascii_lowercase();
+    if text.starts_with("http://") {
+        return Err("the shop serves HTTPS: omit http://".to_owned());
+    }
+    let wrong = || "expected only a host name, such as shop.example".to_owned();
+    let host = text.strip_prefix("https://").unwrap_or(&text).trim_end_matches('/').trim_end_matches('.');
+    let url = Url::parse(&format!("https://{host}")).map_err(|_| wrong())?;
+    let name = url.domain().ok_or("a certificate needs a host name, not an IP address")?;
+    // RFC 1123, section 2.1. The parser has converted an international name to ASCII.
+    let is_label = |label: &str| {
+        (1..=63).contains(&label.len())
+            && label.trim_matches('-') == label
+            && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+    };
+    let is_host = !host.contains(['/', '\\', '@', '?', '#']) && url.port() != Some(0);
+    if is_host && name.len() <= 253 && name.split('.').all(is_label) { Ok(url) } else { Err(wrong()) }
+}
+
+#[derive(Debug, Args)]
+pub struct InviteArguments {
+    /// The email address of a staff member, whose sign-in is reset, or of a new owner
+    #[arg(value_name = "EMAIL", value_parser = normalize_email)]
+    pub email: String,
+    /// The node's data directory; the node must be stopped
+    #[arg(long, value_name = "DIR")]
+    pub data: PathBuf,
+    /// The configuration file (default: config.toml in the data directory)
+    #[arg(long, value_name = "FILE")]
+    pub config: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
@@ -158,7 +219,7 @@ impl RestoreArguments {
             cluster: self.cluster,
             zone: self.zone.clone(),
             name: self.name.clone(),
-            owner: None,
+            ..InitArguments::default()
         }
     }
 }
@@ -223,6 +284,8 @@ pub struct JoinArguments {
     /// The zone (failure domain) of this node: nodes in one zone are expected to fail together
     #[arg(long, value_name = "ZONE")]
     pub zone: Option<String>,
+    #[command(flatten)]
+    pub https: HttpsArguments,
 }
 
 #[derive(Debug, Args)]
@@ -236,4 +299,27 @@ pub struct RunArguments {
     /// Another node's new address, as ID=HOST:PORT; required once if address changes prevent a quorum
     #[arg(long = "peer", value_name = "ID=HOST:PORT", value_parser = parse_peer)]
     pub peers: Vec<(u64, String)>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::parse_domain;
+
+    #[test]
+    fn a_domain_is_read_as_people_type_it() {
+        let read = |text| parse_domain(text).map(String::from);
+        for text in ["shop.example", " Shop.EXAMPLE.", "HTTPS://shop.example/", "shop.example:443"] {
+            assert_eq!(read(text).unwrap(), "https://shop.example/", "{text}");
+        }
+        assert_eq!(read("MÜLLER.example:8443").unwrap(), "https://xn--mller-kva.example:8443/");
+        assert!(read("http://shop.example").unwrap_err().contains("omit http://"));
+        for text in ["192.0.2.1", "[2001:db8::1]"] {
+            assert!(read(text).unwrap_err().contains("not an IP address"), "{text}");
+        }
+        let more = ["shop.example/tea", "ada@shop.example", "ftp://shop.example", "a.example,b.example"];
+        for text in more.into_iter().chain(["", "*.shop.example", "a..example", "-a.example", "a_b.example"])
+        {
+            assert!(read(text).unwrap_err().contains("only a host name"), "{text}");
+        }
+    }
 }

@@ -68,6 +68,7 @@ async fn serve(arguments: &DevArguments) -> Result<()> {
         manual_payments: true,
         demo: !arguments.no_demo,
         owner: None,
+        country: None,
         protects_storefront: false,
     };
     // On a terminal, the nodes' logs would hide the shop's address. Logs that go to a file or a program stay complete.

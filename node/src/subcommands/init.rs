@@ -1,6 +1,10 @@
 //! `shopnode init`: creates the data directory of a new cluster's first node.
 
+mod domain;
 pub(super) mod first_commands;
+pub mod options;
+pub(super) mod setup;
+pub mod summary;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -8,17 +12,19 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use net::Isolated;
+use shopnode_api_types::country::Country;
 use shopnode_base::clock::SystemClock;
-use shopnode_base::config::{Config, SHIPPED, is_loopback, read_text, text_with};
+use shopnode_base::config::{Config, SHIPPED, read_text, text_with};
 use shopnode_base::data_dir::{DataDir, DataDirError, write_private};
+use shopnode_base::exit_error::ExitError;
 use shopnode_base::identity::Identity;
 use shopnode_base::node_info::node_info;
 use shopnode_base::secrets::SealKey;
 use shopnode_cluster::enrolment::{Credentials, establish, first_token};
 use shopnode_cluster::replica::Replica;
 use shopnode_telemetry::Metrics;
-use toml::Value;
 
+use self::setup::Setup;
 use crate::subcommands::arguments::InitArguments;
 use crate::subcommands::dev::demo::PastClock;
 
@@ -37,6 +43,8 @@ pub struct Founding {
     pub demo: bool,
     /// The email address of the first owner, who is invited.
     pub owner: Option<String>,
+    /// The country whose defaults the shop begins with.
+    pub country: Option<Country>,
     /// Whether to switch the storefront on, behind a generated password.
     pub protects_storefront: bool,
 }
@@ -51,74 +59,57 @@ pub struct Founded {
     pub address: String,
     /// The link with which the owner joins the staff.
     pub invitation: Option<String>,
-    /// Whether staff can sign in with this configuration.
-    pub staff_sign_in: bool,
     pub storefront_password: Option<String>,
+    pub config: Config,
 }
 
-/// Creates the directory and returns the admin's API key, which is shown only once.
+/// Creates the directory, says what to do next, and returns the admin's API key, which is shown only once.
 ///
 /// # Errors
-/// When the directory contains files already, or cannot be written.
+/// As [`create`].
 pub fn init(arguments: &InitArguments) -> Result<String> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
-    let text = configuration(arguments)?;
+    let founded = create(arguments)?;
+    eprintln!("{}", summary::text(arguments, &founded));
+    Ok(founded.admin_key)
+}
+
+/// Creates the directory. Prints warnings, and no secret.
+///
+/// # Errors
+/// When an option cannot be used, or the directory contains files already or cannot be written.
+pub fn create(arguments: &InitArguments) -> Result<Founded> {
     let root = &arguments.data;
-    let store_name = arguments.name.clone().unwrap_or_else(|| "Shop".to_owned());
-    let owner = arguments.owner.clone();
+    if DataDir::is_initialised(root) {
+        let (error, data) = (DataDirError::AlreadyInitialised(root.clone()), root.display());
+        let text = format!(
+            "{error}. For a new link to the console, run `shopnode invite --data {data} EMAIL`. To change the \
+             domain, edit {data}/config.toml"
+        );
+        bail!(ExitError { code: error.code(), text });
+    }
+    let setup = Setup::prepare(arguments)?;
     let founding = Founding {
-        store_name,
+        store_name: arguments.name.clone().unwrap_or_else(|| "Shop".to_owned()),
         active_version: shop::VERSIONS.most,
         manual_payments: false,
         demo: false,
-        owner,
+        owner: arguments.owner.clone(),
+        country: arguments.country,
         protects_storefront: true,
     };
-    let founded = runtime.block_on(found(root, &text, &founding))?;
-    let Founded { admin_key, join_token, address, invitation, staff_sign_in, storefront_password } = founded;
-    eprintln!("created {}; the admin API key is shown only once, on standard output", root.display());
-    eprintln!("start the node with: shopnode run --data {}", root.display());
-    let machine =
-        if is_loopback(&address) { "for another node on this machine" } else { "on another machine" };
-    eprintln!("then, within an hour, {machine}: shopnode join {address} --data DIR --token {join_token}");
-    eprintln!("(each token is valid for one node; create more with `shopctl token create`)");
-    if is_loopback(&address) {
-        let file = root.join("config.toml");
-        eprintln!(
-            "(other machines can join once cluster.listen in {} is this machine's own address)",
-            file.display()
-        );
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
+    let founded = setup.apply(|| runtime.block_on(found(root, &setup.text, &founding)))?;
+    if arguments.https.domain.is_some()
+        && let Some(warning) = domain::dns_warning(&founded.config.http)
+    {
+        eprintln!("warning: {warning}\n");
     }
-    if let Some(link) = invitation {
-        eprintln!("invitation link for the owner (single use, valid for 7 days): {link}");
-        if !staff_sign_in {
-            let file = root.join("config.toml");
-            eprintln!(
-                "(first set http.public_url in {} to the shop's https:// URL, and use that URL as the base \
-                 of the link)",
-                file.display()
-            );
-        }
-    }
-    if let Some(password) = storefront_password {
-        eprintln!("the storefront's password until `shopctl storefront open` (shown only once): {password}");
-    }
-    Ok(admin_key)
+    Ok(founded)
 }
 
-/// Returns the text of config.toml: an existing file, else the shipped one with the arguments in it.
+/// Returns the text of a restored node's config.toml: an existing file, else the shipped one with the arguments in it.
 pub fn configuration(arguments: &InitArguments) -> Result<String> {
-    let file = arguments.data.join("config.toml");
-    let mut settings = Vec::new();
-    let mut add = |key, value: Option<String>| {
-        if let Some(value) = value {
-            settings.push((key, Value::from(value)));
-        }
-    };
-    add("http.listen", arguments.http.map(|address| address.to_string()));
-    add("cluster.listen", arguments.cluster.map(|address| address.to_string()));
-    add("node.zone", arguments.zone.clone());
-    add("cluster.name", arguments.name.clone());
+    let (file, settings) = (arguments.data.join("config.toml"), options::settings(arguments)?);
     if file.exists() {
         if let Some((key, _)) = settings.first() {
             if DataDir::is_initialised(&arguments.data) {
@@ -166,10 +157,9 @@ pub async fn found(root: &Path, text: &str, founding: &Founding) -> Result<Found
             None => None,
         };
         // With `edge.upstream`, the merchant's own storefront has the paths.
-        let password = match founding.protects_storefront && config.edge.upstream.addresses.is_empty() {
-            true => Some(first_commands::protect_storefront(&replica.proposer, &seal).await?),
-            false => None,
-        };
+        let is_protected = founding.protects_storefront && config.edge.upstream.addresses.is_empty();
+        let password =
+            first_commands::set_up_storefront(&replica.proposer, &seal, founding, is_protected).await?;
         Ok::<_, anyhow::Error>((admin_key, established, token, secret, password))
     };
     let begun = begin.await;
@@ -183,14 +173,6 @@ pub async fn found(root: &Path, text: &str, founding: &Founding) -> Result<Found
     }
     directory.finish()?;
     let address = config.cluster.advertised(None);
-    let invitation = secret.map(|secret| secret.link(&config.http.public_base()));
-    let staff_sign_in = config.staff_sign_in();
-    Ok(Founded {
-        admin_key,
-        join_token: token.text(),
-        address,
-        invitation,
-        staff_sign_in,
-        storefront_password,
-    })
+    let invitation = secret.map(|secret| secret.link(&summary::link_base(&config)));
+    Ok(Founded { admin_key, join_token: token.text(), address, invitation, storefront_password, config })
 }

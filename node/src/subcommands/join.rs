@@ -11,7 +11,7 @@ use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use net::{ClusterId, JoinError, NodeKey, request_join};
 use shop::VERSIONS;
-use shopnode_base::config::{Config, is_loopback};
+use shopnode_base::config::{Config, is_loopback, text_with};
 use shopnode_base::data_dir::{DataDir, DataDirError, write_private};
 use shopnode_base::identity::Identity;
 use shopnode_base::node_info::own_record;
@@ -23,7 +23,8 @@ use shopnode_cluster::enrolment::token::JoinTokenText;
 use zeroize::Zeroizing;
 
 use crate::subcommands::arguments::{InitArguments, JoinArguments};
-use crate::subcommands::init::configuration;
+use crate::subcommands::init::setup::Setup;
+use crate::subcommands::init::summary::start_command;
 
 /// The limit of one exchange. The cluster commits a command during it.
 const ASK_LIMIT: Duration = Duration::from_secs(20);
@@ -57,7 +58,7 @@ pub fn join(arguments: &JoinArguments) -> Result<()> {
     let joined = enrol_here(arguments)?;
     let data = arguments.data.display();
     eprintln!("this machine is node {} of {}; its data is in {data}", joined.node, joined.cluster_name);
-    eprintln!("start the node with: shopnode run --data {data}");
+    eprintln!("start the node with: {}", start_command(&arguments.data));
     Ok(())
 }
 
@@ -80,7 +81,8 @@ pub fn enrol_here(arguments: &JoinArguments) -> Result<Joined> {
         return Err(DataDirError::AlreadyInitialised(root.clone()).into());
     }
     // Checked before anything is created, so that its errors are reported first.
-    let config = parse(&text(arguments, None)?, root)?;
+    let setup = Setup::prepare(&as_init(arguments))?;
+    let config = &setup.config;
     let advertised = config.cluster.advertised(None);
     let is_elsewhere = !is_loopback(&arguments.peer);
     if config.cluster.is_unreachable() || is_elsewhere && config.cluster.is_for_this_machine() {
@@ -91,32 +93,31 @@ pub fn enrol_here(arguments: &JoinArguments) -> Result<Joined> {
         };
         bail!("the other nodes cannot reach {advertised}: {how} with this machine's own address and a port");
     }
-    let directory = DataDir::create_to_join(root)?;
-    let credentials = Credentials::within(&directory.secrets());
-    let key = credentials.key()?;
-    let request = request(&token, &key, &config, &advertised)?;
-    let enrolled = runtime.block_on(enrol(&arguments.peer, &token, request)).context("cannot join")?;
-    let text = text(arguments, Some(&enrolled.cluster_name))?;
-    settle(&directory, &credentials, &key, &token, &enrolled, &text)?;
-    Ok(Joined { node: enrolled.node, cluster_name: enrolled.cluster_name.clone() })
+    setup.apply(|| {
+        let directory = DataDir::create_to_join(root)?;
+        let credentials = Credentials::within(&directory.secrets());
+        let key = credentials.key()?;
+        let request = request(&token, &key, config, &advertised)?;
+        let enrolled = runtime.block_on(enrol(&arguments.peer, &token, request)).context("cannot join")?;
+        let name = [("cluster.name", enrolled.cluster_name.as_str().into())];
+        let text = match directory.config_file().exists() {
+            true => setup.text.clone(),
+            false => text_with(&setup.text, &name).map_err(anyhow::Error::msg)?,
+        };
+        settle(&directory, &credentials, &key, &token, &enrolled, &text)?;
+        Ok(Joined { node: enrolled.node, cluster_name: enrolled.cluster_name.clone() })
+    })
 }
 
-/// Returns the text of the configuration. An existing config.toml stays as it is.
-fn text(arguments: &JoinArguments, cluster_name: Option<&str>) -> Result<String> {
-    let as_init = InitArguments {
+/// Returns the arguments of `init` for the same node. They give its configuration.
+fn as_init(arguments: &JoinArguments) -> InitArguments {
+    InitArguments {
         data: arguments.data.clone(),
         http: arguments.http,
         cluster: arguments.cluster,
         zone: arguments.zone.clone(),
-        name: None,
-        owner: None,
-    };
-    let text = configuration(&as_init)?;
-    let own = arguments.data.join("config.toml").exists();
-    match cluster_name {
-        Some(name) if !own => shopnode_base::config::text_with(&text, &[("cluster.name", name.into())])
-            .map_err(anyhow::Error::msg),
-        _ => Ok(text),
+        https: arguments.https.clone(),
+        ..InitArguments::default()
     }
 }
 

@@ -3,9 +3,12 @@
 mod archive;
 pub mod arguments;
 mod compact;
+mod container;
 pub mod dev;
+mod directory_owner;
 mod errors;
 pub mod init;
+mod invite;
 pub mod join;
 mod load_config;
 pub mod recover;
@@ -19,8 +22,8 @@ use std::process::ExitCode;
 use clap::{CommandFactory, Parser, Subcommand};
 
 use self::arguments::{
-    CompactArguments, DevArguments, InitArguments, JoinArguments, RecoverArguments, RejoinArguments,
-    RestoreArguments, RunArguments,
+    CompactArguments, DevArguments, InitArguments, InviteArguments, JoinArguments, RecoverArguments,
+    RejoinArguments, RestoreArguments, RunArguments,
 };
 use self::errors::in_full;
 use crate::documents;
@@ -42,7 +45,12 @@ enum Command {
     /// Run a local shop for evaluation and development; stop it with Ctrl-C
     Dev(DevArguments),
     /// Create the data directory of a new cluster's first node
+    #[command(
+        after_help = "Example: shopnode init --data /var/lib/shopnode --domain shop.example --owner ada@example.com --country US"
+    )]
     Init(InitArguments),
+    /// Print a new link to the console for the owner of a stopped single-node shop
+    Invite(InviteArguments),
     /// Create a new cluster's first node from a backup
     Restore(RestoreArguments),
     /// Look into a backup destination without a running shop
@@ -58,6 +66,9 @@ enum Command {
     Join(JoinArguments),
     /// Run a node from its data directory; shuts down gracefully on SIGTERM and SIGINT
     Run(RunArguments),
+    /// Run a node in a container, set up by its environment
+    #[command(subcommand)]
+    Container(container::Container),
     /// Print the version
     Version,
     /// Write man pages and completions into a directory, for packages
@@ -97,6 +108,7 @@ pub fn main() -> ExitCode {
     let done = match Cli::parse().command {
         Command::Dev(arguments) => dev::dev(&arguments),
         Command::Init(arguments) => init::init(&arguments).map(|made| println!("{made}")),
+        Command::Invite(arguments) => invite::invite(&arguments),
         Command::Restore(arguments) => restore::restore(&arguments),
         Command::Archive(archive) => archive.run(),
         Command::Compact(arguments) => compact::compact(&arguments),
@@ -104,6 +116,7 @@ pub fn main() -> ExitCode {
         Command::Recover(arguments) => recover::recover(&arguments),
         Command::Join(arguments) => join::join(&arguments),
         Command::Run(arguments) => run::run(&arguments),
+        Command::Container(container) => container.run(),
         Command::Version => {
             println!("shopnode {}", env!("CARGO_PKG_VERSION"));
             Ok(())

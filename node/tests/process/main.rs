@@ -4,7 +4,9 @@
 
 mod certificates;
 mod cluster;
+mod container;
 mod dev;
+mod first_run;
 mod lost_files;
 mod machine;
 mod rejoin;

@@ -1,8 +1,10 @@
 //! A cluster gets its certificate from pebble, the authority that Let's Encrypt has for tests of ACME clients. The
-//! authority asks a node that has not ordered. After the node that has ordered dies, another one renews.
+//! authority asks a node that has not ordered. After the node that has ordered dies, another one renews. A new
+//! shop needs only `init`.
 
 use std::fs::{self, File};
 use std::net::Ipv4Addr;
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
@@ -11,9 +13,10 @@ use rcgen::generate_simple_self_signed;
 use reqwest::tls::TlsInfo;
 use reqwest::{Certificate, Client, ClientBuilder};
 use serde_json::{Value, json};
-use shopnode_tests::network::with_network;
+use shopnode_tests::dev::binary;
+use shopnode_tests::network::{Network, with_network};
 use shopnode_tests::node::Peer;
-use shopnode_tests::{Cluster, turn, wait};
+use shopnode_tests::{Cluster, staff, turn, wait};
 
 const HOST: &str = "shop.example";
 /// The address of the test itself, where the authority runs.
@@ -167,6 +170,84 @@ fn a_certificate_whose_node_died_meanwhile_is_fetched_and_not_ordered_again() ->
         let done = die_meanwhile(&mut cluster, &authority).await;
         done.map_err(|error| cluster.explain(&error.context(authority.log())))
     })
+}
+
+#[test]
+fn init_leads_the_owner_to_the_console_over_https() -> Result<()> {
+    turn::idle()?;
+    with_network(|network| async move {
+        let (authority, home) = (Authority::start().await?, tempfile::tempdir()?);
+        let done = first_run(network, &authority, home.path()).await;
+        done.with_context(|| {
+            authority.log() + &fs::read_to_string(home.path().join("log")).unwrap_or_default()
+        })
+    })
+}
+
+async fn first_run(mut network: Network, authority: &Authority, home: &Path) -> Result<()> {
+    let (program, root, other) = (binary("shopnode")?, authority.root().await?, network.machine()?);
+    let (directory, peer) = (format!("https://{AUTHORITY}:14000/dir"), format!("{AUTHORITY}:7080"));
+    let create = |mut command: Command, arguments: &[&str], name: &str| {
+        command.args(arguments).args(["--domain", HOST, "--acme-directory", &directory, "--acme-ca"]);
+        let made = command
+            .arg(authority.files.path().join("cert.pem"))
+            .arg("--data")
+            .arg(home.join(name))
+            .output()?;
+        let told = String::from_utf8(made.stderr)?;
+        ensure!(made.status.success(), "{told}");
+        Ok(told)
+    };
+    let run = |mut command: Command, name: &str| {
+        let log = File::options().append(true).create(true).open(home.join("log"))?;
+        anyhow::Ok(Peer { child: command.args(["run", "--data"]).arg(home.join(name)).stderr(log).spawn()? })
+    };
+    let browser_at = |address: Ipv4Addr| {
+        let browser = client().tls_certs_only([root.clone()]).redirect(reqwest::redirect::Policy::none());
+        browser.resolve(HOST, (address, 0).into()).build()
+    };
+
+    let arguments = ["init", "--owner", "ada@example.com", "--country", "US", "--cluster", &peer];
+    let told = create(Command::new(&program), &arguments, "first")?;
+    ensure!(told.contains("finds no address for shop.example"), "this network has no DNS: {told}");
+    let word =
+        |start: &str| told.split_whitespace().find(|word| word.starts_with(start)).context(told.clone());
+    let (page, invitation) = word("https://shop.example/")?.split_once("#c=").context("a code")?;
+    let (_first, browser) = (run(Command::new(&program), "first")?, browser_at(AUTHORITY)?);
+    let opened =
+        wait::until("a certificate", PATIENCE, || async { browser.get(page).send().await.ok() }).await?;
+    ensure!(opened.status() == 200, "{}", opened.text().await?);
+    let plain = browser.get("http://shop.example/console").send().await?;
+    ensure!(plain.headers()["location"] == "https://shop.example/console");
+
+    let asked = browser
+        .post("https://shop.example/admin/v1/staff/invitation")
+        .json(&json!({"invitation": invitation}));
+    let shown: Value = asked.send().await?.error_for_status()?.json().await?;
+    let code = staff::code_at(shown["totp"]["secret"].as_str().context("a secret")?, "now")?;
+    let form = [("invitation", invitation), ("password", staff::PASSWORD), ("factor", &code)];
+    let accept = browser.post(format!("{page}/accept")).header("Origin", "https://shop.example").form(&form);
+    let joined = accept.send().await?.error_for_status()?;
+    let cookies = joined.headers().get_all("set-cookie").iter();
+    let cookies: Vec<_> = cookies.filter_map(|field| field.to_str().ok()?.split(';').next()).collect();
+    let console =
+        |browser: &Client| browser.get("https://shop.example/console").header("Cookie", cookies.join("; "));
+    ensure!(console(&browser).send().await?.status() == 200, "the owner is not signed in");
+
+    // A node that joins with the same options serves the same certificate and session.
+    let own = format!("{}:7080", other.address);
+    create(
+        other.command(&program),
+        &["join", &peer, "--token", word("shopnode-join_")?, "--cluster", &own],
+        "second",
+    )?;
+    let (_second, browser) = (run(other.command(&program), "second")?, browser_at(other.address)?);
+    wait::until("the console at the second node", PATIENCE, || async {
+        console(&browser).send().await.ok().filter(|page| page.status() == 200)
+    })
+    .await?;
+    ensure!(authority.log().matches("Issued certificate serial").count() == 1);
+    Ok(())
 }
 
 async fn die_meanwhile(cluster: &mut Cluster, authority: &Authority) -> Result<()> {

@@ -110,6 +110,7 @@ impl Cluster {
             http: None,
             cluster: None,
             zone: None,
+            https: Default::default(),
         };
         // `enrol_here` starts its own runtime, so it needs a blocking thread.
         let joined = tokio::task::spawn_blocking(move || join::enrol_here(&arguments));

@@ -43,7 +43,7 @@ pub(super) async fn submit(
         // The cluster has only this node, so its program decides the active version.
         run(proposer, RaiseActiveVersion { to, program: env!("CARGO_PKG_VERSION").to_owned() }).await?;
     }
-    run(proposer, settings(founding)).await?;
+    run(proposer, UpdateSettings { if_revision: None, settings: settings(founding).0 }).await?;
     run(proposer, CreateLocation { name: FIRST_LOCATION.to_owned() }).await?;
     run_all(proposer, topics()).await?;
     run(proposer, signing_key(seal)?).await?;
@@ -53,17 +53,19 @@ pub(super) async fn submit(
     create_admin_key(proposer).await.context("cannot create the admin API key")
 }
 
-fn settings(founding: &Founding) -> UpdateSettings {
-    UpdateSettings {
-        if_revision: None,
-        settings: Settings {
-            store_name: founding.store_name.clone(),
-            currency: Currency::EUR,
-            manual_payments: founding.manual_payments,
-            manual_payments_for: founding.manual_payments.then_some(shop::payment::ManualPayers::Everyone),
-            ..Settings::of_new_shop(founding.active_version)
-        },
+fn settings(founding: &Founding) -> (Settings, StorefrontSettings) {
+    let mut settings = Settings {
+        store_name: founding.store_name.clone(),
+        currency: Currency::EUR,
+        manual_payments: founding.manual_payments,
+        manual_payments_for: founding.manual_payments.then_some(shop::payment::ManualPayers::Everyone),
+        ..Settings::of_new_shop(founding.active_version)
+    };
+    let mut storefront = StorefrontSettings::default();
+    if let Some(country) = founding.country {
+        country.apply(&mut settings, &mut storefront);
     }
+    (settings, storefront)
 }
 
 fn topics() -> Vec<CreateTopic> {
@@ -96,17 +98,29 @@ pub(crate) async fn create_admin_key(proposer: &Proposer) -> Result<String> {
     }
 }
 
-/// Switches the storefront on behind a new password, and returns the password.
-pub(super) async fn protect_storefront(proposer: &Proposer, seal: &SealKey) -> Result<String> {
-    let password = storefront_password(random()?);
-    let settings = Box::new(StorefrontSettings { access: Access::Password, ..StorefrontSettings::default() });
-    let hash = StorefrontKeys::new(seal)?.hash(&password);
-    run(proposer, UpdateStorefront { if_revision: None, settings, password: Some(hash) }).await?;
+/// Stores the storefront's settings. A protected one is switched on behind a new password, which is returned.
+pub(super) async fn set_up_storefront(
+    proposer: &Proposer,
+    seal: &SealKey,
+    founding: &Founding,
+    is_protected: bool,
+) -> Result<Option<String>> {
+    let (mut settings, mut password, mut hash) = (Box::new(settings(founding).1), None, None);
+    if is_protected {
+        let text = storefront_password(random()?);
+        settings.access = Access::Password;
+        hash = Some(StorefrontKeys::new(seal)?.hash(&text));
+        password = Some(text);
+    }
+    // Emails and invoices take the country's language from these settings, also while the storefront is off.
+    if is_protected || founding.country.is_some() {
+        run(proposer, UpdateStorefront { if_revision: None, settings, password: hash }).await?;
+    }
     Ok(password)
 }
 
 /// Invites the shop's owner. Returns the secret of the invitation.
-pub(super) async fn invite_owner(proposer: &Proposer, email: &str) -> Result<Secret> {
+pub(crate) async fn invite_owner(proposer: &Proposer, email: &str) -> Result<Secret> {
     let secret = Secret::from(random::<32>()?);
     let command = InviteMember {
         by: Scopes::EVERY,

@@ -114,6 +114,7 @@ impl Platform for Simulated {
             manual_payments: false,
             demo: false,
             owner,
+            country: None,
             protects_storefront: false,
         };
         let found = move |data: PathBuf| {
@@ -124,8 +125,10 @@ impl Platform for Simulated {
 
     async fn join(&mut self, machine: usize, peer: usize, token: &str) -> Result<()> {
         let (peer, token) = (self.addresses(peer).1, token.to_owned());
-        let join =
-            |data| join::join(&JoinArguments { peer, token, data, http: None, cluster: None, zone: None });
+        let join = |data| {
+            let https = Default::default();
+            join::join(&JoinArguments { peer, token, data, http: None, cluster: None, zone: None, https })
+        };
         self.execute(machine, join).await
     }
 

@@ -1,0 +1,145 @@
+//! What `init` tells the operator to do next.
+
+use std::path::Path;
+
+use shopnode_app::staff::localhost;
+use shopnode_base::config::{Config, is_loopback};
+
+use super::Founded;
+use crate::subcommands::arguments::InitArguments;
+
+/// The package's service, and its data directory.
+const UNIT: &str = "/usr/lib/systemd/system/shopnode.service";
+const SERVICE_DATA: &str = "/var/lib/shopnode";
+
+pub(super) fn text(arguments: &InitArguments, founded: &Founded) -> String {
+    let (root, config) = (&arguments.data, &founded.config);
+    let mut parts = vec![format!("created {}; start the node with: {}", root.display(), start_command(root))];
+    if let Some(country) = arguments.country {
+        let (code, currency, zone) = (country.code, country.currency, country.time_zone);
+        parts.insert(
+            0,
+            format!("country {code}, currency {currency}, time zone {zone}; the owner can change each"),
+        );
+    }
+    if config.http.tls.acme.enabled {
+        parts.push(
+            "the node then orders a certificate, which takes about a minute; if HTTPS does not work after \
+             that, its log says why"
+                .to_owned(),
+        );
+    }
+    parts.push(match &founded.invitation {
+        Some(link) => owner(config, link),
+        None => format!("to invite the owner, first run: shopnode invite --data {} EMAIL", root.display()),
+    });
+    parts.push(other_nodes(arguments, founded));
+    if let Some(password) = &founded.storefront_password {
+        parts
+            .push(format!("the storefront's password until you open the shop (shown only once): {password}"));
+    }
+    parts.push("the admin API key for shopctl is shown only once, on standard output".to_owned());
+    parts.join("\n")
+}
+
+/// Returns the command that starts the node in `root`.
+pub fn start_command(root: &Path) -> String {
+    match root == Path::new(SERVICE_DATA) && Path::new(UNIT).exists() {
+        true => "systemctl enable --now shopnode".to_owned(),
+        false => format!("shopnode run --data {}", root.display()),
+    }
+}
+
+/// Returns the base of the owner's link. Without HTTPS, staff can sign in only at localhost.
+pub fn link_base(config: &Config) -> String {
+    match local_port(config) {
+        Some(port) => format!("http://{}:{port}", localhost::NAME),
+        None => config.http.public_base(),
+    }
+}
+
+/// Returns the port of the console at localhost, or `None` in a shop with HTTPS.
+fn local_port(config: &Config) -> Option<u16> {
+    let http = &config.http;
+    let published = http.public_url.as_ref().filter(|url| url.domain() == Some(localhost::NAME));
+    let port = published.and_then(|url| url.port_or_known_default()).unwrap_or(http.listen.port());
+    (!config.staff_sign_in() && !http.is_tls()).then_some(port)
+}
+
+/// Returns the owner's link, and how to open it.
+pub fn owner(config: &Config, link: &str) -> String {
+    let advice = advice(config).map(|advice| format!("\n{advice}\n")).unwrap_or_default();
+    format!("\nthe owner opens this link (single use, valid for 7 days):\n\n    {link}\n{advice}")
+}
+
+/// Returns what the owner's link needs besides a running node.
+pub fn advice(config: &Config) -> Option<String> {
+    let Some(port) = local_port(config) else {
+        let needs =
+            "first set http.public_url to the shop's https:// URL, and use it as the base of the link";
+        return (!config.staff_sign_in()).then(|| needs.to_owned());
+    };
+    let mut target = config.http.listen;
+    if target.ip().is_unspecified() {
+        target.set_ip([127, 0, 0, 1].into());
+    }
+    // Nothing listens at localhost if the node has only another address.
+    let here = if target.ip().is_loopback() { " on this machine, or" } else { "" };
+    Some(format!(
+        "the shop has no HTTPS, so use Chrome or Firefox{here} through an SSH tunnel from the owner's \
+         computer:\n\n    ssh -N -L {port}:{target} USER@THIS_MACHINE\n\n\
+         if port {port} is in use there, choose another one, after -L and in the link"
+    ))
+}
+
+fn other_nodes(arguments: &InitArguments, founded: &Founded) -> String {
+    let Founded { address, join_token, .. } = founded;
+    let mut join = format!("shopnode join {address} --data DIR --token {join_token}");
+    let https = &arguments.https;
+    if is_loopback(address) {
+        let file = arguments.data.join("config.toml");
+        let others = format!(
+            "other machines can join once cluster.listen in {} is this machine's address",
+            file.display()
+        );
+        return match https.domain {
+            Some(_) => others,
+            None => format!("to add a node on this machine, within an hour: {join}\n{others}"),
+        };
+    }
+    let options = [
+        ("--domain", https.domain.as_ref().map(|url| url.authority())),
+        ("--acme-directory", https.acme_directory.as_ref().map(|url| url.as_str())),
+        ("--acme-ca", https.acme_ca.as_ref().map(|_| "FILE")),
+    ];
+    join.extend(options.into_iter().filter_map(|(option, value)| Some(format!(" {option} {}", value?))));
+    format!(
+        "to add another machine, within an hour: {join} --cluster ITS_ADDRESS:7080\n\
+         each token is valid for one node; create more with `shopctl token create`"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use shopnode_base::config::Config;
+
+    use super::{advice, link_base};
+
+    #[test]
+    fn without_https_the_link_is_at_localhost() {
+        let check = |listen: &str, public_url: &str, base: &str, expect: Option<&str>| {
+            let mut config = Config::default();
+            (config.http.listen, config.http.public_url) = (listen.parse().unwrap(), public_url.parse().ok());
+            assert_eq!(link_base(&config), base);
+            match (advice(&config), expect) {
+                (Some(advice), Some(part)) => assert!(advice.contains(part), "{advice}"),
+                (advice, part) => assert_eq!(advice.as_deref(), part),
+            }
+        };
+        check("127.0.0.1:8080", "", "http://localhost:8080", Some("on this machine, or through"));
+        check("0.0.0.0:81", "http://shop.example", "http://localhost:81", Some("-L 81:127.0.0.1:81 "));
+        check("10.0.0.1:8080", "", "http://localhost:8080", Some("Firefox through an SSH tunnel"));
+        check("[::1]:8080", "http://localhost:9000", "http://localhost:9000", Some("-L 9000:[::1]:8080 "));
+        check("127.0.0.1:8080", "https://shop.example", "https://shop.example", None);
+    }
+}
