@@ -35,9 +35,9 @@ pub fn has_own(headers: &HeaderMap) -> bool {
 
 fn is_for_proxy(field: &HeaderValue) -> bool {
     let mut words = field.as_bytes().split(|byte| *byte == b' ').filter(|word| !word.is_empty());
-    let (scheme, credentials) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
+    let scheme = words.next().unwrap_or_default();
     if scheme.eq_ignore_ascii_case(b"basic") {
-        return !is_of_shop(&STANDARD.decode(credentials).unwrap_or_default());
+        return !is_of_shop(&STANDARD.decode(words.next().unwrap_or_default()).unwrap_or_default());
     }
     BROWSER_SCHEMES.iter().any(|known| scheme.eq_ignore_ascii_case(known.as_bytes()))
 }
