@@ -26,9 +26,15 @@ pub fn detour(call: &Call, next: &str) -> Result<Option<Response>, Problem> {
     let now = call.app.clock.now();
     let Some(place) = place.filter(|place| now < place.admitted_at) else { return Ok(None) };
     let mut response = see_other(&format!("/waiting-room?next={}", encoded(next)));
-    let cookie = cookies::set_cookie(cookies::TICKET, &place.ticket, place.expires_at.since(now) / 1_000)?;
-    response.headers_mut().append(SET_COOKIE, cookie);
+    keep_ticket(&mut response, &place.ticket, place.expires_at.since(now))?;
     Ok(Some(response))
+}
+
+fn keep_ticket(response: &mut Response, ticket: &str, valid_ms: u64) -> Result<(), Problem> {
+    response
+        .headers_mut()
+        .append(SET_COOKIE, cookies::set_cookie(cookies::TICKET, ticket, valid_ms / 1_000)?);
+    Ok(())
 }
 
 /// The content of `waiting_room.html`.
@@ -61,7 +67,6 @@ async fn show(
         };
         entry_page(&call, &uri, "waiting_room.html", &content)?
     };
-    let cookie = cookies::set_cookie(cookies::TICKET, &place.ticket, place.expires_at.since(now) / 1_000)?;
-    response.headers_mut().append(SET_COOKIE, cookie);
+    keep_ticket(&mut response, &place.ticket, place.expires_at.since(now))?;
     Ok(response)
 }

@@ -16,7 +16,8 @@ use shopnode_api_types::order::LineInput;
 use shopnode_api_types::storefront::redirect_key;
 use shopnode_app::carts::ChangedCart;
 use shopnode_gateway::cookies::{self, cookie, set_cookie};
-use shopnode_gateway::{Call, Problem, check_waiting_room};
+use shopnode_gateway::visit::{is_prefix, split_language};
+use shopnode_gateway::{Call, Problem};
 use shopnode_theme::format::encoded;
 use storage::{Fault, ReadBytes};
 
@@ -26,6 +27,7 @@ use super::order::{Link, Opened};
 use super::visit::Visit;
 use crate::form::{Form, parameter};
 use crate::response::{local_path, see_other};
+use crate::waiting_room::detour;
 
 const MAX_CODE_CHARS: usize = 64;
 
@@ -33,7 +35,8 @@ const MAX_CODE_CHARS: usize = 64;
 pub async fn discount(visit: Visit, uri: Uri, Path(codes): Path<String>) -> Result<Response, Problem> {
     let wanted = parameter(&uri, "redirect").unwrap_or_default();
     let path = local_path(&wanted).unwrap_or("/");
-    let has_language = shopnode_gateway::visit::split_language(path).0.is_some();
+    let has_language =
+        split_language(path).0.is_some_and(|language| is_prefix(language, &visit.frame.languages));
     let target = if has_language { path.to_owned() } else { visit.frame.link(path) };
     with_codes(&visit, &codes, see_other(&target))
 }
@@ -151,10 +154,10 @@ async fn fill(
     }
     let mut items = match OwnCart::open(call).await? {
         Some(cart) => lines(&cart.view),
-        None if check_waiting_room(&call.app, &call.headers).is_err() => {
-            return Ok(see_other(&format!("/waiting-room?next={}", encoded(here))));
-        }
-        None => Vec::new(),
+        None => match detour(call, here)? {
+            Some(response) => return Ok(response),
+            None => Vec::new(),
+        },
     };
     let before = items.len();
     for item in wanted.iter().flatten() {
