@@ -1,47 +1,124 @@
-//! The languages of mails and pages.
+//! The tag that names a language. Its texts and formats are in the crate `shopnode-languages`.
 
-use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::str::FromStr;
 
-/// A language of mails and pages.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Language {
-    #[default]
-    #[serde(rename = "en")]
-    English,
-    #[serde(rename = "de")]
-    German,
-}
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+/// As in `yue-Hant-419`.
+const MAX_TAG_BYTES: usize = 12;
+
+/// A language with an optional script and region, such as `de`, `fr-CA` or `zh-Hant` (RFC 5646).
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Language([u8; MAX_TAG_BYTES]);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("expected a language tag, like de or fr-CA")]
+pub struct InvalidTag;
 
 impl Language {
-    pub const ALL: [Self; 2] = [Self::English, Self::German];
+    pub const ENGLISH: Self = Self(*b"en\0\0\0\0\0\0\0\0\0\0");
+    pub const GERMAN: Self = Self(*b"de\0\0\0\0\0\0\0\0\0\0");
+    /// The languages of the console. Every shop can also write to customers in them.
+    pub const CONSOLE: [Self; 2] = [Self::ENGLISH, Self::GERMAN];
 
-    /// Returns its tag (BCP 47).
-    pub const fn tag(self) -> &'static str {
-        match self {
-            Self::English => "en",
-            Self::German => "de",
+    pub fn tag(&self) -> &str {
+        let length = self.0.iter().position(|byte| *byte == 0).unwrap_or(MAX_TAG_BYTES);
+        str::from_utf8(&self.0[..length]).unwrap_or_default()
+    }
+
+    /// Reads a tag from outside, which may end in subtags that make no difference here: `de-CH-1996` is `de-CH`.
+    pub fn closest(mut tag: &str) -> Option<Self> {
+        loop {
+            match tag.parse() {
+                Ok(language) => return Some(language),
+                Err(InvalidTag) => tag = tag.rsplit_once('-')?.0,
+            }
         }
     }
 
-    /// Returns the language that `Accept-Language` prefers (RFC 9110, section 12.5.4). Without a language that the shop has, it is
-    /// English.
-    pub fn accepted(field: &str) -> Self {
-        let mut best = (0.0, Self::default());
-        for part in field.split(',').take(16) {
+    /// Returns the language without its script and region.
+    #[must_use]
+    pub fn primary(self) -> Self {
+        self.fallbacks().last().unwrap_or(self)
+    }
+
+    /// Returns this language, and then those with a shorter tag (RFC 4647, section 3.4).
+    pub fn fallbacks(self) -> impl Iterator<Item = Self> {
+        std::iter::successors(Some(self), |Self(tag)| {
+            let mut shorter = *tag;
+            shorter[tag.iter().rposition(|byte| *byte == b'-')?..].fill(0);
+            Some(Self(shorter))
+        })
+    }
+
+    /// Returns the one of `offered` that serves a reader of this language best.
+    pub fn among(self, offered: &[Self]) -> Option<Self> {
+        let related = || offered.iter().copied().find(|other| other.primary() == self.primary());
+        self.fallbacks().find(|language| offered.contains(language)).or_else(related)
+    }
+
+    /// Returns the one of several translations, keyed by tag, that serves a reader of this language best.
+    pub fn pick<T>(self, translations: &BTreeMap<String, T>) -> Option<&T> {
+        let is_related = |tag: &str| tag.split('-').next() == Some(self.primary().tag());
+        let related = || translations.iter().find(|(tag, _)| is_related(tag)).map(|(_, found)| found);
+        let named =
+            |language: Self| translations.iter().find(|(tag, _)| tag.eq_ignore_ascii_case(language.tag()));
+        self.fallbacks().find_map(named).map(|(_, found)| found).or_else(related)
+    }
+
+    /// Returns the languages of `Accept-Language`, the preferred one first (RFC 9110, section 12.5.4).
+    pub fn accepted(field: &str) -> impl Iterator<Item = Self> + use<> {
+        let weighted = field.split(',').take(16).filter_map(|part| {
             let (range, parameters) = part.split_once(';').unwrap_or((part, ""));
-            let weight =
-                parameters.trim().strip_prefix("q=").map_or(Some(1.0), |weight| weight.parse::<f32>().ok());
-            let primary = range.trim().split('-').next().unwrap_or_default();
-            let language = match primary.to_ascii_lowercase().as_str() {
-                "en" => Self::English,
-                "de" => Self::German,
-                _ => continue,
-            };
-            if weight.is_some_and(|weight| weight > best.0) {
-                best = (weight.unwrap_or_default(), language);
-            }
-        }
-        best.1
+            let weight: f32 = parameters.trim().strip_prefix("q=").unwrap_or("1").parse().ok()?;
+            Some((weight, Self::closest(range.trim())?)).filter(|_| weight > 0.0)
+        });
+        let mut weighted = Vec::from_iter(weighted);
+        weighted.sort_by(|one, other| other.0.total_cmp(&one.0));
+        weighted.into_iter().map(|(_, language)| language)
+    }
+}
+
+impl Default for Language {
+    fn default() -> Self {
+        Self::ENGLISH
+    }
+}
+
+impl FromStr for Language {
+    type Err = InvalidTag;
+
+    fn from_str(text: &str) -> Result<Self, InvalidTag> {
+        let tag = shop::storefront::language_tag(text).ok_or(InvalidTag)?;
+        let mut bytes = [0; MAX_TAG_BYTES];
+        bytes.get_mut(..tag.len()).ok_or(InvalidTag)?.copy_from_slice(tag.as_bytes());
+        Ok(Self(bytes))
+    }
+}
+
+impl fmt::Display for Language {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.tag())
+    }
+}
+
+impl fmt::Debug for Language {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.tag())
+    }
+}
+
+impl Serialize for Language {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.tag())
+    }
+}
+
+impl<'de> Deserialize<'de> for Language {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
     }
 }
 
@@ -49,14 +126,31 @@ impl Language {
 mod tests {
     use super::Language;
 
+    fn tags(list: &str) -> Vec<Language> {
+        list.split(' ').map(|tag| tag.parse().unwrap()).collect()
+    }
+
     #[test]
-    fn the_best_liked_language_that_there_is() {
-        let check = |field, expect| assert_eq!(Language::accepted(field), expect, "{field}");
-        check("", Language::English);
-        check("de-AT, en;q=0.8", Language::German);
-        check("fr, en;q=0.3, DE;q=0.5", Language::German);
-        check("en, de", Language::English);
-        check("fr;q=1, *;q=0.5", Language::English);
-        check("de;q=0, de;q=x, ;;,", Language::English);
+    fn a_tag_falls_back_to_shorter_ones() {
+        let language = Language::closest("ZH-hant-tw-x-private").unwrap();
+        assert_eq!(Vec::from_iter(language.fallbacks()), tags("zh-Hant-TW zh-Hant zh"));
+        assert_eq!(Language::closest("english"), None);
+    }
+
+    #[test]
+    fn a_reader_gets_the_closest_offered_language() {
+        let offered = tags("en-US fr-CA fr de");
+        let check = |field, expect: Option<&str>| {
+            let found = Language::accepted(field).find_map(|language| language.among(&offered));
+            assert_eq!(found.as_ref().map(Language::tag), expect, "{field}");
+        };
+        check("", None);
+        check("de-AT, en;q=0.8", Some("de"));
+        check("sv, en;q=0.3, DE;q=0.5", Some("de"));
+        check("en-GB, de", Some("en-US"));
+        check("fr-BE", Some("fr"));
+        check("fr-ca", Some("fr-CA"));
+        check("sv;q=1, *;q=0.5", None);
+        check("de;q=0, de;q=x, ;;,", None);
     }
 }
