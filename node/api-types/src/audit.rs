@@ -362,6 +362,12 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
             bytes,
             |(), live| serde_json::json!({ "number": live.number }),
         ),
+        // The texts are too long for the trail, so it has a fingerprint of each language's.
+        tables::OWN_LANGUAGES => of::<storefront::OwnLanguagesTable, _>(key, bytes, |(), all| {
+            let short =
+                |hash: [u8; 32]| hash.iter().take(4).map(|byte| format!("{byte:02x}")).collect::<String>();
+            serde_json::Map::from_iter(all.0.into_iter().map(|(tag, own)| (tag, short(own.hash).into())))
+        }),
         tables::THEMES => of::<storefront::Themes, _>(
             key,
             bytes,

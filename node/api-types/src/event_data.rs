@@ -85,6 +85,7 @@ fn storefront(event: &shop::storefront::Event) -> Value {
         Event::PageSaved { page, revision } => json!({"page": page, "revision": revision}),
         Event::PageDeleted { page } => json!({"page": page}),
         Event::ThemePublished { theme } => json!({"theme": theme}),
+        Event::LanguageUpdated { language } => json!({"language": language}),
     }
 }
 

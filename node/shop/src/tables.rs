@@ -209,6 +209,9 @@ prefixes! {
     THEMES = 0x4b;
     THEME_FILES = 0x4c;
     LIVE_THEME = 0x4d;
+    OWN_LANGUAGES = 0x55;
+    LANGUAGE_TEXTS = 0x56;
+    INVOICE_TEXTS = 0x57;
     // views
     VIEWS = 0xd0;
     // order, continued

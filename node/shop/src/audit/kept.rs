@@ -71,6 +71,7 @@ pub const TABLES: &[u8] = &[
     tables::REDIRECTS,
     tables::LIVE_THEME,
     tables::THEMES,
+    tables::OWN_LANGUAGES,
     tables::VIEWS,
     tables::WITHDRAWALS,
     tables::ORDER_NOTES,
@@ -145,6 +146,7 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::STOREFRONT => "storefront".to_owned(),
         tables::PAGES => format!("pages/{}", key_of::<storefront::Pages>(key)?),
         tables::REDIRECTS => "redirects".to_owned(),
+        tables::OWN_LANGUAGES => "languages".to_owned(),
         tables::LIVE_THEME => "themes/live".to_owned(),
         tables::THEMES => format!("themes/{}", key_of::<storefront::Themes>(key)?),
         tables::VIEWS => format!("views/{}", key_of::<crate::views::Views>(key)?.0),
@@ -246,6 +248,7 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
         | tables::REDIRECTS
         | tables::LIVE_THEME
         | tables::THEMES
+        | tables::OWN_LANGUAGES
         | tables::STAFF_ROLES
         | tables::STAFF_SETTINGS
         | tables::APPS

@@ -332,6 +332,8 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::SKU_HISTORIES,
         tables::IMAGE_SIZES,
         tables::THEME_FILES,
+        tables::LANGUAGE_TEXTS,
+        tables::INVOICE_TEXTS,
         tables::INVOICES,
         tables::INVOICES_BY_NUMBER,
         tables::INVOICE_LEDGERS,

@@ -13,6 +13,7 @@ use crate::invoice::{
 use crate::ledger::{self, Posting, Reason, Subject};
 use crate::order::{Order, Status};
 use crate::payment::receivable::invoice_due_at;
+use crate::storefront::{invoice_language, invoice_texts};
 use crate::time::Timestamp;
 use crate::version::{INVOICE_DETAILS_SINCE, INVOICES_SINCE, LEDGER_SINCE};
 
@@ -185,6 +186,8 @@ impl Issuer<'_> {
             exchange_rate: None,
             prepaid_on: None,
             rendering: if has_details { Rendering::Second } else { Rendering::First },
+            texts: Vec::new(),
+            notes: Vec::new(),
             warnings: Vec::new(),
             reason: reason(order, ctx.now, total),
         };
@@ -221,8 +224,12 @@ impl Issuer<'_> {
                     .filter(|entry| entry.reason == Reason::Payment && entry.money.is_some());
                 invoice.prepaid_on = payments.map(|entry| entry.at).max().map(|at| offsets.date(at));
             }
+            invoice.language = invoice_language(&*ctx.tx, &invoice.language)?;
+            invoice.texts = invoice_texts(&*ctx.tx, &invoice.language)?;
             let rules = ctx.rules.get(&*ctx.tx)?;
             local_tax::add(&mut invoice, original, rules.tax.as_ref(), &self.settings.exchange_rates);
+            let is_business = invoice.buyer.as_ref().is_some_and(|buyer| buyer.reveal().is_business());
+            invoice.add_national(is_business, || content::supply(&*ctx.tx, order, changes))?;
         }
 
         let id = InvoiceId::of(ctx.now, ctx.next_seq());

@@ -15,6 +15,7 @@ mod invoiced;
 mod issue;
 mod local_tax;
 mod model;
+mod national;
 mod numbers;
 #[cfg(test)]
 mod properties;
@@ -35,6 +36,7 @@ pub use model::{
     Buyer, Invoice, Invoices, InvoicesByNumber, Kind, Line, LineKind, PaymentMeans, Reference, Rendering,
     Seller, Tax, TaxGroup,
 };
+pub use national::{Company, Note, NumberKind};
 pub use numbers::{Counter, Counters, Series, next_number};
 pub use retention::InvoicesToErase;
 pub(crate) use retention::erase_later;

@@ -6,7 +6,7 @@ use storage::Since;
 use crate::calendar::Date;
 use crate::catalog::Sku;
 use crate::ids::{InvoiceId, OrderId};
-use crate::invoice::{ExchangeRate, LocalNumber, Warning};
+use crate::invoice::{Company, ExchangeRate, LocalNumber, Note, NumberKind, Warning};
 use crate::ledger::Reason;
 use crate::money::{Currency, Money};
 use crate::payment::Provider;
@@ -14,6 +14,7 @@ use crate::payment::offline::BankAccount;
 use crate::pricing::tax::TaxReason;
 use crate::pricing::{Area, Percent};
 use crate::private::Private;
+use crate::storefront::FileHash;
 use crate::table;
 use crate::time::Timestamp;
 use crate::user::Address;
@@ -72,7 +73,7 @@ pub struct Invoice {
     pub supplied_on: Option<Date>,
     /// The invoices that a credit note corrects, oldest first.
     pub corrects: Vec<Reference>,
-    /// The order's language tag, or else the shop's.
+    /// The order's language tag, or else the shop's. From active version 10 on, it is that of the document's texts.
     pub language: String,
     pub seller: Seller,
     /// `None` once the order is erased and `keep_until` has passed. This is the only change of a record.
@@ -117,6 +118,12 @@ pub struct Invoice {
     pub prepaid_on: Option<Date>,
     #[serde(with = "Since::<10>")]
     pub rendering: Rendering,
+    /// The merchant's own texts that it shows, as they were when it was issued: keys of `InvoiceTexts`.
+    #[serde(with = "Since::<10>")]
+    pub texts: Vec<FileHash>,
+    /// What the seller's country requires on a document for a business.
+    #[serde(with = "Since::<10>")]
+    pub notes: Vec<Note>,
 }
 
 storage::versioned!(Invoice, 1);
@@ -126,7 +133,7 @@ storage::versioned!(Invoice, 1);
 pub enum Rendering {
     #[default]
     First,
-    /// From active version 10 on. It looks the same, and takes less time.
+    /// From active version 10 on. It takes less time, and can be in any language.
     Second,
 }
 
@@ -158,13 +165,18 @@ pub struct Seller {
     pub phone: Option<String>,
     pub vat_id: Option<String>,
     pub tax_number: Option<String>,
-    /// Text for the bottom of each page, such as the register entry and the directors.
+    /// Text for the bottom of each page.
     pub footer: Option<String>,
     /// Why no tax is charged on exempt goods, or by a shop that charges none.
     pub exemption_note: Option<String>,
     /// The seller's numbers in the other places whose tax the document charges.
     #[serde(with = "Since::<10>")]
     pub registrations: Vec<LocalNumber>,
+    #[serde(with = "Since::<10>")]
+    pub company: Company,
+    /// The kind of `company.number`, if it has the form that its country prescribes.
+    #[serde(with = "Since::<10>")]
+    pub number_kind: Option<NumberKind>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -22,6 +22,9 @@ pub enum Event {
     ThemePublished {
         theme: Option<u32>,
     },
+    LanguageUpdated {
+        language: String,
+    },
 }
 
 impl Describe for Event {
@@ -31,6 +34,7 @@ impl Describe for Event {
             Self::PageSaved { .. } => "page.saved",
             Self::PageDeleted { .. } => "page.deleted",
             Self::ThemePublished { .. } => "theme.published",
+            Self::LanguageUpdated { .. } => "language.updated",
         };
         format!("shopnode.{what}.v1")
     }
@@ -42,7 +46,9 @@ impl Describe for Event {
     fn key(&self) -> String {
         match self {
             Self::PageSaved { page, .. } | Self::PageDeleted { page } => page.to_string(),
-            Self::Updated { .. } | Self::ThemePublished { .. } => "storefront".to_owned(),
+            Self::Updated { .. } | Self::ThemePublished { .. } | Self::LanguageUpdated { .. } => {
+                "storefront".to_owned()
+            }
         }
     }
 }

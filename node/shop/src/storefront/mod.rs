@@ -1,9 +1,10 @@
-//! What the storefront shows besides the catalogue: its settings, content pages, redirects and themes.
+//! What the storefront shows besides the catalogue: its settings, content pages, redirects, themes and texts.
 //!
-//! The slice only stores them. No other command reads them, and the node validates them before it proposes a change.
+//! The slice only stores them. The node validates them before it proposes a change.
 
 mod commands;
 mod event;
+mod language;
 mod outcome;
 mod page;
 mod redirect;
@@ -14,12 +15,16 @@ mod theme;
 
 pub use commands::*;
 pub use event::Event;
+pub use language::{
+    InvoiceTexts, LanguageTexts, OwnLanguage, OwnLanguages, OwnLanguagesTable, OwnTexts, invoice_language,
+    invoice_texts, is_on_invoices, language_tag, own_languages,
+};
 pub use outcome::Outcome;
 pub use page::{POLICIES, Page, PageContent, Pages, page, pages};
 pub use redirect::{Redirects, Target, redirect, redirects};
 pub use settings::{
-    Access, Font, Identity, ImageFit, ImageRatio, Link, MenuItem, Menus, Section, SectionKind, Storefront,
-    StorefrontSettings, StorefrontTable, WithdrawalFunction, storefront,
+    Access, Font, GuaranteeNotice, Identity, ImageFit, ImageRatio, Link, MenuItem, Menus, Section,
+    SectionKind, Storefront, StorefrontSettings, StorefrontTable, WithdrawalFunction, storefront,
 };
 pub use theme::{
     FileHash, LiveTheme, LiveThemeTable, Theme, ThemeFile, ThemeFiles, Themes, live_theme, theme, themes,

@@ -54,6 +54,11 @@ pub struct StorefrontSettings {
     pub translations: BTreeMap<String, BTreeMap<String, String>>,
     #[serde(with = "storage::Since::<9>")]
     pub withdrawal_function: WithdrawalFunction,
+    #[serde(with = "storage::Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub guarantee_notice: GuaranteeNotice,
+    /// The URLs of uploaded images of the guarantee notice, keyed by language. Each takes the place of the built-in layout.
+    #[serde(with = "storage::Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub guarantee_images: BTreeMap<String, String>,
 }
 
 /// Whether every page links to a form with which consumers withdraw from their contracts. The EU requires it.
@@ -63,6 +68,15 @@ pub enum WithdrawalFunction {
     #[default]
     On,
     Off,
+}
+
+/// Whether the shop shows the EU's harmonised notice on the legal guarantee. Requires active version 10.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum GuaranteeNotice {
+    #[default]
+    Off,
+    On,
 }
 
 /// Who can see the storefront.

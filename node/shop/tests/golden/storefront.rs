@@ -4,8 +4,9 @@ use shop::catalog::{
 };
 use shop::ids::ProductId;
 use shop::storefront::{
-    Access, Event, Font, Identity, ImageFit, ImageRatio, Link, LiveTheme, MenuItem, Menus, Outcome, Page,
-    PageContent, Section, SectionKind, Storefront, StorefrontSettings, Target, Theme, ThemeFile,
+    Access, Event, Font, Identity, ImageFit, ImageRatio, Link, LiveTheme, MenuItem, Menus, Outcome,
+    OwnLanguage, OwnLanguages, OwnTexts, Page, PageContent, Section, SectionKind, Storefront,
+    StorefrontSettings, Target, Theme, ThemeFile,
 };
 use shop::user::Address;
 use shop::{Currency, Money, Timestamp};
@@ -60,6 +61,8 @@ fn settings() -> StorefrontSettings {
         menus: Menus { main: vec![item("Shop")], footer: vec![item("Help")] },
         order_emails: vec!["orders@example.com".into()],
         withdrawal_function: shop::storefront::WithdrawalFunction::On,
+        guarantee_notice: shop::storefront::GuaranteeNotice::Off,
+        guarantee_images: [].into(),
         translations: [("de".to_owned(), [("New".to_owned(), "Neu".to_owned())].into())].into(),
     }
 }
@@ -74,6 +77,11 @@ fn storefront() {
         seo_title: some("Title"),
         seo_description: some("Description"),
         translations: translations(),
+    };
+    let with_notice = StorefrontSettings {
+        guarantee_notice: shop::storefront::GuaranteeNotice::On,
+        guarantee_images: [("de".to_owned(), "/notice".to_owned())].into(),
+        ..StorefrontSettings::default()
     };
     let of = |found| event(shop::Event::Storefront(found));
     let found = vec![
@@ -95,8 +103,24 @@ fn storefront() {
         part("fonts", &[Font::Sans, Font::Serif, Font::System]),
         part("ratios", &[ImageRatio::Portrait, ImageRatio::Square, ImageRatio::Landscape]),
         part("sections", &[Hero, Collections, Products, Text, Promise]),
+        value(
+            "Storefront with the guarantee notice",
+            &Storefront { settings: with_notice, ..Storefront::default() },
+        ),
     ];
     check("storefront", found);
+}
+
+#[test]
+fn languages() {
+    let language = OwnLanguage { name: some("Svenska"), hash: [7; 32], invoice_texts: Some([8; 32]) };
+    let texts = [("cart.title".to_owned(), "Varukorg".to_owned())].into();
+    let found = vec![
+        event(shop::Event::Storefront(Event::LanguageUpdated { language: "sv".into() })),
+        value("OwnLanguages", &OwnLanguages([("sv".to_owned(), language)].into())),
+        value("OwnTexts", &OwnTexts { language: "sv".into(), texts }),
+    ];
+    check("languages", found);
 }
 
 /// What the catalogue got for the storefront.

@@ -7,9 +7,11 @@ mod publish_theme;
 mod put_page;
 mod roll_back_theme;
 mod set_redirects;
+mod set_texts;
 mod update_storefront;
 
 pub use set_redirects::MAX_REDIRECTS_PER_COMMAND;
+pub use set_texts::MAX_LANGUAGE_BYTES;
 
 crate::commands! {
     "storefront":
@@ -21,4 +23,5 @@ crate::commands! {
     "add_theme" => add_theme::AddTheme { adds_data: true, audited: true, restore: Discard, since: 9 },
     "publish_theme" => publish_theme::PublishTheme { adds_data: false, audited: true, restore: Discard, since: 9 },
     "roll_back_theme" => roll_back_theme::RollBackTheme { adds_data: false, audited: true, restore: Discard, since: 9 },
+    "set_texts" => set_texts::SetTexts { adds_data: true, audited: true, restore: Discard, since: 10 },
 }
