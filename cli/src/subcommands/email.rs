@@ -38,8 +38,8 @@ pub enum Email {
         /// The email
         #[arg(value_parser = EMAIL_KINDS)]
         kind: String,
-        /// The email's language
-        #[arg(long, value_parser = ["en", "de"])]
+        /// The email's language, e.g. de
+        #[arg(long)]
         language: String,
         /// Replaces the subject
         #[arg(long, value_name = "TEXT")]
@@ -95,7 +95,7 @@ pub struct Sample {
     #[arg(long, default_value = "confirmed", value_parser = EMAIL_KINDS)]
     kind: String,
     /// Defaults to the storefront's default language
-    #[arg(long, value_parser = ["en", "de"])]
+    #[arg(long)]
     language: Option<String>,
 }
 

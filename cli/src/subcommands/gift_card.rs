@@ -102,7 +102,7 @@ pub struct GiftEmail {
     /// Text with which the email begins
     #[arg(long, value_name = "TEXT", requires = "email")]
     message: Option<String>,
-    /// Language of the email: en or de (default: the storefront's first language)
+    /// Language of the email, e.g. de (default: the storefront's first language)
     #[arg(long, requires = "email")]
     language: Option<String>,
 }

@@ -90,6 +90,12 @@ pub struct Set {
     /// Whether images of another shape are cropped (fill) or shown whole (fit)
     #[arg(long, value_name = "MODE")]
     image_fit: Option<String>,
+    /// Whether the checkout and the confirmation show the EU's notice on the legal guarantee
+    #[arg(long, value_name = "SWITCH", value_parser = ["on", "off"])]
+    guarantee_notice: Option<String>,
+    /// The European Commission's image of that notice in a language, e.g. fr=notice.png. Repeat for each
+    #[arg(long, value_name = "LANGUAGE=FILE", value_parser = input::pair)]
+    guarantee_image: Vec<(String, String)>,
     /// JSON file with the menus `main` and `footer`
     #[arg(long, value_name = "FILE")]
     menus: Option<PathBuf>,
@@ -159,6 +165,13 @@ impl Set {
         patch.set(&["order_emails"], items(self.order_emails));
         patch.set(&["image_ratio"], self.image_ratio);
         patch.set(&["image_fit"], self.image_fit);
+        patch.set(&["guarantee_notice"], self.guarantee_notice);
+        for (language, image) in self.guarantee_image {
+            patch.set(
+                &["guarantee_images", &language],
+                Some(image_url(context, Path::new(""), &image).await?),
+            );
+        }
         patch.set(&["menus"], self.menus.as_deref().map(input::json).transpose()?);
         if let Some(file) = self.home {
             patch.set(&["home"], Some(sections(context, &file).await?));
@@ -211,6 +224,8 @@ fn tables(view: &StorefrontView) -> Vec<Table> {
         ("email", Cell::maybe(identity.email.as_ref())),
         ("phone", Cell::maybe(identity.phone.as_ref())),
         ("VAT ID", Cell::maybe(identity.vat_id.as_ref())),
+        ("guarantee notice", Cell::word(&view.guarantee_notice)),
+        ("guarantee images", list(view.guarantee_images.keys().cloned().collect())),
         ("order emails", list(view.order_emails.clone())),
         ("home sections", Cell::of(view.home.len())),
         ("main menu", menu(&view.menus.main)),

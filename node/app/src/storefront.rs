@@ -35,6 +35,9 @@ pub async fn update_storefront(
                       configuration of every node to use the built-in one";
         return Err(Problem::at(Code::InvalidValue, "/access", detail));
     }
+    if command.settings.languages != current.settings.languages {
+        crate::languages::check_offered(call, &command.settings.languages).await?;
+    }
     confirm_urls(call, storefront_images(&command.settings)).await?;
     command.if_revision = Some(expected.revision(current.revision));
     // The log keeps the fingerprint. Without a key in it, passwords could be tried against it.

@@ -1,8 +1,11 @@
-//! The storefront's settings, pages, redirects and themes.
+//! The storefront's settings, pages, redirects, themes and languages.
 
 use shop::catalog::Slug;
 use shop::storefront::PageContent;
 use shop::user::Scope::{CatalogRead, CatalogWrite, SettingsWrite, ThemesWrite};
+use shopnode_api_types::language::{
+    LanguageFileInput, LanguageSummary, LanguageTextsInput, LanguageView, MAX_REQUEST_BYTES,
+};
 use shopnode_api_types::storefront::{
     ContentPageSummary, ContentPageView, ContentQuery, PublicStorefrontView, RedirectChanges, RedirectView,
     RedirectsPatch, RedirectsQuery, StorefrontView,
@@ -57,6 +60,29 @@ operations! { "storefront":
     PatchStorefront: PATCH "/admin/v1/storefront", Policy::only(SettingsWrite).conditional(),
         (Patch<StorefrontView> = "The fields to update; null resets a field")
         -> 200 "The updated settings": StorefrontView;
+
+    /// Lists the languages that the storefront can offer: the built-in ones and your own.
+    ListLanguages: GET "/admin/v1/languages", Policy::only(SettingsWrite),
+        () -> 200 "All languages": List<LanguageSummary>;
+
+    /// Returns the texts of a language.
+    GetLanguage: GET "/admin/v1/languages/{tag}", Policy::only(SettingsWrite),
+        (Id<String> = "A language tag, such as `fr`") -> 200 "The language": LanguageView;
+
+    /// Adds a language from a file, or replaces your own texts in one.
+    ///
+    /// Shoppers see a new language once it is among the storefront's `languages`. Issued invoices do not change.
+    PutLanguage: PUT "/admin/v1/languages/{tag}", Policy::only(SettingsWrite).reads(Media::Json, Some(MAX_REQUEST_BYTES)),
+        (Id<String> = "A language tag, such as `sv`", Json<LanguageFileInput>) -> 200 "The language": LanguageView;
+
+    /// Corrects single texts of a language.
+    PatchLanguage: PATCH "/admin/v1/languages/{tag}", Policy::only(SettingsWrite).reads(Media::Json, Some(MAX_REQUEST_BYTES)),
+        (Id<String> = "A language tag, such as `fr`", Json<LanguageTextsInput> as MERGE_PATCH)
+        -> 200 "The language": LanguageView;
+
+    /// Deletes your own texts in a language. One that is not built in is removed, unless the storefront offers it.
+    DeleteLanguage: DELETE "/admin/v1/languages/{tag}", Policy::only(SettingsWrite),
+        (Id<String> = "A language tag, such as `sv`") -> 204 "The texts were deleted";
 }
 
 operations! { "store":

@@ -81,8 +81,8 @@ impl GiftEmailInput {
         let mut checks = Checks::new();
         let to = read_email(&mut checks, "/email/to", self.to.reveal());
         let message = read_text(&mut checks, "/email/message", self.message.as_ref());
-        if self.language.as_deref().is_some_and(|tag| !matches!(tag, "en" | "de")) {
-            checks.fail("/email/language", "expected en or de");
+        if let Some(tag) = &self.language {
+            checks.language("/email/language", tag);
         }
         checks.finish().map(|()| (to, message))
     }

@@ -16,7 +16,6 @@ use crate::catalog::colour;
 use crate::user::{read_address, read_email, read_phone};
 use crate::{Checks, from_value, item, member, merge_patch};
 
-const LANGUAGES: [&str; 2] = ["en", "de"];
 const SCHEMES: [&str; 3] = ["https://", "mailto:", "tel:"];
 const PASSWORD_CHARS: RangeInclusive<usize> = 8..=128;
 const MAX_TEXT_BYTES: usize = 2_000;
@@ -60,7 +59,14 @@ pub fn storefront_images(settings: &StorefrontSettings) -> Vec<(String, &str)> {
     let brand = [("/identity/logo".to_owned(), logo), ("/identity/icon".to_owned(), icon)];
     let sections =
         settings.home.iter().enumerate().map(|(at, section)| (format!("/home/{at}/image"), &section.image));
-    brand.into_iter().chain(sections).filter_map(|(at, url)| Some((at, url.as_deref()?))).collect()
+    let notices =
+        settings.guarantee_images.iter().map(|(tag, url)| (member("/guarantee_images", tag), url.as_str()));
+    brand
+        .into_iter()
+        .chain(sections)
+        .filter_map(|(at, url)| Some((at, url.as_deref()?)))
+        .chain(notices)
+        .collect()
 }
 
 fn read_settings(checks: &mut Checks, settings: &mut StorefrontSettings) {
@@ -80,14 +86,16 @@ fn read_settings(checks: &mut Checks, settings: &mut StorefrontSettings) {
     settings.currencies.retain(|currency| currencies.insert(currency.to_string()));
     for (language, texts) in &settings.translations {
         let at = member("/translations", language);
-        if !LANGUAGES.contains(&language.as_str()) {
-            checks.fail(at.clone(), refused(language, "expected en or de"));
-        }
+        checks.language(&at, language);
         checks.length(&at, texts.len(), 0..=500, "texts");
         for (original, text) in texts.iter().take(500) {
             checks.prose(&at, original, MAX_TEXT_BYTES);
             checks.prose(&member(&at, original), text, MAX_TEXT_BYTES);
         }
+    }
+    checks.length("/guarantee_images", settings.guarantee_images.len(), 0..=30, "images");
+    for language in settings.guarantee_images.keys() {
+        checks.language(&member("/guarantee_images", language), language);
     }
     for (at, url) in storefront_images(settings) {
         if !matches!(image_in(url), Some(Ok(_))) {
@@ -97,9 +105,9 @@ fn read_settings(checks: &mut Checks, settings: &mut StorefrontSettings) {
 }
 
 fn read_language(checks: &mut Checks, pointer: &str, language: &mut String) {
-    *language = language.trim().to_ascii_lowercase();
-    if !LANGUAGES.contains(&language.as_str()) {
-        checks.fail(pointer, refused(language, "expected en or de"));
+    match shop::storefront::language_tag(language.trim()) {
+        Some(tag) => *language = tag,
+        None => checks.fail(pointer, refused(language, "expected a language tag, like de or fr-CA")),
     }
 }
 

@@ -102,7 +102,7 @@ fn settings_are_normalised() {
 #[test]
 fn wrong_settings_are_named() {
     let wrong = patched(json!({
-        "password": "short", "languages": ["fr"], "order_emails": ["nobody"], "home": [{"kind": "text"}],
+        "password": "short", "languages": ["french"], "order_emails": ["nobody"], "home": [{"kind": "text"}],
         "identity": {"accent": "#12345;", "logo": "https://example.com/logo.png"},
     }));
     let expected =

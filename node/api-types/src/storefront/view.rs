@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use shop::money::Currency;
 use shop::storefront::{
-    Access, Identity, ImageFit, ImageRatio, Menus, Section, Storefront, StorefrontSettings,
+    Access, GuaranteeNotice, Identity, ImageFit, ImageRatio, Menus, Section, Storefront, StorefrontSettings,
     WithdrawalFunction,
 };
 use shop::time::Timestamp;
@@ -40,6 +40,11 @@ pub struct StorefrontView {
     /// and by the original text.
     pub translations: BTreeMap<String, BTreeMap<String, String>>,
     pub withdrawal_function: WithdrawalFunction,
+    #[serde(default)]
+    pub guarantee_notice: GuaranteeNotice,
+    /// The URLs of uploaded images of the guarantee notice, keyed by language. Each takes the place of the built-in layout.
+    #[serde(default)]
+    pub guarantee_images: BTreeMap<String, String>,
     /// Null until the settings are changed for the first time.
     #[schema(read_only)]
     pub updated_at: Option<Timestamp>,
@@ -62,6 +67,8 @@ impl From<Storefront> for StorefrontView {
             order_emails,
             translations,
             withdrawal_function,
+            guarantee_notice,
+            guarantee_images,
         } = settings;
         Self {
             access,
@@ -78,6 +85,8 @@ impl From<Storefront> for StorefrontView {
             order_emails,
             translations,
             withdrawal_function,
+            guarantee_notice,
+            guarantee_images,
             updated_at: (revision > 0).then_some(updated_at),
             revision,
         }
@@ -100,6 +109,11 @@ pub struct PublicStorefrontView {
     /// Translations of these texts, keyed by language and by the original text.
     pub translations: BTreeMap<String, BTreeMap<String, String>>,
     pub withdrawal_function: WithdrawalFunction,
+    #[serde(default)]
+    pub guarantee_notice: GuaranteeNotice,
+    /// The URLs of uploaded images of the guarantee notice, keyed by language. Each takes the place of the built-in layout.
+    #[serde(default)]
+    pub guarantee_images: BTreeMap<String, String>,
 }
 
 impl PublicStorefrontView {
@@ -113,6 +127,8 @@ impl PublicStorefrontView {
             menus,
             translations,
             withdrawal_function,
+            guarantee_notice,
+            guarantee_images,
             ..
         } = settings;
         Self {
@@ -125,6 +141,8 @@ impl PublicStorefrontView {
             menus,
             translations,
             withdrawal_function,
+            guarantee_notice,
+            guarantee_images,
         }
     }
 }

@@ -2,12 +2,14 @@
 
 use crate::adapter::Api;
 
+mod languages;
 mod pages;
 mod redirects;
 mod settings;
 
 pub fn routes(api: &mut Api) {
     settings::routes(api);
+    languages::routes(api);
     pages::routes(api);
     redirects::routes(api);
 }

@@ -1,5 +1,6 @@
-//! What the storefront shows besides products: pages, menus, the theme, translations and redirects.
+//! What the storefront shows besides products: pages, menus, the theme, languages, translations and redirects.
 
+mod languages;
 mod menus;
 mod pages;
 mod positions;
@@ -10,6 +11,7 @@ mod translations;
 use serde_json::Value;
 use shop::storefront::{Storefront, storefront};
 use shopnode_api_types::catalog::MAX_IMAGE_BYTES;
+use shopnode_api_types::language::MAX_REQUEST_BYTES;
 use shopnode_app::storefront::update_storefront;
 use shopnode_gateway::{Call, Media, Problem, Routes};
 use shopnode_operations::{self as op, Operation};
@@ -18,6 +20,7 @@ use crate::kit::{ConsoleRoutes, Form, done};
 
 pub fn routes(routes: Routes) -> Routes {
     let with_images = op::PatchStorefront.rights().reads(Media::Any, Some(2 * MAX_IMAGE_BYTES));
+    let with_file = op::PutLanguage.rights().reads(Media::Any, Some(MAX_REQUEST_BYTES));
     routes
         .get("/console/pages", pages::list, op::ListPages)
         // `new` is a valid slug, and `-` is none.
@@ -32,6 +35,14 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/console/theme", theme::save, with_images)
         .get("/console/theme/{number}/preview", theme::preview, op::PreviewTheme)
         .post("/console/theme/{number}/publish", theme::publish, op::PublishTheme)
+        .get("/console/languages", languages::list, op::ListLanguages)
+        .post("/console/languages", languages::choose, op::PatchStorefront)
+        .post("/console/languages/-/new", languages::add, with_file)
+        .get("/console/languages/{tag}", languages::show, op::GetLanguage)
+        .post("/console/languages/{tag}", languages::save, op::PatchLanguage)
+        .get("/console/languages/{tag}/download", languages::download, op::GetLanguage.rights().download())
+        .post("/console/languages/{tag}/upload", languages::upload, with_file)
+        .post("/console/languages/{tag}/delete", languages::delete, op::DeleteLanguage)
         .get("/console/translations", translations::show, op::GetStorefront)
         .post("/console/translations", translations::save, op::PatchStorefront)
         .get("/console/redirects", redirects::list, op::ListRedirects)

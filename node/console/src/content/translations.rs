@@ -1,4 +1,4 @@
-//! Translates the texts of the settings into the storefront's second language.
+//! Translates the texts of the settings into the storefront's further languages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +16,12 @@ use crate::kit::{Form, Page, Screen};
 /// A text may have line breaks, which browsers change in the name of a field.
 fn field(original: &str) -> String {
     Sha256::digest(original).iter().take(12).fold("t".to_owned(), |name, byte| format!("{name}{byte:02x}"))
+}
+
+/// Returns the language that the page edits: the one in the query, or else the second.
+fn language<'a>(page: &Page, settings: &'a StorefrontSettings) -> Option<&'a String> {
+    let further = settings.languages.get(1..)?;
+    further.iter().find(|tag| Some(tag.as_str()) == page.parameter("language")).or(further.first())
 }
 
 /// Returns the texts that can be translated, each with where it appears.
@@ -43,7 +49,7 @@ fn originals(page: &Page, settings: &StorefrontSettings) -> Result<Vec<(&'static
     let discounts = rules.automatic.iter().filter_map(|promotion| promotion.title.as_ref());
     let discounts = discounts.filter(|_| page.may(Scope::CatalogWrite));
     all.extend(shipping.chain(payment).chain(discounts).map(|text| ("checkout", text)));
-    let translated = settings.languages.get(1).and_then(|language| settings.translations.get(language));
+    let translated = language(page, settings).and_then(|language| settings.translations.get(language));
     all.extend(translated.into_iter().flat_map(BTreeMap::keys).map(|text| ("other", text)));
     let mut seen = BTreeSet::new();
     Ok(all
@@ -55,7 +61,7 @@ fn originals(page: &Page, settings: &StorefrontSettings) -> Result<Vec<(&'static
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
     let storefront = read_storefront(&page.call).await?;
-    let language = storefront.settings.languages.get(1);
+    let language = language(&page, &storefront.settings);
     let translated = language.and_then(|language| storefront.settings.translations.get(language));
     let record: BTreeMap<_, _> =
         translated.into_iter().flatten().map(|(text, other)| (field(text), other)).collect();
@@ -70,7 +76,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
 pub async fn save(page: Page, form: Form) -> Response {
     let saved = async {
         let settings = read_storefront(&form.call).await?.settings;
-        let language = settings.languages.get(1).map_or("", String::as_str);
+        let language = language(&page, &settings).map_or("", String::as_str);
         let changes: BTreeMap<_, _> =
             form.changes()?.into_iter().map(|change| (change.name, change.after)).collect();
         let changed =
@@ -82,7 +88,7 @@ pub async fn save(page: Page, form: Form) -> Response {
         let at_field = |problem: Problem, text: &String| {
             problem.renamed(&member(&at, text), &format!("/{}", field(text)))
         };
-        saved.map_err(|problem| texts.keys().fold(problem, at_field))
+        Ok(format!("{}&language={language}", saved.map_err(|problem| texts.keys().fold(problem, at_field))?))
     };
     form.submit(saved, show(page.clone())).await
 }

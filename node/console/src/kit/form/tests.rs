@@ -11,7 +11,7 @@ fn locale(language: Language) -> Locale {
 
 /// Shows the fields of a record, and sends them with what was typed.
 fn sent(record: &Value, fields: &[(&str, Kind, Option<&str>)]) -> Typed {
-    let locale = locale(Language::German);
+    let locale = locale(Language::GERMAN);
     let seen = |(name, kind, _): &(&str, Kind, _)| {
         Seen((*name).to_owned(), *kind, kind.write(document::get(record, name), &locale))
     };
@@ -93,11 +93,11 @@ fn empty_fields_do_not_change_a_list() {
 fn an_amount_is_never_misread() {
     let read = |text, language| Kind::Minor(shop::Currency::EUR).read(text, &locale(language)).ok();
     assert_eq!(
-        (read("12,5", Language::English), read("12.50", Language::German)),
+        (read("12,5", Language::ENGLISH), read("12.50", Language::GERMAN)),
         (Some(json!(1_250)), Some(json!(1_250)))
     );
     assert_eq!(
-        (read("1,234", Language::English), read("1,234", Language::German)),
+        (read("1,234", Language::ENGLISH), read("1,234", Language::GERMAN)),
         (Some(json!(123_400)), None)
     );
 }

@@ -1,0 +1,151 @@
+//! Languages that the merchant adds or corrects. `tests/counterparts/languages_check.py` looks for texts that bypass them.
+
+use std::sync::atomic::Ordering;
+
+use serde_json::{Value, json};
+use shopnode_gateway::testing::TestResponse;
+
+use super::{Shop, has};
+
+const SWEDISH: &str =
+    "[language]\nname = 'Svenska'\n[product]\nadd = 'Lägg i varukorgen'\n[invoice]\ninvoice = 'Faktura'";
+
+impl Shop {
+    async fn offer(&self, languages: &[&str]) {
+        self.admin("PATCH /admin/v1/storefront", json!({"languages": languages})).await;
+    }
+
+    async fn attempt(&self, line: &str, body: Value) -> TestResponse {
+        let condition =
+            if line.ends_with("/storefront") { "if-match: *" } else { "accept: application/json" };
+        self.harness.admin(line, &[condition], &body.to_string()).await
+    }
+
+    async fn delete_language(&self, tag: &str) -> TestResponse {
+        self.harness.admin(&format!("DELETE /admin/v1/languages/{tag}"), &[], "").await
+    }
+}
+
+#[tokio::test]
+async fn a_file_adds_a_language_and_a_correction_reaches_cached_pages() {
+    let shop = Shop::open().await;
+    let mut browser = shop.browser();
+    let refused = shop.attempt("PATCH /admin/v1/storefront", json!({"languages": ["en", "sv"]})).await;
+    has(&refused.text, &["/languages/1", "add the file"]);
+    let added = shop.admin("PUT /admin/v1/languages/SV", json!({"file": SWEDISH})).await;
+    assert!(added["tag"] == "sv" && added["missing"].as_array().unwrap().contains(&json!("cart.title")));
+    assert_eq!(browser.get("/sv").await.status, 404);
+
+    shop.offer(&["en", "sv", "fr_ca"]).await;
+    let page = browser.get("/sv/products/tea").await;
+    has(
+        &page.text,
+        &["<html lang=\"sv\"", "Lägg i varukorgen", ">Svenska</a>", "href=\"/fr-ca/products/tea\""],
+    );
+    let policies = page.headers.get_all("content-security-policy");
+    assert!(policies.iter().any(|policy| policy.to_str().unwrap().contains(" *:*/sv/ *:*/fr-ca/")));
+    has(&browser.page("/fr-ca/products/tea").await, &["8,00\u{a0}€"]);
+
+    shop.admin("PATCH /admin/v1/languages/sv", json!({"texts": {"product.add": "Köp <nu>"}})).await;
+    has(&browser.page("/sv/products/tea").await, &["Köp &lt;nu&gt;"]);
+    shop.admin("PATCH /admin/v1/languages/sv", json!({"texts": {"product.add": null}})).await;
+    has(&browser.page("/sv/products/tea").await, &["Add to cart"]);
+
+    assert_eq!(shop.delete_language("sv").await.status, 409);
+    shop.offer(&["en"]).await;
+    assert_eq!(shop.delete_language("sv").await.status, 204);
+    assert_eq!(browser.get("/sv/products/tea?a=b").await.header("location"), "/products/tea?a=b");
+}
+
+#[tokio::test]
+async fn a_path_that_only_looks_like_a_language_keeps_its_redirect() {
+    let shop = Shop::open().await;
+    let redirects = json!({"/faq": "/search", "/fr/products/the": "/products/tea"});
+    shop.admin("PATCH /admin/v1/redirects", redirects).await;
+    let mut browser = shop.browser();
+    assert_eq!(browser.get("/faq").await.header("location"), "/search");
+    assert_eq!(browser.get("/fr/products/the").await.header("location"), "/products/tea");
+    for path in ["/de/admin/v1/orders", "/de/console", "/de/de", "/DE"] {
+        assert_eq!(browser.get(path).await.status, 404, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn a_wrong_file_changes_nothing_and_an_unchanged_one_stores_nothing() {
+    let shop = Shop::open().await;
+    let english = shop.harness.admin("GET /admin/v1/languages/en", &[], "").await.expect(200)["file"].clone();
+    for (file, cause) in [
+        (json!("[cart]\ntitle = Korg"), "line 2"),
+        (json!(format!("{SWEDISH}\n[order]\npay = 'Betala'")), "order.pay: the text must contain {amount}"),
+        (english.clone(), "needs its own name"),
+    ] {
+        let refused = shop.attempt("PUT /admin/v1/languages/sv", json!({"file": file})).await;
+        assert_eq!(refused.status, 422);
+        has(&refused.text, &[cause]);
+    }
+    shop.harness.admin("GET /admin/v1/languages/sv", &[], "").await.expect(404);
+
+    let half = english.as_str().unwrap().replace("name = \"English\"", "name = \"Svenska\"");
+    let half = shop.admin("PUT /admin/v1/languages/sv", json!({"file": half})).await;
+    assert!(half["missing"].as_array().unwrap().contains(&json!("cart.empty")), "{}", half["missing"]);
+    let french = shop.harness.admin("GET /admin/v1/languages/fr", &[], "").await.expect(200)["file"].clone();
+    assert_eq!(shop.admin("PUT /admin/v1/languages/fr", json!({"file": french})).await["texts"], json!({}));
+}
+
+#[tokio::test]
+async fn other_languages_than_english_and_german_wait_for_the_upgrade() {
+    let shop = Shop::open().await;
+    shop.harness.core.active_version.store(9, Ordering::Relaxed);
+    has(
+        &shop.attempt("PATCH /admin/v1/storefront", json!({"languages": ["fr"]})).await.text,
+        &["level_too_low"],
+    );
+    shop.offer(&["de", "en"]).await;
+}
+
+#[tokio::test]
+async fn an_issued_invoice_keeps_its_bytes_when_its_texts_change() {
+    let shop = Shop::open().await;
+    shop.admin(
+        "PATCH /admin/v1/invoice-settings",
+        json!({"issue_on": "payment", "tax_number": "30/123/45678"}),
+    )
+    .await;
+    let issue = async || {
+        let address = json!({"name": "Ada", "line1": "Weg 3", "postal_code": "10115", "city": "Berlin", "country": "DE"});
+        let order = json!({
+            "currency": "EUR", "email": "ada@example.com", "lines": [{"sku": "TEA", "quantity": 1}], "details": {"language": "sv-SE"},
+            "shipping_address": address, "shipping_method": "post", "payment": {"provider": "manual", "method": "transfer"},
+        });
+        let order = shop.admin("POST /store/v1/orders", order).await;
+        let issued = shop
+            .admin(&format!("POST /admin/v1/orders/{}/invoices", order["id"].as_str().unwrap()), json!({}))
+            .await;
+        format!("GET /admin/v1/invoices/{}/pdf", issued["data"][0]["id"].as_str().unwrap())
+    };
+    let pdf = async |download: &str| shop.harness.admin(download, &[], "").await.bytes;
+    let mut issued = Vec::new();
+    for (change, title) in [
+        (None, "Invoice INV"),
+        (Some(("PUT", json!({"file": SWEDISH}))), "Faktura INV"),
+        (Some(("PATCH", json!({"texts": {"invoice.invoice": "Nota", "format.decimal": ","}}))), "Nota INV"),
+    ] {
+        if let Some((method, body)) = change {
+            shop.admin(&format!("{method} /admin/v1/languages/sv"), body).await;
+            shop.offer(&["en", "sv"]).await;
+        }
+        let download = issue().await;
+        let bytes = pdf(&download).await;
+        assert!(String::from_utf8_lossy(&bytes).contains(title), "{title}");
+        issued.push((download, bytes));
+    }
+    shop.offer(&["en"]).await;
+    assert_eq!(shop.delete_language("sv").await.status, 204);
+    // Other texts take the place of those in memory, so these are read from the state again.
+    for letter in 'a'..='z' {
+        shopnode_languages::Texts::built_in(format!("q{letter}").parse().unwrap());
+    }
+    for (download, bytes) in issued {
+        assert!(pdf(&download).await == bytes, "{download}");
+    }
+}
