@@ -4,7 +4,7 @@ use http::header::{HeaderMap, HeaderName, USER_AGENT};
 use shop::Code;
 use shopnode_auth::{AccountMail, Message};
 use shopnode_base::secrets::SealError;
-use shopnode_gateway::{Call, Problem, language_at};
+use shopnode_gateway::{Call, Problem};
 
 /// The maximum number of characters of `User-Agent` that a session stores.
 const USER_AGENT_CHARS: usize = 200;
@@ -28,7 +28,7 @@ pub(crate) fn derived_secret(call: &Call, fingerprint: [u8; 32]) -> Result<[u8; 
 /// # Errors
 /// When it cannot be sealed.
 pub(crate) fn sealed_email(call: &Call, to: &str, message: Message) -> Result<Vec<u8>, Problem> {
-    let language = language_at(&call.path, &call.headers);
+    let language = call.texts().language;
     let mail = AccountMail { to: to.to_owned(), language, message };
     call.app.keys.account_mails.seal(&mail).map_err(encryption_failed)
 }

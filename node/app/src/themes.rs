@@ -17,7 +17,7 @@ use shop::version::STOREFRONT_SINCE;
 use shopnode_api_types::member;
 use shopnode_api_types::theme::{FileContent, ThemeFilesView, ThemeInput, ThemePreview, ThemeView};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, unexpected};
-use shopnode_theme::files::{BUILT_IN, EXAMPLES, Kind};
+use shopnode_theme::files::{BUILT_IN, EXAMPLES, Kind, starter};
 use shopnode_theme::{Theme, Themes};
 use storage::View;
 
@@ -48,7 +48,8 @@ pub async fn files(call: &Call, number: u32) -> Result<ReadResult<ThemeFilesView
             files.iter().map(|(path, bytes)| ((*path).to_owned(), FileContent(bytes.to_vec()))).collect()
         };
         if number == 0 {
-            return Ok(ThemeFilesView { number, files: contents(BUILT_IN), examples: contents(EXAMPLES) });
+            let files = starter().into_iter().map(|(path, bytes)| (path, FileContent(bytes))).collect();
+            return Ok(ThemeFilesView { number, files, examples: contents(EXAMPLES) });
         }
         let own = Themes::files(view, number)?.ok_or_else(|| not_found(number))?;
         let files = own.into_iter().map(|(path, bytes)| (path, FileContent(bytes))).collect();
@@ -68,7 +69,8 @@ pub async fn push(
 ) -> Result<(CommandResult, ThemeView), Problem> {
     check_version(call)?;
     let mut own: BTreeMap<_, _> = input.files.into_iter().map(|(path, content)| (path, content.0)).collect();
-    own.retain(|path, bytes| built_in(path) != Some(bytes.as_slice()));
+    let starter = starter();
+    own.retain(|path, bytes| starter.get(path) != Some(bytes));
     let hashes: Hashes = own.iter().map(|(path, bytes)| (path.clone(), hash(bytes))).collect();
     let (scopes, files) = (call.principal.scopes(), hashes.clone());
     let stored = call.read(move |view| {

@@ -54,25 +54,22 @@ pub enum Message {
 }
 
 impl AccountMail {
-    /// Returns the mail with the code of a card that a line has bought, or `None` if the order is erased. `languages` are
-    /// the storefront's. `to` overrides the line's address.
+    /// Returns the mail with the code of a card that a line has bought, or `None` if the order is erased. `to` overrides the
+    /// line's address, and `balance` is written in `language`.
     pub fn of_bought_card(
         (order, line): (&Order, u8),
         to: Option<&str>,
-        languages: &[String],
+        language: Language,
         code: &str,
-        balance: impl FnOnce(Language) -> String,
+        balance: String,
     ) -> Option<Self> {
         let buyer = order.personal.as_ref()?.reveal();
         let to = to.or(order.gift_card_address(line))?.to_owned();
-        let language = Language::accepted(
-            buyer.details.language.as_ref().or(languages.first()).map_or("", String::as_str),
-        );
         let Recipient { name, message, .. } = order.recipient(line).cloned().unwrap_or_default();
         let address = buyer.billing_address.as_ref().or(buyer.shipping_address.as_ref());
         let message = Message::GiftCard {
             code: code.to_owned(),
-            balance: balance(language),
+            balance,
             last_day: None,
             message,
             recipient: name,
@@ -144,7 +141,7 @@ mod tests {
     fn the_sealed_form_stays_readable() {
         let (keys, seal) = keys();
         let check = |message: Message, text: &str| {
-            let mail = AccountMail { to: "ada@example.com".into(), language: Language::German, message };
+            let mail = AccountMail { to: "ada@example.com".into(), language: Language::GERMAN, message };
             let sealed = keys.seal(&mail).unwrap();
             let expected = format!(r#"{{"to":"ada@example.com","language":"de","message":{text}}}"#);
             assert_eq!(std::str::from_utf8(&seal.open(PLACE, &sealed).unwrap()), Ok(expected.as_str()));

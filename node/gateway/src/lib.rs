@@ -30,7 +30,7 @@ pub use handler::erased::{Methods, get, post};
 pub use handler::problem::{OwnErrorBody, PROBLEM_JSON, Problem};
 pub use handler::query::{PathId, PathIds, Query, form_pairs, parse_id};
 pub use handler::range::wanted_bytes;
-pub use handler::reader::{Reader, is_page, language, language_at};
+pub use handler::reader::{Reader, Wishes, is_page};
 pub use handler::response::{CommandResult, INDEX, ReadResult, Tagged, json, unexpected};
 pub use handler::stream::{BodyWriter, File, download, streamed};
 pub use pipeline::Pipeline;

@@ -17,13 +17,20 @@ pub const FORMS: [&str; 8] =
 const TRACKING: [&str; 9] =
     ["utm_", "gclid", "gbraid", "wbraid", "gad_", "srsltid", "fbclid", "msclkid", "mc_"];
 
-/// Splits a path such as `/de/cart` into its language and the rest.
+/// Splits a path such as `/de/cart` into what can be a language, and the rest. [`is_prefix`] says whether it is one.
 pub fn split_language(path: &str) -> (Option<Language>, &str) {
-    let split = |language: Language| match path.strip_prefix('/')?.strip_prefix(language.tag())? {
-        "" => Some((Some(language), "/")),
-        rest => rest.starts_with('/').then_some((Some(language), rest)),
-    };
-    Language::ALL.into_iter().find_map(split).unwrap_or((None, path))
+    let first = path.get(1..).unwrap_or_default().split('/').next().unwrap_or_default();
+    let is_lower_case = !first.contains(|letter: char| letter == '_' || letter.is_ascii_uppercase());
+    match first.parse().ok().filter(|_| is_lower_case) {
+        Some(language) if path.len() == 1 + first.len() => (Some(language), "/"),
+        Some(language) => (Some(language), &path[1 + first.len()..]),
+        None => (None, path),
+    }
+}
+
+/// Returns whether the storefront has its pages below this language. `/en` and `/de` at least lead to them.
+pub fn is_prefix(language: Language, offered: &[Language]) -> bool {
+    offered.contains(&language) || Language::CONSOLE.contains(&language)
 }
 
 pub(crate) fn is_form(path: &str) -> bool {
@@ -83,7 +90,9 @@ mod tests {
 
     #[test]
     fn forms_are_known_in_every_language() {
-        assert!(["/cart/add", "/de/checkout", "/en/orders/x/y/pay"].into_iter().all(is_form));
+        assert!(
+            ["/cart/add", "/de/checkout", "/fr-ca/checkout", "/en/orders/x/y/pay"].into_iter().all(is_form)
+        );
         assert!(!["/carts", "/device", "/store/v1/orders/x", "/account/orders"].into_iter().any(is_form));
     }
 }

@@ -1,7 +1,7 @@
 //! Pages for people: the storefront, signing in, the customer's account, consent, and errors. The server renders them, and they work
 //! without JavaScript.
 //!
-//! - `templates/` has the HTML, and `messages/` the texts of each language. `render.rs` joins them.
+//! - `templates/` has the HTML, and `messages/` the texts for staff. `render.rs` joins them with those of a language.
 //! - `storefront/` has the shop itself. Its templates are the theme's.
 //! - `login.rs` and `outside.rs` sign customers in, and `account/` has the pages of their account.
 //! - `console/` has the pages for staff: signing in, a member's own account, and the console.

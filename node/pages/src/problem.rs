@@ -70,14 +70,7 @@ fn problem_page(
     // The state may be what fails.
     let shop = shop_name(app).unwrap_or_else(|_| "Shop".to_owned());
     let content = ErrorPage { problem: Explained::of(problem.code()), request, back };
-    let frame = account_frame(app, &reader.target, reader.language).ok().flatten();
-    rendered(
-        problem.status(),
-        "error.html",
-        reader.language,
-        &shop,
-        frame.as_ref(),
-        &with_banner(app, content),
-    )
-    .ok()
+    let texts = reader.wishes.texts(app);
+    let frame = account_frame(app, &reader.target, &texts).ok().flatten();
+    rendered(problem.status(), "error.html", &texts, &shop, frame.as_ref(), &with_banner(app, content)).ok()
 }

@@ -1,9 +1,9 @@
 //! Renders templates. All of them are compiled into the binary, so a page needs no file.
 //!
 //! A template sees the members of its content, and besides them:
-//! - `t`: the texts of the reader's language, by section and name, as `{{ t.error.title }}`. The filter `with` fills
+//! - `t`: the section `customer` of the reader's language, and the texts for staff in `messages/`, by section and name, as `{{ t.error.title }}`. The filter `with` fills
 //!   in values: `{{ t.code.sent|with(email=email) }}`.
-//! - `lang`: the tag of that language. The filters `date`, `figure` and `money` write a value in it: `{{ total|money(lang) }}`.
+//! - `lang`: the tag of that language. The filters `date` and `money` write a value in it.
 //! - `shop`: the shop's name.
 //! - `frame`: the header and footer of the storefront, if the shop has one. `base.html` shows them.
 //! - `assets`: the path of each file in `assets/`, as `{{ assets.style }}`.
@@ -11,14 +11,14 @@
 //! Every value is escaped. A name that a template uses and nothing defines is an error, so that a test which renders the
 //! template finds it.
 
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
-use minijinja::value::{Kwargs, Serde, Value};
-use minijinja::{Environment, Error, State, UndefinedBehavior, context};
+use minijinja::value::{Kwargs, Object, Serde, Value};
+use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, context};
 use serde::Serialize;
 use shop::Money;
-use shopnode_base::language::Language;
-use shopnode_theme::format;
+use shopnode_languages::{Derived, Language, Texts, file};
+use shopnode_theme::{format, text_value};
 
 use super::assets;
 use crate::storefront::AccountFrame;
@@ -29,21 +29,22 @@ const FUEL: u64 = 200_000;
 /// The name and the source of each file in `templates/`, listed by `build.rs`.
 const TEMPLATES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/templates.rs"));
 
-const MESSAGES: [(Language, &str); 2] = [
-    (Language::English, include_str!("messages/en.toml")),
-    (Language::German, include_str!("messages/de.toml")),
-];
+/// In English and in German.
+const STAFF_TEXTS: [&str; 2] = [include_str!("messages/en.toml"), include_str!("messages/de.toml")];
 
 static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     let mut environment = Environment::new();
     environment.set_undefined_behavior(UndefinedBehavior::Strict);
     environment.set_fuel(Some(FUEL));
     environment.add_filter("with", with);
-    environment.add_filter("date", |state: &State, time: &str, lang: &str| {
+    environment.add_filter("date", |state: &State, time: &str| {
         let zone = state.lookup("time_zone");
-        format::local_date(time, zone.as_ref().and_then(Value::as_str), Language::accepted(lang))
+        formats(state)
+            .map(|formats| format::local_date(time, zone.as_ref().and_then(Value::as_str), &formats.0))
     });
-    environment.add_filter("money", money);
+    environment.add_filter("money", |state: &State, money: Serde<Money>| {
+        formats(state).map(|formats| formats.0.money(money.0))
+    });
     for (name, source) in TEMPLATES {
         if let Err(error) = environment.add_template(name, source) {
             tracing::error!(name, %error, "a template is invalid");
@@ -52,16 +53,30 @@ static ENVIRONMENT: LazyLock<Environment<'static>> = LazyLock::new(|| {
     environment
 });
 
-static TEXTS: LazyLock<Vec<(Language, Value)>> = LazyLock::new(|| {
-    let read = |(language, text): (Language, &str)| {
-        let texts = toml::from_str::<toml::Table>(text).unwrap_or_else(|error| {
-            tracing::error!(%error, "the message file of a language is invalid");
-            toml::Table::new()
-        });
-        (language, Value::from(Serde(texts)))
-    };
-    MESSAGES.into_iter().map(read).collect()
-});
+static VALUES: LazyLock<Derived<Value>> = LazyLock::new(Derived::default);
+
+/// The language of a page, for filters.
+#[derive(Debug)]
+struct Formats(Arc<Texts>);
+
+impl Object for Formats {}
+
+fn formats(state: &State) -> Result<Arc<Formats>, Error> {
+    let found = state.lookup("_formats").and_then(|formats| formats.downcast_object());
+    found.ok_or_else(|| Error::new(ErrorKind::InvalidOperation, "the page has no language"))
+}
+
+/// Returns the value `t`.
+fn text_values(texts: &Texts) -> Value {
+    let own =
+        texts.all().filter_map(|(key, text)| Some((key.strip_prefix("customer.")?.to_owned(), &*text.text)));
+    let (mut all, is_german) = (file::table(own), texts.language.primary() == Language::GERMAN);
+    match toml::from_str(STAFF_TEXTS[usize::from(is_german)]) {
+        Ok(staff) => file::merge(&mut all, staff),
+        Err(error) => tracing::error!(%error, "the texts for staff are invalid"),
+    }
+    text_value(all.into())
+}
 
 /// Renders a template.
 ///
@@ -69,16 +84,16 @@ static TEXTS: LazyLock<Vec<(Language, Value)>> = LazyLock::new(|| {
 /// When the template is unknown or uses a name that nothing defines: a fault of this program.
 pub fn render(
     template: &str,
-    language: Language,
+    texts: &Arc<Texts>,
     shop: &str,
     frame: Option<&AccountFrame>,
     content: &impl Serialize,
 ) -> Result<String, Error> {
-    let texts = TEXTS.iter().find(|(known, _)| *known == language).map(|(_, texts)| texts.clone());
     let common = context! {
         frame => Value::from(Serde(frame)),
-        t => texts.unwrap_or_default(),
-        lang => language.tag(),
+        t => VALUES.get(texts, || text_values(texts)),
+        lang => texts.language.tag(),
+        _formats => Value::from_object(Formats(texts.clone())),
         shop => shop,
         assets => assets::paths(),
     };
@@ -96,19 +111,14 @@ fn with(text: &str, values: Kwargs) -> Result<String, Error> {
     Ok(filled)
 }
 
-/// Writes an amount of money as the storefront does.
-fn money(money: Serde<Money>, lang: &str) -> String {
-    format::money(*money, Language::accepted(lang))
-}
-
 #[cfg(test)]
 mod tests {
     use std::collections::{BTreeMap, BTreeSet};
 
     use serde_json::{Value, json};
-    use shopnode_base::language::Language;
+    use shopnode_languages::{Language, Texts, built_in};
 
-    use super::{ENVIRONMENT, MESSAGES, TEMPLATES, render};
+    use super::{ENVIRONMENT, STAFF_TEXTS, TEMPLATES, render};
 
     /// Returns the names of all texts, as `error.back`.
     fn names(texts: &toml::Table, section: &str) -> BTreeSet<String> {
@@ -120,15 +130,12 @@ mod tests {
     }
 
     #[test]
-    fn every_template_is_valid_and_every_language_has_every_text() {
+    fn every_template_is_valid_and_staff_have_every_text_in_both_languages() {
         for (name, _) in TEMPLATES {
             ENVIRONMENT.get_template(name).unwrap();
         }
-        let [(_, english), others @ ..] = MESSAGES;
-        for (language, texts) in others {
-            let [texts, english] = [texts, english].map(|text| names(&toml::from_str(text).unwrap(), ""));
-            assert_eq!(texts, english, "{language:?}");
-        }
+        let [english, german] = STAFF_TEXTS.map(|text| names(&toml::from_str(text).unwrap(), ""));
+        assert_eq!(english, german);
     }
 
     /// Returns the examples of each template's content. `node/tests/router/pages.rs` renders the content that handlers make.
@@ -140,9 +147,9 @@ mod tests {
     fn every_page_is_whole_in_every_language() {
         let examples = examples();
         for (template, _) in TEMPLATES.iter().filter(|(name, _)| !["base.html", "form.html"].contains(name)) {
-            for (language, _) in MESSAGES {
+            for (language, _) in built_in::languages() {
                 for content in &examples[*template] {
-                    let page = render(template, language, "Tea", None, content)
+                    let page = render(template, &Texts::built_in(language), "Tea", None, content)
                         .unwrap_or_else(|error| panic!("{template} {language:?} {content}: {error:#}"));
                     let count = |text: &str| page.matches(text).count();
                     assert_eq!((count("<h1>"), count("</html>")), (1, 1), "{template}: {page}");
@@ -158,14 +165,15 @@ mod tests {
     #[test]
     fn values_are_escaped() {
         let content = json!({"email": "<b>a&b", "pages": []});
-        let page = render("account.html", Language::English, "Tea & <Co>", None, &content).unwrap();
+        let page = render("account.html", &Texts::built_in(Language::ENGLISH), "Tea & <Co>", None, &content)
+            .unwrap();
         assert!(page.contains("&lt;b&gt;a&amp;b") && page.contains("Tea &amp; &lt;Co&gt;"), "{page}");
         assert!(!page.contains("<b>") && !page.contains("<Co>"), "{page}");
     }
 
     #[test]
     fn a_missing_value_is_an_error() {
-        assert!(render("error.html", Language::German, "Tea", None, &json!({})).is_err());
+        assert!(render("error.html", &Texts::built_in(Language::GERMAN), "Tea", None, &json!({})).is_err());
     }
 
     #[test]
@@ -173,10 +181,11 @@ mod tests {
         let examples = examples();
         let orders = &examples["account/orders.html"][2];
         let check = |language, expect: [&str; 2]| {
-            let page = render("account/orders.html", language, "Tea", None, orders).unwrap();
+            let page =
+                render("account/orders.html", &Texts::built_in(language), "Tea", None, orders).unwrap();
             assert!(expect.iter().all(|text| page.contains(text)), "{expect:?}: {page}");
         };
-        check(Language::English, ["31 January 2026", "€19.98"]);
-        check(Language::German, ["31.01.2026", "19,98\u{a0}€"]);
+        check(Language::ENGLISH, ["31 January 2026", "€19.98"]);
+        check(Language::GERMAN, ["31.01.2026", "19,98\u{a0}€"]);
     }
 }

@@ -1,5 +1,7 @@
 //! HTML responses.
 
+use std::sync::Arc;
+
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER};
@@ -8,8 +10,8 @@ use percent_encoding::{CONTROLS, utf8_percent_encode};
 use serde::Serialize;
 use shop::Code;
 use shop::settings::settings;
-use shopnode_base::language::Language;
-use shopnode_gateway::{App, Call, OwnErrorBody, Problem, language_at};
+use shopnode_gateway::{App, Call, OwnErrorBody, Problem};
+use shopnode_languages::Texts;
 
 use super::render::render;
 use crate::storefront::AccountFrame;
@@ -39,9 +41,19 @@ pub fn page(
     template: &str,
     content: &impl Serialize,
 ) -> Result<Response, Problem> {
-    let (shop, language) = (shop_name(&call.app)?, language_at(&call.path, &call.headers));
-    let frame = account_frame(&call.app, &call.path, language)?;
-    rendered(status, template, language, &shop, frame.as_ref(), &with_banner(&call.app, content))
+    page_in(call, &call.texts(), status, template, content)
+}
+
+/// As [`page`], with these texts.
+pub fn page_in(
+    call: &Call,
+    texts: &Arc<Texts>,
+    status: StatusCode,
+    template: &str,
+    content: &impl Serialize,
+) -> Result<Response, Problem> {
+    let (shop, frame) = (shop_name(&call.app)?, account_frame(&call.app, &call.path, texts)?);
+    rendered(status, template, texts, &shop, frame.as_ref(), &with_banner(&call.app, content))
 }
 
 /// Adds what `base.html` needs to mark the pages of a rehearsal, and the zone in which the filter `date` counts days.
@@ -90,12 +102,12 @@ pub fn shop_name(app: &App) -> Result<String, Problem> {
 pub fn rendered(
     status: StatusCode,
     template: &str,
-    language: Language,
+    texts: &Arc<Texts>,
     shop: &str,
     frame: Option<&AccountFrame>,
     content: &impl Serialize,
 ) -> Result<Response, Problem> {
-    let text = render(template, language, shop, frame, content).map_err(|error| {
+    let text = render(template, texts, shop, frame, content).map_err(|error| {
         tracing::error!(template, %error, "a page cannot be rendered");
         Problem::new(Code::Internal, "the page cannot be rendered")
     })?;
@@ -106,8 +118,8 @@ pub fn rendered(
 ///
 /// # Errors
 /// When the state cannot be read.
-pub fn account_frame(app: &App, path: &str, language: Language) -> Result<Option<AccountFrame>, Problem> {
-    if path.starts_with("/console") { Ok(None) } else { AccountFrame::read(app, language) }
+pub fn account_frame(app: &App, path: &str, texts: &Arc<Texts>) -> Result<Option<AccountFrame>, Problem> {
+    if path.starts_with("/console") { Ok(None) } else { AccountFrame::read(app, texts) }
 }
 
 /// Responds with a page that no cache may keep.

@@ -134,7 +134,7 @@ async fn known_and_unknown_addresses_get_the_same_answer() {
     for email in ["ada@example.com", "new@example.com"] {
         let answer = ask(&harness, &["accept-language: de"], email).await;
         let mail = newest(&harness);
-        assert!(mail.to == email && mail.language == Language::German);
+        assert!(mail.to == email && mail.language == Language::GERMAN);
         let lengths = answer.json()["device_token"].as_str().unwrap().len();
         answers.push((answer.status, lengths, answer.json()["expires_in"].clone(), answer.headers.len()));
     }

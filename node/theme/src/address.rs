@@ -8,9 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use shop::user::Address;
-use shopnode_base::language::Language;
-
-use crate::countries::country_name;
+use shopnode_languages::Texts;
 
 static FORMATS: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| {
     include_str!("countries/addresses.txt").lines().filter_map(|line| line.split_once('|')).collect()
@@ -55,7 +53,7 @@ impl AddressFormat {
 }
 
 /// Returns the lines of an address as they stand on an envelope.
-pub fn lines(address: &Address, language: Language) -> Vec<String> {
+pub fn lines(address: &Address, texts: &Texts) -> Vec<String> {
     let format = AddressFormat::of(&address.country);
     let (city, region, code) =
         (Some(address.city.as_str()), address.region.as_deref(), address.postal_code.as_deref());
@@ -69,7 +67,7 @@ pub fn lines(address: &Address, language: Language) -> Vec<String> {
         address.line2.as_deref(),
         address.district.as_deref(),
         Some(&place),
-        Some(country_name(language, &address.country)),
+        Some(texts.country(&address.country)),
     ];
     lines.into_iter().flatten().filter(|line| !line.is_empty()).map(str::to_owned).collect()
 }

@@ -1,5 +1,7 @@
 //! The files that a theme may have.
 
+use std::collections::BTreeMap;
+
 use crate::ThemeError;
 
 /// The path and content of each file of the built-in theme.
@@ -29,6 +31,12 @@ const MEDIA_TYPES: [(&str, &str); 11] = [
     ("avif", "image/avif"),
     ("gif", "image/gif"),
 ];
+
+/// Returns the files from which a developer starts: the built-in theme, and its English and German texts.
+pub fn starter() -> BTreeMap<String, Vec<u8>> {
+    let files = BUILT_IN.iter().map(|(path, bytes)| ((*path).to_owned(), bytes.to_vec()));
+    files.chain(crate::texts::starter_files()).collect()
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {

@@ -9,14 +9,15 @@ use shop::catalog::{Category, Slug, Translation, categories, image_size};
 use shop::ids::OrderId;
 use shop::settings::Settings;
 use shop::storefront::{
-    Access, Font, ImageFit, ImageRatio, MenuItem, POLICIES, Pages, StorefrontSettings, WithdrawalFunction,
+    Access, Font, GuaranteeNotice, ImageFit, ImageRatio, MenuItem, POLICIES, Pages, StorefrontSettings,
+    WithdrawalFunction,
 };
 use shopnode_api_types::catalog::image_srcset;
-use shopnode_base::language::Language;
+use shopnode_languages::{Language, Texts};
 use storage::{Fault, Read, ReadBytes};
 
 use crate::format::encoded;
-use crate::{Accent, Prepared, Theme, address};
+use crate::{Accent, Prepared, address};
 
 /// The most collections in a menu that the merchant has not written, and the most links below each.
 const MENU_COLLECTIONS: usize = 6;
@@ -42,7 +43,13 @@ pub struct Frame {
     pub has_accounts: bool,
     /// Whether every footer must link to `/withdrawal`.
     pub has_withdrawal: bool,
+    /// Whether the checkout must show `parts/guarantee.html`.
+    pub has_guarantee_notice: bool,
+    /// The official image of that notice in this language, if the merchant has uploaded it.
+    pub guarantee_image: Option<Image>,
     pub language: Language,
+    #[serde(skip)]
+    pub texts: Arc<Texts>,
     /// What the paths of this language start with: nothing, or such as `/de`.
     pub root: String,
     /// The shop's languages, the default first.
@@ -73,7 +80,7 @@ pub struct Frame {
     pub phone: Option<String>,
     pub vat_id: Option<String>,
     #[serde(skip)]
-    texts: BTreeMap<String, String>,
+    translations: BTreeMap<String, String>,
     #[serde(skip)]
     pub(crate) prepared: PreparedFrame,
 }
@@ -127,11 +134,11 @@ impl Frame {
         locale: Locale,
         base: &str,
     ) -> Result<Frame, Fault> {
-        let mut languages: Vec<_> = storefront.languages.iter().map(|tag| Language::accepted(tag)).collect();
-        languages.extend(languages.is_empty().then(Language::default));
+        let languages = shopnode_languages::offered(storefront);
         let further = storefront.currencies.iter().copied().filter(|currency| *currency != settings.currency);
         let currencies: Vec<_> = [settings.currency].into_iter().chain(further).collect();
-        let language = locale.language.filter(|wanted| languages.contains(wanted)).unwrap_or(languages[0]);
+        let language = locale.language.and_then(|wanted| wanted.among(&languages)).unwrap_or(languages[0]);
+        let texts = Texts::read(read, language)?;
         let identity = &storefront.identity;
         let colour = identity.accent.as_deref().and_then(Accent::parse).unwrap_or_default();
         let mut frame = Frame {
@@ -141,6 +148,10 @@ impl Frame {
             has_storefront: storefront.access != Access::Off,
             has_accounts: false,
             has_withdrawal: storefront.withdrawal_function == WithdrawalFunction::On,
+            has_guarantee_notice: storefront.guarantee_notice == GuaranteeNotice::On,
+            guarantee_image: (language.pick(&storefront.guarantee_images))
+                .map(|url| Image::read(read, url, texts.get("guarantee", "title")))
+                .transpose()?,
             language,
             root: String::new(),
             languages,
@@ -169,12 +180,13 @@ impl Frame {
             address: identity
                 .address
                 .as_ref()
-                .map(|seller| address::lines(seller, language))
+                .map(|seller| address::lines(seller, &texts))
                 .unwrap_or_default(),
             email: identity.email.clone(),
             phone: identity.phone.clone(),
             vat_id: identity.vat_id.clone(),
-            texts: storefront.translations.get(language.tag()).cloned().unwrap_or_default(),
+            translations: language.pick(&storefront.translations).cloned().unwrap_or_default(),
+            texts,
             prepared: PreparedFrame(None),
         };
         frame.root = frame.root_of(language);
@@ -207,21 +219,23 @@ impl Frame {
 
     /// Returns what the paths of a language start with.
     pub fn root_of(&self, language: Language) -> String {
-        if self.languages.first() == Some(&language) { String::new() } else { format!("/{}", language.tag()) }
+        match self.languages.first() == Some(&language) {
+            true => String::new(),
+            false => format!("/{language}").to_ascii_lowercase(),
+        }
     }
 
     /// Translates a text of the settings, or the title of a shipping or payment method.
     pub fn translate(&self, text: &str) -> String {
-        self.texts.get(text).map_or(text, String::as_str).to_owned()
+        self.translations.get(text).map_or(text, String::as_str).to_owned()
     }
 
-    /// Returns the translation of a product, category or page into this language, such as `de` or else `de-AT`.
+    /// Returns the translation of a product, category or page into this language.
     pub fn translation<'a>(
         &self,
         translations: &'a BTreeMap<String, Translation>,
     ) -> Option<&'a Translation> {
-        let is_meant = |tag: &str| tag.split('-').next() == Some(self.language.tag());
-        translations.iter().find_map(|(tag, translation)| is_meant(tag).then_some(translation))
+        self.language.pick(translations)
     }
 
     /// Returns the path of a product, collection or page, such as `/de/products/tea`.
@@ -283,7 +297,7 @@ impl Frame {
         let rest = below(None).skip(MENU_COLLECTIONS).take(MENU_LINKS);
         let links = Vec::from_iter(rest.map(|(slug, category)| self.collection_link(slug, category)));
         if !links.is_empty() || page.next.is_some() {
-            let title = Theme::built_in().text(self.language, "home", "all_collections").unwrap_or_default();
+            let title = self.texts.get("home", "all_collections").to_owned();
             menu.push(MenuLink { title, url: Some(self.link("/collections")), links });
         }
         Ok(menu)

@@ -3,16 +3,16 @@
 //! A template sees:
 //! - `shop`: the [`Frame`], which is the same on every page of one language and currency.
 //! - `page`: the content of this page or email. `examples/` has some for each template.
-//! - `t`: the texts of the language, from `locales/`.
+//! - `t`: the texts of the language, with those in the theme's `locales/`.
 //! - `assets`: the path under which the files in `assets/` are served.
 
 mod accent;
 pub mod address;
-pub mod countries;
 mod error;
 pub mod files;
 pub mod format;
 mod frame;
+pub mod guarantee;
 mod guards;
 mod once;
 mod payment_due;
@@ -20,6 +20,7 @@ mod plain_text;
 mod sandbox;
 #[cfg(test)]
 mod tests;
+mod texts;
 mod theme;
 mod themes;
 
@@ -29,5 +30,6 @@ pub use frame::{Frame, Image, Locale, MenuLink};
 pub use once::Prepared;
 pub use payment_due::PaymentDue;
 pub use plain_text::plain_lines;
+pub use texts::text_value;
 pub use theme::Theme;
 pub use themes::Themes;

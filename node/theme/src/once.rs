@@ -101,6 +101,7 @@ fn keep(html: Value, mark: u64, value: &Value, key: Option<Value>) -> Value {
 mod tests {
     use minijinja::context;
     use serde_json::json;
+    use shopnode_languages::{Language, Texts};
 
     use super::Prepared;
     use crate::sandbox::{Source, compile, render};
@@ -113,7 +114,13 @@ mod tests {
             let source = Source { text: text.to_owned(), is_built_in };
             let environment = compile([("a.html".to_owned(), source)].into()).unwrap();
             let rendered = [("a", 1), ("b", 2), ("a", 3)].map(|(key, count): (&str, u32)| {
-                render(&environment, "a.html", context! { item => item.clone(), key, count }).unwrap()
+                render(
+                    &environment,
+                    "a.html",
+                    &Texts::built_in(Language::ENGLISH),
+                    context! { item => item.clone(), key, count },
+                )
+                .unwrap()
             });
             assert_eq!(rendered, ["<&amp;1>", "<&amp;2>", last]);
         }

@@ -3,9 +3,10 @@
 //! MiniJinja counts steps, and 64 bytes of text as one step. Templates get only filters that cannot make much more than they
 //! are given, or that count what they make. [`guards`] covers what MiniJinja does not count.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use minijinja::syntax::SyntaxConfig;
@@ -14,7 +15,7 @@ use minijinja::{
     AutoEscape, Environment, Error, ErrorKind, Output, State, UndefinedBehavior, filters, functions, tests,
 };
 use shop::Money;
-use shopnode_base::language::Language;
+use shopnode_languages::Texts;
 
 use crate::{ThemeError, format, guards, once};
 
@@ -32,6 +33,8 @@ const MAX_DEPTH: usize = 80;
 thread_local! {
     /// The bytes that the current rendering has made.
     static MADE: Cell<usize> = const { Cell::new(0) };
+    /// The language of the current rendering.
+    static TEXTS: RefCell<Option<Arc<Texts>>> = const { RefCell::new(None) };
     static STARTED: Cell<Instant> = Cell::new(Instant::now());
 }
 
@@ -70,12 +73,15 @@ pub(crate) fn compile(templates: BTreeMap<String, Source>) -> Result<Environment
 pub(crate) fn render(
     environment: &Environment<'_>,
     template: &str,
+    texts: &Arc<Texts>,
     values: Value,
 ) -> Result<String, ThemeError> {
     MADE.set(0);
+    TEXTS.set(Some(texts.clone()));
     STARTED.set(Instant::now());
     // MiniJinja panics on some extreme numbers, such as the step of a range.
     let rendered = catch_unwind(AssertUnwindSafe(|| environment.get_template(template)?.render(values)));
+    TEXTS.set(None);
     let rendered = rendered
         .map_err(|_| ThemeError::new(template, None, "the template cannot be rendered: check its numbers"))?;
     rendered.map_err(|error| ThemeError::of(template, &error))
@@ -107,19 +113,28 @@ fn environment() -> Environment<'static> {
     environment.add_filter("with", with);
     environment.add_filter("json", json);
     environment.add_filter("options", options);
-    environment
-        .add_filter("money", |state: &State, money: Serde<Money>| format::money(money.0, language(state)));
+    environment.add_filter("plural", plural);
+    environment.add_filter("money", |money: Serde<Money>| in_language(|texts| texts.money(money.0)));
     environment.add_filter("decimal", |money: Serde<Money>| format::decimal(money.0));
     environment.add_filter("date", |state: &State, time: &str| {
         let zone = state.lookup("shop").and_then(|shop| shop.get_attr("time_zone").ok());
-        format::local_date(time, zone.as_ref().and_then(Value::as_str), language(state))
+        in_language(|texts| format::local_date(time, zone.as_ref().and_then(Value::as_str), texts))
     });
     environment
 }
 
-fn language(state: &State) -> Language {
-    let tag = state.lookup("shop").and_then(|shop| shop.get_attr("language").ok());
-    tag.as_ref().and_then(Value::as_str).map(Language::accepted).unwrap_or_default()
+fn in_language<T: Default>(write: impl FnOnce(&Texts) -> T) -> T {
+    TEXTS.with_borrow(|texts| texts.as_deref().map(write).unwrap_or_default())
+}
+
+/// Returns the text of a section for the plural form of a number, with `{count}` filled in. The form that the CLDR calls
+/// `other` is also found as `count`.
+fn plural(section: &Value, count: u64) -> Result<String, Error> {
+    let names = [in_language(|texts| texts.plural(count)), "other", "count"];
+    let found =
+        names.into_iter().find_map(|name| section.get_attr(name).ok().filter(|text| !text.is_undefined()));
+    let text = scalar(&found.unwrap_or(Value::UNDEFINED))?;
+    made(shopnode_languages::fill(&text, &[("count", &count.to_string())]))
 }
 
 fn count(bytes: usize) -> Result<(), Error> {

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use shop::settings::settings;
 use shop::storefront::StorefrontSettings;
 use shop::testing::Harness;
-use shopnode_base::language::Language::{English, German};
+use shopnode_languages::{Language, Texts};
 
 use crate::files::{BUILT_IN, Kind};
 use crate::{Frame, Locale, Theme, ThemeError};
@@ -67,7 +67,8 @@ fn a_mistake_is_reported_with_its_file_and_line() {
         render(&[(PAGE, "{% include 'parts/test.html' %}"), (PART, "\n\n{{ no }}")], &json!({})).unwrap_err();
     assert!(error.to_string().starts_with("parts/test.html:3: "), "{error}");
     assert_eq!(compile(&[("locales/en.toml", "a = 'b'\nc = ")]).unwrap_err().line, Some(2));
-    for path in ["../pages/a.html", "/pages/a.html", "console/a.html", "assets/a.html", "locales/fr.toml"] {
+    for path in ["../pages/a.html", "/pages/a.html", "console/a.html", "assets/a.html", "locales/french.toml"]
+    {
         assert_eq!(compile(&[(path, "")]).unwrap_err().file, path);
     }
 }
@@ -272,8 +273,24 @@ fn texts_are_merged_by_language() {
     ])
     .unwrap();
     assert_eq!(theme.render(PAGE, &frame(), &json!({})).unwrap(), "Kept New");
-    let texts = [English, German].map(|language| theme.text(language, "test", "changed").unwrap());
+    let texts =
+        Language::CONSOLE.map(|language| theme.text(&Texts::built_in(language), "test", "changed").unwrap());
     assert_eq!(texts, ["New", "Neu"]);
+}
+
+#[test]
+fn a_theme_replaces_built_in_texts_and_the_merchant_replaces_those_of_the_theme() {
+    let own = "[cart]\ntitle = 'Sac'\nremove = 'Ôter'";
+    let theme =
+        compile(&[("locales/fr.toml", own), ("locales/en.toml", "[cart]\nupdate = 'Go'\nnew = 'New'")])
+            .unwrap();
+    let mut harness = Harness::new();
+    harness.active_version = shop::VERSIONS.most;
+    let texts = [("cart.title".to_owned(), Some("Cabas".to_owned()))].into();
+    harness.ok(shop::storefront::SetTexts { language: "fr".into(), replace: false, texts });
+    let texts = Texts::read(&harness.view(), "fr-CA".parse().unwrap()).unwrap();
+    let found = ["title", "remove", "update", "new"].map(|name| theme.text(&texts, "cart", name).unwrap());
+    assert_eq!(found, ["Cabas", "Ôter", texts.get("cart", "update"), "New"]);
 }
 
 #[test]

@@ -8,10 +8,11 @@ use minijinja::value::{Serde, Value};
 use minijinja::{Environment, context};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
-use shopnode_base::language::Language;
+use shopnode_languages::{Language, Texts};
 
 use crate::files::{BUILT_IN, EXAMPLES, Kind, MAX_FILE_BYTES, MAX_FILES, MAX_THEME_BYTES};
 use crate::sandbox::Source;
+use crate::texts::Locales;
 use crate::{Accent, Frame, Prepared, ThemeError, sandbox};
 
 /// The style sheet of every page. It is served with the accent colour and with [`CUSTOM_STYLES`] appended.
@@ -19,7 +20,6 @@ const STYLES: &str = "assets/shop.css";
 const CUSTOM_STYLES: &str = "assets/custom.css";
 /// The parsers of templates and of TOML are recursive, and their own limits allow more than a usual stack holds.
 const COMPILER_STACK_BYTES: usize = 128 << 20;
-const MAX_TEXT_DEPTH: usize = 8;
 
 static BUILT_IN_THEME: LazyLock<Arc<Theme>> = LazyLock::new(|| {
     Arc::new(Theme::compile(0, BTreeMap::new()).unwrap_or_else(|error| {
@@ -27,7 +27,7 @@ static BUILT_IN_THEME: LazyLock<Arc<Theme>> = LazyLock::new(|| {
         Theme {
             number: 0,
             environment: Environment::empty(),
-            texts: Vec::new(),
+            locales: Locales::default(),
             assets: BTreeMap::new(),
             version: String::new(),
         }
@@ -39,7 +39,7 @@ pub struct Theme {
     /// 0 for the built-in theme.
     pub number: u32,
     environment: Environment<'static>,
-    texts: Vec<(Language, Value)>,
+    locales: Locales,
     /// The media type and content of each asset, by path.
     assets: BTreeMap<String, (&'static str, Cow<'static, [u8]>)>,
     /// A hash of the assets. It is part of their URLs, so browsers can keep them.
@@ -67,7 +67,7 @@ impl Theme {
     fn compile_here(number: u32, own: BTreeMap<String, Vec<u8>>) -> Result<Theme, ThemeError> {
         let built_in = BUILT_IN.iter().map(|(path, bytes)| ((*path).to_owned(), Cow::Borrowed(*bytes)));
         let (mut templates, mut assets) = (BTreeMap::new(), BTreeMap::new());
-        let mut texts = Language::ALL.map(|language| (language, toml::Table::new()));
+        let mut locales = Locales::default();
         for (path, bytes) in built_in.chain(own.into_iter().map(|(path, bytes)| (path, Cow::Owned(bytes)))) {
             match Kind::of(&path)? {
                 Kind::Template => {
@@ -75,7 +75,7 @@ impl Theme {
                     templates
                         .insert(path.clone(), Source { text: text(&path, &bytes)?.to_owned(), is_built_in });
                 }
-                Kind::Texts => add_texts(&mut texts, &path, text(&path, &bytes)?)?,
+                Kind::Texts => locales.add(&path, text(&path, &bytes)?)?,
                 Kind::Asset(media) => _ = assets.insert(path, (media, bytes)),
             }
         }
@@ -87,16 +87,13 @@ impl Theme {
         Ok(Theme {
             number,
             environment: sandbox::compile(templates)?,
-            texts: texts
-                .into_iter()
-                .map(|(language, texts)| (language, text_value(toml::Value::Table(texts))))
-                .collect(),
+            locales,
             assets,
             version: hash.finalize().iter().take(6).map(|byte| format!("{byte:02x}")).collect(),
         })
     }
 
-    /// Renders every template with each of its examples, in every language.
+    /// Renders every template with each of its examples, in English and in German.
     ///
     /// # Errors
     /// The first template that fails.
@@ -116,9 +113,10 @@ impl Theme {
         for (template, _) in BUILT_IN {
             for page in read(&format!("{template}.json"))? {
                 for (shop, prepared) in &shops {
-                    let language = Language::accepted(shop["language"].as_str().unwrap_or_default());
-                    let values = self.values(language, Accent::default(), prepared, &page);
-                    rendered(template, sandbox::render(&self.environment, template, values)?);
+                    let language = shop["language"].as_str().and_then(Language::closest);
+                    let texts = Texts::built_in(language.unwrap_or_default());
+                    let values = self.values(&texts, Accent::default(), prepared, &page);
+                    rendered(template, sandbox::render(&self.environment, template, &texts, values)?);
                 }
             }
         }
@@ -148,12 +146,13 @@ impl Theme {
         page: &impl Serialize,
     ) -> Result<String, ThemeError> {
         let shop = frame.prepared.0.clone().unwrap_or_else(|| Prepared::of(frame));
-        sandbox::render(&self.environment, template, self.values(frame.language, frame.colour, &shop, page))
+        let values = self.values(&frame.texts, frame.colour, &shop, page);
+        sandbox::render(&self.environment, template, &frame.texts, values)
     }
 
-    /// Returns a text of `locales/` by its section and name.
-    pub fn text(&self, language: Language, section: &str, name: &str) -> Option<String> {
-        let text = self.texts(language).get_attr(section).ok()?.get_attr(name).ok()?;
+    /// Returns a text of `t` by its section and name.
+    pub fn text(&self, texts: &Arc<Texts>, section: &str, name: &str) -> Option<String> {
+        let text = self.locales.value(texts).get_attr(section).ok()?.get_attr(name).ok()?;
         text.as_str().map(str::to_owned)
     }
 
@@ -169,17 +168,9 @@ impl Theme {
         Some((media, bytes))
     }
 
-    fn texts(&self, language: Language) -> Value {
-        self.texts
-            .iter()
-            .find(|(known, _)| *known == language)
-            .map(|(_, texts)| texts.clone())
-            .unwrap_or_default()
-    }
-
-    fn values(&self, language: Language, accent: Accent, shop: &Prepared, page: &impl Serialize) -> Value {
+    fn values(&self, texts: &Arc<Texts>, accent: Accent, shop: &Prepared, page: &impl Serialize) -> Value {
         let assets = format!("/assets/theme/{}-{}-{}", self.number, self.version, &accent.to_string()[1..]);
-        context! { shop => Value::from(Serde(shop)), page => Value::from(Serde(page)), t => self.texts(language), assets }
+        context! { shop => Value::from(Serde(shop)), page => Value::from(Serde(page)), t => self.locales.value(texts), assets }
     }
 }
 
@@ -214,62 +205,6 @@ fn text<'a>(path: &str, bytes: &'a [u8]) -> Result<&'a str, ThemeError> {
     Ok(text?.trim_start_matches('\u{feff}'))
 }
 
-fn line_at(bytes: &[u8], offset: usize) -> usize {
+pub(crate) fn line_at(bytes: &[u8], offset: usize) -> usize {
     1 + bytes.iter().take(offset).filter(|byte| **byte == b'\n').count()
-}
-
-/// Adds a file such as `locales/de.toml` or `locales/de.emails.toml` to the texts of its language.
-fn add_texts(texts: &mut [(Language, toml::Table)], path: &str, source: &str) -> Result<(), ThemeError> {
-    let is_meant = |language: Language| path.starts_with(&format!("locales/{}.", language.tag()));
-    let Some((_, known)) = texts.iter_mut().find(|(language, _)| is_meant(*language)) else {
-        return Err(ThemeError::new(
-            path,
-            None,
-            "the name of a file of texts must start with `en.` or `de.`",
-        ));
-    };
-    let added: toml::Table = toml::from_str(source).map_err(|error: toml::de::Error| {
-        ThemeError::new(
-            path,
-            error.span().map(|span| line_at(source.as_bytes(), span.start)),
-            error.message(),
-        )
-    })?;
-    if !added.values().all(|value| fits(value, MAX_TEXT_DEPTH)) {
-        return Err(ThemeError::new(
-            path,
-            None,
-            format!("tables can be nested at most {MAX_TEXT_DEPTH} deep"),
-        ));
-    }
-    merge(known, added);
-    Ok(())
-}
-
-/// Templates find a name faster among strings than among the values that `Serde` makes of keys.
-fn text_value(value: toml::Value) -> Value {
-    match value {
-        toml::Value::Table(table) => {
-            let named = table.into_iter().map(|(name, value)| (name, text_value(value)));
-            Value::from(named.collect::<BTreeMap<String, Value>>())
-        }
-        other => Value::from(Serde(other)),
-    }
-}
-
-fn fits(value: &toml::Value, depth: usize) -> bool {
-    match value {
-        toml::Value::Table(table) => depth > 0 && table.values().all(|value| fits(value, depth - 1)),
-        toml::Value::Array(items) => depth > 0 && items.iter().all(|value| fits(value, depth - 1)),
-        _ => true,
-    }
-}
-
-fn merge(known: &mut toml::Table, added: toml::Table) {
-    for (name, value) in added {
-        match (known.get_mut(&name), value) {
-            (Some(toml::Value::Table(known)), toml::Value::Table(added)) => merge(known, added),
-            (_, value) => _ = known.insert(name, value),
-        }
-    }
 }

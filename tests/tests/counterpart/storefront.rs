@@ -11,6 +11,13 @@ async fn shoppers_find_a_product_and_pay_for_it() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_shopper_meets_only_the_language_that_was_added() -> Result<()> {
+    let mut site = Site::start(&[]).await?;
+    let token = site.dev.file.admin_token.clone();
+    site.visit("languages_check.py", &[&token]).await
+}
+
+#[tokio::test]
 async fn checkers_find_no_fault_in_the_demo() -> Result<()> {
     visit("storefront_judges.py", Content::CopiedDemo, &[]).await
 }

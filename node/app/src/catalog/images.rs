@@ -104,5 +104,5 @@ pub(crate) fn image_not_found(at: usize) -> At {
 }
 
 fn missing_at(pointer: String) -> At {
-    At { pointer, code: Code::InvalidValue, detail: "image not found: upload it first".to_owned() }
+    At { pointer, code: Code::InvalidValue, detail: "image not found: upload it first".into() }
 }

@@ -9,7 +9,7 @@ use shop::invoice::{Invoice, Kind};
 use shop::user::Scope;
 use shopnode_api_types::Sort;
 use shopnode_api_types::invoice::InvoicesQuery;
-use shopnode_documents::{Error, file_name};
+use shopnode_documents::{Document, Error, file_name};
 use shopnode_gateway::{App, BodyWriter, Call, File, Problem, ReadResult};
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
@@ -37,6 +37,11 @@ pub(super) async fn render<T: Send + 'static>(
     done.await.map_err(not_rendered)
 }
 
+/// Adds the texts that a record names. They never change, so any later state has them.
+pub(super) fn document(app: &App, invoice: Invoice) -> Result<Document, Problem> {
+    Ok(app.read_now(|view| Ok(Document::read(view, invoice)?))?.value)
+}
+
 fn not_rendered(error: impl std::fmt::Display) -> Problem {
     tracing::error!(%error, "a document cannot be rendered");
     Problem::new(Code::Internal, "the document cannot be rendered")
@@ -48,8 +53,8 @@ fn not_rendered(error: impl std::fmt::Display) -> Problem {
 /// `overloaded`.
 pub async fn pdf_of(call: &Call, found: ReadResult<Invoice>) -> Result<File, Problem> {
     let ReadResult { value: invoice, index } = found;
-    let name = file_name(&invoice);
-    let bytes = render(call, move || shopnode_documents::pdf(&invoice)).await?.map_err(not_rendered)?;
+    let (name, document) = (file_name(&invoice), document(&call.app, invoice)?);
+    let bytes = render(call, move || shopnode_documents::pdf(&document)).await?.map_err(not_rendered)?;
     Ok(File { content_type: "application/pdf", name, bytes, index })
 }
 
@@ -78,7 +83,8 @@ pub async fn own_invoice_pdf(call: &Call, order: OrderId, id: InvoiceId) -> Resu
 pub async fn invoice_xml(call: &Call, id: InvoiceId) -> Result<File, Problem> {
     let ReadResult { value: invoice, index } = call.read_records(|view| get(view, id)).await?;
     let name = format!("{}.xml", file_name(&invoice).trim_end_matches(".pdf"));
-    match render(call, move || shopnode_documents::xml(&invoice)).await? {
+    let document = document(&call.app, invoice)?;
+    match render(call, move || shopnode_documents::xml(&document)).await? {
         Ok(xml) => Ok(File { content_type: "application/xml", name, bytes: xml.into_bytes(), index }),
         Err(error @ Error::NoXml(_)) => Err(Problem::new(Code::Conflict, error.to_string())),
         Err(error) => Err(not_rendered(error)),
@@ -132,24 +138,25 @@ fn write_archive(app: &App, ids: &[InvoiceId], out: BodyWriter) -> io::Result<()
     let (mut archive, mut names) = (ZipWriter::new_stream(out), BTreeSet::new());
     for id in ids {
         // The view ends before the document is rendered, because commits wait for it.
-        let found = app.read_now(|view| get(view, *id));
-        let invoice = found.map_err(|problem| io::Error::other(problem.code().as_str()))?.value;
+        let found = app.read_now(|view| Ok(Document::read(view, get(view, *id)?)?));
+        let document = found.map_err(|problem| io::Error::other(problem.code().as_str()))?.value;
+        let invoice = &document.invoice;
         let folder = match (invoice.is_test, invoice.kind) {
             (true, _) => "test",
             (false, Kind::Invoice) => "invoices",
             (false, Kind::CreditNote) => "credit-notes",
         };
-        let mut name = format!("{folder}/{}", file_name(&invoice));
+        let mut name = format!("{folder}/{}", file_name(invoice));
         // `A/1` and `A.1` have the same file name, and many file systems ignore case.
         if !names.insert(name.to_lowercase()) {
-            name = format!("{folder}/{id}-{}", file_name(&invoice));
+            name = format!("{folder}/{id}-{}", file_name(invoice));
         }
         let day = invoice.date;
         let time = DateTime::from_date_and_time(day.year, day.month, day.day, 12, 0, 0).unwrap_or_default();
         // Some readers cannot find the end of a streamed file unless it is deflated.
         let options = SimpleFileOptions::default().compression_method(CompressionMethod::Deflated);
         archive.start_file(name, options.last_modified_time(time))?;
-        archive.write_all(&shopnode_documents::pdf(&invoice).map_err(io::Error::other)?)?;
+        archive.write_all(&shopnode_documents::pdf(&document).map_err(io::Error::other)?)?;
     }
     archive.finish()?.into_inner().flush()
 }

@@ -4,7 +4,7 @@ use serde_json::Value;
 use shop::calendar::{Date, UtcOffsets};
 use shop::ids::OrderId;
 use shop::invoice::{
-    Buyer, Invoice, Kind, Line, LineKind, Rendering, Series, SetUtcOffsets, Tax, TaxGroup, invoicing,
+    Buyer, Invoice, Kind, Line, LineKind, Note, Rendering, Series, SetUtcOffsets, Tax, TaxGroup, invoicing,
     next_number, seller,
 };
 use shop::payment::Provider;
@@ -93,11 +93,11 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
     }));
     let group = TaxGroup { reason: rate.map(|_| TaxReason::Destination), net: NET, taxes };
     let prices_include_tax = table.as_ref().is_some_and(|table| table.prices_include_tax);
-    let is_german = language == "de";
+    let texts = shopnode_languages::texts_for(view, Some(&language))?;
     let line = Line {
         kind: LineKind::Item,
         sku: "EXAMPLE-1".parse().ok(),
-        title: if is_german { "Beispielprodukt" } else { "Example product" }.to_owned(),
+        title: texts.get("sample", "product").to_owned(),
         options: String::new(),
         quantity: 1,
         unit_price: Some(group.net + if prices_include_tax { group.tax() } else { 0 }),
@@ -108,13 +108,13 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
     };
     let address = Address {
         name: "Ada Lovelace".to_owned(),
-        line1: if is_german { "Beispielstraße 1" } else { "1 Example Street" }.to_owned(),
+        line1: texts.get("sample", "street").to_owned(),
         line2: None,
         phone: None,
         company: None,
         ..seller.address.clone()
     };
-    Ok(Invoice {
+    let mut invoice = Invoice {
         kind: Kind::Invoice,
         number: next_number(view, &Series::of(&own, Kind::Invoice, date, false))?,
         is_test: true,
@@ -125,6 +125,7 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
         ordered_on: date,
         supplied_on: Some(date),
         corrects: Vec::new(),
+        texts: shop::storefront::invoice_texts(view, &language)?,
         language,
         keep_until: Date { year: date.year + u16::from(own.retention_years), month: 12, day: 31 },
         destination: Some(address.country.clone()),
@@ -152,5 +153,9 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
         rendering: Rendering::Second,
         reason: None,
         warnings: Vec::new(),
-    })
+        notes: Vec::new(),
+    };
+    // The merchant should see all that a document can say.
+    invoice.add_national(true, || Ok::<_, Problem>(Note::Goods))?;
+    Ok(invoice)
 }

@@ -7,19 +7,17 @@ use shop::pricing::promotion::{PromotionResult, PromotionStatus};
 use shop::pricing::tax::{TaxLine, TaxReason, VatResult};
 use shop::pricing::{Breakdown, PricedLine};
 use shopnode_api_types::order::{ExplainedPart, PriceExplanation};
-use shopnode_base::language::Language;
-use shopnode_gateway::{Call, Problem, ReadResult, language_at};
-use shopnode_theme::countries::country_name;
-use shopnode_theme::format;
+use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_languages::{Language, Texts};
 
 use super::order_not_found;
 
 /// Formats the English or the German text.
 macro_rules! say {
     ($writer:expr, $english:literal, $german:literal) => {
-        match $writer.language {
-            Language::English => std::fmt::format(format_args!($english)),
-            Language::German => std::fmt::format(format_args!($german)),
+        match $writer.texts.language == Language::GERMAN {
+            false => std::fmt::format(format_args!($english)),
+            true => std::fmt::format(format_args!($german)),
         }
     };
 }
@@ -29,10 +27,10 @@ macro_rules! say {
 /// # Errors
 /// `not_found`, and as [`Call::read`].
 pub async fn explain_price(call: &Call, id: OrderId) -> Result<ReadResult<PriceExplanation>, Problem> {
-    let language = language_at(&call.path, &call.headers);
+    let texts = &Texts::built_in(call.staff_language());
     call.read_records(|view| {
         let (order, plain) = (queries::get(view, id)?.ok_or_else(order_not_found)?, Breakdown::default());
-        let writer = Writer { order: &order, pricing: order.pricing.as_deref().unwrap_or(&plain), language };
+        let writer = Writer { order: &order, pricing: order.pricing.as_deref().unwrap_or(&plain), texts };
         Ok(PriceExplanation {
             lines: (0..=u8::MAX)
                 .zip(&order.lines)
@@ -49,12 +47,12 @@ pub async fn explain_price(call: &Call, id: OrderId) -> Result<ReadResult<PriceE
 struct Writer<'a> {
     order: &'a Order,
     pricing: &'a Breakdown,
-    language: Language,
+    texts: &'a Texts,
 }
 
 impl Writer<'_> {
     fn money(&self, minor: i64) -> String {
-        format::money(Money::new(minor, self.order.currency), self.language)
+        self.texts.money(Money::new(minor, self.order.currency))
     }
 
     fn part(&self, title: String, amount: i64, sentences: Vec<String>) -> ExplainedPart {
@@ -222,7 +220,7 @@ impl Writer<'_> {
         let (name, percent) = (&tax.name, tax.percent.to_string());
         let with_comma = percent.replace('.', ",");
         let rate = say!(self, "{name} at {percent}%", "{name} zu {with_comma} %");
-        match (country_name(self.language, tax.area.country()), tax.area.region()) {
+        match (self.texts.country(tax.area.country()), tax.area.region()) {
             _ if tax.area.is_everywhere() => rate,
             (country, "") => format!("{rate} ({country})"),
             (country, region) => format!("{rate} ({region}, {country})"),

@@ -1,11 +1,17 @@
 //! Distinguishes browsers from API clients, so that an error is a page for the former and a problem for the latter.
 
-use axum::extract::Request;
-use http::header::{ACCEPT, ACCEPT_LANGUAGE, HeaderMap};
-use http::{Method, Uri};
-use shopnode_base::language::Language;
+use std::sync::Arc;
 
+use axum::extract::Request;
+use http::header::{ACCEPT, ACCEPT_LANGUAGE, HeaderMap, HeaderValue};
+use http::{Method, Uri};
+use shop::storefront::storefront;
+use shopnode_languages::{Language, Texts, choose, offered};
+use storage::View;
+
+use super::call::Call;
 use super::cookies::{LANGUAGE, cookie};
+use crate::state::app::App;
 use crate::visit::split_language;
 
 /// The paths that only programs use. Some of them accept `text/html` as well: it is the default of Java's HTTP client.
@@ -27,7 +33,7 @@ const PAGES: [&str; 2] = ["/oauth/authorize", "/oauth/logout"];
 /// A person who looks at a page in a browser.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reader {
-    pub language: Language,
+    pub wishes: Wishes,
     /// The path and query of the request.
     pub target: String,
     /// Whether the request changes nothing. The reader can come back to its address.
@@ -44,7 +50,7 @@ impl Reader {
         let path = uri.path();
         let accepted = headers.get(ACCEPT).and_then(|value| value.to_str().ok())?;
         (is_page(path) && accepted.contains("text/html")).then(|| Self {
-            language: language_at(path, headers),
+            wishes: Wishes::of(path, headers),
             target: uri.path_and_query().map_or_else(|| path.to_owned(), ToString::to_string),
             is_safe: method.is_safe(),
         })
@@ -56,22 +62,61 @@ pub fn is_page(path: &str) -> bool {
     !FOR_PROGRAMS.iter().any(|prefix| path.starts_with(prefix)) || PAGES.contains(&path)
 }
 
-/// Returns the language of a customer's page: the one in which they were shopping, or else the browser's.
-pub fn language(headers: &HeaderMap) -> Language {
-    cookie(headers, LANGUAGE).map_or_else(|| accepted_language(headers), Language::accepted)
+/// The languages that a request asks for. They are compared with the shop's only if a response needs texts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Wishes {
+    /// That of the path, and that in which the customer was shopping.
+    named: [Option<Language>; 2],
+    accepted: Option<HeaderValue>,
+    is_for_staff: bool,
 }
 
-/// Returns the language of a response at any path. Shopping does not change that of the console or the API.
-pub fn language_at(path: &str, headers: &HeaderMap) -> Language {
-    if path.starts_with("/console") || !is_page(path) {
-        return accepted_language(headers);
+impl Wishes {
+    /// Shopping does not change the language of the console or the API.
+    pub fn of(path: &str, headers: &HeaderMap) -> Self {
+        let is_for_staff = path.starts_with("/console") || path.starts_with("/admin/");
+        let named = match is_for_staff || !is_page(path) {
+            true => [None; 2],
+            false => [split_language(path).0, cookie(headers, LANGUAGE).and_then(Language::closest)],
+        };
+        Self { named, accepted: headers.get(ACCEPT_LANGUAGE).cloned(), is_for_staff }
     }
-    split_language(path).0.unwrap_or_else(|| language(headers))
+
+    /// Puts the language of a link first.
+    #[must_use]
+    pub fn with_first(self, language: Language) -> Self {
+        Self { named: [Some(language), self.named[1]], ..self }
+    }
+
+    fn all(&self) -> impl Iterator<Item = Language> {
+        let field = self.accepted.as_ref().and_then(|value| value.to_str().ok());
+        self.named.into_iter().flatten().chain(Language::accepted(field.unwrap_or_default()))
+    }
+
+    /// Returns English or German.
+    pub fn of_staff(&self) -> Language {
+        self.all().find_map(|wish| wish.among(&Language::CONSOLE)).unwrap_or_default()
+    }
+
+    /// Opens a view of the state. If that fails, the texts are built-in ones, because an error page needs them too.
+    pub fn texts(&self, app: &App) -> Arc<Texts> {
+        let of_shop = |view: &View<'_>| {
+            Ok(Texts::read(view, choose(self.all(), &offered(&storefront(view)?.settings)))?)
+        };
+        let seen = (!self.is_for_staff).then(|| app.read_now(of_shop).ok()).flatten();
+        seen.map_or_else(|| Texts::built_in(self.of_staff()), |seen| seen.value)
+    }
 }
 
-fn accepted_language(headers: &HeaderMap) -> Language {
-    let field = headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
-    Language::accepted(field.unwrap_or_default())
+impl Call {
+    /// Returns the texts in which to address whoever sent the request. Do not call it inside a view.
+    pub fn texts(&self) -> Arc<Texts> {
+        Wishes::of(&self.path, &self.headers).texts(&self.app)
+    }
+
+    pub fn staff_language(&self) -> Language {
+        Wishes::of(&self.path, &self.headers).of_staff()
+    }
 }
 
 #[cfg(test)]

@@ -38,6 +38,8 @@ pub(crate) mod proxy_credentials;
 pub(crate) mod rate_limit;
 /// Routes the request, and checks what the OpenAPI document says of the route.
 pub mod route;
+/// Routes the storefront's paths below the prefix of a language.
+mod translated;
 /// Verifies an API key or an access token.
 pub mod verify;
 /// Lets visitors begin to buy in turn, while the shop has a waiting room.

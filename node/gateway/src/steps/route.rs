@@ -116,11 +116,18 @@ impl Routes {
         self
     }
 
-    /// Replaces the handler of requests that no route matches. It gets no [`Call`].
+    /// Adds the storefront: `pages` adds those that each language has below its own prefix too, and `unmatched` gets the requests
+    /// that no route matches, without a [`Call`].
     #[must_use]
-    pub fn fallback<T: 'static>(mut self, handler: impl Handler<T, App>) -> Self {
-        self.router = self.router.fallback(handler);
-        self
+    pub fn storefront<T: 'static>(
+        self,
+        pages: impl Fn(Routes) -> Routes,
+        unmatched: impl Handler<T, App>,
+    ) -> Self {
+        let translated = pages(Routes::new(&self.app)).router.fallback(unmatched);
+        let mut routes = pages(self);
+        routes.router = routes.router.fallback(super::translated::handler(translated, routes.app.clone()));
+        routes
     }
 
     pub fn into_router(self) -> Router<App> {

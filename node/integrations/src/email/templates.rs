@@ -3,15 +3,11 @@
 //! Every value comes from outside and is sanitized. Control characters, line breaks and marks that reverse the
 //! text direction become spaces.
 
-mod app_signed_out;
-mod code;
-mod email_change;
+mod account;
 mod gift_card;
 mod invitation;
 
-pub use app_signed_out::render_app_signed_out;
-pub use code::render_code;
-pub use email_change::{render_address_changed, render_new_address};
+pub use account::{render_address_changed, render_app_signed_out, render_code, render_new_address};
 pub use gift_card::{Gift, render_gift_card};
 pub use invitation::render_invitation;
 

@@ -8,12 +8,12 @@ use shop::user::Address;
 use shopnode_api_types::Checks;
 use shopnode_api_types::user::{PostalCodeError, read_address};
 use shopnode_app::customer::addresses::{add, remove, replace};
-use shopnode_gateway::{PathId, get, language, post};
+use shopnode_gateway::{PathId, get, post};
+use shopnode_languages::Country;
 
 use super::{Call, Form, Policy, Problem, Routes, current_session, load_customer, page, see_other};
-use crate::language::{entry_language, entry_page};
+use crate::language::{entry_page, entry_texts};
 use crate::response::refused_page;
-use shopnode_theme::countries::{Country, countries, country_name};
 
 const LIST: &str = "/account/addresses";
 
@@ -47,15 +47,16 @@ struct Edited {
     form: Form,
     /// The place of the address in the list. It is missing for a new address.
     place: Option<u8>,
-    countries: &'static [Country],
+    countries: Vec<Country>,
 }
 
 async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
     let (id, _) = current_session(&call)?;
     let (customer, personal) = load_customer(&call, id).await?;
+    let texts = entry_texts(&call, &uri);
     let shown = |address: Address| {
         let town = [address.postal_code.as_deref().unwrap_or_default(), address.city.as_str()].join(" ");
-        let country = country_name(entry_language(&call, &uri), &address.country).to_owned();
+        let country = texts.country(&address.country).to_owned();
         let lines = [
             address.company.unwrap_or_default(),
             address.line1,
@@ -139,7 +140,7 @@ fn answer(
 }
 
 fn edited(call: &Call, form: Form, place: Option<u8>) -> Edited {
-    Edited { form, place, countries: countries(language(&call.headers)) }
+    Edited { form, place, countries: call.texts().countries().to_vec() }
 }
 
 /// Refuses a wrong postal code, which the API accepts, together with the form's other errors.

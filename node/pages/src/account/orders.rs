@@ -1,5 +1,7 @@
 //! The customer's orders. An order that was placed as a guest can be added.
 
+use std::sync::Arc;
+
 use axum::response::Response;
 use http::Uri;
 use serde::Serialize;
@@ -15,13 +17,13 @@ use shopnode_api_types::past_order::MyPastOrdersQuery;
 use shopnode_api_types::{Cursor, Limit};
 use shopnode_app::customer::orders::{claim, claim_by_postal_code, own_orders, unclaimed_orders};
 use shopnode_app::past_orders::own_past_orders;
-use shopnode_base::language::Language;
-use shopnode_gateway::{get, language};
+use shopnode_gateway::get;
+use shopnode_languages::Texts;
 use shopnode_theme::format::deadline;
 
 use super::{Call, Form, Policy, Problem, Routes, see_other};
 use crate::form::parameter;
-use crate::language::{entry_language, entry_page};
+use crate::language::{entry_page, entry_texts};
 use crate::progress::progress;
 use crate::response::refused_page;
 use crate::storefront::order_link;
@@ -67,7 +69,7 @@ struct Row {
 
 async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
     let cursor = parameter(&uri, "cursor").map(Cursor::from_text);
-    let content = list(&call, entry_language(&call, &uri), cursor, Form::default()).await?;
+    let content = list(&call, entry_texts(&call, &uri), cursor, Form::default()).await?;
     entry_page(&call, &uri, "account/orders.html", &content)
 }
 
@@ -79,7 +81,7 @@ async fn add(call: Call, form: Form) -> Result<Response, Problem> {
         add_by_link(&call, &form).await
     };
     let Err(problem) = added else { return Ok(see_other(LIST)) };
-    let content = list(&call, language(&call.headers), None, form.refused(&problem)).await?;
+    let content = list(&call, call.texts(), None, form.refused(&problem)).await?;
     refused_page(&call, &problem, "account/orders.html", &content)
 }
 
@@ -99,11 +101,11 @@ async fn add_by_postal_code(call: &Call, form: &Form) -> Result<(), Problem> {
     claim_by_postal_code(call, ClaimInput { postal_code, number }, form.fingerprint()).await.map(drop)
 }
 
-async fn list(call: &Call, language: Language, cursor: Option<Cursor>, form: Form) -> Result<List, Problem> {
+async fn list(call: &Call, texts: Arc<Texts>, cursor: Option<Cursor>, form: Form) -> Result<List, Problem> {
     let found = own_orders(call, &MyOrdersQuery { cursor, ..MyOrdersQuery::default() }).await?.value;
     let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
     let ids = Vec::from_iter(found.data.iter().map(|order| order.id));
-    let link = order_link(&call.app, language)?;
+    let link = order_link(&call.app, texts.language)?;
     let now = call.app.clock.now();
     let seen = call.read(move |view| {
         let (days, mut rows) = (shop::returns::settings(view)?.settings.window_days, Vec::new());
@@ -120,7 +122,7 @@ async fn list(call: &Call, language: Language, cursor: Option<Cursor>, form: For
                     other => other,
                 },
                 due: order.manual_payment_due(),
-                pay_by: order.pay_by().map(|at| deadline(at, settings.time_zone.as_deref(), language)),
+                pay_by: order.pay_by().map(|at| deadline(at, settings.time_zone.as_deref(), &texts)),
                 has_return: order.returns.iter().any(|one| one.status.is_open()),
                 may_return: (0..).zip(&order.lines).any(|(at, _)| order.requestable_units(at, days, now) > 0),
                 may_reorder: order.status != shop::order::Status::PendingPayment,

@@ -1,7 +1,8 @@
-//! Shopify's paths for pages that have another path here. They are no routes, so that the merchant's redirects come first.
+//! Shopify's paths, and earlier ones, for pages that have another path here. They are no routes, so that the merchant's redirects come first.
 
 use http::Uri;
 use percent_encoding::percent_decode_str;
+use shopnode_gateway::visit::split_language;
 use shopnode_theme::format::encoded;
 
 use super::visit::Visit;
@@ -37,6 +38,16 @@ pub fn target(visit: &Visit, uri: &Uri) -> Option<String> {
                 .map(|tag| format!("tag={}", encoded(&percent_decode_str(tag).decode_utf8_lossy())));
             let query = Vec::from_iter(pairs.chain(uri.query().map(str::to_owned))).join("&");
             visit.frame.link(&format!("/collections/{slug}?{query}"))
+        }
+        // A link into a language that the shop no longer has.
+        [
+            _,
+            "orders" | "products" | "collections" | "pages" | "policies" | "cart" | "checkout" | "withdrawal",
+            ..,
+        ] => {
+            let (language, rest) = split_language(&visit.path);
+            language?;
+            visit.frame.link(rest) + &uri.query().map(|query| format!("?{query}")).unwrap_or_default()
         }
         _ => return None,
     })

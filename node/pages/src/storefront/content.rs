@@ -20,11 +20,11 @@ use crate::response::moved;
 const SUMMARY_CHARS: usize = 160;
 
 #[derive(Serialize)]
-struct ContentPage {
-    head: Head,
-    title: String,
+pub struct ContentPage {
+    pub head: Head,
+    pub title: String,
     /// HTML.
-    body: String,
+    pub body: String,
 }
 
 #[derive(Serialize)]

@@ -3,7 +3,6 @@
 use serde::Serialize;
 use shop::Money;
 use shopnode_api_types::cart::CartView;
-use shopnode_theme::countries::country_name;
 
 use super::summary::home_country;
 use super::visit::Visit;
@@ -33,7 +32,7 @@ impl FreeShipping {
         Some(FreeShipping {
             missing: Money::new(from - reached, cart.currency),
             percent: (reached * 100).checked_div(from)?,
-            country: country_name(visit.frame.language, home_country(visit)?).to_owned(),
+            country: visit.frame.texts.country(home_country(visit)?).to_owned(),
         })
     }
 }

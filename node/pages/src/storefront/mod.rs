@@ -13,6 +13,7 @@ mod content;
 mod entrance;
 mod feed;
 mod free_shipping;
+mod guarantee;
 mod home;
 mod list;
 mod matching;
@@ -28,17 +29,32 @@ mod summary;
 mod visit;
 mod withdrawal;
 
-use shopnode_base::language::Language;
 use shopnode_gateway::{Methods, Policy, Routes, get, post};
 
 pub use cart::{with_cart_units, with_units};
 pub use visit::{AccountFrame, order_link};
 
 pub fn routes(routes: Routes) -> Routes {
-    // Links from other sites bring parameters of their own.
-    let public = Policy::open().takes_any_query().same_for_all();
+    let public = public();
+    routes
+        .page("/robots.txt", &[], get(sitemap::robots), public)
+        .page("/sitemap.xml", &[], get(sitemap::index), public)
+        .page("/sitemap-pages.xml", &[], get(sitemap::pages), public)
+        .page("/sitemap-products.xml", &[], get(sitemap::products), public)
+        .page("/assets/theme/{version}/{*name}", &[], get(assets::show), public)
+        .storefront(translated, content::unmatched)
+}
+
+/// Links from other sites bring parameters of their own.
+fn public() -> Policy {
+    Policy::open().takes_any_query().same_for_all()
+}
+
+/// The pages that each language has.
+fn translated(routes: Routes) -> Routes {
+    let public = public();
     let personal = Policy::open().takes_any_query().linearizable().form();
-    let pages: [(&str, Methods, Policy); 31] = [
+    let pages: [(&str, Methods, Policy); 33] = [
         ("/", get(home::show), public),
         ("/collections", get(home::collections), public),
         ("/collections/{slug}", get(list::collection), public),
@@ -48,6 +64,8 @@ pub fn routes(routes: Routes) -> Routes {
         ("/search/suggest", get(list::suggest), public),
         ("/pages/{slug}", get(content::show), public),
         ("/policies/{slug}", get(content::show), public),
+        ("/legal-guarantee", get(guarantee::show), public),
+        ("/legal-guarantee/qr.svg", get(guarantee::qr_code), public),
         ("/feeds/google.xml", get(feed::show), Policy::open().takes_any_query()),
         ("/cart", get(cart::show), personal),
         ("/cart/add", post(cart::add), personal),
@@ -75,18 +93,5 @@ pub fn routes(routes: Routes) -> Routes {
         ("/password", get(entrance::show).post(entrance::enter), personal),
         ("/preview/end", get(entrance::end_preview), personal),
     ];
-    let routes = pages.into_iter().fold(routes, |routes, (path, handler, policy)| {
-        let routes = Language::ALL.into_iter().fold(routes, |routes, language| {
-            let translated = format!("/{}{}", language.tag(), path.trim_end_matches('/'));
-            routes.page_named(path, &translated, &[], handler.clone(), policy)
-        });
-        routes.page(path, &[], handler, policy)
-    });
-    routes
-        .page("/robots.txt", &[], get(sitemap::robots), public)
-        .page("/sitemap.xml", &[], get(sitemap::index), public)
-        .page("/sitemap-pages.xml", &[], get(sitemap::pages), public)
-        .page("/sitemap-products.xml", &[], get(sitemap::products), public)
-        .page("/assets/theme/{version}/{*name}", &[], get(assets::show), public)
-        .fallback(content::unmatched)
+    pages.into_iter().fold(routes, |routes, (path, handler, policy)| routes.page(path, &[], handler, policy))
 }

@@ -457,7 +457,7 @@ impl Opened {
         bill.due = order.balance_due().unwrap_or(bill.due);
         let personal = order.personal.as_ref().map(|personal| personal.reveal());
         let written = |found: Option<&shop::user::Address>| {
-            found.map(|found| address::lines(found, visit.frame.language))
+            found.map(|found| address::lines(found, &visit.frame.texts))
         };
         let document = |(id, invoice): (InvoiceId, Invoice)| Document {
             kind: invoice.kind,

@@ -12,7 +12,6 @@ use shop::{Currency, Money, Private};
 use shopnode_api_types::cart::{ItemProblem, ItemView};
 use shopnode_api_types::pricing::QuoteView;
 use shopnode_theme::Prepared;
-use shopnode_theme::countries::country_name;
 use storage::{Fault, View};
 
 use super::offer::Offered;
@@ -234,7 +233,7 @@ pub fn pickup_area(visit: &Visit, name: &Slug) -> Option<String> {
     let method = visit.rules.shipping.as_ref()?.methods.iter().find(|method| method.name == *name)?;
     let area = method.pickup_at.as_ref()?;
     let (local, country) =
-        ([area.region(), area.postal_code()].join(" "), country_name(visit.frame.language, area.country()));
+        ([area.region(), area.postal_code()].join(" "), visit.frame.texts.country(area.country()));
     Some(if local.trim().is_empty() { country.to_owned() } else { format!("{}, {country}", local.trim()) })
 }
 

@@ -1,7 +1,7 @@
 //! A request for a page of the storefront: whether the visitor may see it, and how a page becomes a response.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
 use axum::response::{IntoResponse, Response};
@@ -14,11 +14,11 @@ use shop::pricing::Rules;
 use shop::settings::{Settings, settings};
 use shop::storefront::{Access, Storefront, storefront, themes};
 use shop::{Code, Timestamp};
-use shopnode_base::language::Language;
 use shopnode_cluster::replica::changes::{CATEGORIES, STOREFRONT};
 use shopnode_gateway::cookies::{self, cookie, set_cookie};
-use shopnode_gateway::visit::{FORMS, currency, split_language};
+use shopnode_gateway::visit::{FORMS, currency, is_prefix, split_language};
 use shopnode_gateway::{App, INDEX, Problem, SURROGATE_KEY, ValidUntil, cache, signed_in_member};
+use shopnode_languages::{Language, Texts};
 use shopnode_theme::format::encoded;
 use shopnode_theme::{Frame, Locale, Theme, ThemeError};
 use storage::{Fault, View};
@@ -34,13 +34,13 @@ pub(super) const YEAR_S: u64 = 365 * 24 * 3_600;
 
 /// A second policy besides that of all pages; a browser enforces both (CSP Level 3, section 8.1). The console has the same
 /// origin, so without it a theme could send a staff member's click to one of its forms, or load one of its scripts.
-static THEME_POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
+fn theme_policy(frame: &Frame) -> HeaderValue {
     let paths = FORMS.into_iter().chain(["/collections/", "/products/", "/search"]).map(str::to_owned);
-    let paths = paths.chain(Language::ALL.map(|language| format!("/{}/", language.tag())));
+    let paths = paths.chain(frame.languages.iter().skip(1).map(|language| frame.root_of(*language) + "/"));
     let forms = paths.map(|path| format!("*:*{path}")).collect::<Vec<_>>().join(" ");
     let policy = format!("script-src *:*/assets/theme/; form-action {forms}");
     HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static("default-src 'none'"))
-});
+}
 
 /// A visit to the storefront. Clones share their data.
 #[derive(Clone)]
@@ -58,7 +58,8 @@ pub struct Shown {
     pub path: String,
     /// Whether the visitor lacks the storefront's password, on a page that needs none.
     pub hides_catalogue: bool,
-    theme: Arc<Theme>,
+    pub theme: Arc<Theme>,
+    theme_policy: HeaderValue,
     is_preview: bool,
     /// Whether a link has chosen the currency, which a cookie then remembers.
     sets_currency: bool,
@@ -145,12 +146,19 @@ impl Visit {
                 shows.add(CATEGORIES);
                 let (settings, storefront) = (settings(view)?, storefront(view)?);
                 let frame = Frame::read(view, &settings, &storefront.settings, locale, &app.public_base)?;
-                Ok((frame.with_accounts(has_accounts).shared(), Arc::new(settings), Arc::new(storefront)))
+                let policy = theme_policy(&frame);
+                Ok((
+                    frame.with_accounts(has_accounts).shared(),
+                    Arc::new(settings),
+                    Arc::new(storefront),
+                    policy,
+                ))
             };
             let key = format!("{language:?} {:?} {has_accounts}", locale.currency);
-            let (frame, settings, storefront) =
+            let (frame, settings, storefront, theme_policy) =
                 reuse.part(app, &app.response_cache.frames, key, &mut Dependencies::default(), read)?;
             let preview = previewed.map(|number| preview(app, view, number)).transpose()?.flatten();
+            let has_prefix = language.is_some_and(|language| is_prefix(language, &frame.languages));
             Ok(Shown {
                 app: app.clone(),
                 frame,
@@ -158,10 +166,11 @@ impl Visit {
                 storefront,
                 rules: app.rules.get(view)?,
                 now,
-                path: path.to_owned(),
+                path: if has_prefix { path } else { uri.path() }.to_owned(),
                 hides_catalogue: false,
                 is_preview: preview.is_some(),
                 theme: preview.map_or_else(|| app.themes.live(view), Ok)?,
+                theme_policy,
                 sets_currency: linked.is_some(),
                 index,
                 reuse,
@@ -190,7 +199,7 @@ impl Visit {
             let target = uri.path_and_query().map_or("/", |target| target.as_str());
             return Ok(Some(see_other(&format!("{}/password?next={}", self.frame.root, encoded(target)))));
         }
-        if split_language(uri.path()).0.is_some() && self.frame.root.is_empty() {
+        if self.path != uri.path() && self.frame.root.is_empty() {
             let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
             return Ok(Some(moved(&format!("/{}{query}", self.path.trim_start_matches(['/', '\\'])))));
         }
@@ -237,14 +246,14 @@ impl Visit {
         make: impl FnOnce(&mut Dependencies) -> Result<T, Fault>,
     ) -> Result<T, Fault> {
         // The revisions keep a visit that began before a change from rendering its old frame into a newer part.
-        let (Frame { language, currency, .. }, revision) = (&*self.frame, self.storefront.revision);
-        let key = format!("{name} {} {currency} {revision} {}", language.tag(), self.settings.revision);
+        let (Frame { texts, currency, .. }, revision) = (&*self.frame, self.storefront.revision);
+        let key = format!("{name} {} {currency} {revision} {}", texts.serial, self.settings.revision);
         self.reuse.part(&self.app, parts, key, shows, make)
     }
 
     /// Returns a text of the theme.
     pub fn text(&self, section: &str, name: &str) -> String {
-        self.theme.text(self.frame.language, section, name).unwrap_or_default()
+        self.theme.text(&self.frame.texts, section, name).unwrap_or_default()
     }
 
     /// Responds with a page for this visitor alone.
@@ -260,14 +269,19 @@ impl Visit {
             false => self.theme.render(template, &self.frame, page),
         };
         let mut response = match text {
-            Ok(text) => html(status, self.with_withdrawal_link(text)),
+            Ok(mut text) => {
+                if template == "pages/checkout.html" {
+                    super::guarantee::complete_checkout(self, &mut text, page);
+                }
+                html(status, self.with_withdrawal_link(text))
+            }
             Err(error) if self.is_preview => with_media(
                 html(StatusCode::INTERNAL_SERVER_ERROR, error.to_string()),
                 "text/plain; charset=utf-8",
             ),
             Err(error) => return Err(failed(&error)),
         };
-        response.headers_mut().append(CONTENT_SECURITY_POLICY, THEME_POLICY.clone());
+        response.headers_mut().append(CONTENT_SECURITY_POLICY, self.theme_policy.clone());
         if self.sets_currency {
             let cookie = set_cookie(cookies::CURRENCY, self.frame.currency.as_str(), YEAR_S)?;
             response.headers_mut().append(SET_COOKIE, cookie);
@@ -347,7 +361,7 @@ pub fn no_route() -> Problem {
     Problem::new(Code::NotFound, "no route matches this path")
 }
 
-fn failed(error: &ThemeError) -> Problem {
+pub fn failed(error: &ThemeError) -> Problem {
     tracing::error!(%error, "a page cannot be rendered");
     Problem::new(Code::Internal, "the page cannot be rendered")
 }
@@ -386,10 +400,10 @@ pub struct AccountFrame {
 }
 
 impl AccountFrame {
-    pub fn read(app: &App, language: Language) -> Result<Option<AccountFrame>, Problem> {
-        let Some(mut frame) = frame_of(app, language)? else { return Ok(None) };
+    pub fn read(app: &App, texts: &Arc<Texts>) -> Result<Option<AccountFrame>, Problem> {
+        let Some(mut frame) = frame_of(app, texts.language)? else { return Ok(None) };
         // These pages follow the reader's language, and show no prices of the catalogue.
-        frame.language = language;
+        (frame.language, frame.texts) = (texts.language, texts.clone());
         frame.currencies.truncate(1);
         let page = serde_json::json!({"head": Head::default()});
         let part = |name: &str| Theme::built_in().render(name, &frame, &page).map_err(|error| failed(&error));

@@ -103,7 +103,7 @@ async fn respond(
         match submit(visit, call, opened.as_ref(), form, &page).await {
             Ok(receipt) => {
                 let zone = visit.settings.time_zone.as_deref();
-                page.received_at = Some(format::moment(receipt.declared_at, zone, visit.frame.language));
+                page.received_at = Some(format::moment(receipt.declared_at, zone, &visit.frame.texts));
             }
             Err(problem) => {
                 let field = |pointer: &str| pointer.split('/').nth(1).unwrap_or_default().to_owned();

@@ -2,8 +2,7 @@
 
 use serde_json::json;
 use shop::Timestamp;
-use shopnode_base::language::Language;
-use shopnode_theme::format::date;
+use shopnode_languages::{Language, Texts};
 
 use super::Shop;
 use crate::pages::{Browser, harness_with};
@@ -30,7 +29,7 @@ async fn an_unpaid_transfer_awaits_payment_in_the_shops_time_zone() {
             let at: Timestamp = order[field].as_str().unwrap().parse().unwrap();
             Timestamp::from_millis(at.millis() + ahead * HOUR - behind * HOUR).to_string()
         });
-        let [placed_on, due_on] = [&placed, &due].map(|time| date(time, Language::English));
+        let [placed_on, due_on] = [&placed, &due].map(|time| Texts::built_in(Language::ENGLISH).date(time));
         let deadline = format!("by {due_on}, {} {name}.", &due[11..16]);
         let account = browser.page("/account/orders").await.replace("&#x2f;", "/");
         for part in ["awaiting payment", deadline.as_str(), placed_on.as_str()] {

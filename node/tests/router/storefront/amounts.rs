@@ -45,7 +45,7 @@ async fn what_a_gift_card_leaves_is_what_is_charged() {
     let page = browser.page("/checkout").await;
     let page =
         browser.check_out("/checkout/update", &page, &[("code", card["code"].as_str().unwrap())]).await.text;
-    has(&page, &["\u{2212}€12.40", "<dt>Left to pay</dt><dd>€0.50", "The rest stays on your gift card"]);
+    has(&page, &["-€12.40", "<dt>Left to pay</dt><dd>€0.50", "The rest stays on your gift card"]);
     let placed = browser.check_out("/checkout", &page, &[]).await;
     has(
         &browser.page(placed.header("location").trim_end_matches("/pay")).await,

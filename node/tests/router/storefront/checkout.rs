@@ -150,10 +150,7 @@ async fn codes_and_gift_cards_reduce_what_is_due() {
     for code in [" welcome ", &card["code"].as_str().unwrap().to_lowercase()] {
         page = browser.check_out("/checkout/update", &page, &[("code", code)]).await.text;
     }
-    has(
-        &page,
-        &["<dt>WELCOME</dt><dd>\u{2212}€0.80", "<dt>Total</dt><dd>€12.10", "<dt>Left to pay</dt><dd>€7.10"],
-    );
+    has(&page, &["<dt>WELCOME</dt><dd>-€0.80", "<dt>Total</dt><dd>€12.10", "<dt>Left to pay</dt><dd>€7.10"]);
     let without = browser.check_out("/checkout/update", &page, &[("remove", "WELCOME")]).await.text;
     has(&without, &["<dt>Left to pay</dt><dd>€7.90"]);
     let placed = browser.check_out("/checkout", &page, &[]).await;

@@ -78,7 +78,7 @@ async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
         json!({"main": [{"title": "Help", "links": [link]}], "footer": [{"title": "Help", "links": [link]}]});
     shop.admin(
         "PATCH /admin/v1/storefront",
-        json!({"home": home, "menus": menus, "announcement": "News", "identity": {"logo": null}}),
+        json!({"home": home, "menus": menus, "announcement": "News", "guarantee_notice": "on", "identity": {"logo": null}}),
     )
     .await;
     seen.push(browser.get("/").await);

@@ -9,7 +9,7 @@ const LINK: &str = "href=\"/withdrawal\">Withdraw from contract here";
 
 impl Shop {
     /// Returns the page and the API's path of a paid order of one tea.
-    async fn paid_order(&self) -> (String, String) {
+    pub(super) async fn paid_order(&self) -> (String, String) {
         let mut browser = self.browser();
         browser.add_tea().await;
         let checkout = browser.page("/checkout").await;
@@ -25,7 +25,7 @@ impl Shop {
     }
 
     /// Returns the texts of the emails of a kind, newest first.
-    async fn emails(&self, kind: &str) -> Vec<String> {
+    pub(super) async fn emails(&self, kind: &str) -> Vec<String> {
         let mut texts = Vec::new();
         for mail in self.read("/admin/v1/notifications").await["data"].as_array().unwrap() {
             if mail["kind"] == kind {

@@ -1,7 +1,6 @@
 //! Sends mails about accounts, such as those with sign-in codes. They go before all other mails, because a customer waits for
 //! each. A mail that has expired is given up.
 
-use std::sync::Arc;
 use std::time::Instant;
 
 use shop::Timestamp;
@@ -11,12 +10,12 @@ use shop::oauth::{MisuseNotice, Person, misuse_notices, registered};
 use shop::staff::member;
 use shop::user::{account_mails, customer};
 use shopnode_auth::{AccountMail, AccountMailKeys, Message};
-use shopnode_base::language::Language;
 use shopnode_integrations::email::templates::{
     Gift, Rendered, render_address_changed, render_app_signed_out, render_code, render_gift_card,
     render_invitation, render_new_address,
 };
 use shopnode_integrations::email::{Mail as Letter, MailError, message_id};
+use shopnode_languages::{Language, texts_for};
 use shopnode_telemetry::adopt;
 use storage::{Fault, View};
 use tracing::{debug, warn};
@@ -36,7 +35,6 @@ pub struct Waiting {
     /// From then on, the email is of no use.
     pub expires_at: Timestamp,
     source: Source,
-    letterhead: Arc<Letterhead>,
 }
 
 /// What a mail is made from.
@@ -52,16 +50,13 @@ struct SignedOut {
     to: String,
     /// The app's name.
     app: String,
+    language: Language,
 }
 
 /// Returns the emails that wait. Those with codes come last, because the last urgent job starts first.
 pub fn waiting(view: &View<'_>) -> Result<Vec<Waiting>, Fault> {
     let (notices, sealed) = (misuse_notices(view, NOTICES_READ)?, account_mails(view, MAILS_READ)?);
-    if notices.is_empty() && sealed.is_empty() {
-        return Ok(Vec::new());
-    }
-    let letterhead = Arc::new(Letterhead::read(view)?);
-    let waiting = |id, expires_at, source| Waiting { id, expires_at, source, letterhead: letterhead.clone() };
+    let waiting = |id, expires_at, source| Waiting { id, expires_at, source };
     let mut mails = Vec::new();
     for (id, notice) in notices {
         mails.push(waiting(id, notice.expires_at, Source::SignedOut(signed_out(view, &notice)?)));
@@ -72,15 +67,19 @@ pub fn waiting(view: &View<'_>) -> Result<Vec<Waiting>, Fault> {
 }
 
 fn signed_out(view: &View<'_>, notice: &MisuseNotice) -> Result<Option<SignedOut>, Fault> {
-    let to = match notice.person {
+    let (to, tag) = match notice.person {
         Person::Customer(id) => {
             let personal = customer(view, id, None)?.and_then(|customer| customer.personal);
-            personal.map(|personal| personal.into_inner().email)
+            personal
+                .map(|personal| personal.into_inner())
+                .map(|own| (own.email, own.details.language))
+                .unzip()
         }
-        Person::Staff(id) => member(view, id)?.map(|member| member.personal.into_inner().email),
+        Person::Staff(id) => (member(view, id)?.map(|member| member.personal.into_inner().email), None),
     };
+    let language = texts_for(view, tag.flatten().as_deref())?.language;
     let app = registered(view, notice.client)?.map(|app| app.name);
-    Ok(to.zip(app).map(|(to, app)| SignedOut { to, app }))
+    Ok(to.zip(app).map(|(to, app)| SignedOut { to, app, language }))
 }
 
 /// Tries to send one email.
@@ -90,11 +89,12 @@ pub async fn send(
     waiting: Waiting,
     history: History,
 ) -> Called<Tried> {
-    let (Sender { context, mail, .. }, Waiting { id, expires_at, source, letterhead }) = (sender, waiting);
+    let (Sender { context, mail, .. }, Waiting { id, expires_at, source }) = (sender, waiting);
     if context.now() >= expires_at {
         // The next pass gives it up.
         return Called::not(None);
     }
+    let letterhead = async |language| context.read(move |view| Letterhead::read(view, language)).await;
     let (to, content) = match source {
         Source::Sealed(sealed) => {
             let Some(opened) = keys.open(&sealed) else {
@@ -102,12 +102,14 @@ pub async fn send(
                      release than the node that encrypted it");
                 return Called::not(Some(Tried::failed("mail_sealed")));
             };
-            let (content, highlights) = render(&opened, &mail.public_base, keys, &letterhead.shop, id);
-            (opened.to, letterhead.apply(mail, content, opened.language, highlights))
+            let Ok(letterhead) = letterhead(opened.language).await else { return Called::not(None) };
+            let (content, highlights) = render(&opened, &mail.public_base, keys, &letterhead, id);
+            (opened.to, letterhead.apply(mail, content, highlights))
         }
-        Source::SignedOut(Some(SignedOut { to, app })) => {
-            let content = render_app_signed_out(&letterhead.shop, &app);
-            (to, letterhead.apply(mail, content, Language::English, Highlights::default()))
+        Source::SignedOut(Some(SignedOut { to, app, language })) => {
+            let Ok(letterhead) = letterhead(language).await else { return Called::not(None) };
+            let content = render_app_signed_out(&letterhead.shop, &app, letterhead.texts());
+            (to, letterhead.apply(mail, content, Highlights::default()))
         }
         Source::SignedOut(None) => return Called::not(Some(Tried::failed("account_gone"))),
     };
@@ -137,19 +139,19 @@ fn render(
     opened: &AccountMail,
     public_base: &str,
     keys: &AccountMailKeys,
-    shop: &str,
+    letterhead: &Letterhead,
     id: AccountMailId,
 ) -> (Rendered, Highlights) {
-    let language = opened.language;
+    let (shop, texts) = (&letterhead.shop, letterhead.texts());
     let (content, code, link) = match &opened.message {
         Message::SignInCode(code) => {
             let page = format!("{public_base}/login/code");
-            (render_code(shop, code, &page, language), Some(code), Some(format!("{page}#c={code}")))
+            (render_code(shop, code, &page, texts), Some(code), Some(format!("{page}#c={code}")))
         }
-        Message::NewAddressCode(code) => (render_new_address(shop, code, language), Some(code), None),
+        Message::NewAddressCode(code) => (render_new_address(shop, code, texts), Some(code), None),
         Message::AddressChanged => {
             let link = format!("{public_base}/login/undo?token={}", keys.undo_token(id));
-            (render_address_changed(shop, &link, language), None, Some(link))
+            (render_address_changed(shop, &link, texts), None, Some(link))
         }
         Message::GiftCard { code, balance, last_day, message, recipient, sender } => {
             let gift = Gift {
@@ -160,12 +162,12 @@ fn render(
                 recipient: recipient.as_deref(),
                 sender: sender.as_deref(),
             };
-            (render_gift_card(shop, public_base, &gift, language), Some(code), Some(public_base.to_owned()))
+            (render_gift_card(shop, public_base, &gift, texts), Some(code), Some(public_base.to_owned()))
         }
         Message::Invitation(secret) => {
             let page = format!("{public_base}/console/invitation");
             (
-                render_invitation(shop, &page, secret, language),
+                render_invitation(shop, &page, secret, opened.language),
                 Some(secret),
                 Some(format!("{page}#c={secret}")),
             )

@@ -26,9 +26,9 @@ use shop::command::Trace;
 use shop::email::{EmailSettings, Kind, Notification};
 use shop::event::{Batch, Event};
 use shop::ids::{OrderId, RefundId};
-use shop::invoice::Invoice;
 use shop::order::{Deliveries, Order, Orders, Personal, Status};
 use shop::settings::Settings;
+use shopnode_documents::Document;
 use shopnode_integrations::email::templates::Rendered;
 use shopnode_integrations::email::{Mail, message_id};
 use shopnode_theme::{Frame, Theme, Themes, format};
@@ -79,7 +79,7 @@ pub struct Draft {
     frame: Arc<Frame>,
     page: Page,
     /// The invoices and credit notes to attach.
-    pub documents: Vec<Invoice>,
+    pub documents: Vec<Document>,
     /// The order's trace.
     pub trace: Option<Trace>,
     /// The log entry that caused the email.
@@ -244,14 +244,14 @@ impl Facts<'_> {
 
     /// Says a text with a `{deadline}`. Themes may still have `{day}, {time} UTC` instead, so those two stay in UTC.
     fn say_deadline(&self, name: &str, at: shop::Timestamp) -> String {
-        let (utc, language) = (at.to_string(), self.frame.language);
-        let deadline = format::deadline(at, self.settings.time_zone.as_deref(), language);
-        let (day, time) = (format::date(&utc, language), utc.get(11..16).unwrap_or_default());
+        let (utc, texts) = (at.to_string(), &self.frame.texts);
+        let deadline = format::deadline(at, self.settings.time_zone.as_deref(), texts);
+        let (day, time) = (texts.date(&utc), utc.get(11..16).unwrap_or_default());
         let amount = self.money(self.order.due());
         self.say(name, &[("deadline", &deadline), ("day", &day), ("time", time), ("amount", &amount)])
     }
 
     fn money(&self, minor: i64) -> String {
-        format::money(Money::new(minor, self.order.currency), self.frame.language)
+        self.frame.texts.money(Money::new(minor, self.order.currency))
     }
 }

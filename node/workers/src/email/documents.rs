@@ -8,8 +8,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use shop::email::{Item, Kind, Notification};
 use shop::event::{Batch, Event};
 use shop::ids::{InvoiceId, OrderId, RefundId};
-use shop::invoice::{self, Invoice, Ledgers};
+use shop::invoice::{self, Ledgers};
 use shop::{order, payment};
+use shopnode_documents::Document;
 use shopnode_integrations::email::Attachment;
 use storage::{Fault, Read, View};
 
@@ -154,7 +155,7 @@ pub(super) fn attached(
     seq: u64,
     batch: Option<&(u64, Batch)>,
     email: &Notification,
-) -> Result<Vec<Invoice>, Fault> {
+) -> Result<Vec<Document>, Fault> {
     let Some(ledger) = view.get::<Ledgers>(&email.order)? else { return Ok(Vec::new()) };
     let mut ids = Vec::new();
     if let Some((first, batch)) = batch
@@ -167,13 +168,15 @@ pub(super) fn attached(
     {
         ids.extend(ledger.documents.get(usize::from(position)));
     }
-    ids.into_iter().filter_map(|id| invoice::queries::invoice(view, id).transpose()).collect()
+    let found = ids.into_iter().filter_map(|id| invoice::queries::invoice(view, id).transpose());
+    found.map(|invoice| Document::read(view, invoice?)).collect()
 }
 
 /// Renders the documents, which blocks. Returns `None` if one fails.
-pub(super) fn render(documents: &[Invoice]) -> Option<Vec<Attachment>> {
-    let attach = |invoice: &Invoice| {
-        let pdf = shopnode_documents::pdf(invoice).inspect_err(
+pub(super) fn render(documents: &[Document]) -> Option<Vec<Attachment>> {
+    let attach = |document: &Document| {
+        let invoice = &document.invoice;
+        let pdf = shopnode_documents::pdf(document).inspect_err(
             |error| tracing::error!(%error, number = invoice.number, "a document cannot be rendered"),
         );
         Some(Attachment { file_name: shopnode_documents::file_name(invoice), pdf: pdf.ok()? })

@@ -4,14 +4,12 @@
 //! Codes are random. If a command is lost, so are its codes and emails, and the next pass makes others.
 
 use shop::Money;
-use shop::ids::OrderId;
 use shop::lease::Fence;
 use shop::order::{IssueGiftCards, Order, SealedCode, gift_cards, queries};
-use shop::storefront::storefront;
 use shopnode_api_types::payment::gift_card::code_of;
 use shopnode_auth::{AccountMail, AccountMailKeys};
 use shopnode_base::clock::random;
-use shopnode_theme::format;
+use shopnode_languages::{Texts, texts_of};
 use storage::View;
 use tracing::warn;
 
@@ -26,17 +24,18 @@ pub async fn issue(
     fence: &Fence,
 ) -> Result<bool, WorkerError> {
     let waiting = |view: &View<'_>| {
-        let mut orders: Vec<(OrderId, Order)> = Vec::new();
+        let mut orders = Vec::new();
         for id in gift_cards::to_issue(view, ORDERS_PER_PASS)? {
-            orders.extend(queries::get(view, id)?.map(|order| (id, order)));
+            if let Some(order) = queries::get(view, id)? {
+                orders.push((id, texts_of(view, &order)?, order));
+            }
         }
-        let languages = if orders.is_empty() { Vec::new() } else { storefront(view)?.settings.languages };
-        Ok((orders, languages))
+        Ok(orders)
     };
-    let (orders, languages) = context.read(waiting).await?;
+    let orders = context.read(waiting).await?;
     let mut has_issued = false;
-    for (id, order) in orders {
-        let Some(cards) = sealed_codes(keys, &order, &languages) else {
+    for (id, texts, order) in orders {
+        let Some(cards) = sealed_codes(keys, &order, &texts) else {
             warn!(order = %id, "cannot generate or encrypt the codes of gift cards");
             continue;
         };
@@ -47,14 +46,19 @@ pub async fn issue(
     Ok(has_issued)
 }
 
-fn sealed_codes(keys: &AccountMailKeys, order: &Order, languages: &[String]) -> Option<Vec<SealedCode>> {
+fn sealed_codes(keys: &AccountMailKeys, order: &Order, texts: &Texts) -> Option<Vec<SealedCode>> {
     let mut cards = Vec::new();
     for (position, line) in order.gift_card_lines() {
-        let balance = |language| format::money(Money::new(line.unit_price, order.currency), language);
+        let balance = texts.money(Money::new(line.unit_price, order.currency));
         for _ in 0..line.outstanding() {
             let (shown, code) = code_of(&random().ok()?, order.is_test()).ok()?;
-            let mail =
-                AccountMail::of_bought_card((order, position), None, languages, shown.reveal(), balance)?;
+            let mail = AccountMail::of_bought_card(
+                (order, position),
+                None,
+                texts.language,
+                shown.reveal(),
+                balance.clone(),
+            )?;
             cards.push(SealedCode { code, mail: keys.seal(&mail).ok()? });
         }
     }

@@ -164,7 +164,7 @@ impl Harness {
     async fn request_code(&self, person: u8, to: &str) {
         let message = Message::SignInCode("12345678".into());
         let mail =
-            self.keys.seal(&AccountMail { to: to.into(), language: Language::German, message }).unwrap();
+            self.keys.seal(&AccountMail { to: to.into(), language: Language::GERMAN, message }).unwrap();
         let (address, device, tag) = ([person; 32], [person; 16], [person; 32]);
         self.run(RequestSignInCode { address, device, is_known: false, tag, mail }).await;
     }

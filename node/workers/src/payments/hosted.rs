@@ -6,10 +6,10 @@ use shop::payment::{Call, Hosted, MarkSending, Step, queries};
 use shop::storefront::{Access, storefront};
 use shop::{Private, Timestamp, settings};
 use shopnode_auth::GuestTokens;
-use shopnode_base::language::Language;
 use shopnode_integrations::payment::{
     CallError, Cancel, CreateSession, IdempotencyKey, PaymentProvider, PaymentStatus, Retrieve,
 };
+use shopnode_languages::{Language, texts_of};
 use shopnode_telemetry::format_traceparent;
 use shopnode_theme::{Frame, Locale};
 use storage::{Fault, Read, View};
@@ -37,13 +37,13 @@ impl ReturnUrls {
         view: &View<'_>,
         order: OrderId,
         generation: u32,
-        language: Option<Language>,
+        language: Language,
     ) -> Result<String, Fault> {
         let storefront = storefront(view)?.settings;
         let path = if storefront.access == Access::Off || self.has_upstream {
             return_path(order)
         } else {
-            let locale = Locale { language, currency: None };
+            let locale = Locale { language: Some(language), currency: None };
             let frame =
                 Frame::read(view, &settings::settings(view)?, &storefront, locale, &self.public_base)?;
             frame.order_path(order, &self.guests.for_link(order, generation))
@@ -54,7 +54,7 @@ impl ReturnUrls {
 
 /// Returns the request that creates the session, and the time of this try; `None` if `call` is no longer the attempt's last one.
 ///
-/// Every repetition has the same body, unless the order's email address or the storefront's settings have changed in
+/// Every repetition has the same body, unless the order's email address or the storefront's settings or texts have changed in
 /// between. Then the provider rejects it, and a look-up finds the session.
 fn request(
     view: &View<'_>,
@@ -67,21 +67,17 @@ fn request(
     };
     let personal = order.personal.as_ref().map(|personal| &personal.0);
     let tag = personal.and_then(|personal| personal.details.language.clone());
-    let language = tag.as_deref().map(Language::accepted);
-    let title = match language.unwrap_or_default() {
-        Language::English => "Order",
-        Language::German => "Bestellung",
-    };
+    let texts = texts_of(view, order)?;
     let request = CreateSession {
         key: IdempotencyKey::of(&call),
         attempt_id: call.payment.to_string(),
         order_id: call.payment.order().to_string(),
         amount: shop::Money::new(sent.amount, order.currency),
         capture: translate::capture_mode(attempt.capture),
-        title: format!("{title} {}", order.number),
+        title: texts.say("order", "number", &[("number", &order.number.to_string())]),
         email: personal.map(|personal| Private(personal.email.clone())),
         language: tag,
-        return_url: Private(urls.of(view, call.payment.order(), order.link_generation, language)?),
+        return_url: Private(urls.of(view, call.payment.order(), order.link_generation, texts.language)?),
         expires_at_s: seconds(sent.session_expires_at()),
         traceparent: None,
     };

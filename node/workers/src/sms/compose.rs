@@ -5,6 +5,7 @@ use shop::settings::settings;
 use shop::sms::{Kind, Message};
 use shopnode_api_types::{Phone, phone};
 use shopnode_integrations::sms::{MAX_BODY_CHARS, Text};
+use shopnode_languages::{Texts, texts_of};
 use storage::{Fault, Read, View};
 
 /// Why there is no text message to send.
@@ -28,8 +29,8 @@ pub fn text(view: &View<'_>, message: &Message) -> Result<Result<Text, Unsendabl
         Some(Phone::Local | Phone::Nobody) => return Ok(Err(Unsendable::NoNumber)),
         None => return Ok(Err(Unsendable::Gone)),
     };
-    let shop = settings(view)?.store_name;
-    Ok(body(&shop, &order, message.kind).map(|body| Text { to, body }).ok_or(Unsendable::Gone))
+    let (shop, texts) = (settings(view)?.store_name, texts_of(view, &order)?);
+    Ok(body(&shop, &order, message.kind, &texts).map(|body| Text { to, body }).ok_or(Unsendable::Gone))
 }
 
 /// Returns the phone number at the shipping address, read as a number of that country. `None` if the customer
@@ -47,16 +48,17 @@ pub fn reachable(order: &Order) -> Option<Phone> {
 }
 
 /// Returns a text that is unique within the shop: parcels are counted from one within an order.
-fn body(shop: &str, order: &Order, kind: Kind) -> Option<String> {
+fn body(shop: &str, order: &Order, kind: Kind, texts: &Texts) -> Option<String> {
     let Kind::Shipped(ordinal) = kind;
     let fulfilment = order.fulfilments.get(usize::from(ordinal).checked_sub(1)?)?;
+    let (parcel, number) = (ordinal.to_string(), order.number.to_string());
+    let say = |name| texts.say("sms", name, &[("shop", shop), ("parcel", &parcel), ("number", &number)]);
     if order.pickup().is_some() {
         let is_whole =
             (0..).zip(&order.lines).all(|(position, line)| fulfilment.units(position) == line.quantity);
-        let part = if is_whole { String::new() } else { format!("part {ordinal} of ") };
-        return Some(format!("{shop}: {part}order {} is ready for pickup.", order.number));
+        return Some(say(if is_whole { "ready" } else { "partly_ready" }));
     }
-    let sentence = format!("{shop}: parcel {ordinal} of order {} is on its way.", order.number);
+    let sentence = say("shipped");
     let url = fulfilment.tracking.as_ref().and_then(|tracking| tracking.url.as_ref());
     let with_url = url.map(|url| format!("{sentence} {url}"));
     Some(with_url.filter(|text| text.chars().count() <= MAX_BODY_CHARS).unwrap_or(sentence))

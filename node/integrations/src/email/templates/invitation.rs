@@ -8,8 +8,8 @@ use super::{Rendered, harmless};
 /// that opens the link uses nothing up.
 pub fn render_invitation(shop_name: &str, page: &str, secret: &str, language: Language) -> Rendered {
     let shop = harmless(shop_name);
-    let (subject, text) = match language {
-        Language::English => (
+    let (subject, text) = match language == Language::GERMAN {
+        false => (
             format!("{shop} invites you to join its staff"),
             format!(
                 "You are invited to join the staff of {shop}. Open this link within 7 days:\n\n\
@@ -18,7 +18,7 @@ pub fn render_invitation(shop_name: &str, page: &str, secret: &str, language: La
                  them first can sign in as you.\n\n{shop}\n"
             ),
         ),
-        Language::German => (
+        true => (
             format!("{shop} lädt Sie als Mitglied des Teams ein"),
             format!(
                 "Sie sind in das Team von {shop} eingeladen. Öffnen Sie diesen Link innerhalb von 7 Tagen:\n\n{page}#c={secret}\n\n\

@@ -1,4 +1,4 @@
-use shopnode_base::language::Language;
+use shopnode_languages::{Language, Texts};
 
 use super::{
     render_address_changed, render_app_signed_out, render_code, render_invitation, render_new_address,
@@ -16,37 +16,46 @@ fn golden(file: &str, content: &str) {
 #[test]
 fn a_code_is_mailed_as_plain_text_in_two_languages() {
     let check = |name: &str, language, subject: &str| {
-        let mail = render_code("Tea\r\n& Co", "01234567", "https://shop.example/login/code", language);
+        let mail = render_code(
+            "Tea\r\n& Co",
+            "01234567",
+            "https://shop.example/login/code",
+            &Texts::built_in(language),
+        );
         assert_eq!((mail.subject.as_str(), mail.html.as_str()), (subject, ""));
         golden(&format!("{name}.txt"), &mail.text);
     };
-    check("code_en", Language::English, "01234567 is your code for Tea & Co");
-    check("code_de", Language::German, "01234567 ist Ihr Code für Tea & Co");
+    check("code_en", Language::ENGLISH, "01234567 is your code for Tea & Co");
+    check("code_de", Language::GERMAN, "01234567 ist Ihr Code für Tea & Co");
 }
 
 #[test]
 fn both_addresses_learn_of_a_change() {
-    for (language, tag) in [(Language::English, "en"), (Language::German, "de")] {
-        let asked = render_new_address("Tea & Co", "01234567", language);
+    for (language, tag) in [(Language::ENGLISH, "en"), (Language::GERMAN, "de")] {
+        let asked = render_new_address("Tea & Co", "01234567", &Texts::built_in(language));
         assert!(asked.subject.starts_with("01234567 "), "{}", asked.subject);
         golden(&format!("new_address_{tag}.txt"), &asked.text);
-        let told = render_address_changed("Tea & Co", "https://shop.example/login/undo?token=x", language);
+        let told = render_address_changed(
+            "Tea & Co",
+            "https://shop.example/login/undo?token=x",
+            &Texts::built_in(language),
+        );
         golden(&format!("address_changed_{tag}.txt"), &told.text);
     }
 }
 
 #[test]
-fn a_person_learns_in_two_languages_which_app_was_signed_out() {
-    let mail = render_app_signed_out("Tea & Co", "Loyalty\r\ncard");
+fn a_person_learns_which_app_was_signed_out() {
+    let mail = render_app_signed_out("Tea & Co", "Loyalty\r\ncard", &Texts::built_in(Language::GERMAN));
     assert!(mail.subject.starts_with("Tea & Co: ") && mail.html.is_empty(), "{}", mail.subject);
-    assert_eq!(mail.text.matches("\"Loyalty card\"").count(), 2, "{}", mail.text);
+    assert!(mail.text.starts_with("Die App \"Loyalty card\" wurde"), "{}", mail.text);
 }
 
 /// A mail scanner opens links. So the secret is in the fragment, which no browser sends, and can be typed.
 #[test]
 fn an_invitation_has_a_link_and_a_code() {
     for (language, begin) in
-        [(Language::English, "Tea & Co invites you"), (Language::German, "Tea & Co lädt Sie")]
+        [(Language::ENGLISH, "Tea & Co invites you"), (Language::GERMAN, "Tea & Co lädt Sie")]
     {
         let mail =
             render_invitation("Tea & Co", "https://shop.example/console/invitation", "s3cr3t", language);

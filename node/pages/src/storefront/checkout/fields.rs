@@ -7,7 +7,6 @@ use shop::user::Address;
 use shopnode_api_types::user::PostalCodeError;
 use shopnode_theme::Prepared;
 use shopnode_theme::address::AddressFormat;
-use shopnode_theme::countries::countries;
 use storage::Fault;
 
 use super::draft::Draft;
@@ -23,7 +22,7 @@ const TYPED: [&str; 9] =
     ["name", "line1", "line2", "company", "district", "city", "region", "postal_code", "phone"];
 
 #[derive(Debug, Serialize)]
-pub struct Field {
+pub struct Field<Text = &'static str> {
     name: String,
     /// The name of a text in `[field]`.
     label: String,
@@ -36,7 +35,7 @@ pub struct Field {
     /// The name of a text in `[wrong]`.
     error: Option<&'static str>,
     /// The values and labels to choose from. Empty if the value is typed.
-    choices: Vec<(&'static str, &'static str)>,
+    choices: Vec<(Text, Text)>,
 }
 
 impl Field {
@@ -160,11 +159,11 @@ fn country_field(
     visit.part(&visit.app.response_cache.address_forms, &key, &mut Dependencies::default(), |_| {
         let served = served_countries(visit, currency);
         // The list always has the country for which the page is priced.
-        let offered = countries(visit.frame.language).iter().filter(|country| {
-            takes_any || country.code == field.value || served.is_empty() || served.contains(country.code)
+        let offered = visit.frame.texts.countries().iter().filter(|country| {
+            takes_any || country.code == field.value || served.is_empty() || served.contains(&*country.code)
         });
-        let choices = offered.map(|country| (country.code, country.name)).collect();
-        Ok(Prepared::of(&Field { choices, ..field }))
+        let choices = offered.map(|country| (&*country.code, &*country.name)).collect();
+        Ok(Prepared::of(&Field::<&str> { choices, ..field }))
     })
 }
 
@@ -181,7 +180,7 @@ fn served_countries(visit: &Visit, currency: shop::Currency) -> BTreeSet<&str> {
 
 /// Returns the form with a country in each address: the shop's own, or the first that it delivers to.
 pub fn with_countries(visit: &Visit, currency: shop::Currency, mut form: Form) -> Form {
-    let all = countries(visit.frame.language).iter().map(|country| country.code);
+    let all = visit.frame.texts.countries().iter().map(|country| country.code.as_str());
     let mut preferred = home_country(visit).into_iter().chain(["DE"]).chain(all);
     let served = served_countries(visit, currency);
     let mut fallback =

@@ -213,7 +213,7 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
         unpaid_order: cart.unpaid_order(visit),
         saved_addresses: addresses
             .iter()
-            .map(|address| shopnode_theme::address::lines(address, visit.frame.language).join(", "))
+            .map(|address| shopnode_theme::address::lines(address, &visit.frame.texts).join(", "))
             .collect(),
         hidden: draft.hidden(cart),
         email: Field::of(&draft, "email", "email").required().prepared(visit)?,

@@ -5,7 +5,7 @@ use serde::Serialize;
 use shop::{Currency, Money};
 use shopnode_api_types::catalog::{FacetValue, MAX_CHOICES, MAX_QUERY_WORDS, SearchQuery};
 use shopnode_gateway::form_pairs;
-use shopnode_theme::format::{self, encoded};
+use shopnode_theme::format::encoded;
 
 use super::Listing;
 use crate::storefront::offer::Swatch;
@@ -184,10 +184,7 @@ impl Filters {
             let label = match name.as_str() {
                 "q" | "sort" => return None,
                 "price_min" | "price_max" => {
-                    let price = format::money(
-                        Money::new(choices.price(name)?, choices.currency),
-                        visit.frame.language,
-                    );
+                    let price = visit.frame.texts.money(Money::new(choices.price(name)?, choices.currency));
                     visit.text("list", &format!("{name}_chosen")).replace("{price}", &price)
                 }
                 _ => {

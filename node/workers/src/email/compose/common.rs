@@ -5,8 +5,8 @@ use std::sync::Arc;
 use shop::email::{EmailSettings, email_settings, merchant_addresses, recipient_key};
 use shop::settings::{Settings, settings};
 use shop::storefront::{StorefrontSettings, storefront};
-use shopnode_base::language::Language;
 use shopnode_integrations::email::templates::{harmless, one_line};
+use shopnode_languages::{Language, choose, offered};
 use shopnode_theme::{Frame, Locale, Theme, Themes, plain_lines};
 use storage::{Fault, View};
 
@@ -14,14 +14,15 @@ use super::page::Block;
 
 /// The pages that a confirmation must carry as text (Directive 2011/83/EU, Article 8(7)).
 const LEGAL_PAGES: [&str; 2] = ["refund-policy", "terms-of-service"];
+/// Those pages in the languages that most orders have.
+const MAX_CONVERTED: usize = 4 * LEGAL_PAGES.len();
 
 pub struct Common {
     pub(super) theme: Arc<Theme>,
     pub(super) settings: Settings,
     pub(super) email_settings: EmailSettings,
     storefront: StorefrontSettings,
-    /// The frames that were read, by the language that was asked for.
-    frames: Vec<(Option<Language>, Arc<Frame>)>,
+    frames: Vec<(Language, Arc<Frame>)>,
     legal_texts: Vec<(Language, Vec<Block<String>>)>,
     /// The bodies of legal pages that were converted last, each with its lines.
     converted: Vec<(String, Vec<String>)>,
@@ -58,21 +59,18 @@ impl Common {
         tag: Option<&str>,
         base: &str,
     ) -> Result<Arc<Frame>, Fault> {
-        let primary = tag.and_then(|tag| tag.split('-').next()).unwrap_or_default();
-        let language =
-            Language::ALL.into_iter().find(|language| language.tag().eq_ignore_ascii_case(primary));
+        let offered = offered(&self.storefront);
+        let language = choose(tag.and_then(Language::closest), &offered);
         if let Some((_, frame)) = self.frames.iter().find(|(known, _)| *known == language) {
             return Ok(frame.clone());
         }
         // An order from the API may have a language that the storefront lacks. Its email links to the default language.
         let mut storefront = self.storefront.clone();
-        let missing =
-            language.filter(|language| !storefront.languages.iter().any(|tag| tag == language.tag()));
-        if let Some(language) = missing {
-            storefront.languages = vec![language.tag().to_owned()];
+        if !offered.contains(&language) {
+            storefront.languages = vec![language.to_string()];
         }
-        let mut frame =
-            Frame::read(view, &self.settings, &storefront, Locale { language, currency: None }, base)?;
+        let locale = Locale { language: Some(language), currency: None };
+        let mut frame = Frame::read(view, &self.settings, &storefront, locale, base)?;
         let details = [&mut frame.email, &mut frame.phone, &mut frame.vat_id].into_iter().flatten();
         for text in details.chain(&mut frame.address).chain([&mut frame.name]) {
             *text = harmless(text);
@@ -116,7 +114,7 @@ fn lines_of(body: &str, converted: &mut Vec<(String, Vec<String>)>) -> Vec<Strin
     }
     let lines: Vec<String> = plain_lines(body).iter().map(|line| one_line(line)).collect();
     converted.insert(0, (body.to_owned(), lines.clone()));
-    converted.truncate(LEGAL_PAGES.len() * Language::ALL.len());
+    converted.truncate(MAX_CONVERTED);
     lines
 }
 

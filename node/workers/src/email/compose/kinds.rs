@@ -2,13 +2,12 @@
 
 use shop::event::Event;
 use shop::ids::RefundId;
-use shop::invoice::Invoice;
 use shop::ledger::Reason;
 use shop::order::{self, Delivery, Status};
 use shop::payment::{self, State};
 use shopnode_api_types::settings::local_time;
+use shopnode_documents::Document;
 use shopnode_integrations::email::templates::harmless;
-use shopnode_theme::format;
 use storage::Fault;
 
 use super::page::{Block, Page, Tracking};
@@ -31,6 +30,10 @@ impl Facts<'_> {
         }
         self.ask_for_payment(&mut page);
         page.legal = legal;
+        if self.frame.has_guarantee_notice && self.deliveries.of_order() != Delivery::Nothing {
+            let heading = self.frame.texts.get("guarantee", "title").to_owned();
+            page.legal.push(Block { heading, lines: shopnode_theme::guarantee::lines(&self.frame.texts) });
+        }
         self.with_order(page)
     }
 
@@ -53,7 +56,7 @@ impl Facts<'_> {
         let mut page = self.begin("reminder", self.order.due(), lead);
         for part in payment::receivable::unpaid(self.view, self.id, self.order)?.iter().rev() {
             let due_at = local_time(part.due_at, self.settings.time_zone.as_deref());
-            let day = format::date(&due_at, self.frame.language);
+            let day = self.frame.texts.date(&due_at);
             page.paragraphs.push(match &part.invoice_number {
                 Some(number) => self.say("reminder_invoice", &[("document", number), ("day", &day)]),
                 // The request for payment names the deadline.
@@ -219,16 +222,16 @@ impl Facts<'_> {
     }
 
     /// Names the attached documents. Without a page, they are all that the email is about.
-    pub(super) fn with_documents(&self, page: Option<Page>, documents: &[Invoice]) -> Option<Page> {
+    pub(super) fn with_documents(&self, page: Option<Page>, documents: &[Document]) -> Option<Page> {
         let mut page = page.or_else(|| {
-            let last = documents.last()?;
+            let last = &documents.last()?.invoice;
             let mut page =
                 self.begin(last.kind.as_str(), last.total().amount, self.say(last.kind.as_str(), &[]));
             page.paragraphs.extend(self.new_payment());
             self.ask_for_payment(&mut page);
             Some(page)
         })?;
-        page.paragraphs.extend(documents.iter().map(|invoice| {
+        page.paragraphs.extend(documents.iter().map(|Document { invoice, .. }| {
             self.say(&format!("{}_attached", invoice.kind.as_str()), &[("document", &invoice.number)])
         }));
         Some(page)

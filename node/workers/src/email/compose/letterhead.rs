@@ -3,13 +3,11 @@
 //! It always uses the built-in template. These emails have codes and links that open accounts, and a merchant's template
 //! could send them to another host in the address of an image.
 
-use std::sync::Arc;
-
 use serde::Serialize;
 use shop::settings::settings;
 use shop::storefront::storefront;
-use shopnode_base::language::Language;
 use shopnode_integrations::email::templates::{Rendered, harmless};
+use shopnode_languages::{Language, Texts};
 use shopnode_theme::{Frame, Locale, Theme};
 use storage::{Fault, View};
 
@@ -20,9 +18,7 @@ use crate::Mail;
 pub struct Letterhead {
     /// The shop's name.
     pub shop: String,
-    theme: Arc<Theme>,
-    /// One for each language.
-    frames: Vec<Frame>,
+    frame: Frame,
 }
 
 /// The lines of a text that stand out. No other line becomes a link, whatever it looks like.
@@ -40,25 +36,20 @@ struct Letter {
 }
 
 impl Letterhead {
-    pub fn read(view: &View<'_>) -> Result<Self, Fault> {
+    pub fn read(view: &View<'_>, language: Language) -> Result<Self, Fault> {
         let (settings, mut storefront) = (settings(view)?, storefront(view)?.settings);
-        let mut frames = Vec::new();
-        for language in Language::ALL {
-            storefront.languages = vec![language.tag().to_owned()];
-            frames.push(Frame::read(view, &settings, &storefront, Locale::default(), "")?);
-        }
-        Ok(Self { shop: settings.store_name, theme: Theme::built_in(), frames })
+        storefront.languages = vec![language.to_string()];
+        let frame = Frame::read(view, &settings, &storefront, Locale::default(), "")?;
+        Ok(Self { shop: settings.store_name, frame })
+    }
+
+    pub fn texts(&self) -> &Texts {
+        &self.frame.texts
     }
 
     /// Adds the HTML part. If that fails, the email still has its text.
-    pub fn apply(
-        &self,
-        mail: &Mail,
-        mut content: Rendered,
-        language: Language,
-        highlights: Highlights,
-    ) -> Rendered {
-        let Some(frame) = self.frames.iter().find(|frame| frame.language == language) else { return content };
+    pub fn apply(&self, mail: &Mail, mut content: Rendered, highlights: Highlights) -> Rendered {
+        let frame = &self.frame;
         // The footer takes the place of the signature.
         let signature = harmless(&self.shop);
         let lines = content.text.lines().filter(|line| !line.is_empty() && *line != signature);
@@ -69,7 +60,7 @@ impl Letterhead {
             paragraphs: lines.map(str::to_owned).collect(),
             ..Page::default()
         };
-        match self.theme.render("emails/order.html", frame, &Letter { page, highlights }) {
+        match Theme::built_in().render("emails/order.html", frame, &Letter { page, highlights }) {
             Ok(html) => content.html = html,
             Err(error) => tracing::error!(%error, "an email's template failed"),
         }

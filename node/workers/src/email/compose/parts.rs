@@ -130,7 +130,7 @@ impl Facts<'_> {
             }
             Delivery::Shipping => (
                 "shipping_address",
-                address::lines(self.personal.shipping_address.as_ref()?, self.frame.language),
+                address::lines(self.personal.shipping_address.as_ref()?, &self.frame.texts),
             ),
         };
         Some(Block {

@@ -3,7 +3,6 @@
 use shop::Money;
 use shop::withdrawal::Declaration;
 use shopnode_api_types::email_settings::{EmailPreview, SampleEmail};
-use shopnode_base::language::Language;
 use shopnode_theme::{Themes, format};
 use storage::{Fault, View};
 
@@ -29,10 +28,10 @@ pub fn sample(
     let event = wanted.kind.as_deref().unwrap_or("confirmed");
     let words = Words { theme, frame: &frame, number: NUMBER };
     let total = Money::new(2_500, settings.currency);
-    let (amount, card) = (format::money(total, frame.language), words.say("to_card", &[]));
-    let day = format::date("2030-01-31T12:00:00Z", frame.language);
+    let (amount, card) = (frame.texts.money(total), words.say("to_card", &[]));
+    let day = frame.texts.date("2030-01-31");
     let (at, zone) = (shop::Timestamp::from_millis(DECLARED_AT), settings.time_zone.as_deref());
-    let deadline = format::deadline(at, zone, frame.language);
+    let deadline = format::deadline(at, zone, &frame.texts);
     let values = [
         ("amount", &*amount),
         ("to", &card),
@@ -46,9 +45,8 @@ pub fn sample(
     let row = |label: &str, value: &str| Row { label: say(label), value: value.to_owned() };
     let (kind, lead, list) = outline(event);
     let is_priced = list == "list_items";
-    let is_german = frame.language == Language::German;
     let item = Item {
-        title: if is_german { "Beispielprodukt" } else { "Example product" }.to_owned(),
+        title: frame.texts.get("sample", "product").to_owned(),
         options: String::new(),
         sku: "EXAMPLE-1".to_owned(),
         image: None,
@@ -80,7 +78,7 @@ pub fn sample(
     page.paragraphs.extend((event == "confirmed").then(|| say("charged")));
     page.paragraphs.extend((event == "return_approved").then(|| say("return_send")));
     if kind.contains("withdrawal") {
-        let time = format::moment(at, zone, frame.language);
+        let time = format::moment(at, zone, &frame.texts);
         let (name, email, contract) = (CUSTOMER.to_owned(), "ada@example.com".to_owned(), NUMBER.to_string());
         let declared = Declaration { name, email, contract, ..Declaration::default() };
         page.paragraphs[0] = words.say(lead, &[("time", &time)]);

@@ -20,7 +20,6 @@ use shop::storefront::{PutPage, UpdateStorefront};
 use shop::{Currency, Money};
 use shopnode_integrations::email::Mail;
 use shopnode_theme::Themes;
-use shopnode_theme::files::BUILT_IN;
 use storage::BlobHash;
 
 use super::{Common, Site, draft, mail};
@@ -293,18 +292,6 @@ fn an_email_links_only_to_what_the_node_serves() {
         assert!(!html(Site { token: None, ..site(&themes) }).contains("example/orders/"));
         assert_eq!(html(site(&themes)).contains("/TOKEN"), !matches!(due.kind, Kind::NewOrder(_)));
     });
-}
-
-#[test]
-fn both_languages_have_the_same_texts_with_the_same_names_in_them() {
-    let texts = |language: &str| {
-        let (_, bytes) =
-            BUILT_IN.iter().find(|(path, _)| *path == format!("locales/{language}.emails.toml")).unwrap();
-        let texts = str::from_utf8(bytes).unwrap().lines().filter_map(|line| line.split_once(" = "));
-        let names = |text: &'static str| text.split(['{', '}']).skip(1).step_by(2).collect::<BTreeSet<_>>();
-        texts.map(|(key, text)| (key, names(text))).collect::<Vec<_>>()
-    };
-    assert_eq!(texts("en"), texts("de"));
 }
 
 #[test]

@@ -47,7 +47,7 @@ pub(super) fn draft(
     let declared = if is_quoted { declared } else { Declaration::default() };
     let words = Words { theme, frame: &frame, number: number_in(&declared.contract).unwrap_or(0) };
     let (event, zone) = (kind.as_str(), settings.time_zone.as_deref());
-    let time = format::moment(id.created_at(), zone, frame.language);
+    let time = format::moment(id.created_at(), zone, &frame.texts);
     let mut page = words.begin(event, Money::new(0, settings.currency), words.say(event, &[("time", &time)]));
     if let Some(own) = words.own(email_settings, event) {
         words.add_own(&mut page, own, &without_links(&declared.name));
@@ -59,7 +59,7 @@ pub(super) fn draft(
             Some(_) if found.keeps.is_empty() => "notice_returning",
             Some(_) => "notice_cancel",
         };
-        let day = format::date(&local_time(id.refund_by(), zone), frame.language);
+        let day = frame.texts.date(&local_time(id.refund_by(), zone));
         page.paragraphs.extend([words.say(state, &[]), words.say("notice_refund_by", &[("day", &day)])]);
         let link = |base| format!("{base}/console/withdrawals/{id}");
         page.button = site.base.map(|base| Row { label: words.say("open_console", &[]), value: link(base) });

@@ -2,11 +2,13 @@
 
 use shop::Money;
 use shop::email::{EmailSettings, EmailText};
-use shopnode_base::language::Language;
 use shopnode_integrations::email::templates::{harmless, one_line};
-use shopnode_theme::{Frame, Theme, format};
+use shopnode_languages::{Language, fill};
+use shopnode_theme::{Frame, Theme};
 
 use super::page::Page;
+
+const NO_BREAK_SPACES: [char; 2] = ['\u{a0}', '\u{202f}'];
 
 pub(super) struct Words<'a> {
     pub theme: &'a Theme,
@@ -19,14 +21,12 @@ impl Words<'_> {
     /// Begins an email with the texts `subject_EVENT` and `heading_EVENT`. The subject may name `amount`.
     pub fn begin(&self, event: &str, amount: Money, lead: String) -> Page {
         // Mail filters match English subjects, so their amounts keep the form `24.90 EUR`.
-        let amount = match self.frame.language {
-            Language::English => amount.to_string(),
-            Language::German => format::money(amount, Language::German),
-        };
+        let is_english = self.frame.language.primary() == Language::ENGLISH;
+        let amount = if is_english { amount.to_string() } else { self.frame.texts.money(amount) };
         let subject = harmless(&self.say(&format!("subject_{event}"), &[("amount", &amount)]));
         Page {
             number: self.number,
-            subject: format!("{}: {subject}", self.frame.name),
+            subject: self.say("subject", &[("shop", &self.frame.name), ("subject", &subject)]),
             heading: self.say(&format!("heading_{event}"), &[]),
             paragraphs: vec![lead],
             ..Page::default()
@@ -35,14 +35,14 @@ impl Words<'_> {
 
     /// Returns a text of the section `[email]` with its `{names}` filled in.
     pub fn say(&self, name: &str, values: &[(&str, &str)]) -> String {
-        let find = |theme: &Theme| theme.text(self.frame.language, "email", name);
-        let text = find(self.theme).or_else(|| find(&Theme::built_in())).unwrap_or_else(|| name.to_owned());
-        self.fill(&text, values)
+        let built_in = || self.frame.texts.find("email", name).map(|found| found.text.clone());
+        let text = self.theme.text(&self.frame.texts, "email", name).or_else(built_in);
+        self.fill(text.as_deref().unwrap_or(name), values)
     }
 
     /// Returns the merchant's words for the email that `event` names.
     pub fn own<'s>(&self, settings: &'s EmailSettings, event: &str) -> Option<&'s EmailText> {
-        settings.texts.get(event)?.get(self.frame.language.tag())
+        self.frame.language.pick(settings.texts.get(event)?)
     }
 
     /// Puts the merchant's words into a page that has only its first sentence. `name` is the customer's.
@@ -62,17 +62,12 @@ impl Words<'_> {
     /// Values are not searched for further names.
     fn fill(&self, text: &str, values: &[(&str, &str)]) -> String {
         let number = if self.number == 0 { "\u{2013}".to_owned() } else { self.number.to_string() };
-        let value = |name: &str| match name {
-            "number" => Some(number.as_str()),
-            _ => values.iter().find(|(known, _)| *known == name).map(|(_, value)| *value),
-        };
-        let mut parts = text.split('{');
-        let mut filled = parts.next().unwrap_or_default().to_owned();
-        for part in parts {
-            let found = part.split_once('}').and_then(|(name, rest)| Some([value(name)?, rest]));
-            filled.extend(found.unwrap_or(["{", part]));
-        }
-        // An amount has a no-break space, which stays.
-        filled.split('\u{a0}').map(one_line).collect::<Vec<_>>().join("\u{a0}")
+        let filled = fill(text, &[&[("number", number.as_str())], values].concat());
+        // Amounts, and French punctuation, have no-break spaces, which stay.
+        let pieces = filled.split_inclusive(NO_BREAK_SPACES).map(|piece| {
+            let words = piece.trim_end_matches(NO_BREAK_SPACES);
+            one_line(words) + &piece[words.len()..]
+        });
+        pieces.collect()
     }
 }

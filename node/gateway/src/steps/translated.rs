@@ -1,0 +1,48 @@
+//! Routes a path such as `/fr/cart` as `/cart`. The languages are in the state, so the router cannot list them.
+
+use axum::Router;
+use axum::extract::Request;
+use axum::middleware::map_request;
+use axum::response::Response;
+use futures::future::BoxFuture;
+use http::Uri;
+use shop::storefront::storefront;
+use shopnode_languages::offered;
+use tower::ServiceExt;
+
+use crate::state::app::App;
+use crate::visit::{is_prefix, split_language};
+
+/// The target as the client sent it.
+#[derive(Clone)]
+struct Sent(Uri);
+
+/// Returns the handler of requests that no other route matches. The handlers of `pages`, and its fallback, see the whole path.
+pub(super) fn handler(
+    pages: Router<App>,
+    app: App,
+) -> impl Fn(Request) -> BoxFuture<'static, Response> + Clone + Send + Sync + 'static {
+    let restore = async |mut request: Request| {
+        if let Some(Sent(uri)) = request.extensions_mut().remove() {
+            *request.uri_mut() = uri;
+        }
+        request
+    };
+    let pages: Router = pages.layer(map_request(restore)).with_state(app.clone());
+    move |mut request| {
+        if let Some(target) = without_language(&app, request.uri()) {
+            let sent = std::mem::replace(request.uri_mut(), target);
+            request.extensions_mut().insert(Sent(sent));
+        }
+        let routed = pages.clone().oneshot(request);
+        Box::pin(async { routed.await.unwrap_or_else(|never| match never {}) })
+    }
+}
+
+fn without_language(app: &App, uri: &Uri) -> Option<Uri> {
+    // `/de/` is not the home page, but leads to it.
+    let (language, rest) = split_language(uri.path());
+    let language = language.filter(|_| !uri.path().ends_with('/'))?;
+    let seen = app.read_now(|view| Ok(offered(&storefront(view)?.settings))).ok()?;
+    is_prefix(language, &seen.value).then(|| rest.parse().ok())?
+}
