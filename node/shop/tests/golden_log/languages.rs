@@ -5,6 +5,7 @@ use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
 use shop::invoice::testing::{address, settings};
 use shop::storefront::{GuaranteeNotice, SetTexts, StorefrontSettings, UpdateStorefront};
+use shop::user::Address;
 
 use crate::Entry;
 use crate::script::{Player, fill, lines, order, pay, placed, set_up};
@@ -12,6 +13,11 @@ use crate::script::{Player, fill, lines, order, pay, placed, set_up};
 fn set(language: &str, replace: bool, texts: &[(&str, Option<&str>)]) -> SetTexts {
     let texts = texts.iter().map(|(key, text)| ((*key).to_owned(), text.map(str::to_owned))).collect();
     SetTexts { language: language.into(), replace, texts }
+}
+
+/// The buyers' street is personal data, which the audit trail must not have.
+fn seller(name: &str, country: &str, postal_code: &str) -> Address {
+    Address { line1: "5 Market Square".into(), ..address(name, country, postal_code) }
 }
 
 pub fn play() -> Vec<Entry> {
@@ -26,7 +32,7 @@ pub fn play() -> Vec<Entry> {
     player.ok(RaiseActiveVersion { to: 10, program: "0.10.0".into() });
     player.ok(swedish);
     let mut storefront = StorefrontSettings { languages: vec!["sv".into()], ..StorefrontSettings::default() };
-    storefront.identity.address = Some(address("Tea Ltd", "DE", "20095"));
+    storefront.identity.address = Some(seller("Tea Ltd", "DE", "20095"));
     storefront.identity.vat_id = Some("DE123456788".into());
     player.ok(UpdateStorefront { if_revision: None, settings: Box::new(storefront), password: None });
     player.ok(settings(|_| ()));
@@ -42,7 +48,7 @@ pub fn play() -> Vec<Entry> {
 
     let mut storefront =
         StorefrontSettings { guarantee_notice: GuaranteeNotice::On, ..StorefrontSettings::default() };
-    storefront.identity.address = Some(address("Thé SAS", "FR", "69002"));
+    storefront.identity.address = Some(seller("Thé SAS", "FR", "69002"));
     storefront.identity.vat_id = Some("FR40303265045".into());
     player.ok(UpdateStorefront { if_revision: None, settings: Box::new(storefront), password: None });
     player.refused(settings(|settings| settings.company.number = Some("303265046".into())), "invalid_value");
