@@ -36,6 +36,7 @@ pub const EVENT_TYPES: &[(&str, &str)] = &[
     ("page", "saved deleted"),
     ("storefront", "updated"),
     ("theme", "published"),
+    ("language", "updated"),
     ("notification", "queued sent failed retried"),
     ("sms", "sent failed retried"),
     ("passkey", "added removed refused"),
