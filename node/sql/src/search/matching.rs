@@ -73,6 +73,7 @@ pub(super) fn hits(
 
     let mut matcher = Matcher::new(indexes, &words);
     matcher.add_words()?;
+    quantities(&split).try_for_each(|(span, token)| matcher.add_quantity(&split, span, &token))?;
     matcher.add_synonyms(synonyms)?;
     let content_words =
         || (0..words.len()).filter(|at| is_spelled(&words[*at]) && !function_words.contains(at));
@@ -83,7 +84,6 @@ pub(super) fn hits(
             matcher.add_splits(at, compounds)?;
         }
     }
-    quantities(&split).try_for_each(|(span, token)| matcher.add_quantity(span, &token))?;
     let (codes, mut scores) = (by_code(db, query)?, matcher.scores(0));
 
     if scores.is_empty() && codes.is_empty() && !function_words.is_empty() {
@@ -284,10 +284,17 @@ impl<'a> Matcher<'a> {
         Ok(())
     }
 
-    fn add_quantity(&mut self, span: Range<usize>, token: &str) -> rusqlite::Result<()> {
+    fn add_quantity(&mut self, words: &[Word], span: Range<usize>, token: &str) -> rusqlite::Result<()> {
+        // The letter in `501 L` may be a size. But `2` in a SKU and `kg` elsewhere are not `2 kg`.
+        let unit = &words[span.end - 1];
+        let is_certain = unit.text.len() > 1;
         for points in self.points.chunks_exact_mut(self.words.len()) {
             points[span.clone()].iter_mut().for_each(|points| *points = points.div_ceil(OTHER_QUANTITY));
+            if is_certain {
+                points[span.start] = 0;
+            }
         }
+        self.add(span.clone(), EXACT / OTHER_QUANTITY, FIELDS, &phrases(&self.words[span.clone()]))?;
         self.add(span, EXACT, FIELDS, &[term(token)])
     }
 

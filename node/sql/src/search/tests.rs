@@ -238,6 +238,7 @@ async fn abbreviations_and_quantities_are_understood() {
         {"title": "Vit. C"},
         {"title": "Vitamin D3"},
         {"title": "Rice 1.2 kg"},
+        {"title": "Rice no. 2 in a bag of 5 kg"},
         {"title": "Long grain rice 2,000 g"},
         {"title": "Wild rice", "variants": [{"sku": "W", "options": {"Size": "2 kg"}}]},
     ]));
