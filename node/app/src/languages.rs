@@ -52,6 +52,9 @@ pub async fn upload(
         for (key, cause) in wrong.take(MAX_ERRORS) {
             checks.fail("/file", detail!("{key}: {cause}", key, cause));
         }
+        if let Err(cause) = check::separators(&inherited, |key| texts.get(key)) {
+            checks.fail("/file", cause);
+        }
         checks.finish()?;
         texts.retain(|key, text| !check::is_unchanged(language, &inherited, key, text));
         Ok::<_, Problem>(texts)
@@ -76,7 +79,11 @@ pub async fn correct(
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, LanguageView), Problem> {
     let language = tag.parse().map_err(|_| not_found(tag))?;
-    call.read_records(|view| summary(view, language)).await?;
+    let found = call.read(move |view| {
+        let own = view.get::<LanguageTexts>(&summary(view, language)?.tag)?.unwrap_or_default().texts;
+        Ok((own, Texts::inherited(view, language)?))
+    });
+    let (own, inherited) = found.await?.value;
     let check = |key: &str, text: Option<&String>| match text {
         Some(text) => check::text(key, text),
         None if key == NAME && !built_in::has(language) => Err(detail!("the language needs a name").into()),
@@ -85,6 +92,12 @@ pub async fn correct(
     let mut checks = Checks::new();
     let wrong = texts.iter().filter_map(|(key, text)| Some((key, check(key, text.as_ref()).err()?)));
     for (key, cause) in wrong.take(MAX_ERRORS) {
+        checks.fail(member("/texts", key), cause);
+    }
+    if let Some(key) = ["format.decimal", "format.group"].into_iter().find(|key| texts.contains_key(*key))
+        && let Err(cause) =
+            check::separators(&inherited, |key| texts.get(key).map_or(own.get(key), Option::as_ref))
+    {
         checks.fail(member("/texts", key), cause);
     }
     checks.finish()?;

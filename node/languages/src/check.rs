@@ -120,6 +120,19 @@ pub fn text(key: &str, text: &str) -> Result<(), Detail> {
     if is_right { Ok(()) } else { Err(detail!("expected {expected}", expected)) }
 }
 
+/// Checks that an amount can be read with a language's separators. `own` returns the merchant's text of a key.
+///
+/// # Errors
+/// If both are the same.
+pub fn separators<'a>(inherited: &'a Texts, own: impl Fn(&str) -> Option<&'a String>) -> Result<(), Detail> {
+    let sign =
+        |name| own(&format!("format.{name}")).map_or_else(|| inherited.get("format", name), String::as_str);
+    if sign("decimal") == sign("group") {
+        return Err(detail!("format.decimal and format.group are the same sign: change one of them").into());
+    }
+    Ok(())
+}
+
 fn braced(name: &str) -> String {
     format!("{{{name}}}")
 }

@@ -24,6 +24,13 @@ pub(crate) fn parse(source: &str) -> Result<BTreeMap<String, String>, Detail> {
     let table: toml::Table = toml::from_str(source).map_err(|error: toml::de::Error| {
         let start = error.span().map_or(0, |span| span.start);
         let line = 1 + source.bytes().take(start).filter(|byte| *byte == b'\n').count();
+        let unquoted = source.lines().nth(line - 1).and_then(|text| text.split(['"', '\'']).next());
+        if unquoted.is_some_and(|text| text.contains(['“', '”', '„', '‘', '«', '\u{a0}'])) {
+            return detail!(
+                "line {line} has curly quotes or a no-break space: use straight quotes and plain spaces",
+                line
+            );
+        }
         detail!("line {line}: {message}", line, message = error.message())
     })?;
     let (mut texts, mut open) = (BTreeMap::new(), Vec::from_iter(table));

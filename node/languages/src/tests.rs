@@ -136,7 +136,8 @@ fn a_file_is_read_as_editors_save_it() {
         file::read("\u{feff}[cart]\r\ntitle = \"Korg\"\r\n[progress]\r\nopen.title = 'Tack'\r\n").unwrap();
     assert_eq!(Vec::from_iter(texts.keys()), ["cart.title", "progress.open.title"]);
     for (source, cause) in [
-        ("[cart]\ntitle = “Korg”", "line 2: "),
+        ("[cart]\ntitle = “Korg”", "line 2 has curly quotes"),
+        ("[cart]\ntitle = Korg", "line 2: "),
         ("[cart]\ntitle = 1", "cart.title: expected a text"),
         ("'a.b' = 'x'\n[a]\nb = 'y'", "a.b is in the file twice"),
         (&format!("a = {}", "[".repeat(100_000)), "line 1: "),

@@ -77,6 +77,7 @@ async fn a_wrong_file_changes_nothing_and_an_unchanged_one_stores_nothing() {
     for (file, cause) in [
         (json!("[cart]\ntitle = Korg"), "line 2"),
         (json!(format!("{SWEDISH}\n[order]\npay = 'Betala'")), "order.pay: the text must contain {amount}"),
+        (json!(format!("{SWEDISH}\n[format]\ndecimal = ','")), "are the same sign"),
         (english.clone(), "needs its own name"),
     ] {
         let refused = shop.attempt("PUT /admin/v1/languages/sv", json!({"file": file})).await;
@@ -84,6 +85,8 @@ async fn a_wrong_file_changes_nothing_and_an_unchanged_one_stores_nothing() {
         has(&refused.text, &[cause]);
     }
     shop.harness.admin("GET /admin/v1/languages/sv", &[], "").await.expect(404);
+    let refused = shop.attempt("PATCH /admin/v1/languages/de", json!({"texts": {"format.group": ","}})).await;
+    has(&refused.text, &["are the same sign"]);
 
     let half = english.as_str().unwrap().replace("name = \"English\"", "name = \"Svenska\"");
     let half = shop.admin("PUT /admin/v1/languages/sv", json!({"file": half})).await;
