@@ -20,14 +20,15 @@ const TEXTS_PER_PAGE: usize = 40;
 pub async fn list(page: Page) -> Result<Screen, Problem> {
     let (all, storefront) = (languages::list(&page.call).await?.value, read_storefront(&page.call).await?);
     let offered = offered(&storefront.settings);
-    let record = json!({"default": offered[0], "further": offered[1..]});
+    let record = json!({"default": offered[0], "offered": offered});
     let content = json!({"all": all, "record": record, "revision": storefront.revision});
     Ok(page.show("content/languages.html", content))
 }
 
 pub async fn choose(page: Page, form: Form) -> Response {
     let saved = async {
-        let tags = Vec::from_iter([form.text("default")].into_iter().chain(form.all("further")));
+        let mut tags = vec![form.text("default")];
+        tags.extend(form.all("offered").filter(|tag| *tag != form.text("default")));
         save_storefront(&form, json!({"languages": tags})).await
     };
     form.submit(saved, list(page)).await
@@ -35,9 +36,8 @@ pub async fn choose(page: Page, form: Form) -> Response {
 
 pub async fn add(page: Page, form: Form) -> Response {
     let added = async {
-        // A file such as `sv.toml` names its language.
-        let named = form.files("file").next().and_then(|file| file.name.split(['.', ' ']).next());
-        let tag = Some(form.text("tag").trim()).filter(|tag| !tag.is_empty()).or(named).unwrap_or_default();
+        let tag =
+            Some(form.text("tag").trim()).filter(|tag| !tag.is_empty()).or(named(&form)).unwrap_or_default();
         let refused = |detail| Problem::at(Code::InvalidValue, "/tag", detail);
         let language: Language =
             tag.parse().map_err(|_| refused(detail!("expected a language tag, like sv or pt-BR")))?;
@@ -51,7 +51,27 @@ pub async fn add(page: Page, form: Form) -> Response {
 }
 
 pub async fn upload(page: Page, PathId(tag): PathId<String>, form: Form) -> Response {
-    form.submit(store(&form, &tag), show(page, PathId(tag.clone()))).await
+    let stored = async {
+        // Every translation starts as a copy of `en.toml`.
+        let is_other = |other: &Language| {
+            other.primary() != Language::ENGLISH
+                && tag.parse().is_ok_and(|own: Language| own.primary() != other.primary())
+        };
+        if let Some(other) = named(&form).and_then(|name| name.parse().ok()).filter(is_other)
+            && languages::list(&form.call).await?.value.iter().any(|known| known.tag == other.tag())
+        {
+            let detail =
+                detail!("this file is named after another language: choose the right file, or rename it");
+            return Err(Problem::at(Code::InvalidValue, "/file", detail));
+        }
+        store(&form, &tag).await
+    };
+    form.submit(stored, show(page, PathId(tag.clone()))).await
+}
+
+/// A file such as `sv.toml` names its language.
+fn named(form: &Form) -> Option<&str> {
+    form.files("file").next()?.name.split(['.', ' ']).next()
 }
 
 async fn store(form: &Form, tag: &str) -> Result<String, Problem> {

@@ -18,10 +18,17 @@ fn field(original: &str) -> String {
     Sha256::digest(original).iter().take(12).fold("t".to_owned(), |name, byte| format!("{name}{byte:02x}"))
 }
 
+/// Returns the languages that can be edited. The default one has translations if it was once a further one.
+fn further(settings: &StorefrontSettings) -> impl Iterator<Item = &String> {
+    let default = settings.languages.first().filter(|tag| settings.translations.contains_key(*tag));
+    settings.languages.iter().skip(1).chain(default)
+}
+
 /// Returns the language that the page edits: the one in the query, or else the second.
 fn language<'a>(page: &Page, settings: &'a StorefrontSettings) -> Option<&'a String> {
-    let further = settings.languages.get(1..)?;
-    further.iter().find(|tag| Some(tag.as_str()) == page.parameter("language")).or(further.first())
+    further(settings)
+        .find(|tag| Some(tag.as_str()) == page.parameter("language"))
+        .or(further(settings).next())
 }
 
 /// Returns the texts that can be translated, each with where it appears.
@@ -68,8 +75,10 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     let texts = originals(&page, &storefront.settings)?.into_iter();
     let texts: Vec<_> =
         texts.map(|(place, text)| json!({"place": place, "field": field(&text), "original": text})).collect();
-    let content =
-        json!({"language": language, "texts": texts, "record": record, "revision": storefront.revision});
+    let content = json!({
+        "language": language, "further": Vec::from_iter(further(&storefront.settings)), "texts": texts, "record": record,
+        "revision": storefront.revision,
+    });
     Ok(page.show("content/translations.html", content))
 }
 
