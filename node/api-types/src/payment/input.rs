@@ -169,7 +169,7 @@ impl OrderRefundInput {
         let shipping = minor("/shipping", self.shipping, currency)?;
         // Without this check, the command would name nothing and refund everything.
         if shipping == Some(0) && !has_units && self.amount.is_none() {
-            checks.fail("/shipping/amount", "expected more than 0");
+            checks.fail("/shipping/amount", shop::detail!("expected more than 0"));
         }
         checks.finish()?;
         let items = RefundItems { lines: positions(self.lines), shipping: shipping.unwrap_or(0) };
