@@ -14,7 +14,7 @@ from merchant import Fields, Merchant, api
 from playwright.sync_api import Page, expect, sync_playwright
 
 # From the first sign-in to a paid order, with tax and invoices. The legal pages are not counted.
-MOST_STEPS = 26
+MOST_STEPS = 22
 
 
 class Country(NamedTuple):
@@ -51,20 +51,20 @@ COUNTRIES = {
         "$31.28",
     ),
 }
+REGISTERS = {"DE": "Amtsgericht Hamburg", "FR": "RCS Paris", "GB": "Registered in England and Wales"}
+NEXT = "Continue the setup"
 CODE = ARGUMENTS[1]
 COUNTRY = COUNTRIES[CODE]
 
 
-def step(merchant: Merchant, title: str, fields: Fields, button: str = "Save", link: str = "") -> None:
-    merchant.click(title)
+def step(merchant: Merchant, opener: str, fields: Fields, button: str = "Save", link: str = "") -> None:
+    merchant.click(opener)
     if link:
         merchant.click(link)
     # The forms differ little between countries, and axe is slow.
     if CODE == "US":
         merchant.look()
     merchant.send(button, fields)
-    merchant.click("Home")
-    expect(merchant.page.get_by_role("listitem").filter(has_text=title)).to_contain_text("Done")
 
 
 def set_up(merchant: Merchant) -> None:
@@ -73,12 +73,18 @@ def set_up(merchant: Merchant) -> None:
     seller = {"Shop name": "Harbour Tea", "Legal name": "Harbour Tea Ltd", "Street and number": "Kai 7"}
     step(merchant, "Enter your name and address", seller | COUNTRY.details)
     teapot = {"Title": "Teapot", "Price": "24", "Quantity": "3", "Weight": COUNTRY.weight}
-    step(merchant, "Add your first product", teapot, link="Shipping, tax and unit price")
-    step(merchant, "Set up shipping", {"Price": "4.90"})
-    step(merchant, "Set up tax", COUNTRY.tax, "Set up tax")
-    step(merchant, "Choose how you get paid", {"Account holder": "Harbour Tea Ltd", **COUNTRY.bank}, link="Add bank transfer")
+    step(merchant, NEXT, teapot, link="Shipping, tax and unit price")
+    step(merchant, NEXT, {"Price": "4.90"})
+    step(merchant, NEXT, COUNTRY.tax, "Set up tax")
+    step(merchant, NEXT, {"Account holder": "Harbour Tea Ltd", **COUNTRY.bank}, link="Add bank transfer")
+    done = ["Enter your name and address", "Add your first product", "Set up shipping", "Set up tax", "Choose how you get paid"]
+    merchant.click("Home")
     if CODE != "US":
-        step(merchant, "Set up invoices", {}, "Save these settings")
+        step(merchant, "Set up invoices", {"Register": REGISTERS[CODE]}, "Save these settings")
+        done.append("Set up invoices")
+        merchant.click("Home")
+    for title in done:
+        expect(merchant.page.get_by_role("listitem").filter(has_text=title)).to_contain_text("Done")
     merchant.click("Open your shop")
     merchant.send("Save", {"Everyone": True})
 

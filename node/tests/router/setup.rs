@@ -185,3 +185,23 @@ async fn a_new_currency_lists_what_has_no_price_and_converts_it_once() {
     assert_eq!(missing().await, json!([0, null, null, null]));
     assert_eq!(order(&harness, "CAD").await["total"], money(3_600 + 750 - 300, "CAD"));
 }
+
+#[tokio::test]
+async fn the_country_and_invoices_are_done_only_if_they_fit_the_seller() {
+    let harness = texan_shop().await;
+    let address = json!({"name": "Thés S.A.S.", "city": "Lyon", "region": null, "postal_code": "69001", "country": "FR"});
+    patch(&harness, "storefront", json!({"identity": {"address": address, "vat_id": "FR40303265045"}})).await;
+    assert_eq!(step(&harness, "country").await, "your address is in FR, but the shop has the defaults of US");
+    patch(&harness, "settings", json!({"country": "FR"})).await;
+    assert_eq!(step(&harness, "country").await, "done");
+
+    for (settings, expected) in [
+        (json!({"issue_on": "payment"}), "business register"),
+        (json!({"company": {"register": "RCS Lyon"}}), "do not say why"),
+        (json!({"exemption_note": "TVA non applicable"}), "done"),
+    ] {
+        patch(&harness, "invoice-settings", settings).await;
+        let found = step(&harness, "invoices").await;
+        assert!(found.contains(expected), "{found}");
+    }
+}

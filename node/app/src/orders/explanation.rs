@@ -372,8 +372,8 @@ impl Writer<'_> {
             }
             VatResult::Unavailable => say!(
                 self,
-                "VIES did not respond, so the VAT ID did not count.",
-                "VIES hat nicht geantwortet, daher zählte die USt-IdNr. nicht."
+                "VIES was not set up or did not respond, so the VAT ID did not count.",
+                "VIES war nicht eingerichtet oder hat nicht geantwortet, daher zählte die USt-IdNr. nicht."
             ),
         }));
         if order.refunding() > 0 {

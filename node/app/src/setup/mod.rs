@@ -8,17 +8,18 @@ use shop::email::{self, email_settings};
 use shop::invoice::{IssueOn, invoicing};
 use shop::order::queries::{Filter, list};
 use shop::pricing::Area;
+use shop::pricing::tax::Tax;
 use shop::settings::{Settings, SetupStep, settings};
 use shop::storefront::{Access, StorefrontSettings, page, storefront};
 use shop::user::Address;
-use shop::version::COUNTRY_SINCE;
+use shop::version::{COUNTRY_SINCE, INVOICE_DETAILS_SINCE};
 use shop::{Detail, detail};
 use shopnode_api_types::cluster::ClusterView;
 use shopnode_api_types::country::Country;
 use shopnode_api_types::setup::{SetupGap, SetupStatus, SetupStepView, SetupView};
 use shopnode_gateway::{App, Call, Problem, ReadResult};
 use shopnode_theme::address::AddressFormat;
-use storage::{Fault, View};
+use storage::{Fault, Read, View};
 
 use self::purchase::Purchase;
 pub use self::purchase::{Sample, sample};
@@ -40,9 +41,8 @@ fn steps(app: &App, view: &View<'_>, cluster: &ClusterView) -> Result<SetupView,
     let purchase =
         Purchase::attempt(app, view, &settings, address.filter(|address| missing_part(address).is_none()))?;
     let has_orders = !list(view, Filter::default(), None, 1)?.items.is_empty();
-    let has_invoices = invoicing(view)?.settings.issue_on != IssueOn::Never;
     let all = [
-        (SetupStep::Country, unless(settings.country.is_some(), detail!("the shop has no country"))),
+        (SetupStep::Country, own_country(&settings, address.filter(|_| !has_orders))),
         (SetupStep::Address, identity(&settings, address)),
         (SetupStep::TimeZone, time_zone(&settings)),
         (SetupStep::Product, purchase.product()),
@@ -51,7 +51,7 @@ fn steps(app: &App, view: &View<'_>, cluster: &ClusterView) -> Result<SetupView,
         (SetupStep::Payments, purchase.payments(view)?),
         (SetupStep::Email, mail(app, view)?),
         (SetupStep::LegalPages, legal_pages(view, country)?),
-        (SetupStep::Invoices, unless(has_invoices, detail!("the shop issues no invoices"))),
+        (SetupStep::Invoices, invoices(app, view, address)?),
         (SetupStep::Backups, backups(app, view, cluster)?),
         (SetupStep::Order, unless(has_orders, detail!("no order has been placed"))),
         (SetupStep::Open, open(&front, &purchase, view)?),
@@ -117,6 +117,18 @@ pub fn missing_part(address: &Address) -> Option<&'static str> {
     place.lacks_region().then_some("region").or(lacks_code.then_some("postal_code"))
 }
 
+fn own_country(settings: &Settings, address: Option<&Address>) -> Vec<Gap> {
+    match (settings.country.as_deref(), address.map(|address| address.country.as_str())) {
+        (None, _) => gap(detail!("the shop has no country")),
+        (Some(country), Some(found)) if found != country => gap(detail!(
+            "your address is in {found}, but the shop has the defaults of {country}",
+            found,
+            country
+        )),
+        _ => Vec::new(),
+    }
+}
+
 fn identity(settings: &Settings, address: Option<&Address>) -> Vec<Gap> {
     match address {
         None => gap(detail!("customers cannot see who sells: the shop has no legal name and address")),
@@ -177,6 +189,34 @@ fn legal_pages(view: &View<'_>, country: Option<Country>) -> Result<Vec<Gap>, Fa
         }
     }
     Ok(gaps)
+}
+
+fn invoices(app: &App, view: &View<'_>, address: Option<&Address>) -> Result<Vec<Gap>, Fault> {
+    let own = invoicing(view)?.settings;
+    if own.issue_on == IssueOn::Never {
+        return Ok(gap(detail!("the shop issues no invoices")));
+    }
+    let is_european =
+        |it: &&Address| it.country == "GB" || Country::read(&it.country).is_ok_and(|it| it.is_in_eea);
+    let Some(address) = address.filter(is_european) else { return Ok(Vec::new()) };
+    let has_entry = own.company.number.is_some() || own.company.register.is_some() || own.footer.is_some();
+    let needs_entry = is_company(&address.name) && app.health.active_version() >= INVOICE_DETAILS_SINCE;
+    let mut gaps = unless(
+        has_entry || !needs_entry,
+        detail!("your legal name is that of a company, but invoices lack its entry in the business register"),
+    );
+    gaps.extend(unless(
+        own.exemption_note.is_some() || view.get::<Tax>(&())?.is_some(),
+        detail!("the shop charges no tax, and its invoices do not say why"),
+    ));
+    Ok(gaps)
+}
+
+/// Returns whether a legal name ends in a common legal form. A sole trader may have no entry in a register.
+fn is_company(name: &str) -> bool {
+    const FORMS: &str = "ab ag bv eurl gmbh kg limited llp ltd nv plc sa sarl sas sasu sl spa srl ug oo";
+    let last = name.split_whitespace().skip(1).last().unwrap_or_default().replace('.', "");
+    FORMS.split(' ').any(|form| form.eq_ignore_ascii_case(&last))
 }
 
 fn backups(app: &App, view: &View<'_>, cluster: &ClusterView) -> Result<Vec<Gap>, Fault> {

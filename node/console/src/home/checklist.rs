@@ -10,6 +10,7 @@ use shopnode_api_types::setup::{SetupStatus, SetupStepView};
 use shopnode_app::settings::update_settings;
 use shopnode_app::setup::{self, Sample, check_setup};
 use shopnode_gateway::Problem;
+use shopnode_pages::see_other;
 
 use crate::kit::{Form, Page, done, keyed};
 use crate::settings::prices::after_change;
@@ -39,6 +40,14 @@ pub async fn steps(page: &Page) -> Result<Vec<Value>, Problem> {
         json!({"name": step, "status": status, "path": path, "missing": missing})
     };
     Ok(steps.into_iter().map(shown).collect())
+}
+
+/// Leads to the first step that is incomplete, or to the whole list if that step is not done in a form.
+pub async fn next(page: Page) -> Result<Response, Problem> {
+    let steps = steps(&page).await?;
+    let first = steps.iter().find(|step| step["status"] == json!(SetupStatus::Incomplete));
+    let has_form = |step: &&Value| !["country", "backups", "order"].iter().any(|name| step["name"] == *name);
+    Ok(see_other(first.filter(has_form).and_then(|step| step["path"].as_str()).unwrap_or("/console")))
 }
 
 /// Returns something that can be ordered in the storefront now.

@@ -28,6 +28,7 @@ pub fn routes(routes: Routes) -> Routes {
     routes
         .get("/console", show, Policy::any_staff())
         .post("/console", checklist::answer, op::PatchSettings)
+        .get("/console/settings/next", checklist::next, op::PatchSettings)
         .get("/console/search", search::show, op::SearchEverything)
 }
 

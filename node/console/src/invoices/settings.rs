@@ -3,11 +3,14 @@
 use axum::response::Response;
 use serde_json::{Value, json};
 use shop::invoice::{IssueOn, NumberKind};
+use shop::pricing::tax::Tax;
 use shop::storefront::storefront;
 use shop::version::INVOICE_DETAILS_SINCE;
+use shop::{Code, detail};
 use shopnode_app::invoices::settings::{invoice_settings, sample_pdf, update_invoice_settings};
 use shopnode_app::storefront::update_storefront;
 use shopnode_gateway::{Call, File, Problem};
+use storage::Read;
 
 use crate::kit::{Form, Page, Screen, done};
 
@@ -44,14 +47,41 @@ pub async fn save(page: Page, form: Form) -> Response {
         if is_suggested && !form.text("issue_on").is_empty() {
             patch["issue_on"] = form.text("issue_on").into();
         }
-        if let Some(identity) = patch.as_object_mut().and_then(|patch| patch.remove("identity")) {
-            update_storefront(&form.step("seller")?, json!({"identity": identity}), form.fingerprint).await?;
-            form.mark_partly_saved();
+        if form.text("issue_on") != "never"
+            && form.text("identity/vat_id").is_empty()
+            && form.text("tax_number").is_empty()
+        {
+            require_vat_id_of_tax(&form.call).await?;
         }
-        update_invoice_settings(&form.call, patch, form.fingerprint).await?;
+        let Some(identity) = patch.as_object_mut().and_then(|patch| patch.remove("identity")) else {
+            update_invoice_settings(&form.call, patch, form.fingerprint).await?;
+            return Ok(done(&form.call.path, "saved"));
+        };
+        // The seller must be complete after each step, so a tax number is stored before the VAT ID that it replaces is removed.
+        let is_seller_last = identity == json!({"vat_id": null});
+        let (call, seller) = (form.step("seller")?, json!({"identity": identity}));
+        if is_seller_last {
+            update_invoice_settings(&form.call, patch, form.fingerprint).await?;
+            form.mark_partly_saved();
+            update_storefront(&call, seller, form.fingerprint).await?;
+        } else {
+            update_storefront(&call, seller, form.fingerprint).await?;
+            form.mark_partly_saved();
+            update_invoice_settings(&form.call, patch, form.fingerprint).await?;
+        }
         Ok(done(&form.call.path, "saved"))
     };
     form.submit(saved, show(page)).await
+}
+
+/// Without a number in this form, invoices show the VAT ID of the tax settings.
+async fn require_vat_id_of_tax(call: &Call) -> Result<(), Problem> {
+    let table = call.read_records(|view| Ok(view.get::<Tax>(&())?)).await?.value;
+    let detail = detail!("enter a VAT ID, or a tax number if you have none");
+    table
+        .and_then(|table| table.vat_id)
+        .map(drop)
+        .ok_or_else(|| Problem::at(Code::InvalidValue, "/identity/vat_id", detail))
 }
 
 pub async fn sample(page: Page) -> Result<File, Problem> {

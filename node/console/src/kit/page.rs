@@ -13,6 +13,7 @@ use minijinja::context;
 use minijinja::value::{Object, Serde, Value};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use shop::order::queries::{self, Filter};
 use shop::settings::{Settings, settings};
 use shop::staff::member;
 use shop::storefront::storefront;
@@ -24,6 +25,7 @@ use shopnode_gateway::{App, Call, Problem, Query, form_pairs};
 use shopnode_languages::{Texts, offered};
 use shopnode_pages::html;
 use shopnode_theme::format::encoded;
+use storage::View;
 
 use super::files::Files;
 use super::form::Form;
@@ -203,6 +205,9 @@ impl Screen {
             let personal = member.personal.reveal();
             personal.name.clone().unwrap_or_else(|| personal.email.clone())
         });
+        let has_no_order =
+            |view: &View<'_>| Ok(queries::list(view, Filter::default(), None, 1)?.items.is_empty());
+        let is_setting_up = page.parameter("done").is_some() && app.read_now(has_no_order)?.value;
         let status = problem.as_ref().map_or(StatusCode::OK, Problem::status);
         let wrong = problem.as_ref().filter(|_| form.is_none()).map(|problem| keyed(problem.detail()));
         let reader = Reader {
@@ -226,6 +231,7 @@ impl Screen {
                 sends_email => app.sends_email(),
                 is_rehearsal => app.backups.settings.is_rehearsal,
                 version => files.version.as_str(),
+                is_setting_up => is_setting_up,
                 done => page.parameter("done"),
                 undo => page.parameter("undo"),
                 count => page.parameter("count").and_then(|count| count.parse::<u64>().ok()),

@@ -49,6 +49,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     let content = json!({
         "table": table, "country": table.home.country(), "region": table.home.region(), "vat_id": null,
         "has_vat": true, "has_eu_rules": true,
+        "lacks_vies": table.is_in_eu(&table.home, true) && !page.call.app.tax.has_vies(),
         "charged": charged, "others": others, "left_out": table.rates.len().saturating_sub(MAX_SHOWN),
     });
     Ok(page.show("settings/tax.html", content))
@@ -120,11 +121,12 @@ fn first(form: &Form) -> Result<TaxTable, Problem> {
         table.rates.iter_mut().filter(|rate| rate.area == area && rate.category.is_none()).collect();
     match own.as_mut_slice() {
         [] => {
-            let (name, shipping) = ("Tax".to_owned(), ShippingTax::default());
+            let is_exempt = !form.text("_exempts_shipping").is_empty();
+            let shipping = if is_exempt { ShippingTax::Exempt } else { ShippingTax::default() };
             table.rates.push(TaxRate {
                 area,
                 category: None,
-                name,
+                name: "Tax".to_owned(),
                 percent,
                 from: None,
                 shipping,
