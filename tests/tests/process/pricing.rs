@@ -119,7 +119,9 @@ async fn a_merchant_sets_up_prices_from_files() -> Result<()> {
     let promotions = "name,code,kind,percent\nwelcome,TEN,order_percentage,10\n";
     let said = ctl("promotion simulate - --from 2001-01-01", promotions)?.done()?;
     ensure!(said.starts_with("1 of 1 orders, 2.00 EUR less"), "{said}");
-    ctl("tax set --home DE", "")?.ended(2)?;
+    ctl("tax set --one-stop-shop true", "")?.ended(2)?;
+    ctl("tax set --home DE", "")?.done()?;
+    ensure!(dev.admin().get("/admin/v1/tax").await?.expect(200)?["prices_include_tax"] == true);
     ctl("tax set --home DE --prices-include-tax false --one-stop-shop true", "")?.done()?;
     ctl("promotion import -", promotions)?.done()?;
     ctl("shipping import -", "name;zone;price\npost;DE | FR;4,00 EUR\n")?.done()?;
