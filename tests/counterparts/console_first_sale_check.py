@@ -126,6 +126,27 @@ def go_on(merchant: Merchant, shopper: Page) -> None:
     expect(merchant.page.get_by_role("listitem").filter(has_text="Set up backups")).to_contain_text("Skipped")
     expect(merchant.page.locator("main")).not_to_contain_text("privacy policy")
     merchant.look()
+    api("DELETE", "/admin/v1/tax")
+    merchant.click("Set up tax")
+    merchant.send("Set up tax", {"Standard rate": "8.25", "Charge no tax on shipping": True})
+    assert [rate["shipping"] for rate in api("GET", "/admin/v1/tax")["rates"] if rate["area"].startswith("US")] == ["exempt"]
+
+
+def change_course(merchant: Merchant) -> None:
+    """The French seller gives up the VAT ID, and makes English the default language."""
+    merchant.page.goto(f"{SHOP}/console/settings/tax")
+    merchant.sees("cannot check their VAT IDs")
+    api("DELETE", "/admin/v1/tax")
+    merchant.page.goto(f"{SHOP}/console/settings/invoices")
+    merchant.fill({"VAT ID": ""})
+    merchant.click("Save")
+    merchant.sees("or a tax number if you have none")
+    merchant.send("Save", {"Tax number": "303265045"})
+    seller = api("GET", "/admin/v1/invoice-settings")["seller"]
+    assert (seller["vat_id"], seller["tax_number"]) == (None, "303265045"), seller
+    merchant.page.goto(f"{SHOP}/console/languages")
+    merchant.send("Save", {"Default language": "English"})
+    assert api("GET", "/admin/v1/storefront")["languages"] == ["en", "fr"]
 
 
 def main() -> None:
@@ -148,6 +169,8 @@ def main() -> None:
         assert merchant.steps <= MOST_STEPS
         if CODE == "US":
             go_on(merchant, shopper)
+        if CODE == "FR":
+            change_course(merchant)
     assert api("GET", "/admin/v1/products/teapot")["variants"][0]["details"]["weight_grams"] == 500
     assert len(api("GET", "/admin/v1/invoices")["data"]) == (0 if CODE == "US" else 1)
 
