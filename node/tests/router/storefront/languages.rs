@@ -131,7 +131,13 @@ async fn an_issued_invoice_keeps_its_bytes_when_its_texts_change() {
     for (change, title) in [
         (None, "Invoice INV"),
         (Some(("PUT", json!({"file": SWEDISH}))), "Faktura INV"),
-        (Some(("PATCH", json!({"texts": {"invoice.invoice": "Nota", "format.decimal": ","}}))), "Nota INV"),
+        (
+            Some((
+                "PATCH",
+                json!({"texts": {"invoice.invoice": "Nota", "format.decimal": ",", "format.group": "."}}),
+            )),
+            "Nota INV",
+        ),
     ] {
         if let Some((method, body)) = change {
             shop.admin(&format!("{method} /admin/v1/languages/sv"), body).await;
