@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-/// Makes a process of root run as the user and group of `directory`, for good. Does nothing for other users, or if the
+/// Makes a process of root run as the user and group of `directory`, permanently. Does nothing for other users, or if the
 /// directory is missing or root's.
 ///
 /// # Errors
