@@ -1,8 +1,9 @@
 //! Days in the shop's time zone. A node looks up the zone's offsets and commits them, so apply needs no time zone database.
 
 use std::fmt;
+use std::str::FromStr;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use storage::{Fault, Read, ReadBytes};
 
 use crate::table;
@@ -16,7 +17,8 @@ table!(
 );
 
 /// A day. It is displayed as `YYYY-MM-DD`.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, utoipa::ToSchema)]
+#[schema(value_type = String, format = Date, example = "2027-01-31")]
 pub struct Date {
     pub year: u16,
     pub month: u8,
@@ -39,6 +41,40 @@ impl Date {
 impl fmt::Display for Date {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:04}-{:02}-{:02}", self.year, self.month, self.day)
+    }
+}
+
+/// The error for a text that is not a date.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("expected a date like 2027-01-31")]
+pub struct ParseDateError;
+
+impl FromStr for Date {
+    type Err = ParseDateError;
+
+    fn from_str(text: &str) -> Result<Self, ParseDateError> {
+        let midnight = format!("{text}T00:00:00Z").parse().map_err(|_| ParseDateError)?;
+        let date = UtcOffsets::default().date(midnight);
+        // Timestamps begin in 1970.
+        if date.to_string() == text { Ok(date) } else { Err(ParseDateError) }
+    }
+}
+
+impl Serialize for Date {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match serializer.is_human_readable() {
+            true => serializer.collect_str(self),
+            false => (self.year, self.month, self.day).serialize(serializer),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Date {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        if deserializer.is_human_readable() {
+            return String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom);
+        }
+        Deserialize::deserialize(deserializer).map(|(year, month, day)| Self { year, month, day })
     }
 }
 

@@ -66,6 +66,7 @@ impl OwnProduct {
                 responsible_person: company(row, RESPONSIBLE, notes),
                 warnings: row.read(Column::Warnings, notes, parse),
             },
+            ..ProductDetails::default()
         };
         let category_titles: BTreeMap<Slug, String> =
             row.read(Column::CategoryTitles, notes, json).unwrap_or_default();

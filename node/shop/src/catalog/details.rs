@@ -6,10 +6,12 @@ use serde::{Deserialize, Serialize};
 use storage::Since;
 use storage::since::is_omitted;
 
-use crate::catalog::{Backorder, FieldValue, NetContent, Sku, Slug};
+use crate::calendar::Date;
+use crate::catalog::{Backorder, FieldValue, LineField, NetContent, QuantityRule, Sku, Slug};
 use crate::metadata::Metadata;
 use crate::money::{Currency, Money};
 use crate::pricing::PriceRule;
+use crate::time::Timestamp;
 
 /// The maximum number of price rules of a variant.
 pub const MAX_PRICE_RULES: usize = 100;
@@ -52,6 +54,19 @@ pub struct ProductDetails {
     #[serde(with = "Since::<10>", skip_serializing_if = "is_omitted")]
     #[schema(value_type = BTreeMap<String, BTreeMap<String, FieldValue>>)]
     pub field_translations: BTreeMap<String, BTreeMap<Slug, FieldValue>>,
+    /// The maximum number of units for each customer, across all variants and orders. Buyers must sign in. Requires active
+    /// version 10, as do `available_from`, `ships_from` and `line_fields`.
+    #[serde(with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub max_per_customer: Option<u32>,
+    /// The time from which the product can be ordered.
+    #[serde(with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub available_from: Option<Timestamp>,
+    /// The expected shipping date. Until then, the product is sold as a pre-order.
+    #[serde(with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub ships_from: Option<Date>,
+    /// What buyers fill in for each line.
+    #[serde(with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub line_fields: Vec<LineField>,
 }
 
 /// What an offer in the EU must state under Article 19 of Regulation (EU) 2023/988.
@@ -113,6 +128,12 @@ pub struct VariantDetails {
     /// The content from which the unit price is calculated. Requires active version 9.
     #[serde(with = "Since::<9>", skip_serializing_if = "is_omitted")]
     pub net_content: Option<NetContent>,
+    /// At most one rule for each customer group, and one without a group. Requires active version 10, as does `downloads`.
+    #[serde(with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub quantity_rules: Vec<QuantityRule>,
+    /// The keys of the private files that buyers can download.
+    #[serde(with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub downloads: Vec<Slug>,
 }
 
 impl Default for VariantDetails {
@@ -129,6 +150,8 @@ impl Default for VariantDetails {
             tracks_stock: true,
             price_rules: Vec::new(),
             net_content: None,
+            quantity_rules: Vec::new(),
+            downloads: Vec::new(),
         }
     }
 }

@@ -10,8 +10,10 @@ mod details;
 mod event;
 mod field;
 mod image;
+mod line_field;
 mod outcome;
 mod product;
+mod quantity_rule;
 mod queries;
 mod rename;
 pub(crate) mod save;
@@ -33,15 +35,17 @@ pub use field::{
     FieldValues, Fields, MAX_FIELDS, field, fields,
 };
 pub use image::{ImageSize, ImageSizes, ImageType, image_in, image_size, image_url};
+pub use line_field::{LineField, LineFieldType};
 pub use outcome::{Change, Outcome, Upserted};
 pub use product::{
     Content, MAX_DESCRIPTION_BYTES, MAX_IMAGES, MAX_OPTIONS, MAX_PRICES, MAX_TAGS, MAX_VARIANTS, OldSlugs,
     Product, Products, ProductsByCategory, ProductsBySlug, ProductsByStatus, Status, Variant, VariantContent,
 };
+pub use quantity_rule::QuantityRule;
 pub use queries::{
     Filter, categories, category, product, product_by_slug, product_id, products, published_ids, sku,
 };
 pub(crate) use size::{SMALL_IMAGES, SMALL_VARIANTS, has_large_product};
-pub use sku::{Backorder, MAX_SKU_LEN, ParseSkuError, Sku, SkuRecord, Skus};
+pub use sku::{Backorder, MAX_SKU_LEN, ParseSkuError, SaleTerms, Sku, SkuRecord, Skus};
 pub use slug::{MAX_SLUG_CHARS, ParseSlugError, Slug};
 pub(crate) use wide_sku::has_wide_sku;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::catalog::{Backorder, ProductDetails, Sku, SkuRecord, Slug, VariantDetails};
+use crate::catalog::{Backorder, ProductDetails, SaleTerms, Sku, SkuRecord, Slug, VariantDetails};
 use crate::extended::extended;
 use crate::ids::{ProductId, VariantId};
 use crate::money::Money;
@@ -147,6 +147,12 @@ impl Product {
             backorder: if variant.details.tracks_stock { variant.backorder } else { Backorder::Allow },
             details: variant.details.clone(),
             is_gift_card: self.details.is_gift_card,
+            terms: SaleTerms {
+                max_per_customer: self.details.max_per_customer,
+                available_from: self.details.available_from,
+                ships_from: self.details.ships_from,
+                has_line_fields: !self.details.line_fields.is_empty(),
+            },
         }
     }
 

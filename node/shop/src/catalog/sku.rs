@@ -7,10 +7,12 @@ use std::str::FromStr;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::calendar::Date;
 use crate::catalog::VariantDetails;
 use crate::extended::extended;
 use crate::ids::{ProductId, VariantId};
 use crate::money::{Currency, Money};
+use crate::time::Timestamp;
 use crate::{input, table};
 
 /// The longest SKU, in characters.
@@ -155,11 +157,22 @@ pub struct SkuRecord {
     pub backorder: Backorder,
     pub details: VariantDetails,
     pub is_gift_card: bool,
+    pub terms: SaleTerms,
 }
 
-extended!(SkuRecord: product variant title options sellable prices [backorder: details]; is_gift_card since 9);
+extended!(SkuRecord: product variant title options sellable prices [backorder: details]; is_gift_card since 9, terms since 10);
 
 storage::versioned!(SkuRecord, 1);
+
+/// What a product's details say about ordering it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SaleTerms {
+    pub max_per_customer: Option<u32>,
+    pub available_from: Option<Timestamp>,
+    pub ships_from: Option<Date>,
+    /// The definitions are too large to copy for each variant.
+    pub has_line_fields: bool,
+}
 
 impl SkuRecord {
     /// Returns the unit price in a currency, if there is one.

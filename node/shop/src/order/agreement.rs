@@ -143,6 +143,7 @@ impl DraftLine {
             options: String::new(),
             sellable: true,
             is_gift_card: false,
+            terms: Default::default(),
             prices: Vec::new(),
             backorder: Backorder::Allow,
             details: VariantDetails {

@@ -81,6 +81,7 @@ fn catalog() {
     let products = [Change::Created, Change::Updated, Change::Unchanged].map(upserted).to_vec();
     let record = SkuRecord {
         is_gift_card: false,
+        terms: Default::default(),
         product: PRODUCT,
         variant: VariantId(sixteen(2)),
         title: "Green tea".into(),
