@@ -78,7 +78,7 @@ pub enum Return {
         lines: Vec<FulfilmentLineInput>,
         /// How many units of a --line are for sale again (default: all)
         #[arg(long, value_name = "LINE=UNITS", value_parser = parse_restock, requires = "lines")]
-        restock: Vec<(u8, u32)>,
+        restock: Vec<(u16, u32)>,
         #[command(flatten)]
         stock: Restock,
         #[command(flatten)]
@@ -160,7 +160,7 @@ pub struct Refund {
     message: Option<String>,
 }
 
-fn parse_restock(text: &str) -> Result<(u8, u32), String> {
+fn parse_restock(text: &str) -> Result<(u16, u32), String> {
     let parsed = text.split_once('=').and_then(|(line, units)| line.parse().ok().zip(units.parse().ok()));
     parsed.ok_or_else(|| "expected LINE=UNITS, e.g. 0=1".to_owned())
 }

@@ -24,7 +24,7 @@ use crate::pricing::QuoteView;
 pub struct CartInput {
     pub currency: Currency,
     #[serde(default)]
-    #[schema(max_items = 100)]
+    #[schema(max_items = 500)]
     pub items: Vec<LineInput>,
 }
 
@@ -42,7 +42,7 @@ impl CartInput {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CartPatch {
-    #[schema(max_items = 100)]
+    #[schema(max_items = 500)]
     pub items: Vec<LineInput>,
 }
 

@@ -16,19 +16,19 @@ use crate::{Checks, Cursor, Limit, Reference};
 pub struct WithdrawnLine {
     /// The zero-based index of the line in the order.
     #[schema(maximum = 99)]
-    pub line: u8,
+    pub line: u16,
     #[schema(minimum = 1, maximum = 10000)]
     pub quantity: u32,
 }
 
 impl WithdrawnLine {
-    pub fn all(lines: &[(u8, u32)]) -> Vec<Self> {
+    pub fn all(lines: &[(u16, u32)]) -> Vec<Self> {
         lines.iter().map(|&(line, quantity)| Self { line, quantity }).collect()
     }
 }
 
 /// Returns the lines as a command has them. An empty list is refused, because it could be taken for the whole order.
-fn read_lines(checks: &mut Checks, lines: Option<&[WithdrawnLine]>) -> Vec<(u8, u32)> {
+fn read_lines(checks: &mut Checks, lines: Option<&[WithdrawnLine]>) -> Vec<(u16, u32)> {
     let Some(lines) = lines else { return Vec::new() };
     checks.length("/lines", lines.len(), 1..=MAX_LINES, "lines");
     lines.iter().map(|units| (units.line, units.quantity)).collect()
@@ -187,7 +187,7 @@ pub struct AcceptWithdrawalInput {
 }
 
 impl AcceptWithdrawalInput {
-    pub fn units(&self) -> Result<Vec<(u8, u32)>, Rejection> {
+    pub fn units(&self) -> Result<Vec<(u16, u32)>, Rejection> {
         let mut checks = Checks::new();
         let lines = read_lines(&mut checks, self.lines.as_deref());
         checks.finish().map(|()| lines)

@@ -57,7 +57,7 @@ impl AccountMail {
     /// Returns the mail with the code of a card that a line has bought, or `None` if the order is erased. `to` overrides the
     /// line's address, and `balance` is written in `language`.
     pub fn of_bought_card(
-        (order, line): (&Order, u8),
+        (order, line): (&Order, u16),
         to: Option<&str>,
         language: Language,
         code: &str,

@@ -182,7 +182,7 @@ macro_rules! cells {
 
 cells!(Value => |value| value);
 cells!(i64 => |number| Value::Integer(number));
-cells!(bool, u8, u32 => |number| Value::Integer(i64::from(number)));
+cells!(bool, u8, u16, u32 => |number| Value::Integer(i64::from(number)));
 cells!(u64, usize => |number| Value::Integer(i64::try_from(number).unwrap_or(i64::MAX)));
 cells!(f64 => |number| Value::Real(number));
 cells!(String => |text| Value::Text(text));

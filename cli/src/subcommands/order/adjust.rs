@@ -28,7 +28,7 @@ pub enum Adjust {
         amount: Money,
         /// The line number from `order get` (default: the whole order)
         #[arg(long)]
-        line: Option<u8>,
+        line: Option<u16>,
         #[command(flatten)]
         common: Common,
     },

@@ -23,7 +23,7 @@ pub struct OrderAdjustmentInput {
     pub amount: Option<Money>,
     /// The zero-based index of the line whose price is reduced. By default, the whole order is reduced in proportion.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub line: Option<u8>,
+    pub line: Option<u16>,
     /// Why the buyer owes no tax. Required for a tax correction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proof: Option<ExemptionProofKind>,
@@ -165,7 +165,7 @@ pub struct OrderAdjustmentView {
     /// What staff took off, including tax.
     pub amount: Money,
     /// The zero-based index of the line that a price reduction names.
-    pub line: Option<u8>,
+    pub line: Option<u16>,
     pub created_at: Timestamp,
 }
 

@@ -16,7 +16,7 @@ use crate::Checks;
 pub struct CancelInput {
     /// Cancels only these units. They must not have shipped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub lines: Option<Vec<FulfilmentLineInput>>,
     /// Cancels all units that have not shipped.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

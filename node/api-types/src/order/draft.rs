@@ -28,7 +28,7 @@ const DEFAULT_LINK_DAYS: u16 = 7;
 pub struct DraftInput {
     pub currency: Currency,
     #[serde(default)]
-    #[schema(max_items = 100)]
+    #[schema(max_items = 500)]
     pub lines: Vec<DraftLine>,
     pub discount: Option<DraftDiscount>,
     /// Promotion codes. Not allowed with `discount`.

@@ -17,11 +17,11 @@ use crate::payment::PlannedRefund;
 pub struct EditInput {
     /// The items to add. Each becomes a new line.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(max_items = 100)]
+    #[schema(max_items = 500)]
     pub add: Vec<LineInput>,
     /// The unshipped units to remove.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(max_items = 100)]
+    #[schema(max_items = 500)]
     pub remove: Vec<FulfilmentLineInput>,
     /// The `total` of the preview. The request is rejected with `total_changed` if the new total would be different.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -13,7 +13,7 @@ use crate::{Checks, item};
 pub struct FulfilmentInput {
     /// The units to ship. Defaults to all unshipped units.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub lines: Option<Vec<FulfilmentLineInput>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tracking: Option<Tracking>,
@@ -25,7 +25,7 @@ pub struct FulfilmentInput {
 pub struct FulfilmentLineInput {
     /// The zero-based index of the line in the order.
     #[schema(maximum = 99)]
-    pub line: u8,
+    pub line: u16,
     #[serde(deserialize_with = "shop::input::whole")]
     #[schema(minimum = 1, maximum = 10000)]
     pub quantity: u32,
@@ -95,6 +95,6 @@ pub(crate) fn check_units(checks: &mut Checks, pointer: &str, lines: &[Fulfilmen
 }
 
 /// Returns the lines as commands have them: an empty list stands for all units that are left.
-pub(crate) fn positions(lines: Option<Vec<FulfilmentLineInput>>) -> Vec<(u8, u32)> {
+pub(crate) fn positions(lines: Option<Vec<FulfilmentLineInput>>) -> Vec<(u16, u32)> {
     lines.unwrap_or_default().into_iter().map(|line| (line.line, line.quantity)).collect()
 }

@@ -87,7 +87,7 @@ impl LineInput {
 #[serde(deny_unknown_fields)]
 pub struct PlaceOrderInput {
     pub currency: Currency,
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub lines: Vec<LineInput>,
     #[schema(value_type = String, format = "email", max_length = 254, example = "ada@example.com")]
     pub email: Private<String>,

@@ -204,7 +204,7 @@ impl OrderView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LineView {
     /// The zero-based index of the line in the order.
-    pub line: u8,
+    pub line: u16,
     pub sku: Sku,
     pub product_id: ProductId,
     pub variant_id: VariantId,
@@ -238,7 +238,7 @@ pub struct LineView {
 impl LineView {
     fn of(position: usize, line: &Line, order: &Order) -> Self {
         let money = |amount| Money::new(amount, order.currency);
-        let position = u8::try_from(position).unwrap_or(u8::MAX);
+        let position = u16::try_from(position).unwrap_or(u16::MAX);
         Self {
             line: position,
             sku: line.sku.clone(),
@@ -275,7 +275,7 @@ pub struct FulfilmentView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FulfilmentLineView {
     /// The zero-based index of the line in the order.
-    pub line: u8,
+    pub line: u16,
     pub sku: Sku,
     pub quantity: u32,
 }

@@ -126,7 +126,7 @@ pub struct OrderRefundInput {
     pub amount: Option<Money>,
     /// The shipped units to refund.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub lines: Option<Vec<FulfilmentLineInput>>,
     /// The amount of the shipping cost to refund, including tax.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -134,7 +134,7 @@ pub struct OrderRefundInput {
     /// The unshipped units to cancel and refund. If the order has no others, it is canceled. Requires the scope
     /// `orders:write`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub unshipped: Option<Vec<FulfilmentLineInput>>,
     /// Whether the units can be sold again. By default, only unshipped units can. Requires the scope `orders:write`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

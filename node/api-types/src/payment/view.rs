@@ -253,7 +253,7 @@ pub struct PurposeView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RefundedLineView {
     /// The zero-based index of the line in the order.
-    pub line: u8,
+    pub line: u16,
     /// The number of units. 0 if a refund from another payment counts these units, and this refund covers the
     /// rest of their price.
     pub quantity: u32,

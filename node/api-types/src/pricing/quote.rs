@@ -24,7 +24,7 @@ use crate::{Checks, item, member};
 #[serde(deny_unknown_fields)]
 pub struct QuoteInput {
     pub currency: Currency,
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub lines: Vec<LineInput>,
     /// If omitted, the quote is for the shop's home country.
     pub shipping_address: Option<PlaceInput>,

@@ -64,7 +64,7 @@ impl ReturnsQuery {
 #[serde(deny_unknown_fields)]
 pub struct ReturnLineInput {
     /// The zero-based index of the line in the order.
-    pub line: u8,
+    pub line: u16,
     #[schema(minimum = 1, maximum = 10000, example = 1)]
     pub quantity: u32,
     pub reason: Option<Reason>,
@@ -77,7 +77,7 @@ pub struct ReturnLineInput {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RequestReturnInput {
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub lines: Vec<ReturnLineInput>,
 }
 
@@ -85,7 +85,7 @@ pub struct RequestReturnInput {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CreateReturnInput {
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub lines: Vec<ReturnLineInput>,
     /// Receives the units at once. Send `{}` to restock all of them.
     pub receive: Option<ReceiptInput>,
@@ -101,7 +101,7 @@ pub struct CreateReturnInput {
 #[serde(deny_unknown_fields)]
 pub struct ReceiptInput {
     /// Defaults to all units of the return. Of a line that the list leaves out, nothing has arrived.
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub lines: Option<Vec<ReceivedLineInput>>,
     /// Whether the units are for sale again, unless their line says otherwise. Defaults to true.
     pub restock: Option<bool>,
@@ -114,7 +114,7 @@ pub struct ReceiptInput {
 #[serde(deny_unknown_fields)]
 pub struct ReceivedLineInput {
     /// The zero-based index of the line in the order.
-    pub line: u8,
+    pub line: u16,
     pub quantity: u32,
     /// How many of them are for sale again.
     pub restock: Option<u32>,
@@ -125,7 +125,7 @@ pub struct ReceivedLineInput {
 #[serde(deny_unknown_fields)]
 pub struct ReceiveReturnInput {
     /// Defaults to all units of the return. Of a line that the list leaves out, nothing has arrived.
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub lines: Option<Vec<ReceivedLineInput>>,
     /// Whether the units are for sale again, unless their line says otherwise. Defaults to true.
     pub restock: Option<bool>,
@@ -188,7 +188,7 @@ pub enum RefundTarget {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ExchangeInput {
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 500)]
     pub lines: Vec<DraftLine>,
     /// Defaults to 0.
     pub shipping_price: Option<Money>,

@@ -40,7 +40,7 @@ pub struct ReturnView {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ReturnLineView {
     /// The zero-based index of the line in the order.
-    pub line: u8,
+    pub line: u16,
     pub sku: Sku,
     pub title: String,
     pub options: Option<String>,
@@ -152,7 +152,7 @@ pub struct OrderReturns {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ReturnableLine {
     /// The zero-based index of the line in the order.
-    pub line: u8,
+    pub line: u16,
     pub quantity: u32,
 }
 

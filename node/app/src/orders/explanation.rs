@@ -32,7 +32,7 @@ pub async fn explain_price(call: &Call, id: OrderId) -> Result<ReadResult<PriceE
         let (order, plain) = (queries::get(view, id)?.ok_or_else(order_not_found)?, Breakdown::default());
         let writer = Writer { order: &order, pricing: order.pricing.as_deref().unwrap_or(&plain), texts };
         Ok(PriceExplanation {
-            lines: (0..=u8::MAX)
+            lines: (0..=u16::MAX)
                 .zip(&order.lines)
                 .map(|(position, line)| writer.line(position, line))
                 .collect(),
@@ -59,7 +59,7 @@ impl Writer<'_> {
         ExplainedPart { title, amount: Money::new(amount, self.order.currency), sentences }
     }
 
-    fn line(&self, position: u8, line: &Line) -> ExplainedPart {
+    fn line(&self, position: u16, line: &Line) -> ExplainedPart {
         let ordered = line.unit_price * i64::from(line.quantity);
         let plain = PricedLine { subtotal: ordered, total: ordered, ..PricedLine::default() };
         let priced = self.pricing.lines.get(usize::from(position)).unwrap_or(&plain);

@@ -95,7 +95,7 @@ pub async fn find_order_returns(call: &Call, id: OrderId) -> Result<ReadResult<O
     call.read(move |view| {
         let order = orders::get(view, id)?.filter(|order| caller.may_touch(order.owner));
         let (order, policy) = (order.ok_or_else(order_not_found)?, settings(view)?.settings);
-        let lines = (0..=u8::MAX).take(order.lines.len()).map(|line| {
+        let lines = (0..=u16::MAX).take(order.lines.len()).map(|line| {
             let quantity = match caller {
                 Caller::Staff => order.returnable_units(line),
                 Caller::Shopper(_) => order.requestable_units(line, policy.window_days, now),

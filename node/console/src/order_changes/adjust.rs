@@ -35,7 +35,7 @@ pub async fn save(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Result
 async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen, Problem> {
     let order = read_order(page, id).await?;
     let planned = preview(page, id, form).await;
-    let lines = (0..=u8::MAX).zip(&order.lines).filter(|(_, line)| !line.is_gift_card());
+    let lines = (0..=u16::MAX).zip(&order.lines).filter(|(_, line)| !line.is_gift_card());
     let reducible = Vec::from_iter(lines.map(|(position, _)| (position, order.reducible(position))));
     let content = json!({
         "reason": reason(page),

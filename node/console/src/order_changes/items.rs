@@ -121,7 +121,7 @@ fn input(form: &Form, order: &Order) -> Result<EditInput, Problem> {
     let (changes, mut input) = (form.changes()?, EditInput::default());
     let changed = |name: &str| changes.iter().find(|change| change.name == name).map(|change| &change.after);
     let units = |name: String, first: u32| changed(&name).map_or(Ok(first), |units| quantity(&name, units));
-    for (position, line) in (0..=u8::MAX).zip(&order.lines) {
+    for (position, line) in (0..=u16::MAX).zip(&order.lines) {
         let (had, wanted) = (line.outstanding(), units(format!("units/={position}"), line.outstanding())?);
         let swap = changed(&format!("swap/={position}")).and_then(|sku| sku.as_str()?.parse::<Sku>().ok());
         let kept = if swap.is_some() { 0 } else { had.min(wanted) };

@@ -65,9 +65,10 @@ async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen,
 }
 
 /// Returns the position of each line with its units: first the shipped ones, then those that the member can cancel.
-fn refundable_units(page: &Page, order: &Order) -> [Vec<(u8, u32)>; 2] {
-    let of_lines = |units: &dyn Fn(u8, &Line) -> u32| {
-        let lines = (0..=u8::MAX).zip(&order.lines).map(|(position, line)| (position, units(position, line)));
+fn refundable_units(page: &Page, order: &Order) -> [Vec<(u16, u32)>; 2] {
+    let of_lines = |units: &dyn Fn(u16, &Line) -> u32| {
+        let lines =
+            (0..=u16::MAX).zip(&order.lines).map(|(position, line)| (position, units(position, line)));
         Vec::from_iter(lines.filter(|(_, units)| *units > 0))
     };
     let may_cancel = order.status == Status::Open && !order.cancel_wanted && page.may(Scope::OrdersWrite);

@@ -51,13 +51,13 @@ impl Subject {
     }
 
     /// Returns the position of each line with its most units.
-    fn units(&self) -> Vec<(u8, u32)> {
+    fn units(&self) -> Vec<(u16, u32)> {
         let units = |line| match self.existing {
             None => self.order.returnable_units(line),
             Some((id, status)) if status.is_open() => self.order.returns[id.position()].units(line),
             Some(_) => 0,
         };
-        let lines = (0..=u8::MAX).take(self.order.lines.len());
+        let lines = (0..=u16::MAX).take(self.order.lines.len());
         lines.map(|line| (line, units(line))).filter(|(_, units)| *units > 0).collect()
     }
 
@@ -234,7 +234,7 @@ impl Subject {
 }
 
 /// Returns the position of each line of which something comes back, and its units.
-fn chosen_units(fields: &Value) -> Result<Vec<(u8, u32)>, Problem> {
+fn chosen_units(fields: &Value) -> Result<Vec<(u16, u32)>, Problem> {
     let mut lines = Vec::new();
     for (line, units) in fields["units"].as_object().into_iter().flatten() {
         let units = quantity(&format!("units/={line}"), units)?;

@@ -56,7 +56,7 @@ pub fn of_order(view: &View<'_>, id: OrderId, order: &Order) -> Result<Value, Fa
     let first = order.exchange_of.map(|of| orders::get(view, of.order())).transpose()?.flatten();
     Ok(json!({
         "all": returns_of(view, id, order)?,
-        "can_open": (0..=u8::MAX).take(order.lines.len()).any(|line| order.returnable_units(line) > 0),
+        "can_open": (0..=u16::MAX).take(order.lines.len()).any(|line| order.returnable_units(line) > 0),
         "exchange_of": order.exchange_of.zip(first).map(|(id, first)| number(first.number, id)),
     }))
 }

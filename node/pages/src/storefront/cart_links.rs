@@ -132,7 +132,7 @@ pub async fn reorder(visit: Visit, call: Call, link: Link, _: Form) -> Result<Re
         return Ok(see_other(&format!("{}/password?next={}", visit.frame.root, encoded(&opened.url()))));
     }
     let mut items = Vec::new();
-    for (position, line) in (0..=u8::MAX).zip(&opened.order.lines) {
+    for (position, line) in (0..=u16::MAX).zip(&opened.order.lines) {
         let quantity = opened.order.priced_units(line);
         let recipient = opened.order.recipient(position).cloned().map(Private);
         if quantity > 0 {

@@ -174,7 +174,7 @@ struct LeavePage<'a> {
 pub(super) struct Choice {
     #[serde(flatten)]
     line: Line,
-    pub position: u8,
+    pub position: u16,
     pub chosen: u32,
     /// The chosen reason for a return, which may be empty. Null where none is asked for.
     pub reason: Option<String>,
@@ -398,7 +398,7 @@ impl Opened {
         let (reader, shown, id) = (visit.clone(), order.clone(), self.id);
         let found = visit.app.read_lines(order.lines.len(), move |view| {
             let money = |amount| Some(Money::new(amount, shown.currency));
-            let line = |(position, line): (u8, &shop::order::Line)| {
+            let line = |(position, line): (u16, &shop::order::Line)| {
                 let (title, options) = (line.title.clone(), line.options.clone());
                 let (quantity, price, subtotal) =
                     (shown.priced_units(line), money(line.unit_price), money(line.subtotal));

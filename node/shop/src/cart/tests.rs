@@ -60,7 +60,7 @@ fn bounds_and_strangers_are_refused() {
     assert_eq!(desk.harness.refused(add(line("NONE-1", 1))).code, Code::SkuNotSellable);
     assert_eq!(desk.harness.refused(add(line("TEA-1", 10_000))).code, Code::InvalidValue);
     assert_eq!(desk.harness.refused(add(line("TEA-1", 0))).code, Code::InvalidValue);
-    let items = vec![line("TEA-1", 1); 101];
+    let items = vec![line("TEA-1", 1); 501];
     let many = ReplaceItems { cart: id, caller, revision: None, items };
     assert_eq!(desk.harness.refused(many).code, Code::InvalidValue);
 }

@@ -50,7 +50,7 @@ fn without_ledger(order: &Order, invoiced: &Invoiced, rule: UntaxedShipping) -> 
     standing.postings(order, &shipping.unwrap_or_default(), &invoiced.postings)
 }
 
-fn billable_units(order: &Order, invoiced: &Invoiced, position: u8, line: &Line) -> u32 {
+fn billable_units(order: &Order, invoiced: &Invoiced, position: u16, line: &Line) -> u32 {
     if position < invoiced.whole_lines { order.priced_units(line) } else { line.shipped() }
 }
 

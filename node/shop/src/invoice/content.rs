@@ -105,7 +105,7 @@ pub(super) fn lines(
 
 /// Returns what the units of a posting cost when they were ordered, after discounts. `other_units` of the line come
 /// before them. `None`: the order no longer says it, because its tax has changed.
-fn at_full_price(order: &Order, position: u8, posting: &Posting, other_units: i64) -> Option<Posting> {
+fn at_full_price(order: &Order, position: u16, posting: &Posting, other_units: i64) -> Option<Posting> {
     let (item, units) = (order.lines.get(usize::from(position))?, u32::try_from(posting.units).ok()?);
     let Some(pricing) = &order.pricing else {
         return Some(Posting { net: item.unit_price * posting.units, ..posting.clone() });

@@ -23,7 +23,7 @@ pub struct Invoiced {
     pub by_shipment: bool,
     pub is_test: bool,
     /// The number of the order's lines that are invoiced whether they have shipped or not.
-    pub whole_lines: u8,
+    pub whole_lines: u16,
     /// The number of refunds that the order had at the last document.
     pub refunds: u8,
     /// Invoices minus credit notes.

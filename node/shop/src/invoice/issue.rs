@@ -32,7 +32,7 @@ pub(crate) fn reconcile(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Re
     let is_confirmed = matches!(order.status, Status::Open | Status::Completed);
     let has_shipped = order.lines.iter().skip(invoiced.whole_lines.into()).any(|line| line.shipped() > 0);
     if is_confirmed && !invoiced.by_shipment && (order.is_paid() || has_shipped) {
-        invoiced.whole_lines = order.lines.len() as u8;
+        invoiced.whole_lines = order.lines.len() as u16;
     }
     Issuer { id, order, settings }.catch_up(ctx, &mut invoiced)
 }

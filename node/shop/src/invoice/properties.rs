@@ -24,7 +24,7 @@ use crate::returns::{CloseReturn, CreateReturn, Exchange, NewGiftCard, Receipt, 
 /// At 7 %, 19 %, 19 % and without tax.
 const SKUS: [&str; 4] = ["COFFEE", "MUG", "SPOON", "COURSE"];
 
-type Units = (u8, u32);
+type Units = (u16, u32);
 
 #[derive(Debug, Clone)]
 enum Step {
@@ -66,7 +66,7 @@ impl Step {
 }
 
 fn step() -> impl Strategy<Value = Step> {
-    let units = || (0..3u8, 1..3u32);
+    let units = || (0..3u16, 1..3u32);
     let often_zero = |most| prop_oneof![2 => Just(0), 1 => 1..most];
     let back = prop_oneof![
         Just(Back::Payment),

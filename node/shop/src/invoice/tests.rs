@@ -70,7 +70,7 @@ pub(crate) fn buy(desk: &mut Desk, order: PlaceOrder) -> OrderId {
     order
 }
 
-pub(crate) fn ship(desk: &mut Desk, order: OrderId, lines: &[(u8, u32)]) {
+pub(crate) fn ship(desk: &mut Desk, order: OrderId, lines: &[(u16, u32)]) {
     desk.harness.ok(FulfilOrder { order, lines: lines.to_vec(), tracking: None });
 }
 

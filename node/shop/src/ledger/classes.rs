@@ -14,7 +14,7 @@ use crate::pricing::{Breakdown, PricedLine, half_up, spread};
 const UNNAMED_TAX: u16 = u16::MAX;
 
 /// Returns all units of a line.
-pub(super) fn of_line(pricing: &Breakdown, position: u8, line: &PricedLine) -> Posting {
+pub(super) fn of_line(pricing: &Breakdown, position: u16, line: &PricedLine) -> Posting {
     let (subject, net) = (Subject::Item(position), line.total - line.tax);
     if line.tax_reason == Some(TaxReason::OutsideProvider) {
         return of_provider(&pricing.taxes, subject, net, line.tax);

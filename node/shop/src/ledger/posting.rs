@@ -12,7 +12,7 @@ use crate::pricing::{half_up, spread};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Subject {
     /// The line at this position of the order.
-    Item(u8),
+    Item(u16),
     Shipping,
     /// What the shop has given up or lost without naming an item. It lowers the sale, so it is negative.
     Goodwill,

@@ -93,7 +93,7 @@ impl Standing {
 
 impl Sold {
     /// Cancellations take the first units of a line, so these are its last ones.
-    fn posting(self, order: &Order, position: u8) -> Posting {
+    fn posting(self, order: &Order, position: u16) -> Posting {
         let (subject, kept) = (Subject::Item(position), self.units.saturating_sub(self.refunded_units));
         let canceled = order.lines[usize::from(position)].quantity - self.units;
         let [all, of_kept] = [self.units, kept].map(|units| order.charged_for(position, units, canceled));

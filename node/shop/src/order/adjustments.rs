@@ -54,7 +54,7 @@ impl Order {
     }
 
     /// Returns what was charged for the `units` of a line that follow its first `skipped` ones.
-    pub(crate) fn charged_for(&self, position: u8, units: u32, skipped: u32) -> Totals {
+    pub(crate) fn charged_for(&self, position: u16, units: u32, skipped: u32) -> Totals {
         let Some(line) = self.lines.get(usize::from(position)) else { return Totals::default() };
         let subtotal = line.unit_price * i64::from(units);
         match self.pricing.as_ref().and_then(|pricing| pricing.lines.get(usize::from(position))) {
@@ -64,7 +64,7 @@ impl Order {
     }
 
     /// As [`Order::charged_for`], without tax that was corrected.
-    pub(crate) fn value_after_exemption(&self, position: u8, units: u32, skipped: u32) -> Totals {
+    pub(crate) fn value_after_exemption(&self, position: u16, units: u32, skipped: u32) -> Totals {
         let value = self.charged_for(position, units, skipped);
         match self.exemption(Subject::Item(position)) {
             Some(_) => Totals { tax: 0, total: value.total - value.tax, ..value },
@@ -73,7 +73,7 @@ impl Order {
     }
 
     /// Returns what the buyer gets back for these units, after all adjustments.
-    pub(crate) fn adjusted_value(&self, position: u8, units: u32, skipped: u32) -> Totals {
+    pub(crate) fn adjusted_value(&self, position: u16, units: u32, skipped: u32) -> Totals {
         let value = self.value_after_exemption(position, units, skipped);
         if self.adjustments.iter().all(|adjustment| adjustment.of_line(position) == 0) {
             return value;
@@ -86,7 +86,7 @@ impl Order {
     }
 
     /// Returns the minor units that the buyer still pays for the units of a line that are neither canceled nor refunded.
-    pub fn reducible(&self, position: u8) -> i64 {
+    pub fn reducible(&self, position: u16) -> i64 {
         let Some(line) = self.lines.get(usize::from(position)) else { return 0 };
         let (sold, left) = (self.priced_units(line), (line.total - self.refunded_amount(position)).max(0));
         let mut settlements = self.returns.iter().filter_map(|one| one.settlement.as_ref());
@@ -105,7 +105,7 @@ impl Order {
 
     /// Rejects taking back units of a reduced line while a refund has failed. The units of that refund count as kept, so the
     /// reduction would be paid again.
-    pub(crate) fn check_reduced(&self, position: u8) -> Result<(), Rejection> {
+    pub(crate) fn check_reduced(&self, position: u16) -> Result<(), Rejection> {
         let is_reduced =
             self.adjustments.iter().any(|it| it.reason == Reason::PriceReduction && it.of_line(position) > 0);
         if is_reduced && has_failed_refund(self) { Err(failed_refund()) } else { Ok(()) }
@@ -113,7 +113,7 @@ impl Order {
 
     /// Prepares the cancellation of units. Their full price is about to leave the order's total, so what adjustments have
     /// taken off them must not count as well. Returns those minor units.
-    pub(crate) fn release_adjustments(&mut self, position: u8, units: u32, skipped: u32) -> i64 {
+    pub(crate) fn release_adjustments(&mut self, position: u16, units: u32, skipped: u32) -> i64 {
         let full = self.charged_for(position, units, skipped).total;
         let untaxed = self.value_after_exemption(position, units, skipped).total;
         let reduced = self.adjusted_value(position, units, skipped).total;
@@ -140,13 +140,13 @@ impl Adjustment {
         self.amount - self.released
     }
 
-    fn of_line(&self, position: u8) -> i64 {
+    fn of_line(&self, position: u16) -> i64 {
         self.credit.lines.iter().filter(|line| line.line == position).map(|line| line.amount).sum()
     }
 }
 
 /// Returns an amount off a line that leaves its units alone.
-pub(super) fn off_line(line: u8, amount: i64) -> RefundedLine {
+pub(super) fn off_line(line: u16, amount: i64) -> RefundedLine {
     RefundedLine { line, quantity: 0, amount, is_removed: false }
 }
 

@@ -24,7 +24,7 @@ impl Deliveries {
     pub fn of(read: &dyn ReadBytes, order: &Order) -> Result<Self, Fault> {
         let has_address =
             order.personal.as_ref().is_none_or(|personal| personal.reveal().shipping_address.is_some());
-        let of_line = |(position, line): (u8, &Line)| {
+        let of_line = |(position, line): (u16, &Line)| {
             let is_goods = !line.is_gift_card()
                 && read
                     .get::<Skus>(&line.current_sku(read)?)?
@@ -43,7 +43,7 @@ impl Deliveries {
         self.0.iter().copied().min().unwrap_or(Delivery::Nothing)
     }
 
-    pub fn of_line(&self, position: u8) -> Delivery {
+    pub fn of_line(&self, position: u16) -> Delivery {
         self.0.get(usize::from(position)).copied().unwrap_or(Delivery::Nothing)
     }
 
@@ -71,7 +71,7 @@ impl Order {
 
 impl Fulfilment {
     /// Returns its units of the line at this position.
-    pub fn units(&self, position: u8) -> u32 {
+    pub fn units(&self, position: u16) -> u32 {
         self.lines.iter().filter(|(line, _)| *line == position).map(|(_, units)| units).sum()
     }
 }

@@ -19,7 +19,7 @@ pub const MAX_EDITS: usize = 50;
 pub struct Edit {
     pub at: Timestamp,
     /// The positions of the new lines.
-    pub added: Range<u8>,
+    pub added: Range<u16>,
     /// The canceled units, with their full price.
     pub removed: Vec<RefundedLine>,
     /// The positions of the refunds that it opened.
@@ -33,7 +33,7 @@ pub struct Edit {
 impl Edit {
     /// Makes the record of a change that only removes units from this order.
     pub(crate) fn of(order: &Order, at: Timestamp, removed: &Purpose) -> Self {
-        let (lines, refunds) = (order.lines.len() as u8, order.refunds.len() as u8);
+        let (lines, refunds) = (order.lines.len() as u16, order.refunds.len() as u8);
         Self {
             at,
             added: lines..lines,

@@ -69,8 +69,8 @@ impl Order {
     }
 
     /// Returns the lines that buy gift cards, with their positions.
-    pub fn gift_card_lines(&self) -> impl Iterator<Item = (u8, &Line)> {
-        (0..=u8::MAX).zip(&self.lines).filter(|(_, line)| line.is_gift_card())
+    pub fn gift_card_lines(&self) -> impl Iterator<Item = (u16, &Line)> {
+        (0..=u16::MAX).zip(&self.lines).filter(|(_, line)| line.is_gift_card())
     }
 
     /// Returns whether anything other than gift cards has shipped.
@@ -84,18 +84,18 @@ impl Order {
     }
 
     /// Returns what the buyer has entered for a line of gift cards.
-    pub fn recipient(&self, line: u8) -> Option<&Recipient> {
+    pub fn recipient(&self, line: u16) -> Option<&Recipient> {
         self.personal.as_ref()?.reveal().recipients.get(&line)
     }
 
     /// Returns whether a line's cards went to somebody who was erased since. Only an erasure stores an empty recipient.
-    pub fn is_recipient_erased(&self, line: u8) -> bool {
+    pub fn is_recipient_erased(&self, line: u16) -> bool {
         self.recipient(line) == Some(&Recipient::default())
             && self.lines.get(usize::from(line)).is_some_and(|line| line.outstanding() == 0)
     }
 
     /// Returns the address to which the cards of a line go; `None` once the order or the recipient is erased.
-    pub fn gift_card_address(&self, line: u8) -> Option<&str> {
+    pub fn gift_card_address(&self, line: u16) -> Option<&str> {
         if self.is_recipient_erased(line) {
             return None;
         }

@@ -22,6 +22,7 @@ mod guest_orders;
 pub(crate) mod lifecycle;
 mod model;
 pub mod notes;
+pub(crate) mod position;
 #[cfg(test)]
 pub(crate) mod properties;
 pub mod queries;
@@ -55,7 +56,7 @@ pub use guest_orders::{GuestOrders, GuestOrdersIndexed, guest_orders_are_indexed
 pub use model::{
     CancelReason, Fulfilment, FulfilmentStatus, Hold, Line, MAX_FULFILMENTS, MAX_HISTORY, MAX_LINES,
     MAX_QUANTITY, Order, Orders, OrdersByCustomer, OrdersByStatus, PaymentOrdinal, PaymentStatus, Personal,
-    ReturnStatus, Status, Tracking, payment_id,
+    ReturnStatus, Status, Tracking, max_lines, payment_id,
 };
 pub use totals::Totals;
 

@@ -26,13 +26,18 @@ use crate::time::Timestamp;
 use crate::user::{Address, BuyerDetails, InternalDetails};
 
 /// The maximum number of lines of an order.
-pub const MAX_LINES: usize = 100;
+pub const MAX_LINES: usize = 500;
 /// The maximum number of units of a line.
 pub const MAX_QUANTITY: u32 = 10_000;
 /// The maximum number of fulfilments of an order.
 pub const MAX_FULFILMENTS: usize = 100;
 /// The maximum number of steps that an order's history keeps: the placing, and the latest ones.
 pub const MAX_HISTORY: usize = 500;
+
+/// Returns the maximum number of lines of an order, and of items of a cart.
+pub const fn max_lines(active_version: u32) -> usize {
+    if active_version >= crate::version::MORE_LINES_SINCE { MAX_LINES } else { 100 }
+}
 
 table!(
     /// Orders.
@@ -226,7 +231,7 @@ pub struct Personal {
     pub details: BuyerDetails,
     pub internal: InternalDetails,
     /// Who gets the gift cards of a line, by its position. Placing the order sets it.
-    pub recipients: BTreeMap<u8, Recipient>,
+    pub recipients: BTreeMap<u16, Recipient>,
 }
 
 extended!(Personal: email shipping_address [billing_address: phone details]; internal since 9, recipients since 9);
@@ -276,7 +281,7 @@ impl Line {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fulfilment {
     /// The position of each line in the order, and its units.
-    pub lines: Vec<(u8, u32)>,
+    pub lines: Vec<(u16, u32)>,
     pub tracking: Option<Tracking>,
     pub shipped_at: Timestamp,
     pub delivered_at: Option<Timestamp>,

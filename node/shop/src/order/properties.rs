@@ -86,12 +86,12 @@ enum Action {
     Capture(usize, Option<i64>),
     Void(usize),
     Refund(usize, Option<i64>),
-    Ship(usize, Option<(u8, u32)>),
-    CancelUnits(usize, Option<(u8, u32)>),
+    Ship(usize, Option<(u16, u32)>),
+    CancelUnits(usize, Option<(u16, u32)>),
     /// Adds units of a SKU, and removes units of a line.
-    Edit(usize, Option<(usize, u32)>, Option<(u8, u32)>),
+    Edit(usize, Option<(usize, u32)>, Option<(u16, u32)>),
     /// Refunds shipped and unshipped units.
-    RefundUnits(usize, Option<(u8, u32)>, Option<(u8, u32)>, Option<bool>),
+    RefundUnits(usize, Option<(u16, u32)>, Option<(u16, u32)>, Option<bool>),
     /// Places an order that is paid at once, so that later actions often find one.
     Buy,
     Set(usize, i64),
@@ -130,7 +130,7 @@ fn answer() -> impl Strategy<Value = Answer> {
 fn action() -> impl Strategy<Value = Action> {
     let order = || 0..6usize;
     let some = || proptest::option::of(1..5_000i64);
-    let units = || proptest::option::of((0..3u8, 1..3u32));
+    let units = || proptest::option::of((0..3u16, 1..3u32));
     let refund_status =
         prop_oneof![Just(RefundStatus::Pending), Just(RefundStatus::Succeeded), Just(RefundStatus::Failed)];
     prop_oneof![
@@ -152,8 +152,8 @@ fn action() -> impl Strategy<Value = Action> {
         3 => proptest::option::of(order()).prop_map(Action::PayByGiftCard),
         1 => (order(), some()).prop_map(|(order, amount)| Action::RefundOrder(order, amount)),
         1 => (order(), some()).prop_map(|(order, amount)| Action::Refund(order, amount)),
-        2 => (order(), proptest::option::of((0..3u8, 1..4u32))).prop_map(|(order, part)| Action::Ship(order, part)),
-        2 => (order(), proptest::option::of((0..3u8, 1..4u32)))
+        2 => (order(), proptest::option::of((0..3u16, 1..4u32))).prop_map(|(order, part)| Action::Ship(order, part)),
+        2 => (order(), proptest::option::of((0..3u16, 1..4u32)))
             .prop_map(|(order, part)| Action::CancelUnits(order, part)),
         5 => (order(), proptest::option::of((0..3usize, 1..4u32)), units())
             .prop_map(|(order, add, remove)| Action::Edit(order, add, remove)),
@@ -386,7 +386,7 @@ impl World {
     }
 
     /// Cancels units, and checks the refund: it never exceeds their price, or what was not yet refunded.
-    fn cancel_units(&mut self, order: OrderId, part: Option<(u8, u32)>) {
+    fn cancel_units(&mut self, order: OrderId, part: Option<(u16, u32)>) {
         let before = self.desk.order(order);
         if self.run(CancelUnits { order, lines: part.into_iter().collect() }).is_none() {
             return;

@@ -71,7 +71,7 @@ impl Order {
         }
         // A refund does not always name all items: a part of the money may have gone back as goodwill.
         let keeps_nothing = self.totals.total > 0 && self.is_paid() && self.refunding() >= self.captured();
-        (0..=u8::MAX).zip(&self.lines).any(|(position, line)| {
+        (0..=u16::MAX).zip(&self.lines).any(|(position, line)| {
             let is_covered = self.refunded_units(position) > line.shipped()
                 && self.refunded_amount(position) >= line.total;
             !line.is_gift_card() && line.outstanding() > 0 && (keeps_nothing || is_covered)

@@ -185,7 +185,7 @@ pub fn lines(wanted: &[(&str, u32)]) -> PlaceOrder {
 }
 
 /// Makes an edit that adds these SKUs and quantities, and removes units of these lines.
-pub fn edit(order: OrderId, add: &[(&str, u32)], remove: &[(u8, u32)]) -> order::EditOrder {
+pub fn edit(order: OrderId, add: &[(&str, u32)], remove: &[(u16, u32)]) -> order::EditOrder {
     let add = add
         .iter()
         .map(|(name, quantity)| LineRequest { sku: sku(name), quantity: *quantity, recipient: None })
@@ -194,7 +194,7 @@ pub fn edit(order: OrderId, add: &[(&str, u32)], remove: &[(u8, u32)]) -> order:
 }
 
 /// Makes a refund of units of these lines.
-pub fn refund(order: OrderId, shipped: &[(u8, u32)], unshipped: &[(u8, u32)]) -> payment::IssueRefund {
+pub fn refund(order: OrderId, shipped: &[(u16, u32)], unshipped: &[(u16, u32)]) -> payment::IssueRefund {
     let items = payment::RefundItems { lines: shipped.to_vec(), shipping: 0 };
     payment::IssueRefund {
         refund: payment::RefundOrder { order, amount: None, items },

@@ -61,7 +61,7 @@ storage::versioned!(GiftCard, 1);
 pub struct Purchase {
     pub order: OrderId,
     /// The position of the line.
-    pub line: u8,
+    pub line: u16,
     /// Whether the order was paid with test money.
     pub is_test: bool,
     /// The minor units that refunds and lost disputes have taken off the balance.

@@ -21,7 +21,7 @@ pub struct Purpose {
     pub goodwill: i64,
     pub reason: Option<RefundReason>,
     /// The position of each line, and its shipped units that went back into stock. They stay there if the refund fails.
-    pub restocked: Vec<(u8, u32)>,
+    pub restocked: Vec<(u16, u32)>,
 }
 
 /// The reason that staff give for a refund. New releases may add values.
@@ -45,7 +45,7 @@ pub enum RefundReason {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RefundedLine {
     /// The line's position in the order.
-    pub line: u8,
+    pub line: u16,
     /// 0 if a refund from another payment has these units, and this one has the rest of their price.
     pub quantity: u32,
     pub amount: i64,
@@ -57,7 +57,8 @@ pub struct RefundedLine {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RefundItems {
     /// The position of each line in the order, and its units. They must have shipped.
-    pub lines: Vec<(u8, u32)>,
+    #[serde(with = "crate::order::position")]
+    pub lines: Vec<(u16, u32)>,
     /// Minor units, with tax.
     pub shipping: i64,
 }
@@ -81,7 +82,7 @@ impl Purpose {
 
     /// Returns all units and shipping that no refund is for yet.
     pub(super) fn of_rest(order: &Order) -> Self {
-        let lines = (0..=u8::MAX).zip(&order.lines).map(|(position, line)| {
+        let lines = (0..=u16::MAX).zip(&order.lines).map(|(position, line)| {
             let (units, amount) = refunded(order, position);
             let quantity = order.priced_units(line).saturating_sub(units);
             RefundedLine { line: position, quantity, amount: line.total - amount, is_removed: false }
@@ -153,12 +154,12 @@ pub(super) fn record(ctx: &Ctx<'_, '_>, order: &mut Order, first: usize, purpose
 
 impl Order {
     /// Returns the refunded units of a line, without those that were canceled separately.
-    pub fn refunded_units(&self, position: u8) -> u32 {
+    pub fn refunded_units(&self, position: u16) -> u32 {
         refunded(self, position).0
     }
 
     /// Returns the refunded minor units of a line, without those of units that were canceled separately.
-    pub fn refunded_amount(&self, position: u8) -> i64 {
+    pub fn refunded_amount(&self, position: u16) -> i64 {
         refunded(self, position).1
     }
 
@@ -169,7 +170,7 @@ impl Order {
 }
 
 /// Returns what was paid for the next shipped units of a line. The caller has checked that it has so many.
-pub(crate) fn value_of(order: &Order, position: u8, quantity: u32) -> Totals {
+pub(crate) fn value_of(order: &Order, position: u16, quantity: u32) -> Totals {
     let Some(line) = order.lines.get(usize::from(position)) else { return Totals::default() };
 
     // Cancellations count units from the first and refunds from the last, so their rounded values add up to the line.
@@ -183,7 +184,7 @@ fn purposes(order: &Order) -> impl Iterator<Item = &Purpose> {
 }
 
 /// Returns the units and the amount that were refunded of what a line still includes.
-fn refunded(order: &Order, position: u8) -> (u32, i64) {
+fn refunded(order: &Order, position: u16) -> (u32, i64) {
     let lines = purposes(order).flat_map(|purpose| &purpose.lines);
     let of_line = lines.filter(|line| line.line == position && !line.is_removed);
     of_line.fold((0, 0), |(units, amount), line| (units + line.quantity, amount + line.amount))

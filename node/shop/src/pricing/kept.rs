@@ -33,7 +33,7 @@ pub struct KeptPrice {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Replaced {
     /// The line's position in the order.
-    pub line: u8,
+    pub line: u16,
     pub units: u32,
     pub value: Totals,
 }
@@ -138,7 +138,7 @@ fn has_switched(rules: &Rules, order: &Order) -> bool {
 }
 
 /// Returns the price list of a line, and its promotions with their shares of `discount`.
-fn sources(order: &Order, position: u8, discount: i64) -> Option<(Option<Slug>, Vec<PromotionResult>)> {
+fn sources(order: &Order, position: u16, discount: i64) -> Option<(Option<Slug>, Vec<PromotionResult>)> {
     let pricing = order.pricing.as_ref()?;
     let line = pricing.lines.get(usize::from(position))?;
     let amounts = spread(discount, &Vec::from_iter(line.discounts.iter().map(|share| share.amount)));

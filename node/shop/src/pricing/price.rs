@@ -10,7 +10,7 @@ use super::{Area, Breakdown, PricedLine, Rules, kept, unit_price};
 use crate::catalog::{Sku, Slug, VariantDetails};
 use crate::codes::Code;
 use crate::money::Currency;
-use crate::order::{MAX_LINES, Totals, totals};
+use crate::order::{Totals, max_lines, totals};
 use crate::rejection::Rejection;
 use crate::time::Timestamp;
 
@@ -176,11 +176,12 @@ fn missing_for_offers(
 }
 
 fn lines(basket: &Basket<'_>, place: Option<&Place<'_>>) -> Result<Vec<PricedLine>, Rejection> {
-    if basket.items.len() > MAX_LINES {
+    let most = max_lines(basket.active_version);
+    if basket.items.len() > most {
         return Err(Rejection::at(
             Code::InvalidValue,
             "/lines",
-            format!("a cart can have at most {MAX_LINES} lines"),
+            format!("a cart can have at most {most} lines"),
         ));
     }
     let line = |(position, item): (usize, &Item<'_>)| {

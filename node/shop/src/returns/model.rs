@@ -74,7 +74,7 @@ pub enum Reason {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Line {
     /// The line's position in the order.
-    pub line: u8,
+    pub line: u16,
     /// The units that were announced.
     pub quantity: u32,
     pub reason: Option<Reason>,
@@ -87,7 +87,8 @@ pub struct Line {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WantedLine {
     /// The line's position in the order.
-    pub line: u8,
+    #[serde(with = "crate::order::position")]
+    pub line: u16,
     pub quantity: u32,
     pub reason: Option<Reason>,
     pub note: Option<Private<String>>,
@@ -163,7 +164,7 @@ impl Reason {
 
 impl Return {
     /// Returns the units of an order's line that are expected, or have come back.
-    pub fn units(&self, position: u8) -> u32 {
+    pub fn units(&self, position: u16) -> u32 {
         let line = self.lines.iter().find(|line| line.line == position);
         line.map_or(0, |line| match self.status {
             Status::Requested | Status::Approved => line.quantity,

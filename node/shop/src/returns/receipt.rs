@@ -28,7 +28,8 @@ pub struct Receipt {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReceivedLine {
     /// The line's position in the order.
-    pub line: u8,
+    #[serde(with = "crate::order::position")]
+    pub line: u16,
     pub quantity: u32,
     /// How many of them are for sale again.
     pub restock: Option<u32>,

@@ -32,7 +32,7 @@ fn open_shop() -> Desk {
     desk
 }
 
-fn ship(desk: &mut Desk, order: OrderId, lines: &[(u8, u32)]) {
+fn ship(desk: &mut Desk, order: OrderId, lines: &[(u16, u32)]) {
     desk.harness.ok(FulfilOrder { order, lines: lines.to_vec(), tracking: None });
 }
 
@@ -45,7 +45,7 @@ fn shipped() -> (Desk, OrderId) {
     (desk, order)
 }
 
-fn wanted(lines: &[(u8, u32)]) -> Vec<WantedLine> {
+fn wanted(lines: &[(u16, u32)]) -> Vec<WantedLine> {
     let note = Some(Private("Ada's note".to_owned()));
     lines
         .iter()
@@ -53,11 +53,11 @@ fn wanted(lines: &[(u8, u32)]) -> Vec<WantedLine> {
         .collect()
 }
 
-fn request(order: OrderId, lines: &[(u8, u32)]) -> RequestReturn {
+fn request(order: OrderId, lines: &[(u16, u32)]) -> RequestReturn {
     RequestReturn { order, caller: Caller::Shopper(None), lines: wanted(lines) }
 }
 
-fn at_once(order: OrderId, lines: &[(u8, u32)], refund: ReturnRefund) -> CreateReturn {
+fn at_once(order: OrderId, lines: &[(u16, u32)], refund: ReturnRefund) -> CreateReturn {
     CreateReturn {
         order,
         lines: wanted(lines),

@@ -24,7 +24,7 @@ table!(
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Texts {
     /// The position of a line in the order, and the note on its units.
-    pub notes: Vec<(u8, Private<String>)>,
+    pub notes: Vec<(u16, Private<String>)>,
     /// Staff's messages to the customer, oldest first, each with the status that the return got with it.
     pub messages: Vec<(Status, Private<String>)>,
 }
@@ -32,7 +32,7 @@ pub struct Texts {
 storage::versioned!(Texts, 1);
 
 impl Texts {
-    pub fn note(&self, position: u8) -> Option<&Private<String>> {
+    pub fn note(&self, position: u16) -> Option<&Private<String>> {
         self.notes.iter().find(|(line, _)| *line == position).map(|(_, note)| note)
     }
 

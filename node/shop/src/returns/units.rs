@@ -21,7 +21,7 @@ pub struct Elsewhere {
 
 impl Order {
     /// Returns the shipped units of a line that are in no return and not refunded. Gift cards cannot be returned.
-    pub fn returnable_units(&self, position: u8) -> u32 {
+    pub fn returnable_units(&self, position: u16) -> u32 {
         let Some(line) = self.lines.get(usize::from(position)).filter(|line| !line.is_gift_card()) else {
             return 0;
         };
@@ -32,7 +32,7 @@ impl Order {
     }
 
     /// Returns the units of a line for which the customer can request a return now.
-    pub fn requestable_units(&self, position: u8, window_days: u16, now: Timestamp) -> u32 {
+    pub fn requestable_units(&self, position: u16, window_days: u16, now: Timestamp) -> u32 {
         let window = u64::from(window_days) * DAY_MILLIS;
         let recent = self
             .fulfilments
@@ -43,7 +43,7 @@ impl Order {
     }
 
     /// Returns, for each of the order's returns, what other refunds have done with its units of a line.
-    pub fn elsewhere(&self, position: u8) -> Vec<Elsewhere> {
+    pub fn elsewhere(&self, position: u16) -> Vec<Elsewhere> {
         let mut found = vec![Elsewhere::default(); self.returns.len()];
         let settlements = || self.returns.iter().filter_map(|one| one.settlement.as_ref());
         for (at, refund) in (0..=u8::MAX).zip(&self.refunds) {
@@ -66,7 +66,7 @@ impl Order {
     }
 
     /// Returns the units of a line that the return at `at` would refund.
-    pub(super) fn units_to_refund(&self, at: usize, position: u8) -> u32 {
+    pub(super) fn units_to_refund(&self, at: usize, position: u16) -> u32 {
         let (Some(one), Some(line)) = (self.returns.get(at), self.lines.get(usize::from(position))) else {
             return 0;
         };
@@ -75,14 +75,14 @@ impl Order {
     }
 
     /// Returns the units of a line that have come back, and whose refund has failed and was not repeated.
-    pub(crate) fn units_of_failed_returns(&self, position: u8) -> u32 {
+    pub(crate) fn units_of_failed_returns(&self, position: u16) -> u32 {
         let settled =
             self.returns.iter().zip(self.elsewhere(position)).filter(|(one, _)| one.settlement.is_some());
         settled.map(|(one, elsewhere)| self.unsettled(one, position) - elsewhere.refunded).sum()
     }
 
     /// Returns the units of a line that returns and refunds have put back into stock.
-    pub(crate) fn restocked_units(&self, position: u8) -> u32 {
+    pub(crate) fn restocked_units(&self, position: u16) -> u32 {
         let lines = self.returns.iter().flat_map(|one| &one.lines);
         let purposes = self.refunds.iter().filter_map(|refund| refund.purpose.as_ref());
         let by_refunds = purposes.flat_map(|purpose| purpose.restocked.iter().copied());
@@ -95,7 +95,7 @@ impl Order {
     pub(crate) fn add_to_sources(
         &self,
         rows: &mut Outstanding,
-        position: u8,
+        position: u16,
         mut units: u32,
         active_version: u32,
     ) {
@@ -113,7 +113,7 @@ impl Order {
     }
 
     /// Returns a return's units of a line that it has not refunded itself, or whose refund has failed.
-    fn unsettled(&self, one: &Return, position: u8) -> u32 {
+    fn unsettled(&self, one: &Return, position: u16) -> u32 {
         let settled = one.settlement.as_ref().map_or(0, |settlement| {
             let refunds = settlement.refunds.clone().filter_map(|at| self.refunds.get(usize::from(at)));
             let counted = refunds.filter(|refund| refund.state != RefundState::Failed);
@@ -124,7 +124,7 @@ impl Order {
     }
 }
 
-fn units(purpose: &Purpose, position: u8) -> u32 {
+fn units(purpose: &Purpose, position: u16) -> u32 {
     let of_line = purpose.lines.iter().filter(|line| line.line == position && !line.is_removed);
     of_line.map(|line| line.quantity).sum()
 }

@@ -10,7 +10,7 @@ use crate::pricing::half_up;
 
 impl Order {
     /// Returns what is left of standard delivery if the buyer keeps no goods after these units are refunded, and else 0.
-    pub(crate) fn delivery_with(&self, units: &[(u8, u32)]) -> i64 {
+    pub(crate) fn delivery_with(&self, units: &[(u16, u32)]) -> i64 {
         let charge = self.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
         let surcharge = charge.map_or(0, |charge| match self.exemption(Subject::Shipping) {
             Some(_) => half_up(charge.surcharge(), charge.total - charge.tax, charge.total),
@@ -21,8 +21,8 @@ impl Order {
     }
 
     /// Returns whether the buyer keeps any goods after these units are refunded.
-    pub(super) fn keeps_goods(&self, units: &[(u8, u32)]) -> bool {
-        let mut goods = (0..=u8::MAX).zip(&self.lines).filter(|(_, line)| !line.is_gift_card());
+    pub(super) fn keeps_goods(&self, units: &[(u16, u32)]) -> bool {
+        let mut goods = (0..=u16::MAX).zip(&self.lines).filter(|(_, line)| !line.is_gift_card());
         goods.any(|(position, line)| {
             let now = units.iter().find(|(at, _)| *at == position).map_or(0, |(_, units)| *units);
             let owed = if self.has_withdrawal { self.units_of_failed_returns(position) } else { 0 };

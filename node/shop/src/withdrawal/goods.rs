@@ -19,9 +19,9 @@ const TRANSIT_MILLIS: u64 = 7 * DAY_MILLIS;
 /// The units of a withdrawal, by the positions of their lines.
 #[derive(Default)]
 pub(super) struct Units {
-    pub shipped: Vec<(u8, u32)>,
+    pub shipped: Vec<(u16, u32)>,
     /// As [`Withdrawal::keeps`].
-    pub keeps: Vec<(u8, u32)>,
+    pub keeps: Vec<(u16, u32)>,
     /// Whether the returns that are in progress become a part of it.
     pub is_whole: bool,
 }
@@ -44,7 +44,7 @@ pub fn withdrawable(order: &Order) -> Vec<u32> {
 }
 
 /// Returns the units that an open withdrawal still holds back.
-pub fn unshipped(withdrawal: &Withdrawal, order: &Order) -> Vec<(u8, u32)> {
+pub fn unshipped(withdrawal: &Withdrawal, order: &Order) -> Vec<(u16, u32)> {
     let held = withdrawal.keeps.iter().filter(|_| withdrawal.is_open()).filter_map(|&(position, keeps)| {
         let line = order.lines.get(usize::from(position))?;
         Some((position, claimed(line).saturating_sub(keeps).min(line.outstanding())))
@@ -69,7 +69,7 @@ pub fn may_ship(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Vec<
 }
 
 /// Rejects a shipment of withdrawn units. Without `lines`, it is of all that is left.
-pub(crate) fn check_shipping(ctx: &Ctx<'_, '_>, id: OrderId, lines: &[(u8, u32)]) -> Result<(), Halt> {
+pub(crate) fn check_shipping(ctx: &Ctx<'_, '_>, id: OrderId, lines: &[(u16, u32)]) -> Result<(), Halt> {
     let mut all = queries::of_order(&*ctx.tx, id)?.into_iter();
     let Some((withdrawal, _)) = all.find(|(_, it)| it.is_open() && it.matched().is_some()) else {
         return Ok(());
@@ -90,7 +90,7 @@ pub(crate) fn check_shipping(ctx: &Ctx<'_, '_>, id: OrderId, lines: &[(u8, u32)]
 }
 
 /// Checks that each line is named once, and with at most as many units as `most` has for it.
-pub(super) fn check_lines(lines: &[(u8, u32)], most: &[u32]) -> Result<(), Rejection> {
+pub(super) fn check_lines(lines: &[(u16, u32)], most: &[u32]) -> Result<(), Rejection> {
     for (at, &(position, units)) in lines.iter().enumerate() {
         let (field, detail) = match most.get(usize::from(position)) {
             None => ("line", detail!("the order has no line {line}", line = position)),
@@ -113,7 +113,7 @@ pub(super) fn choose(
     read: &dyn ReadBytes,
     id: OrderId,
     order: &Order,
-    lines: &[(u8, u32)],
+    lines: &[(u16, u32)],
 ) -> Result<Result<Units, Rejection>, Fault> {
     let (most, is_whole) = (withdrawable(order), lines.is_empty());
     if let Err(wrong) = check_lines(lines, &most) {
@@ -158,7 +158,7 @@ pub(super) fn take(
         draft.order.returns_with_ids(order).filter(|(_, one)| units.is_whole && is_adoptable(one));
     let mut own = Vec::from_iter(in_transit.map(|(id, _)| id));
     if !units.shipped.is_empty() {
-        let wanted = |&(line, quantity): &(u8, u32)| WantedLine { line, quantity, reason: None, note: None };
+        let wanted = |&(line, quantity): &(u16, u32)| WantedLine { line, quantity, reason: None, note: None };
         let lines = Vec::from_iter(units.shipped.iter().map(wanted));
         own.push(returns::open(ctx, &mut draft, &lines, Origin::Withdrawal, false)?);
     }
@@ -190,7 +190,7 @@ pub(super) fn held_back(ctx: &Ctx<'_, '_>, withdrawal: &Withdrawal) -> Result<He
     Err(Rejection::new(Code::Conflict, detail).into())
 }
 
-type HeldBack = (OrderId, Order, Vec<(u8, u32)>);
+type HeldBack = (OrderId, Order, Vec<(u16, u32)>);
 
 /// Resolves the withdrawals of which nothing is left to cancel or to take back, and updates
 /// [`Order::has_withdrawal`]. It runs whenever an order is stored. Returns whether it resolved any.

@@ -46,7 +46,7 @@ pub struct Withdrawal {
     pub is_accepted: bool,
     /// For each line with withdrawn units that had not shipped: its position, and the units that the order keeps. So it
     /// does not matter by which command staff cancel the others.
-    pub keeps: Vec<(u8, u32)>,
+    pub keeps: Vec<(u16, u32)>,
     pub returns: Vec<ReturnId>,
     /// Whether the acknowledgement was queued.
     pub is_acknowledged: bool,
@@ -69,7 +69,8 @@ pub struct Declaration {
     /// The withdrawn items in the consumer's words. Without these and `lines`, the whole order is withdrawn.
     pub items: Option<String>,
     /// The position and the units of each line, as chosen on the order's page.
-    pub lines: Vec<(u8, u32)>,
+    #[serde(with = "crate::order::position")]
+    pub lines: Vec<(u16, u32)>,
     pub language: Option<String>,
 }
 

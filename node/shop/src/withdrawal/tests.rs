@@ -20,7 +20,7 @@ fn shop() -> (Desk, OrderId, String) {
     (desk, order, email)
 }
 
-fn declare(desk: &mut Desk, contract: Contract, email: &str, lines: &[(u8, u32)]) -> WithdrawalId {
+fn declare(desk: &mut Desk, contract: Contract, email: &str, lines: &[(u16, u32)]) -> WithdrawalId {
     let declaration =
         Private(Declaration { email: email.into(), lines: lines.to_vec(), ..Declaration::default() });
     match desk.harness.ok(DeclareWithdrawal { declaration, contract }) {
@@ -33,7 +33,7 @@ fn get(desk: &Desk, id: WithdrawalId) -> Withdrawal {
     queries::get(&desk.harness.view(), id).unwrap().unwrap()
 }
 
-fn ship(order: OrderId, lines: &[(u8, u32)]) -> FulfilOrder {
+fn ship(order: OrderId, lines: &[(u16, u32)]) -> FulfilOrder {
     FulfilOrder { order, lines: lines.to_vec(), tracking: None }
 }
 

@@ -29,8 +29,8 @@ pub fn play() -> Vec<Entry> {
     let settings = Settings { store_name: "Tea".into(), manual_payments: true, ..Settings::default() };
     player.ok(UpdateSettings { if_revision: None, settings });
 
-    let cancel = |order, lines: &[(u8, u32)]| CancelUnits { order, lines: lines.to_vec() };
-    let ship = |order, lines: &[(u8, u32)]| FulfilOrder { order, lines: lines.to_vec(), tracking: None };
+    let cancel = |order, lines: &[(u16, u32)]| CancelUnits { order, lines: lines.to_vec() };
+    let ship = |order, lines: &[(u16, u32)]| FulfilOrder { order, lines: lines.to_vec(), tracking: None };
     let old = by_card(&mut player, CaptureMode::Automatic, PaymentStatus::Captured);
     player.ok(ship(old, &[(0, 1)]));
     let whole = |caller| CancelOrder { order: old, caller };

@@ -156,7 +156,7 @@ impl<'a> Discounts<'a> {
     }
 
     /// Adds the discount on the last units of a line, and returns it.
-    fn add_units(&mut self, position: u8, line: &Line, units: i64) -> i64 {
+    fn add_units(&mut self, position: u16, line: &Line, units: i64) -> i64 {
         let priced = self.order.pricing.as_ref().and_then(|pricing| pricing.lines.get(usize::from(position)));
         let Some(priced) = priced else { return 0 };
         let unsold =

@@ -44,7 +44,7 @@ pub fn place(desk: &mut Desk, random: &mut StdRng) -> OrderId {
 
 /// Returns a command for an order. The shop rejects many of them.
 pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
-    let units = vec![(random.random_range(0..order.lines.len()) as u8, random.random_range(1..=2))];
+    let units = vec![(random.random_range(0..order.lines.len()) as u16, random.random_range(1..=2))];
     let position = random.random_range(0..order.attempts.len().max(1));
     let (payment, amount) = (
         PaymentId::of(id, position as u8 + 1),
@@ -87,7 +87,7 @@ pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
             edit(id, &add, if random.random() { &units } else { &[] }).into()
         }
         31..=32 => {
-            let shipped = [(random.random_range(0..order.lines.len()) as u8, 1)];
+            let shipped = [(random.random_range(0..order.lines.len()) as u16, 1)];
             testing::refund(id, if random.random() { &shipped } else { &[] }, &units).into()
         }
         // Most have the value of some units, so that a later command can be assigned to them.
@@ -175,7 +175,7 @@ pub fn dispute(payment: PaymentId, amount: i64, status: DisputeStatus) -> Comman
 }
 
 /// Makes the return of one unit, or its exchange for a SKU.
-pub fn take_back(order: OrderId, line: u8, deduction: i64, exchange: Option<&str>) -> Command {
+pub fn take_back(order: OrderId, line: u16, deduction: i64, exchange: Option<&str>) -> Command {
     let exchange = exchange.map(|sku| Exchange {
         lines: vec![from_value(json!({"sku": sku, "quantity": 1})).unwrap()],
         shipping: 0,

@@ -110,7 +110,7 @@ impl Shop {
     }
 }
 
-pub(super) fn units(line: u8, quantity: u32) -> Value {
+pub(super) fn units(line: u16, quantity: u32) -> Value {
     json!({"lines": [{"line": line, "quantity": quantity}]})
 }
 

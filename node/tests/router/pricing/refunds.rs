@@ -12,7 +12,7 @@ async fn paid(shop: &Shop, changes: Value) -> Value {
 }
 
 /// Cancels units of a line, and returns the tax that the order loses and the refund.
-async fn give_back(shop: &Shop, order: &mut Value, line: u8, quantity: u32) -> (i64, i64) {
+async fn give_back(shop: &Shop, order: &mut Value, line: u16, quantity: u32) -> (i64, i64) {
     let (tax, path) = (due(order).0, format!("POST /admin/v1/orders/{}/cancel", id(order)));
     *order = shop.send(&path, json!({"lines": [{"line": line, "quantity": quantity}]})).await.expect(200);
     (
@@ -79,7 +79,7 @@ async fn act(shop: &Shop, order: &Value, verb: &str, body: Value) -> Value {
     response.json()
 }
 
-fn units(line: u8, quantity: u32) -> Value {
+fn units(line: u16, quantity: u32) -> Value {
     json!({"lines": [{"line": line, "quantity": quantity}]})
 }
 
@@ -118,8 +118,8 @@ async fn a_refund_records_what_it_is_for() {
         .await;
     let order = paid(&shop, json!({})).await;
     act(&shop, &order, "fulfilments", units(0, 2)).await;
-    let check = async |verb, body, lines: &[(u8, u32, i64)], shipping, goodwill| {
-        let line = |(line, quantity, amount): &(u8, u32, i64)| json!({"line": line, "quantity": quantity, "amount": eur(*amount)});
+    let check = async |verb, body, lines: &[(u16, u32, i64)], shipping, goodwill| {
+        let line = |(line, quantity, amount): &(u16, u32, i64)| json!({"line": line, "quantity": quantity, "amount": eur(*amount)});
         let lines: Vec<Value> = lines.iter().map(line).collect();
         let refunds = act(&shop, &order, verb, body).await["refunds"].take();
         assert_eq!(

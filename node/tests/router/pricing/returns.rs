@@ -37,7 +37,7 @@ async fn confirm(shop: &Shop, path: &str, mut body: Value) -> (i64, Value) {
     (preview["amount"]["amount"].as_i64().unwrap(), answer.json())
 }
 
-async fn take_back(shop: &Shop, order: &str, line: u8, quantity: u32) -> i64 {
+async fn take_back(shop: &Shop, order: &str, line: u16, quantity: u32) -> i64 {
     let body = json!({"lines": [{"line": line, "quantity": quantity}], "receive": {}, "refund": {}});
     confirm(shop, &format!("{order}/returns"), body).await.0
 }

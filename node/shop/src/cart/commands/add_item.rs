@@ -2,12 +2,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::actor::Caller;
 use crate::cart::record::{check_gift_cards, check_item, check_quantity, load, save};
-use crate::cart::{Item, MAX_ITEMS, Recipients};
+use crate::cart::{Item, Recipients};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::{CartId, CartItemId};
-use crate::order::LineRequest;
+use crate::order::{LineRequest, max_lines};
 use crate::outcome::Outcome;
 use crate::rejection::{Halt, Rejection};
 
@@ -36,8 +36,8 @@ impl Execute for AddItem {
                 item.quantity = item.quantity.saturating_add(quantity);
                 check_quantity(item.quantity, "")?;
             }
-            None if cart.items.len() >= MAX_ITEMS => {
-                let detail = format!("a cart can have at most {MAX_ITEMS} items");
+            None if cart.items.len() >= max_lines(ctx.active_version) => {
+                let detail = format!("a cart can have at most {} items", max_lines(ctx.active_version));
                 return Err(Rejection::new(Code::LimitReached, detail).into());
             }
             None => {

@@ -39,7 +39,7 @@ impl Execute for ResumeCart {
                 for (item, line) in cart.items.iter_mut().zip(&order.lines) {
                     item.sku = line.current_sku(&*ctx.tx)?;
                 }
-                for (line, item) in (0..=u8::MAX).zip(&cart.items) {
+                for (line, item) in (0..=u16::MAX).zip(&cart.items) {
                     recipients.0.extend(order.recipient(line).map(|found| (item.id, Private(found.clone()))));
                 }
                 checkout.earlier_order = Some(order_id);
@@ -47,7 +47,7 @@ impl Execute for ResumeCart {
                 checkout.input = Private::default();
             }
             (State::Open, false) => {
-                for (position, line) in (0..=u8::MAX).zip(&order.lines) {
+                for (position, line) in (0..=u16::MAX).zip(&order.lines) {
                     let sku = line.current_sku(&*ctx.tx)?;
                     for item in cart.items.iter_mut().filter(|item| item.sku == sku) {
                         if recipients.get(item.id).map(Private::reveal) == order.recipient(position) {

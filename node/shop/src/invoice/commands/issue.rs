@@ -69,7 +69,7 @@ impl Execute for IssueInvoice {
             invoiced.refunds = order.refunds.len() as u8;
             issuer.cancel_all(ctx, &mut invoiced)?;
         } else {
-            invoiced.whole_lines = order.lines.len() as u8;
+            invoiced.whole_lines = order.lines.len() as u16;
         }
         issuer.catch_up(ctx, &mut invoiced)?;
         let issued = invoiced.documents.split_off(first);

@@ -39,7 +39,7 @@ pub struct AdjustOrder {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AdjustmentKind {
     /// Takes minor units, with tax, off one line, or else off all of the order in proportion.
-    PriceReduction { line: Option<u8>, amount: i64 },
+    PriceReduction { line: Option<u16>, amount: i64 },
     /// Takes off all tax, and keeps the net prices.
     TaxCorrection(ExemptionProof),
     /// Gives up all that is unpaid.
@@ -188,7 +188,7 @@ impl AdjustOrder {
 fn reduction(
     order: &Order,
     sold: &[Posting],
-    line: Option<u8>,
+    line: Option<u16>,
     amount: i64,
 ) -> Result<AdjustmentPlan, Rejection> {
     let invalid = |detail: String| Err(Rejection::at(Code::InvalidValue, "/line", detail));

@@ -28,7 +28,8 @@ pub struct CancelUnits {
     pub order: OrderId,
     /// The position of each line in the order, and the units to cancel. Empty: all units that have not
     /// shipped.
-    pub lines: Vec<(u8, u32)>,
+    #[serde(with = "crate::order::position")]
+    pub lines: Vec<(u16, u32)>,
 }
 
 impl Execute for CancelUnits {
@@ -77,13 +78,13 @@ impl CancelUnits {
 
 impl Order {
     /// Returns whether the order has no other units than these, which have not shipped.
-    pub(crate) fn has_only(&self, lines: &[(u8, u32)]) -> bool {
+    pub(crate) fn has_only(&self, lines: &[(u16, u32)]) -> bool {
         let mut left = (0..).zip(self.lines.iter().map(order::Line::outstanding));
         !self.any_shipped() && left.all(|units| units.1 == 0 || lines.contains(&units))
     }
 
     /// Returns the minor units that canceling these units would refund.
-    pub fn refund_for_canceling(&self, lines: &[(u8, u32)]) -> i64 {
+    pub fn refund_for_canceling(&self, lines: &[(u16, u32)]) -> i64 {
         if self.has_only(lines) {
             return self.refundable();
         }
@@ -97,7 +98,7 @@ impl Order {
 
 /// Removes units from the order's lines and totals. Returns the released units of each stock row, and their
 /// value. Units go back first to the location that was allocated last.
-pub(crate) fn take_out(order: &mut Order, lines: &[(u8, u32)]) -> Result<(Outstanding, Purpose), Rejection> {
+pub(crate) fn take_out(order: &mut Order, lines: &[(u16, u32)]) -> Result<(Outstanding, Purpose), Rejection> {
     let (mut rows, mut value) = (Outstanding::new(), Purpose::default());
     for (position, (index, units)) in lines.iter().enumerate() {
         let placed =
@@ -150,11 +151,11 @@ mod tests {
         desk
     }
 
-    fn cancel(order: OrderId, lines: &[(u8, u32)]) -> CancelUnits {
+    fn cancel(order: OrderId, lines: &[(u16, u32)]) -> CancelUnits {
         CancelUnits { order, lines: lines.to_vec() }
     }
 
-    fn ship(order: OrderId, lines: &[(u8, u32)]) -> FulfilOrder {
+    fn ship(order: OrderId, lines: &[(u16, u32)]) -> FulfilOrder {
         FulfilOrder { order, lines: lines.to_vec(), tracking: None }
     }
 

@@ -15,7 +15,8 @@ use crate::{Code, Ctx, Event, Halt, Outcome, Rejection, detail};
 pub struct CancelWithOptions {
     pub order: OrderId,
     /// As [`CancelUnits::lines`]. `None` cancels the whole order.
-    pub lines: Option<Vec<(u8, u32)>>,
+    #[serde(with = "crate::order::position")]
+    pub lines: Option<Vec<(u16, u32)>>,
     pub reason: Option<CancelReason>,
     /// Whether the customer gets emails about the cancellation and its refunds.
     pub notify: bool,

@@ -13,7 +13,7 @@ use crate::inventory::{self, Claim, Demand, Held, Outstanding, Reason};
 use crate::money::Money;
 use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
-use crate::order::{self, Edit, Edited, MAX_EDITS, MAX_LINES, MAX_QUANTITY, Order, Status};
+use crate::order::{self, Edit, Edited, MAX_EDITS, MAX_QUANTITY, Order, Status};
 use crate::outcome::Outcome;
 use crate::payment::{self, Provider, Purpose, Refundable, State};
 use crate::pricing::{self, KeptPrice, Occasion, Replaced, Rules};
@@ -30,7 +30,8 @@ pub struct EditOrder {
     pub order: OrderId,
     pub add: Vec<LineRequest>,
     /// The position of each line, and its units to cancel.
-    pub remove: Vec<(u8, u32)>,
+    #[serde(with = "crate::order::position")]
+    pub remove: Vec<(u16, u32)>,
     /// The new total that staff were shown.
     pub expected_total: Option<Money>,
     pub if_revision: Option<u64>,
@@ -98,7 +99,7 @@ impl Execute for EditOrder {
 impl EditOrder {
     /// Rejects an order whose items cannot be changed now.
     pub fn check(id: OrderId, order: &Order) -> Result<(), Rejection> {
-        let is_refunded = (0..=u8::MAX)
+        let is_refunded = (0..=u16::MAX)
             .zip(&order.lines)
             .any(|(position, line)| order.refunded_units(position) > line.shipped());
         let obstacle = match order.status {
@@ -139,8 +140,9 @@ impl EditOrder {
         let kept = KeptPrice::find(read, rules, before, replaced, &mut added, |line| {
             Some((&line.sku, &mut line.quantity))
         })?;
-        if before.lines.len() + added.len() > MAX_LINES {
-            let detail = format!("an order can have at most {MAX_LINES} lines");
+        let most = order::max_lines(occasion.active_version);
+        if before.lines.len() + added.len() > most {
+            let detail = format!("an order can have at most {most} lines");
             return Err(Rejection::at(Code::LimitReached, "/add", detail).into());
         }
         let mut order = before.clone();
@@ -159,7 +161,7 @@ impl EditOrder {
         }
         let mut edit =
             Edit { written_off: (-before.due()).max(0), ..Edit::of(before, occasion.now, &removed) };
-        edit.added.end = order.lines.len() as u8;
+        edit.added.end = order.lines.len() as u16;
         order.edits.push(edit);
         if self.add.is_empty() {
             order.cancel_delivery(&mut removed);

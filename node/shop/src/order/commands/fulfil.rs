@@ -19,7 +19,8 @@ use crate::version::REFUNDED_GOODS_SINCE;
 pub struct FulfilOrder {
     pub order: OrderId,
     /// The position of each line in the order, and the units to ship. Empty: all units that have not shipped.
-    pub lines: Vec<(u8, u32)>,
+    #[serde(with = "crate::order::position")]
+    pub lines: Vec<(u16, u32)>,
     pub tracking: Option<Tracking>,
 }
 
@@ -87,7 +88,7 @@ impl FulfilOrder {
     }
 }
 
-fn is_gift_card(order: &Order, position: u8) -> bool {
+fn is_gift_card(order: &Order, position: u16) -> bool {
     order.lines.get(usize::from(position)).is_some_and(Line::is_gift_card)
 }
 
@@ -102,13 +103,13 @@ pub(super) fn with_url(ctx: &Ctx<'_, '_>, mut tracking: Option<Tracking>) -> Res
 }
 
 /// Returns all units that have not shipped, by the positions of their lines.
-pub(super) fn all_left(order: &Order) -> Vec<(u8, u32)> {
-    let left = |(position, line): (usize, &Line)| (position as u8, line.outstanding());
+pub(super) fn all_left(order: &Order) -> Vec<(u16, u32)> {
+    let left = |(position, line): (usize, &Line)| (position as u16, line.outstanding());
     order.lines.iter().enumerate().map(left).filter(|(_, units)| *units > 0).collect()
 }
 
 /// Ships units from the lines' allocations, in their order. Returns the units that leave each stock row.
-fn ship(order: &mut Order, lines: &[(u8, u32)]) -> Result<Outstanding, Rejection> {
+fn ship(order: &mut Order, lines: &[(u16, u32)]) -> Result<Outstanding, Rejection> {
     let mut rows = Outstanding::new();
     for (position, (index, units)) in lines.iter().enumerate() {
         let line = line_with(order, position, *index, *units)?;
@@ -129,7 +130,7 @@ fn ship(order: &mut Order, lines: &[(u8, u32)]) -> Result<Outstanding, Rejection
 pub(super) fn line_with(
     order: &mut Order,
     position: usize,
-    index: u8,
+    index: u16,
     units: u32,
 ) -> Result<&mut Line, Rejection> {
     let Some(line) = order.lines.get_mut(usize::from(index)) else {
@@ -179,7 +180,7 @@ mod tests {
     fn only_what_is_paid_and_has_not_shipped_is_shipped() {
         let mut desk = Desk::new();
         let order = desk.place(lines(&[("TEA-1", 2)]));
-        let ship = |lines: &[(u8, u32)]| FulfilOrder { order, lines: lines.to_vec(), tracking: None };
+        let ship = |lines: &[(u16, u32)]| FulfilOrder { order, lines: lines.to_vec(), tracking: None };
         assert_eq!(desk.harness.refused(ship(&[])).code, Code::Conflict);
         desk.pay(order);
         for wrong in [&[(0, 3)][..], &[(0, 0)], &[(1, 1)], &[(0, 1), (0, 2)], &[(255, 1)]] {

@@ -42,7 +42,7 @@ impl Execute for IssueGiftCards {
         }
         let (currency, is_test) = (draft.order.currency, draft.order.is_test());
         let (mut codes, mut gift_card_ids, mut sum) = (self.cards.iter(), Vec::new(), 0);
-        for (position, line) in (0..=u8::MAX).zip(&mut draft.order.lines) {
+        for (position, line) in (0..=u16::MAX).zip(&mut draft.order.lines) {
             let (units, amount) = (line.outstanding() as usize, Money::new(line.unit_price, currency));
             let Some(issued) = &mut line.gift_cards else { continue };
             for SealedCode { code, mail } in codes.by_ref().take(units) {

@@ -17,8 +17,8 @@ use crate::money::{Currency, Money};
 use crate::order::guest_orders::list_new;
 use crate::order::record::Draft;
 use crate::order::{
-    self, Agreement, Hold, Line, MAX_LINES, MAX_QUANTITY, Order, OrderChanged, Orders, OrdersByCustomer,
-    OrdersByStatus, Personal, Placed, Recipient, Status, gift_cards, guest_holds,
+    self, Agreement, Hold, Line, MAX_QUANTITY, Order, OrderChanged, Orders, OrdersByCustomer, OrdersByStatus,
+    Personal, Placed, Recipient, Status, gift_cards, guest_holds,
 };
 use crate::outcome::Outcome;
 use crate::payment::{self, Choice, Provider, gift_card, offline, pay_later};
@@ -88,7 +88,7 @@ struct Ordered {
 
 impl Execute for PlaceOrder {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let ordered = self.ordered(&*ctx.tx)?;
+        let ordered = self.ordered(&*ctx.tx, ctx.active_version)?;
         if let Some((id, _)) = &ordered.cart {
             cart::unpaid::replace_order(ctx, *id)?;
         }
@@ -189,7 +189,7 @@ impl Execute for PlaceOrder {
 impl PlaceOrder {
     /// Prices the order as it would be placed now, or says which lines cannot be sold. Stock is not looked at.
     pub fn quote(&self, read: &dyn ReadBytes, rules: &Rules, occasion: Occasion) -> Result<Priced, Halt> {
-        let ordered = self.ordered(read)?;
+        let ordered = self.ordered(read, occasion.active_version)?;
         let records = self.records(read, &ordered)?;
         check_sellable(&ordered, &records)?;
         check_gift_cards(&ordered, &records)?;
@@ -221,7 +221,7 @@ impl PlaceOrder {
         self.payment.as_ref().is_some_and(|choice| choice.provider == Provider::Manual)
     }
 
-    fn ordered(&self, read: &dyn ReadBytes) -> Result<Ordered, Halt> {
+    fn ordered(&self, read: &dyn ReadBytes, active_version: u32) -> Result<Ordered, Halt> {
         let ordered = match &self.wanted {
             Wanted::Lines { currency, lines } => {
                 Ordered { cart: None, currency: *currency, lines: lines.clone() }
@@ -231,8 +231,9 @@ impl PlaceOrder {
                 Ordered { cart: None, currency: agreement.currency, lines: agreement.requests() }
             }
         };
-        if !(1..=MAX_LINES).contains(&ordered.lines.len()) {
-            let detail = format!("an order must have 1 to {MAX_LINES} lines");
+        let most = order::max_lines(active_version);
+        if !(1..=most).contains(&ordered.lines.len()) {
+            let detail = format!("an order must have 1 to {most} lines");
             return Err(Rejection::at(Code::InvalidValue, "/lines", detail).into());
         }
         let wrong = ordered.lines.iter().position(|line| !(1..=MAX_QUANTITY).contains(&line.quantity));
@@ -304,8 +305,8 @@ impl PlaceOrder {
 }
 
 impl Ordered {
-    fn recipients(&self) -> BTreeMap<u8, Recipient> {
-        let lines = (0..=u8::MAX).zip(&self.lines);
+    fn recipients(&self) -> BTreeMap<u16, Recipient> {
+        let lines = (0..=u16::MAX).zip(&self.lines);
         lines.filter_map(|(position, line)| Some((position, line.recipient.clone()?.into_inner()))).collect()
     }
 

@@ -213,7 +213,7 @@ fn totals_that_are_out_of_bounds_are_refused() {
 #[test]
 fn bounds_are_checked_again() {
     let mut desk = Desk::new();
-    let many = vec![("TEA-1", 1); 101];
+    let many = vec![("TEA-1", 1); 501];
     for wanted in [vec![], many, vec![("TEA-1", 0)], vec![("TEA-1", 10_001)]] {
         assert_eq!(desk.harness.refused(lines(&wanted)).code, Code::InvalidValue);
     }

@@ -23,7 +23,8 @@ pub struct IssueRefund {
     /// Its `amount` includes what goes back for `unshipped`.
     pub refund: RefundOrder,
     /// The position of each line, and its units to cancel.
-    pub unshipped: Vec<(u8, u32)>,
+    #[serde(with = "crate::order::position")]
+    pub unshipped: Vec<(u16, u32)>,
     /// Whether the units are for sale again. `None`: only those that have not shipped.
     pub restock: Option<bool>,
     pub reason: Option<RefundReason>,
@@ -190,7 +191,7 @@ impl IssueRefund {
     }
 
     /// Returns the shipped units that go back into stock, by line and by stock row. Those of a failed refund are there already.
-    fn returned(&self, order: &Order, active_version: u32) -> (Vec<(u8, u32)>, Outstanding) {
+    fn returned(&self, order: &Order, active_version: u32) -> (Vec<(u16, u32)>, Outstanding) {
         let (mut lines, mut rows) = (Vec::new(), Outstanding::new());
         for &(position, units) in &self.refund.items.lines {
             let earlier = order.restocked_units(position);

@@ -65,7 +65,7 @@ impl RefundOrder {
         if order.has_withdrawal && self.amount.is_none() && items.shipping == 0 && !items.lines.is_empty() {
             let room = left - Purpose::of_items(order, &items)?.total();
             // Units whose failed refund is repeated have come back already.
-            let further = |&(line, units): &(u8, u32)| {
+            let further = |&(line, units): &(u16, u32)| {
                 (line, units.saturating_sub(order.units_of_failed_returns(line)))
             };
             items.shipping =

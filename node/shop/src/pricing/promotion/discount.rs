@@ -8,14 +8,16 @@ use crate::pricing::shipping::ShippingMethod;
 use crate::pricing::{Item, Percent};
 
 /// A set of lines, one bit for each. It iterates over their positions.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Lines(u128);
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Lines([u128; MAX_LINES.div_ceil(BITS)]);
 
-const _: () = assert!(MAX_LINES <= u128::BITS as usize);
+const BITS: usize = u128::BITS as usize;
 
 impl Lines {
     pub fn of(positions: impl Iterator<Item = usize>) -> Self {
-        Self(positions.fold(0, |bits, at| bits | 1 << at))
+        let mut lines = Self::default();
+        positions.for_each(|at| lines.0[at / BITS] |= 1 << (at % BITS));
+        lines
     }
 
     pub fn units(self, items: &[Item<'_>]) -> i64 {
@@ -23,7 +25,11 @@ impl Lines {
     }
 
     fn has(self, at: usize) -> bool {
-        self.0 >> at & 1 == 1
+        self.0[at / BITS] >> (at % BITS) & 1 == 1
+    }
+
+    fn union(self, other: Self) -> Self {
+        Self(std::array::from_fn(|word| self.0[word] | other.0[word]))
     }
 }
 
@@ -31,8 +37,9 @@ impl Iterator for Lines {
     type Item = usize;
 
     fn next(&mut self) -> Option<usize> {
-        let at = self.0.trailing_zeros() as usize;
-        self.0 &= self.0.checked_sub(1)?;
+        let (word, bits) = self.0.iter_mut().enumerate().find(|(_, bits)| **bits != 0)?;
+        let at = word * BITS + bits.trailing_zeros() as usize;
+        *bits &= *bits - 1;
         Some(at)
     }
 }
@@ -95,7 +102,7 @@ impl Discount<'_> {
     /// Returns the number of whole sets. A unit counts once: as bought, or as reduced.
     pub fn sets(&self) -> i64 {
         let (buy, get) = self.set();
-        let all = Lines(self.lines.0 | self.rewards.0).units(self.items);
+        let all = self.lines.union(self.rewards).units(self.items);
         let sets = (self.lines.units(self.items) / buy)
             .min(self.rewards.units(self.items) / get)
             .min(all / (buy + get));
@@ -111,7 +118,7 @@ impl Discount<'_> {
     /// and refunds.
     fn take_off_sets(&self, left: &mut [i64]) {
         let quantity = |at: usize| i64::from(self.items[at].quantity);
-        let mut cheapest_first: Vec<usize> = Lines(self.lines.0 | self.rewards.0).collect();
+        let mut cheapest_first: Vec<usize> = self.lines.union(self.rewards).collect();
         cheapest_first.sort_by(|a, b| (left[*a] * quantity(*b)).cmp(&(left[*b] * quantity(*a))));
         let (sets, (buy, get)) = (self.sets(), self.set());
         let (mut to_buy, mut to_get) = (sets * buy, sets * get);

@@ -172,7 +172,7 @@ fn undone(order: &Order, sold: &[Share]) -> (Vec<i64>, i64) {
         return undone_without_ledger(order, sold);
     }
     let left = ledger::without_gift_cards(order, ledger::balance(&order.ledger));
-    let subjects = (0..=u8::MAX).map(Subject::Item).take(sold.len() - 1).chain([Subject::Shipping]);
+    let subjects = (0..=u16::MAX).map(Subject::Item).take(sold.len() - 1).chain([Subject::Shipping]);
     for (part, subject) in parts.iter_mut().zip(subjects) {
         let kept: i64 = left.iter().filter(|posting| posting.subject == subject).map(Posting::total).sum();
         *part = (*part - kept).max(0);

@@ -27,7 +27,7 @@ fn two_parcels(is_paid: bool) -> (Desk, OrderId) {
     (desk, order)
 }
 
-fn withdraw(desk: &mut Desk, order: OrderId, lines: &[(u8, u32)]) -> WithdrawalId {
+fn withdraw(desk: &mut Desk, order: OrderId, lines: &[(u16, u32)]) -> WithdrawalId {
     let declaration = Private(Declaration {
         email: "ada@example.com".into(),
         lines: lines.to_vec(),

@@ -66,7 +66,7 @@ impl EraseMentions {
         let Some(mut draft) = Draft::find(ctx, id)? else { return Ok(()) };
         let Some(Private(personal)) = &mut draft.order.personal else { return Ok(()) };
         if personal.recipients.values().any(|recipient| self.names(recipient)) {
-            for (position, line) in (0..=u8::MAX).zip(&draft.order.lines) {
+            for (position, line) in (0..=u16::MAX).zip(&draft.order.lines) {
                 if !personal.recipients.get(&position).is_some_and(|recipient| self.names(recipient)) {
                     continue;
                 }

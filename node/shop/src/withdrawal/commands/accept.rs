@@ -13,7 +13,8 @@ pub struct AcceptWithdrawal {
     pub id: WithdrawalId,
     pub order: OrderId,
     /// The position and the units of each line. Empty: all that can be withdrawn.
-    pub lines: Vec<(u8, u32)>,
+    #[serde(with = "crate::order::position")]
+    pub lines: Vec<(u16, u32)>,
 }
 
 impl Execute for AcceptWithdrawal {

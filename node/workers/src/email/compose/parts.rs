@@ -17,7 +17,7 @@ const LOGO_HEIGHT: u32 = 44;
 
 impl Facts<'_> {
     /// Returns so many units of each of the order's lines.
-    pub(super) fn units(&self, mut units: impl FnMut(u8, &Line) -> u32) -> Vec<u32> {
+    pub(super) fn units(&self, mut units: impl FnMut(u16, &Line) -> u32) -> Vec<u32> {
         (0..).zip(&self.order.lines).map(|(position, line)| units(position, line)).collect()
     }
 
