@@ -4,14 +4,16 @@ use serde::{Deserialize, Serialize};
 use shop::actor::Caller;
 use shop::cart::queries::Offer;
 use shop::cart::{AddItem, Cart, ChangeItem, CreateCart, Item, ReplaceItems, State};
-use shop::catalog::{Backorder, Sku};
+use shop::catalog::{Backorder, Quantities, Sku};
 use shop::ids::{CartId, CartItemId, ClientId, OrderId};
 use shop::money::{Currency, Money};
+use shop::order::quantities::{Buyer, Violation};
 use shop::order::{Recipient, totals};
 use shop::pricing::public_price;
 use shop::private::Private;
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
+use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
 
 use crate::Checks;
@@ -145,6 +147,9 @@ pub struct ItemView {
     /// Changes since the item was added to the cart, and what the shopper can do about them. Empty if nothing
     /// has changed.
     pub problems: Vec<ItemProblem>,
+    /// The quantities that this buyer can choose for the item, given the other items. Omitted if no rule restricts them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub quantities: Option<Quantities>,
     /// Whether the item buys gift cards. Omitted if false.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub is_gift_card: bool,
@@ -160,7 +165,10 @@ pub struct ItemProblem {
     /// A human-readable description of the change, and what the shopper can do.
     #[schema(example = "Only 3 are left: reduce the quantity.")]
     pub detail: String,
-    /// For `fewer_left`: the number of units left.
+    /// For a broken quantity rule: its minimum, maximum, step or limit per customer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub quantity: Option<u32>,
+    /// For `fewer_left` and `customer_limit_exceeded`: the number of units left.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left: Option<i64>,
     /// For `price_changed`: the unit price when the item was added to the cart.
@@ -183,6 +191,12 @@ pub enum ItemProblemCode {
     PriceChanged,
     /// The item is no longer for sale. An order with it is rejected with `sku_not_sellable`.
     NotSoldAnyMore,
+    /// An order with the item is rejected with the same code, as for the next four.
+    QuantityBelowMinimum,
+    QuantityAboveMaximum,
+    QuantityNotMultiple,
+    CustomerRequired,
+    CustomerLimitExceeded,
 }
 
 impl CartView {
@@ -192,6 +206,27 @@ impl CartView {
         sellable
             .map(|item| LineInput { sku: item.sku.clone(), quantity: item.quantity, recipient: None })
             .collect()
+    }
+
+    /// Shows the quantities that a buyer can choose, and the rules that the items break.
+    pub fn show_quantities(
+        &mut self,
+        read: &dyn ReadBytes,
+        offers: &[Offer],
+        buyer: Buyer<'_>,
+    ) -> Result<(), Fault> {
+        let sellable = self.items.iter().zip(offers).enumerate().filter(|(_, (item, _))| item.sellable);
+        let lines = Vec::from_iter(
+            sellable.filter_map(|(at, (item, offer))| Some((at, (item.quantity, offer.sku.as_ref()?)))),
+        );
+        for &(at, (_, record)) in &lines {
+            let others = lines.iter().filter(|(other, _)| *other != at).map(|(_, line)| *line);
+            self.items[at].quantities =
+                Some(buyer.choices(read, record, others)?).filter(|own| *own != Quantities::ANY);
+            let violation = buyer.violation(read, record, lines.iter().map(|(_, line)| *line))?;
+            self.items[at].problems.extend(violation.map(ItemProblem::of));
+        }
+        Ok(())
     }
 
     /// Shows the prices of a quote for [`CartView::sellable`].
@@ -234,6 +269,32 @@ impl CartView {
     }
 }
 
+impl ItemProblem {
+    fn of(violation: Violation) -> Self {
+        use ItemProblemCode as Code;
+
+        let (code, quantity, detail) = match violation {
+            Violation::Minimum(min) => (Code::QuantityBelowMinimum, min, format!("Order at least {min}.")),
+            Violation::Maximum(max) => (Code::QuantityAboveMaximum, max, format!("Order at most {max}.")),
+            Violation::Step(step) => {
+                (Code::QuantityNotMultiple, step, format!("Order a multiple of {step}."))
+            }
+            Violation::NoCustomer { limit } => (
+                Code::CustomerRequired,
+                limit,
+                format!("The limit is {limit} per customer. Sign in to order."),
+            ),
+            Violation::Limit { limit, left } => (
+                Code::CustomerLimitExceeded,
+                limit,
+                format!("The limit is {limit} per customer. You have {left} left."),
+            ),
+        };
+        let left = if let Violation::Limit { left, .. } = violation { Some(left.into()) } else { None };
+        Self { code, detail, quantity: Some(quantity), left, before: None, now: None }
+    }
+}
+
 impl ItemView {
     fn of(item: &Item, offer: &Offer, currency: Currency, now: Timestamp) -> Self {
         let sku = offer.sku.as_ref();
@@ -253,6 +314,7 @@ impl ItemView {
             unit_price,
             subtotal: subtotal.map(|amount| Money::new(amount, currency)),
             problems,
+            quantities: None,
             is_gift_card: sku.is_some_and(|sku| sku.is_gift_card),
             recipient: offer.recipient.clone(),
         }
@@ -260,7 +322,14 @@ impl ItemView {
 }
 
 fn problems(item: &Item, offer: &Offer, price: Option<Money>, currency: Currency) -> Vec<ItemProblem> {
-    let problem = |code, detail: String| ItemProblem { code, detail, left: None, before: None, now: None };
+    let problem = |code, detail: String| ItemProblem {
+        code,
+        detail,
+        quantity: None,
+        left: None,
+        before: None,
+        now: None,
+    };
     let (Some(availability), Some(price)) = (offer.availability, price) else {
         let detail = "This item is no longer for sale. Remove it from the cart.".to_owned();
         return vec![problem(ItemProblemCode::NotSoldAnyMore, detail)];

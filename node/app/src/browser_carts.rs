@@ -19,7 +19,7 @@ use shopnode_api_types::pricing::CartQuery;
 use shopnode_gateway::{Call, Problem};
 use storage::{Fault, ReadBytes};
 
-use crate::carts::{ChangedCart, create_cart, priced};
+use crate::carts::{ChangedCart, create_cart, priced, unpriced};
 use crate::orders::placing;
 use crate::orders::waiting::wait_while;
 
@@ -117,10 +117,9 @@ impl BrowserCart {
     /// # Errors
     /// As [`Call::read`].
     pub async fn contents(&self, call: &Call) -> Result<CartView, Problem> {
-        let (id, cart, now) = (self.id, self.cart.clone(), call.app.clock.now());
+        let (asking, id, cart) = (call.clone(), self.id, self.cart.clone());
         let seen = call.app.read_lines(self.cart.items.len(), move |view| {
-            let offers = queries::offers(&without_holds(view, Some(id))?, id, &cart)?;
-            Ok(CartView::of(id, &cart, &offers, now))
+            unpriced(&asking, &without_holds(view, Some(id))?, id, &cart, None)
         });
         Ok(seen.await?.value)
     }

@@ -4,15 +4,18 @@
 
 use shop::actor::Caller;
 use shop::cart::{self, Cart, RemoveItem, queries};
-use shop::ids::{CartId, CartItemId};
+use shop::catalog::SkuRecord;
+use shop::ids::{CartId, CartItemId, CustomerId};
 use shop::order::Wanted;
+use shop::order::quantities::Buyer;
+use shop::pricing::Shopper;
 use shop::{Code, Halt, Outcome};
 use shopnode_api_types::cart::{CartInput, CartPatch, CartView, ItemPatch, add_item};
 use shopnode_api_types::order::{LineInput, PlaceCartInput, Placing};
 use shopnode_api_types::pricing::{CartQuery, QuoteView};
 use shopnode_auth::CART_TOKEN;
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, optional_revision, unexpected};
-use storage::View;
+use storage::{ReadBytes, View};
 
 use super::orders::placing;
 use crate::pricing::quotes::quote;
@@ -196,6 +199,25 @@ pub async fn place_cart(
     done.await
 }
 
+/// Returns a cart with what the caller, or a client's `customer`, can order of its items.
+pub(crate) fn unpriced(
+    call: &Call,
+    read: &dyn ReadBytes,
+    id: CartId,
+    cart: &Cart,
+    customer: Option<CustomerId>,
+) -> Result<CartView, Problem> {
+    let offers = queries::offers(read, id, cart)?;
+    let mut shown = CartView::of(id, cart, &offers, call.app.clock.now());
+    let mut records = offers.iter().filter_map(|offer| offer.sku.as_ref());
+    if cart.state == cart::State::Open && records.any(SkuRecord::has_quantity_rules) {
+        let buyer = placing(call);
+        let shopper = Shopper::of(read, buyer.owner, buyer.customer_for(customer)?)?;
+        shown.show_quantities(read, &offers, Buyer::of(&shopper))?;
+    }
+    Ok(shown)
+}
+
 /// Prices a cart as an order of its sellable items would be. No external service is called.
 pub(crate) fn priced(
     call: &Call,
@@ -206,7 +228,7 @@ pub(crate) fn priced(
     query: CartQuery,
 ) -> Result<CartView, Problem> {
     let view = &cart::unpaid::without_holds(view, Some(id))?;
-    let mut shown = CartView::of(id, cart, &queries::offers(view, id, cart)?, call.app.clock.now());
+    let mut shown = unpriced(call, view, id, cart, query.customer_id)?;
     let lines = shown.sellable();
     if lines.is_empty() {
         return Ok(shown);

@@ -139,6 +139,12 @@ codes! {
     ReadModelUnavailable, "read_model_unavailable", 503, "Search, reports and SQL are unavailable on this node", "Retry later, or use another node. The detail shows the progress of the rebuild. Orders are not affected.";
     QueryInvalid, "query_invalid", 422, "The SQL query is invalid or not allowed", "Correct the query at the position in the detail. It must be one SELECT statement in SQLite's dialect. `shopctl sql .schema` lists the tables.";
     QueryLimitExceeded, "query_limit_exceeded", 422, "The query exceeded a limit on time, rows or memory", "Add a filter or a LIMIT clause. For large analyses, download a copy with `shopctl export sqlite`.";
+    // Quantity rules.
+    QuantityBelowMinimum, "quantity_below_minimum", 422, "The quantity is below the minimum", "Order at least the quantity in the detail. All lines of a variant count together.";
+    QuantityAboveMaximum, "quantity_above_maximum", 422, "The quantity is above the maximum", "Order at most the quantity in the detail. All lines of a variant count together.";
+    QuantityNotMultiple, "quantity_not_multiple", 422, "The quantity is not a multiple of the pack size", "Order a multiple of the quantity in the detail. All lines of a variant count together.";
+    CustomerRequired, "customer_required", 422, "Guests cannot order a product with a limit per customer", "Sign in, or remove the line. An API client sends the `customer_id` of one of its customers.";
+    CustomerLimitExceeded, "customer_limit_exceeded", 409, "The order exceeds the product's limit per customer", "Order fewer units. Unpaid orders count until they are canceled or expire. Staff can override the limit in a draft order.";
 }
 
 impl Code {

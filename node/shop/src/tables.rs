@@ -162,6 +162,7 @@ prefixes! {
     GUEST_ORDERS_INDEXED = 0x64;
     GUEST_HOLDS = 0xc5;
     LEDGERS_OPENED = 0x66;
+    CUSTOMER_UNITS = 0x67;
     DRAFTS = 0xd7;
     PLACED_DRAFTS = 0xd8;
     // certificate, continued

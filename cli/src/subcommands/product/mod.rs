@@ -6,6 +6,7 @@ mod create;
 mod filters;
 mod image;
 mod import;
+mod quantities;
 mod set;
 mod view;
 
@@ -28,6 +29,7 @@ pub enum Product {
     Image(image::Image),
     Create(Box<create::Create>),
     Set(Box<set::Set>),
+    Quantities(quantities::Quantities),
     Variant(create::Variant),
     Change(Box<change::Change>),
     Reprice(change::Reprice),
@@ -52,6 +54,7 @@ impl Product {
             Self::Import(verb) => verb.run(context).await,
             Self::Image(verb) => verb.run(context).await,
             Self::Create(verb) => verb.run(context).await,
+            Self::Quantities(verb) => verb.run(context).await,
             Self::Variant(verb) => verb.run(context).await,
             Self::Change(verb) => verb.run(context).await,
             Self::Reprice(verb) => verb.run(context).await,

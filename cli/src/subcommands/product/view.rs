@@ -54,7 +54,11 @@ pub fn one(product: &ProductView) -> Vec<Table> {
     for (key, value) in &product.details.fields {
         fields.row(vec![Cell::of(key), Cell::text(value.items().join(", "))]);
     }
-    [details, variants].into_iter().chain((!product.details.fields.is_empty()).then_some(fields)).collect()
+    [details, variants]
+        .into_iter()
+        .chain(super::quantities::tables(product))
+        .chain((!product.details.fields.is_empty()).then_some(fields))
+        .collect()
 }
 
 /// Returns the lowest and the highest price, in the currency of the first one.

@@ -11,7 +11,7 @@ use shop::catalog::{
 use shop::input::{country, refused};
 
 use super::description::{clean_description, is_too_tangled};
-use super::{ProductInput, colour, is_image_url, read_html};
+use super::{ProductInput, colour, is_image_url, quantity_rules, read_html};
 use crate::pricing::{check_amounts, check_price_rules};
 use crate::{Checks, item, member, merge_patch};
 
@@ -23,6 +23,7 @@ pub fn read_product_details(mut details: ProductDetails, checks: &mut Checks) ->
     checks.length("/details/categories", details.categories.len(), 0..=50, "categories");
     check_seo(checks, "/details", details.seo_title.as_deref(), details.seo_description.as_deref());
     check_texts(checks, "/details/image_texts", &details.image_texts, None);
+    quantity_rules::read_quantity(checks, "/details/max_per_customer", details.max_per_customer);
     checks.metadata("/details/metadata", &details.metadata);
     super::check_field_sizes(&details, checks);
     read_safety(checks, &mut details.safety);
@@ -175,6 +176,7 @@ pub fn read_variant_details(
     checks.optional_line(&at("hs_code"), details.hs_code.as_deref(), 1..=20);
     check_amounts(checks, &at("compare_at"), &details.compare_at);
     check_price_rules(checks, &at("price_rules"), &details.price_rules);
+    quantity_rules::read_rules(checks, &at("quantity_rules"), &mut details.quantity_rules);
     if let Some(cost) = details.cost {
         checks.money(&at("cost"), cost);
     }

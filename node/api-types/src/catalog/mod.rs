@@ -13,6 +13,7 @@ mod image;
 mod image_copies;
 mod list;
 mod product;
+mod quantity_rules;
 mod readable;
 mod search;
 mod simple_html;

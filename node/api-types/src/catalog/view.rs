@@ -101,6 +101,7 @@ impl ProductView {
     pub fn without_secrets(mut self, now: Timestamp) -> Self {
         self.details.copied_images.clear();
         for VariantView { details, .. } in &mut self.variants {
+            details.quantity_rules.retain(|rule| rule.group.is_none());
             details.cost = None;
             details
                 .price_rules

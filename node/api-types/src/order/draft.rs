@@ -52,6 +52,10 @@ pub struct DraftInput {
     #[serde(default)]
     #[schema(value_type = BuyerDetails)]
     pub details: Private<BuyerDetails>,
+    /// Whether the order may break quantity rules and limits per customer. Its units still count towards those limits.
+    /// Requires active version 10.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub overrides_quantity_rules: bool,
 }
 
 impl DraftInput {
@@ -101,7 +105,15 @@ impl DraftInput {
         };
         let checkout = read_checkout(&mut checks, &self.codes, self.shipping_method);
         checks.finish()?;
-        let agreement = Agreement { currency, lines, discount, shipping_price, kept: Default::default() };
+        let agreement = Agreement {
+            currency,
+            lines,
+            discount,
+            shipping_price,
+            kept: Default::default(),
+            replaced: None,
+            overrides_quantity_rules: self.overrides_quantity_rules,
+        };
         Ok(DraftContent { agreement, customer: self.customer_id, personal: Private(personal), checkout })
     }
 
@@ -114,6 +126,7 @@ impl DraftInput {
             codes: checkout.codes,
             shipping_method: checkout.shipping_method,
             shipping_price: agreement.shipping_price,
+            overrides_quantity_rules: agreement.overrides_quantity_rules,
             customer_id: customer,
             email: Some(personal.email).filter(|email| !email.is_empty()).map(Private),
             phone: personal.phone.map(Private),

@@ -40,7 +40,7 @@ impl Placing {
     }
 
     /// Returns the customer that an order is for, if the caller may name this one.
-    pub(crate) fn customer_for(&self, named: Option<CustomerId>) -> Result<Option<CustomerId>, Rejection> {
+    pub fn customer_for(&self, named: Option<CustomerId>) -> Result<Option<CustomerId>, Rejection> {
         let is_foreign = |id: &CustomerId| self.is_guest || self.customer.is_some_and(|own| own != *id);
         if let Some(id) = named.filter(is_foreign) {
             return Err(Rejection::at(Code::NotFound, "/customer_id", format!("there is no customer {id}")));

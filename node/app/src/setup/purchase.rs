@@ -242,7 +242,8 @@ impl<'a> Purchase<'a> {
             // The checkout asks the tax provider, which this quote has not.
             Code::TaxUnavailable => true,
             Code::NoDelivery => skips(SetupStep::Shipping),
-            _ => false,
+            // A buyer would choose another quantity, or sign in.
+            code => shop::order::quantities::Violation::CODES.contains(&code),
         });
         Ok(is_accepted && (skips(SetupStep::Payments) || self.payments(view)?.is_empty()))
     }

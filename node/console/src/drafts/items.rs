@@ -28,6 +28,7 @@ pub struct Item {
     price: Option<Money>,
     /// `None` if more can be sold than is in stock.
     available: Option<i64>,
+    has_quantity_rules: bool,
 }
 
 /// Returns the product of each line that has one.
@@ -106,5 +107,13 @@ fn item(view: &View<'_>, sku: Sku, currency: Currency, sees_stock: bool) -> Resu
     let is_limited = record.details.tracks_stock && record.backorder == catalog::Backorder::Refuse;
     let stock = if sees_stock && is_limited { availability(view, &sku)? } else { None };
     let (price, available) = (record.price_in(currency), stock.map(|stock| stock.units));
-    Ok(Some(Item { sku, title: record.title, options: record.options, image, price, available }))
+    Ok(Some(Item {
+        sku,
+        has_quantity_rules: record.has_quantity_rules(),
+        title: record.title,
+        options: record.options,
+        image,
+        price,
+        available,
+    }))
 }

@@ -25,6 +25,7 @@ use super::content::not_found;
 use super::free_shipping::FreeShipping;
 use super::offer::Offered;
 use super::product::{self, chosen_variant, published};
+use super::quantities::{self, ADJUSTED};
 use super::structured::variant_path;
 use super::summary::{Bill, Line, home_country, tax_note};
 use super::tags::Report;
@@ -136,6 +137,9 @@ struct CartPage {
     tax: Option<&'static str>,
     free_shipping: Option<FreeShipping>,
     is_blocked: bool,
+    /// Present if an item has a limit per customer, and the visitor is a guest.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    needs_sign_in: bool,
     /// Why a change was refused: the name of a text in `[problem]`.
     problem: Option<&'static str>,
     /// Products for an empty cart.
@@ -144,7 +148,12 @@ struct CartPage {
 }
 
 pub async fn show(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {
-    page(&visit, &call, parameter(&uri, "missing").map(|_| "items_missing")).await
+    let problem = match ["missing", "adjusted"].map(|name| parameter(&uri, name).is_some()) {
+        [true, true] => Some("missing_and_adjusted"),
+        [true, false] => Some("items_missing"),
+        [false, is_adjusted] => is_adjusted.then_some("adjusted"),
+    };
+    page(&visit, &call, problem).await
 }
 
 /// Leads to the cart's unpaid order.
@@ -174,6 +183,10 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
     let quote = cart.as_ref().and_then(|cart| cart.view.quote.as_ref());
     let mut page = CartPage {
         head: visit.head("/cart"),
+        needs_sign_in: lines
+            .iter()
+            .flat_map(|line| &line.problems)
+            .any(|it| it.code == ItemProblemCode::CustomerRequired),
         lines,
         bill: quote.map(|quote| Bill { is_estimate: true, ..Bill::of_quote(visit, quote) }),
         tax: tax_note(visit, visit.frame.currency),
@@ -226,7 +239,7 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
         })
     });
     let quantity = form.optional("quantity").map_or(Some(1), quantity).filter(|quantity| *quantity > 0);
-    let (item, url) = match (found?.value, quantity) {
+    let (mut item, url) = match (found?.value, quantity) {
         (Ok((sku, url)), Some(quantity)) => {
             (LineInput { sku, quantity, recipient: Some(Private(product::recipient(&form))) }, url)
         }
@@ -234,6 +247,13 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
             return product::refused(&visit, &call, id, form, found.err().unwrap_or("quantity")).await;
         }
     };
+    match Box::pin(quantities::to_add(&call, cart.as_ref().map(|cart| &cart.view), &item.sku, item.quantity))
+        .await?
+    {
+        Ok(valid) => item.quantity = valid,
+        Err(problem) => return product::refused(&visit, &call, id, form, problem).await,
+    }
+    let is_adjusted = form.optional("quantity").is_some() && quantity != Some(item.quantity);
     let added = match cart {
         Some(cart) if cart.view.currency == visit.frame.currency => {
             add_to_cart(&cart.call, cart.view.id, item, form.fingerprint()).await
@@ -246,7 +266,13 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
             create(&call, visit.frame.currency, vec![item]).await
         }
     };
-    let next = if form.has("checkout") { "/checkout" } else { "/cart" };
+    let next = if is_adjusted {
+        ADJUSTED
+    } else if form.has("checkout") {
+        "/checkout"
+    } else {
+        "/cart"
+    };
     match added {
         Ok(added) => remember(&visit, added.id, &added.cart, see_other(&visit.frame.link(next))),
         Err(problem) => product::refused(&visit, &call, id, form, refusal(problem)?).await,
@@ -255,23 +281,31 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
 
 /// Sets the quantity of an item. A button's `step` or `set` takes precedence over the typed `quantity`.
 pub async fn change(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
-    let to_cart = see_other(&visit.frame.link("/cart"));
+    let mut to_cart = see_other(&visit.frame.link("/cart"));
     let item = form.text("item").parse::<CartItemId>().ok();
     let Some((cart, item)) = OwnCart::open(&call).await?.zip(item) else { return Ok(to_cart) };
     // A step counts from what the cart has now, because the page may be several clicks behind.
     let line = cart.view.items.iter().zip(lines(&cart.view)).find(|(known, _)| known.id == item);
-    let Some((_, line)) = line else { return Ok(to_cart) };
+    let Some((shown, line)) = line else { return Ok(to_cart) };
     let wanted = match form.text("step") {
-        "less" => Some(line.quantity.saturating_sub(1)),
+        "less" => Some(quantities::less(shown)),
         _ => quantity(form.optional("set").unwrap_or(form.text("quantity"))),
     };
     let changed = match wanted {
         _ if form.text("step") == "more" => {
-            add_to_cart(&cart.call, cart.view.id, LineInput { quantity: 1, ..line }, form.fingerprint()).await
+            let quantity = match Box::pin(quantities::to_add(&call, Some(&cart.view), &line.sku, 1)).await? {
+                Ok(quantity) => quantity,
+                Err(problem) => return page(&visit, &call, Some(problem)).await,
+            };
+            add_to_cart(&cart.call, cart.view.id, LineInput { quantity, ..line }, form.fingerprint()).await
         }
         None => return page(&visit, &call, Some("quantity")).await,
         Some(0) => remove_item(&cart.call, cart.view.id, item).await,
-        Some(quantity) => {
+        Some(wanted) => {
+            let quantity = shown.quantities.and_then(|valid| valid.fit(wanted)).unwrap_or(wanted);
+            if quantity != wanted {
+                to_cart = see_other(&visit.frame.link(ADJUSTED));
+            }
             update_item(&cart.call, cart.view.id, item, ItemPatch { quantity }, form.fingerprint()).await
         }
     };

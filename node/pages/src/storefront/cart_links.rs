@@ -27,6 +27,7 @@ use storage::{Fault, Read, ReadBytes};
 use super::cart::{DAY_S, OwnCart, create, lines, quantity, remember};
 use super::content::not_found;
 use super::order::{Link, Opened};
+use super::quantities::{ADJUSTED, fit_all};
 use super::visit::Visit;
 use crate::form::{Form, parameter};
 use crate::response::{local_path, see_other};
@@ -188,11 +189,11 @@ async fn fill(
     if wanted.iter().all(Option::is_none) {
         return Ok(to("/cart?missing=1"));
     }
-    let mut items = match OwnCart::open(call).await? {
-        Some(cart) => lines(&cart.view),
+    let (own, mut items) = match OwnCart::open(call).await? {
+        Some(cart) => (Some(cart.view.id), lines(&cart.view)),
         None => match detour(call, here)? {
             Some(response) => return Ok(response),
-            None => Vec::new(),
+            None => (None, Vec::new()),
         },
     };
     let before = items.len();
@@ -202,6 +203,7 @@ async fn fill(
             None => items.push(item.clone()),
         }
     }
+    let is_adjusted = Box::pin(fit_all(call, own, &mut items)).await?;
     let ChangedCart { id, cart, .. } = match create(call, visit.frame.currency, items).await {
         Err(problem) if problem.code() == Code::InvalidValue => return Ok(to("/cart?missing=1")),
         created => created?,
@@ -214,5 +216,10 @@ async fn fill(
     } else {
         next
     };
-    remember(visit, id, &cart, to(path))
+    let response = match path.split_once('?') {
+        _ if !is_adjusted => to(path),
+        Some((_, query)) => to(&format!("{ADJUSTED}&{query}")),
+        None => to(ADJUSTED),
+    };
+    remember(visit, id, &cart, response)
 }

@@ -25,6 +25,7 @@ mod offer;
 mod order;
 mod payment;
 mod product;
+mod quantities;
 mod returns;
 mod reuse;
 mod sections;

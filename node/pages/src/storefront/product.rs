@@ -21,6 +21,7 @@ use super::content::{not_found, summary};
 use super::fields::{ShownField, ShownFields};
 use super::list::ancestors;
 use super::offer::{Offer, Offered, Swatch};
+use super::quantities::{QuantityField, QuantityRules};
 use super::structured;
 use super::summary::{Shipping, tax_note};
 use super::tags::Report;
@@ -77,6 +78,9 @@ struct ProductPage {
     recipient: Option<Recipient>,
     /// The quantity in the form.
     quantity: u32,
+    /// Present if a rule restricts the quantity of any variant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    quantity_rules: Option<QuantityRules>,
     /// Why the product was not added to the cart: the name of a text in `[problem]`.
     problem: Option<&'static str>,
 }
@@ -121,6 +125,8 @@ pub struct VariantState {
     values: Vec<usize>,
     offer: Option<usize>,
     pub in_stock: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub quantity_field: Option<QuantityField>,
     images: Vec<usize>,
 }
 
@@ -231,6 +237,7 @@ impl ProductPage {
         let matching: Vec<&VariantState> = table.matching(&chosen, None).collect();
         let prices = || matching.iter().filter_map(|variant| table.offers.get(variant.offer?));
         let offer = prices().min_by_key(|offer| offer.price.amount).copied();
+        let quantity_rules = QuantityRules::of(offered, &table.states, &matching);
         let mut images = Vec::new();
         for (at, url) in urls.iter().enumerate() {
             let is_specific = product.details.image_variants.contains_key(*url);
@@ -314,7 +321,12 @@ impl ProductPage {
             safety: Safety { warnings, ..product.details.safety.clone() },
             related: Card::row(visit, view, product.category.as_ref(), Some(offered.id), &mut shows)?,
             recipient: product.details.is_gift_card.then(Recipient::default),
-            quantity: choice.text("quantity").parse().unwrap_or(1),
+            quantity: choice
+                .text("quantity")
+                .parse()
+                .unwrap_or(1)
+                .max(quantity_rules.as_ref().map_or(0, QuantityRules::min)),
+            quantity_rules,
             problem: None,
             offers: table.offers,
             variants: table.states,
@@ -353,6 +365,7 @@ impl<'a> Variants<'a> {
                 values: values.collect(),
                 offer: offered.offer(variant)?.map(|offer| position(&mut table.offers, offer)),
                 in_stock: offered.is_in_stock(variant)?,
+                quantity_field: QuantityField::of_variant(offered, variant),
                 images: images_of.remove(&variant.sku).unwrap_or_default(),
             };
             table.states.push(state);

@@ -15,6 +15,7 @@ use shopnode_theme::Prepared;
 use storage::{Fault, View};
 
 use super::offer::Offered;
+use super::quantities::QuantityField;
 use super::structured::variant_path;
 use super::visit::{Dependencies, Visit};
 
@@ -28,6 +29,9 @@ pub struct Line {
     pub url: Option<String>,
     pub image: Option<Prepared>,
     pub quantity: u32,
+    /// Only in a cart, if a rule restricts the quantity.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub quantity_field: Option<Box<QuantityField>>,
     pub price: Option<Money>,
     pub subtotal: Option<Money>,
     /// The price per `unit`.
@@ -94,7 +98,7 @@ impl Line {
 
     pub fn of_cart(visit: &Visit, view: &View<'_>, items: &[ItemView]) -> Result<Vec<Line>, Fault> {
         let line = |item: &ItemView| {
-            let line = Line {
+            let mut line = Line {
                 id: Some(item.id.to_string()),
                 title: item.sku.to_string(),
                 quantity: item.quantity,
@@ -104,6 +108,12 @@ impl Line {
                 recipient: item.is_gift_card.then(|| item.recipient.clone().unwrap_or_default()),
                 ..Line::default()
             };
+            if let Some(choices) = item.quantities {
+                line.quantity_field = sku(view, &item.sku)?
+                    .map(|record| Box::new(QuantityField::of_item(visit, &record, choices)));
+            }
+            // `left` is the only number that older themes put into the text of a problem.
+            line.problems.iter_mut().for_each(|it| it.left = it.left.or(it.quantity.map(i64::from)));
             line.described(visit, view, &item.sku)
         };
         items.iter().map(line).collect()

@@ -300,6 +300,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::GIFT_CARD_HISTORY,
         tables::GIFT_CARDS_ISSUED,
         tables::GUEST_HOLDS,
+        tables::CUSTOMER_UNITS,
         tables::NOTIFICATIONS_DUE,
         tables::NOTIFICATION_CURSOR,
         tables::MAILED_FINDINGS,

@@ -10,6 +10,7 @@ use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::ids::{CartId, GiftCardId, OrderId};
 use crate::inventory::Stock;
+use crate::order::customer_units::{self, CustomerUnits};
 use crate::order::record::Draft;
 use crate::order::{self, Order, Orders, Status, lifecycle};
 use crate::payment::gift_card::GiftCards;
@@ -54,6 +55,9 @@ pub fn without_holds(read: &dyn ReadBytes, cart: Option<CartId>) -> Result<Patch
             let key = (line.current_sku(read)?, held.location);
             patched.update::<Stock>(&key, |row| row.levels.held -= i64::from(held.outstanding()))?;
         }
+    }
+    for (key, held) in customer_units::share(&order) {
+        patched.update::<CustomerUnits>(&key, |units| units.0 = units.0.saturating_sub(held))?;
     }
     for counter in &order.promotion_uses {
         patched.update::<PromotionUses>(counter, |uses| uses.held = uses.held.saturating_sub(1))?;

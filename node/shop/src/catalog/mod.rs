@@ -41,7 +41,7 @@ pub use product::{
     Content, MAX_DESCRIPTION_BYTES, MAX_IMAGES, MAX_OPTIONS, MAX_PRICES, MAX_TAGS, MAX_VARIANTS, OldSlugs,
     Product, Products, ProductsByCategory, ProductsBySlug, ProductsByStatus, Status, Variant, VariantContent,
 };
-pub use quantity_rule::QuantityRule;
+pub use quantity_rule::{Quantities, QuantityRule};
 pub use queries::{
     Filter, categories, category, product, product_by_slug, product_id, products, published_ids, sku,
 };

@@ -30,6 +30,7 @@ pub fn save(
     pointer: &str,
 ) -> Result<Product, Halt> {
     check_variants(content, pointer)?;
+    super::quantity_rule::check_limit(content, pointer)?;
     claim_slug(ctx, id, before, content, pointer)?;
     ensure_category(ctx, content, pointer)?;
     let product = build(ctx, before, content);

@@ -31,6 +31,11 @@ pub struct Agreement {
     /// As [`Rules::kept`]. Only an exchange sets it, and its agreement is never stored.
     #[serde(skip)]
     pub kept: BTreeMap<usize, KeptPrice>,
+    /// As [`Buyer::replaced`](super::quantities::Buyer::replaced), also only in an exchange.
+    #[serde(skip)]
+    pub replaced: Option<Vec<(ProductId, u32)>>,
+    #[serde(default, with = "Since::<10>")]
+    pub overrides_quantity_rules: bool,
 }
 
 /// A product, or a custom line, which has no `sku` and no stock.

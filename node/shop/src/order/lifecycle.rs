@@ -6,7 +6,7 @@ use crate::event::Event;
 use crate::inventory::{self, Claim, Demand, Held, Outstanding, Reason};
 use crate::order::event::OrderChanged;
 use crate::order::record::Draft;
-use crate::order::{self, Hold, Order, Status};
+use crate::order::{self, Hold, Order, Status, customer_units};
 use crate::pricing::promotion::uses;
 use crate::rejection::Halt;
 use storage::Read;
@@ -47,9 +47,11 @@ pub(crate) fn expire(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Hal
     Ok(())
 }
 
-/// `expired | canceled → open`, if its stock and its promotions can be claimed again. Returns whether it was.
+/// `expired | canceled → open`, if its stock, its promotions and the limits per customer allow it. Returns whether it was.
 pub(crate) fn reopen(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<bool, Halt> {
-    if !uses::are_free(&*ctx.tx, &draft.order.promotion_uses)? {
+    if !uses::are_free(&*ctx.tx, &draft.order.promotion_uses)?
+        || !customer_units::have_room(&*ctx.tx, &draft.order)?
+    {
         return Ok(false);
     }
     let mut variants = Vec::with_capacity(draft.order.lines.len());

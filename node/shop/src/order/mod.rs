@@ -10,6 +10,7 @@ mod by_number;
 #[cfg(test)]
 mod change_tests;
 mod commands;
+pub mod customer_units;
 mod delivery;
 pub mod drafts;
 mod edits;
@@ -25,6 +26,7 @@ pub mod notes;
 pub(crate) mod position;
 #[cfg(test)]
 pub(crate) mod properties;
+pub mod quantities;
 pub mod queries;
 pub(crate) mod record;
 mod status;

@@ -1,6 +1,6 @@
 //! The record of an order: its lines, its money and its history.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use storage::Since;
@@ -212,12 +212,15 @@ pub struct Order {
     pub is_claimed: bool,
     /// The units that count against the [limit for guests](super::guest_holds).
     pub guest_holds: Vec<(VariantId, u32)>,
+    /// The products that had a [limit per customer](super::customer_units) when they were ordered.
+    pub limited_products: BTreeSet<ProductId>,
 }
 
 extended!(Order: number status revision owner customer [cart: pricing promotion_uses] currency lines totals
     hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal; cancel_reason since 9, edits since 9,
     returns since 9, exchange_of since 9, has_withdrawal since 10, adjustments since 10, ledger since 10,
-    is_test_exchange since 10, link_generation since 10, is_claimed since 10, guest_holds since 10);
+    is_test_exchange since 10, link_generation since 10, is_claimed since 10, guest_holds since 10,
+    limited_products since 10);
 
 storage::versioned!(Order, 1);
 

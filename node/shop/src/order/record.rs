@@ -9,7 +9,9 @@ use crate::ids::OrderId;
 use crate::invoice;
 use crate::ledger;
 use crate::order::model::MAX_HISTORY;
-use crate::order::{Order, Orders, OrdersByStatus, Status, gift_cards, guest_holds, guest_orders};
+use crate::order::{
+    Order, Orders, OrdersByStatus, Status, customer_units, gift_cards, guest_holds, guest_orders,
+};
 use crate::payment::by_state::{States, relist};
 use crate::payment::{self, PaymentWork, failed_refunds, has_failed_refund, pay_later, receivable};
 use crate::pricing::promotion::uses;
@@ -26,6 +28,7 @@ pub(crate) struct Draft {
     /// The number of events that the command had emitted when it loaded the order.
     events_before: usize,
     status_before: Status,
+    share_before: customer_units::Share,
     in_work_before: bool,
     states_before: States,
     failed_refund_before: bool,
@@ -60,6 +63,7 @@ impl Draft {
         let gift_cards_before = gift_cards::Before::of(&order);
         Ok(Some(Self {
             id,
+            share_before: customer_units::share(&order),
             order,
             events_before: ctx.events.len(),
             status_before,
@@ -78,6 +82,7 @@ impl Draft {
     pub(crate) fn save(mut self, ctx: &mut Ctx<'_, '_>) -> Result<(OrderId, Order), Halt> {
         let ends_withdrawal = crate::withdrawal::settle(ctx, self.id, &mut self.order)?;
         guest_holds::release(ctx, &mut self.order)?;
+        customer_units::count(ctx.tx, &self.share_before, &self.order)?;
         self.order.revision += 1;
         self.order.updated_at = ctx.now;
         gift_cards::reconcile(ctx, self.id, &self.order, self.gift_cards_before)?;

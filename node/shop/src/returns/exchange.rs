@@ -49,6 +49,11 @@ impl Exchange {
     ) -> Result<PlaceOrder, Halt> {
         let received = received.filter(|_| active_version >= KEPT_PRICES_SINCE);
         let replaced = received.map(|id| replaced_by(first, id)).unwrap_or_default();
+        let given_up = Vec::from_iter(
+            replaced
+                .iter()
+                .filter_map(|back| Some((first.lines.get(usize::from(back.line))?.product, back.units))),
+        );
         let mut lines = self.lines.clone();
         let kept = KeptPrice::find(read, rules, first, replaced, &mut lines, |line| match line {
             DraftLine { sku: Some(sku), unit_price: None, quantity, .. } => Some((&*sku, quantity)),
@@ -65,6 +70,8 @@ impl Exchange {
                 currency: first.currency,
                 lines,
                 kept,
+                replaced: Some(given_up),
+                overrides_quantity_rules: false,
                 discount: None,
                 shipping_price: (charge.is_some() || self.shipping > 0)
                     .then(|| Money::new(self.shipping, first.currency)),

@@ -243,6 +243,7 @@ fn every_table_s_value_has_golden_bytes() {
         payment::gift_card_limit::IssuedByMember,
         order::gift_cards::GiftCardsToIssue,
         order::guest_holds::GuestHolds,
+        order::customer_units::CustomerUnits,
         shop::cart::CartRecipients,
         payment::PaymentDeadlines,
         payment::OpenDisputes,

@@ -120,6 +120,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
         exchange_of: None,
         has_withdrawal: false,
         guest_holds: Vec::new(),
+        limited_products: Default::default(),
         is_claimed: false,
         link_generation: 0,
         adjustments: Vec::new(),

@@ -387,6 +387,7 @@ fn since_9() -> Vec<crate::Golden> {
         ),
         value("Issued", &Issued { since: AT, minor: 5_000 }),
         value("HeldUnits", &shop::order::guest_holds::HeldUnits(300)),
+        value("CountedUnits", &shop::order::customer_units::CountedUnits(3)),
     ]
 }
 

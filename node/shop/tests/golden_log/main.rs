@@ -48,6 +48,7 @@ mod phone_customers;
 mod places;
 mod pricing;
 mod providers;
+mod quantities;
 mod receivables;
 mod restore;
 mod retry;
@@ -101,6 +102,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_void", void::play),
     ("from7_answers", answers::play),
     ("from7_kept_carts", kept_carts::play),
+    ("from7_quantities", quantities::play),
     ("from7_kept_errors", kept_errors::play),
     ("from7_failed_refunds", failed_refunds::play),
     ("from7_cancel_units", cancel_units::play),

@@ -16,11 +16,11 @@ const ONLINE: (&str, &str) = ("payment", "stripe:checkout");
 const EMPTY: &str = "Your cart is empty";
 const ONE_UNIT: &str = "name=\"quantity\" value=\"1\"";
 
-async fn shop_with_accounts() -> Shop {
+pub(super) async fn shop_with_accounts() -> Shop {
     Shop::with(|config| config.mail.smtp_url = Some("smtp://127.0.0.1:1".parse().unwrap())).await
 }
 
-async fn sign_in(browser: &mut Browser<'_>) {
+pub(super) async fn sign_in(browser: &mut Browser<'_>) {
     // Emails are ordered by the millisecond of their request.
     tokio::time::sleep(std::time::Duration::from_millis(2)).await;
     browser.post("/login", &[("email", "ada@example.com")]).await;

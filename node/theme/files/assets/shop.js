@@ -90,7 +90,8 @@ function changeCart(form, button) {
   const body = fields(form, button);
   const input = one("[name=quantity]", form);
   if (body.has("step") && input instanceof HTMLInputElement) {
-    input.value = `${Math.max(0, Number(input.value) + (body.get("step") === "more" ? 1 : -1))}`;
+    if (body.get("step") === "more") input.stepUp();
+    else input.stepDown();
   }
   form.ariaBusy = "true";
   /** @type {Promise<void>} */
@@ -217,7 +218,20 @@ addEventListener("change", ({ target }) => {
 
 // Variants
 
-/** @typedef {{id: string, sku: string, values: number[], offer: number | null, in_stock: boolean, images: number[]}} Variant */
+/** @typedef {{id: string, sku: string, values: number[], offer: number | null, in_stock: boolean, images: number[], quantity_field?: QuantityField}} Variant */
+/** @typedef {{min: number, max: number, step: number, hint: string}} QuantityField */
+
+/** @param {Variant[]} variants */
+function showQuantities(variants) {
+  const [first, ...others] = variants.map((variant) => variant.quantity_field);
+  const { hint, ...limits } = (others.every((other) => other?.hint === first?.hint) && first) || { hint: "", min: 1, max: 10000, step: 1 };
+  const [note, input] = [one("[data-quantity-hint]"), one("#quantity")];
+  note?.replaceChildren(hint);
+  if (!note || !(input instanceof HTMLInputElement) || input.dataset.hint === hint) return;
+  const wasLeast = input.value === input.min;
+  Object.assign(input, limits).dataset.hint = hint;
+  if (wasLeast || !input.validity.valid) input.value = input.min;
+}
 
 const product = one("[data-product]");
 const data = one("[data-variants]")?.textContent;
@@ -253,6 +267,7 @@ if (product && data) {
       pictures.forEach((picture, at) => (picture.hidden = hidden[at]));
       one("[data-gallery]")?.scrollTo(0, 0);
     }
+    showQuantities(left);
     product.dataset.sku = left[0]?.sku ?? "";
     return chosen.includes(-1) ? undefined : left[0];
   };

@@ -3,6 +3,7 @@
 use serde::Serialize;
 use shop::cart::unpaid::without_holds;
 use shop::catalog::{Slug, sku};
+use shop::order::quantities::Violation;
 use shop::payment::{Provider, gift_card};
 use shop::pricing::promotion::{MAX_CODES, PromotionStatus};
 use shop::user::{Address, BuyerDetails};
@@ -239,6 +240,7 @@ impl Draft {
             shop::Code::TotalChanged => ("total_changed", None),
             shop::Code::CartChanged | shop::Code::PreconditionFailed => ("cart_changed", None),
             shop::Code::OutOfStock | shop::Code::SkuNotSellable => ("cart_blocked", None),
+            code if Violation::CODES.contains(&code) => ("cart_blocked", None),
             shop::Code::NoDelivery => ("fields", Some("no_delivery")),
             shop::Code::GiftCardNotUsable => ("gift_card", None),
             shop::Code::AmountNotChargeable | shop::Code::ProviderNotEnabled => ("fields", Some("payment")),

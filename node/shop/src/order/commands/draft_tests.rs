@@ -40,6 +40,8 @@ fn content() -> DraftContent {
     personal.0.shipping_address = Some(Address { country: "DE".into(), ..Address::default() });
     DraftContent {
         agreement: Agreement {
+            replaced: None,
+            overrides_quantity_rules: false,
             kept: Default::default(),
             currency: Currency::EUR,
             lines: vec![tea, engraving],

@@ -12,8 +12,9 @@ use crate::ids::OrderId;
 use crate::inventory::{self, Claim, Demand, Held, Outstanding, Reason};
 use crate::money::Money;
 use crate::order::lifecycle::complete_if_done;
+use crate::order::quantities::Buyer;
 use crate::order::record::Draft;
-use crate::order::{self, Edit, Edited, MAX_EDITS, MAX_QUANTITY, Order, Status};
+use crate::order::{self, Edit, Edited, MAX_EDITS, MAX_QUANTITY, Order, Status, customer_units};
 use crate::outcome::Outcome;
 use crate::payment::{self, Provider, Purpose, Refundable, State};
 use crate::pricing::{self, KeptPrice, Occasion, Replaced, Rules};
@@ -155,6 +156,8 @@ impl EditOrder {
         let records = Self::records(&added, read, &order, &released)?;
         if !self.add.is_empty() {
             let wanted = Vec::from_iter(added.iter().zip(&records));
+            self.check_limits(read, before, &wanted)?;
+            customer_units::mark(&mut order, records.iter());
             let rules = Rules { kept, ..rules.clone() };
             let priced = pricing::add_lines(read, &rules, occasion, &mut order, &wanted)?;
             order.lines.extend(wanted.into_iter().zip(&priced).map(line));
@@ -173,6 +176,22 @@ impl EditOrder {
         order.edits[before.edits.len()].refunds.end = (order.refunds.len() + opened) as u8;
         ask_for_due(&mut order)?;
         Ok(EditPlan { order, refunds: payments.planned, released, removed, added, records })
+    }
+
+    fn check_limits(
+        &self,
+        read: &dyn ReadBytes,
+        before: &Order,
+        added: &[(&LineRequest, &SkuRecord)],
+    ) -> Result<(), Halt> {
+        let removed = Vec::from_iter(
+            self.remove
+                .iter()
+                .filter_map(|&(line, units)| Some((before.lines.get(usize::from(line))?.product, units))),
+        );
+        let buyer = Buyer { customer: before.customer, group: None, replaced: Some(&removed) };
+        let obstacle = buyer.obstacles(read, added)?.into_iter().next();
+        obstacle.map_or(Ok(()), |obstacle| Err(obstacle.of_lines_in("/add").into()))
     }
 
     /// Returns the removed units, whose prices added variants take over.

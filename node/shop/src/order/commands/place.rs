@@ -15,10 +15,11 @@ use crate::inventory::{self, Claim, Demand, Held};
 use crate::metadata::{self, Holder};
 use crate::money::{Currency, Money};
 use crate::order::guest_orders::list_new;
+use crate::order::quantities::Buyer;
 use crate::order::record::Draft;
 use crate::order::{
     self, Agreement, Hold, Line, MAX_QUANTITY, Order, OrderChanged, Orders, OrdersByCustomer, OrdersByStatus,
-    Personal, Placed, Recipient, Status, gift_cards, guest_holds,
+    Personal, Placed, Recipient, Status, customer_units, gift_cards, guest_holds,
 };
 use crate::outcome::Outcome;
 use crate::payment::{self, Choice, Provider, gift_card, offline, pay_later};
@@ -109,7 +110,8 @@ impl Execute for PlaceOrder {
         let Priced { totals, breakdown, obstacles, tax_question, .. } =
             pricing::quote(&*ctx.tx, applied, occasion, ordered.currency, &known, &shopper, &self.checkout)?;
         if breakdown.lines.len() == ordered.lines.len() {
-            obstacles.into_iter().next().map_or(Ok(()), Err)?;
+            let broken = self.quantity_obstacles(&*ctx.tx, &shopper, &known)?;
+            obstacles.into_iter().chain(broken).next().map_or(Ok(()), Err)?;
             self.check_total(Money::new(totals.total, ordered.currency))?;
         }
         check_sellable(&ordered, &records)?;
@@ -136,6 +138,7 @@ impl Execute for PlaceOrder {
             exchange_of: None,
             has_withdrawal: false,
             guest_holds: Vec::new(),
+            limited_products: Default::default(),
             is_claimed: false,
             link_generation: 0,
             adjustments: Vec::new(),
@@ -154,6 +157,7 @@ impl Execute for PlaceOrder {
                 ..self.personal.reveal().clone()
             })),
         };
+        customer_units::mark(&mut order, records.iter().flatten());
         // The first order of an exchange has counted these uses.
         order.promotion_uses.retain(|(name, _)| !applied.kept.values().any(|kept| kept.has(name)));
         claim_stock(ctx, id, &mut order, &records, if certain { Claim::Commit } else { Claim::Hold })?;
@@ -193,15 +197,32 @@ impl PlaceOrder {
         let records = self.records(read, &ordered)?;
         check_sellable(&ordered, &records)?;
         check_gift_cards(&ordered, &records)?;
-        pricing::quote(
+        let (known, shopper) = (ordered.known(&records), self.shopper(read, occasion)?);
+        let mut priced = pricing::quote(
             read,
             self.agreed_rules(rules).as_ref().unwrap_or(rules),
             occasion,
             ordered.currency,
-            &ordered.known(&records),
-            &self.shopper(read, occasion)?,
+            &known,
+            &shopper,
             &self.checkout,
-        )
+        )?;
+        priced.obstacles.extend(self.quantity_obstacles(read, &shopper, &known)?);
+        Ok(priced)
+    }
+
+    fn quantity_obstacles(
+        &self,
+        read: &dyn ReadBytes,
+        shopper: &Shopper<'_>,
+        lines: &[(&LineRequest, &SkuRecord)],
+    ) -> Result<Vec<Rejection>, Halt> {
+        let replaced = match &self.wanted {
+            Wanted::Agreed(agreement) if agreement.overrides_quantity_rules => return Ok(Vec::new()),
+            Wanted::Agreed(agreement) => agreement.replaced.as_deref(),
+            Wanted::Lines { .. } | Wanted::Cart { .. } => None,
+        };
+        Ok(Buyer { replaced, ..Buyer::of(shopper) }.obstacles(read, lines)?)
     }
 
     fn records(&self, read: &dyn ReadBytes, ordered: &Ordered) -> Result<Vec<Option<SkuRecord>>, Halt> {
@@ -439,6 +460,7 @@ fn store(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<(), Halt> 
     list_new(ctx, id, order)?;
     pay_later::relist(ctx, id, None, order.pay_by())?;
     uses::count(ctx.tx, &order.promotion_uses, None, order.status)?;
+    customer_units::count(ctx.tx, &customer_units::Share::new(), order)?;
     let metadata = order.personal.as_ref().map(|personal| &personal.reveal().details.metadata);
     metadata::relist(ctx.tx, Holder::Order, id.0, None, metadata)?;
     ctx.tx.insert::<Orders>(&id, order)?;

@@ -5,6 +5,7 @@ mod gift_cards;
 mod guest_holds;
 mod import_stock;
 mod order_link;
+mod quantities;
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
