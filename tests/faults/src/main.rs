@@ -26,7 +26,7 @@ use crate::scenario::{Counts, DestinationFault, Fault, Plan};
 use crate::simulation::in_parallel;
 
 /// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
-const BUGS: [(&str, &[&str], u64); 17] = [
+const BUGS: [(&str, &[&str], u64); 18] = [
     ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
     ("apply-reads-the-clock", &["digests_agree", "no_gaps", "fresh_reads", "repeated_keys"], 10),
     ("archive-not-checked", &["claim_restorable"], 10),
@@ -34,6 +34,7 @@ const BUGS: [(&str, &[&str], u64); 17] = [
     ("charge-under-new-key", &["one_charge"], 10),
     ("gift-card-not-credited", &["gift_cards_conserved"], 10),
     ("held-code-not-counted", &["codes_conserved"], 10),
+    ("held-units-not-counted", &["limits_hold"], 10),
     ("key-applied-twice", &["repeated_keys"], 10),
     ("lost-charge-not-reported", &["charges_accounted"], 10),
     ("read-model-skips-changes", &["read_model_agrees"], 10),

@@ -1,13 +1,13 @@
 //! Everything that the shop and the card processor show at one moment.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use shopnode_tests::Api;
 
 use super::{each, number};
-use crate::trade::{STOCK, text};
+use crate::trade::{LIMIT, LIMITED, STOCK, text};
 
 const TAXES: &str = "SELECT 'ledger', order_id, percent, net, tax FROM order_taxes UNION ALL
     SELECT 'documents', i.order_id, t.percent, sum(t.net), sum(t.tax)
@@ -27,6 +27,8 @@ pub struct Evidence {
     pub promotions: Vec<Value>,
     pub products: Vec<Value>,
     pub stock: Vec<Value>,
+    /// For each customer, a quote for more than the limit per customer. It says how many are left.
+    pub quotes_above_limit: BTreeMap<String, Value>,
     pub events: Vec<Value>,
     pub unmatched: Vec<Value>,
     /// The orders in each node's read model.
@@ -78,6 +80,13 @@ impl Evidence {
         }
         for (sku, _) in STOCK {
             self.stock.push(shopnode_tests::orders::stock(shop, sku).await?);
+        }
+        for customer in
+            BTreeSet::from_iter(self.orders.iter().filter_map(|order| order["customer_id"].as_str()))
+        {
+            let body = json!({"currency": "EUR", "customer_id": customer, "lines": [{"sku": LIMITED[0], "quantity": LIMIT + 1}]});
+            self.quotes_above_limit
+                .insert(customer.to_owned(), shop.post("/store/v1/quotes", &body).await?.expect(200)?);
         }
         let mut page = json!({"more": true, "next_after": 0});
         while page["more"] == true {

@@ -11,6 +11,7 @@ mod evidence;
 pub mod fresh_reads;
 mod funds;
 mod gift_cards_conserved;
+mod limits_hold;
 mod money_conserved;
 pub mod no_gaps;
 pub mod no_write_lost;
@@ -27,18 +28,19 @@ use serde_json::Value;
 
 pub use self::evidence::Evidence;
 use self::funds::Funds;
-use crate::trade::{ADDED_BY_EDITS, History};
+use crate::trade::{ADDED_BY_EDITS, History, LIMITED};
 
 type Check = fn(&Evidence, &History) -> Result<()>;
 
 pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
-    let checks: [(&str, Check); 9] = [
+    let checks: [(&str, Check); 10] = [
         ("no_write_lost", no_write_lost::check_at_rest),
         ("repeated_keys", repeated_keys::check_at_rest),
         ("money_conserved", money_conserved::check_at_rest),
         ("stock_conserved", stock_conserved::check_at_rest),
         ("gift_cards_conserved", gift_cards_conserved::check_at_rest),
         ("codes_conserved", codes_conserved::check_at_rest),
+        ("limits_hold", limits_hold::check_at_rest),
         ("no_gaps", no_gaps::check_at_rest),
         ("read_model_agrees", read_model_agrees::check_at_rest),
         ("books_agree", books_agree::check_at_rest),
@@ -58,7 +60,12 @@ pub fn number(value: &Value, member: &str) -> i64 {
 
 /// Returns how often an order was edited.
 fn edits(order: &Value) -> usize {
-    each(order, "lines").filter(|line| line["sku"] == ADDED_BY_EDITS).count()
+    each(order, "lines").filter(|line| is_added(line)).count()
+}
+
+/// Returns whether an edit has added a line.
+fn is_added(line: &Value) -> bool {
+    line["sku"] == ADDED_BY_EDITS || line["sku"] == LIMITED[2]
 }
 
 /// Returns whether an order still claims its stock and its codes.

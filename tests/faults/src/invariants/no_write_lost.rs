@@ -6,15 +6,15 @@ use anyhow::{Result, ensure};
 use serde_json::Value;
 use shopnode_tests::Answer;
 
-use super::{Evidence, each, edits};
-use crate::trade::{ADDED_BY_EDITS, Acknowledged, History, Request, text};
+use super::{Evidence, each, edits, is_added};
+use crate::trade::{Acknowledged, History, Request, text};
 
 /// Checks an order that a node has returned against the one that was acknowledged.
 pub fn check(placed: &Acknowledged, order: &Value) -> Result<()> {
     // An edit changes the order's total, and may cancel units of its first line.
     let is_edited = edits(order) > 0;
     let facts = |order: &Value| {
-        let lines = each(order, "lines").filter(|line| line["sku"] != ADDED_BY_EDITS).map(|line| {
+        let lines = each(order, "lines").filter(|line| !is_added(line)).map(|line| {
             let price = if is_edited && line["line"] == 0 { "unit_price" } else { "total" };
             ["sku", "quantity", price].map(|fact| line[fact].clone())
         });
@@ -49,7 +49,9 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
         ensure!(ids(&write.response).iter().all(|id| known.contains(id)), "this is lost: {write:?}");
         match write.request.action {
             "cancellation" => ensure!(!super::is_alive(order(id)), "this is lost: {write:?}"),
-            "edit" => ensure!(edits(order(id)) >= edits(&write.response), "this is lost: {write:?}"),
+            "edit" | "limited edit" => {
+                ensure!(edits(order(id)) >= edits(&write.response), "this is lost: {write:?}")
+            }
             _ if write.request.path.ends_with("/adjustments") => {
                 let [then, now] =
                     [&write.response, order(id)].map(|order| Vec::from_iter(each(order, "adjustments")));

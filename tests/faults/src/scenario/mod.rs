@@ -245,6 +245,9 @@ impl<P: Platform> Scenario<P> {
             evidence.orders.iter().filter(|order| evidence.moved(order, &["charge"]) > 0).count() as u64;
         // The last order does not count.
         self.trade.count("paid order", paid.saturating_sub(1));
+        for order in evidence.orders.iter().filter(|order| order["customer_id"].is_string()) {
+            self.trade.count(&format!("{} limited order", text(order, "status")), 1);
+        }
         self.trade.count("invoice", evidence.invoices.len() as u64);
         let tests = evidence.invoices.iter().filter(|document| document["is_test"] == true);
         self.trade.count("separate test document", tests.count() as u64);

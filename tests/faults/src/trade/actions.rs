@@ -11,7 +11,7 @@ use crate::invariants::repeated_keys;
 /// The products, with their stock at the start. One often runs out.
 pub const STOCK: [(&str, u32); 4] =
     [("TEA", 1_000_000), ("CUP", 1_000_000), ("RARE", 4), (ADDED_BY_EDITS, 1_000_000)];
-/// Each edit adds one line of this product, and nothing else does.
+/// Each edit adds one line of this product or of the last [limited](super::LIMITED) variant, and nothing else does.
 pub const ADDED_BY_EDITS: &str = "POT";
 /// The only action that is sent without credentials.
 pub(super) const GUEST_ORDER: &str = "order of a guest";
@@ -183,7 +183,7 @@ impl Trade {
         )
     }
 
-    fn card(&self) -> Value {
+    pub(super) fn card(&self) -> Value {
         let method = match self.between(0, 19) {
             0..=1 => "card_declined",
             2..=3 => "card_drop_response",

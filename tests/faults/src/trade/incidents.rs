@@ -12,7 +12,7 @@ use super::{ADDED_BY_EDITS, Acknowledged, STOCK, Trade, text};
 use crate::invariants::{each, number, one_charge};
 
 /// The actions that begin at active version 10, with their weights.
-pub const INCIDENTS: [(&str, u64); 11] = [
+pub const INCIDENTS: [(&str, u64); 14] = [
     ("price reduction", 3),
     ("tax correction", 2),
     ("part payment", 2),
@@ -24,9 +24,21 @@ pub const INCIDENTS: [(&str, u64); 11] = [
     ("edit", 3),
     ("exchange", 3),
     ("withdrawal", 3),
+    ("limited order", 8),
+    ("limited edit", 3),
+    ("limited exchange", 3),
 ];
 /// What follows from some of them, and must also happen in a run.
-pub const CONSEQUENCES: [&str; 3] = ["return of an exchange", "withdrawn parcel", "separate test document"];
+pub const CONSEQUENCES: [&str; 8] = [
+    "return of an exchange",
+    "withdrawn parcel",
+    "separate test document",
+    "limited order above the limit",
+    "limited edit above the limit",
+    "limited exchange above the limit",
+    "canceled limited order",
+    "expired limited order",
+];
 
 impl Trade {
     pub(super) async fn cause(&self, action: &'static str) -> Result<()> {
@@ -44,6 +56,8 @@ impl Trade {
             }
             "part payment" | "write-off" => return self.sell_by_invoice(action == "write-off").await,
             "refund entered again" => return self.enter_refund_again().await,
+            "limited order" => return self.order_limited().await,
+            "limited edit" | "limited exchange" => return self.change_limited(action).await,
             "exchange" => return self.exchange(id).await,
             "withdrawal" => return self.withdraw(&placed).await,
             _ => return self.act_at_the_processor(action, id).await,
@@ -153,7 +167,7 @@ impl Trade {
 
     /// Returns false if the order has had an exchange, a dispute or a refund at the processor. With two of them, the
     /// processor can return money that the order no longer has, which only staff can resolve.
-    fn reserve(&self, id: &str) -> bool {
+    pub(super) fn reserve(&self, id: &str) -> bool {
         self.history.borrow_mut().reserved.insert(id.to_owned())
     }
 
@@ -162,7 +176,7 @@ impl Trade {
         Ok(self.try_get(path, &[]).await?.map(|response| response.json()).unwrap_or_default())
     }
 
-    async fn change(
+    pub(super) async fn change(
         &self,
         action: &'static str,
         order: &str,
@@ -172,7 +186,7 @@ impl Trade {
         self.post(action, &format!("/admin/v1/orders/{order}/{verb}"), body).await
     }
 
-    async fn post(&self, action: &'static str, path: &str, body: Value) -> Result<Option<Value>> {
+    pub(super) async fn post(&self, action: &'static str, path: &str, body: Value) -> Result<Option<Value>> {
         self.write(self.request(action, Method::POST, path, body)).await
     }
 }

@@ -2,6 +2,7 @@
 
 mod actions;
 mod incidents;
+mod limited;
 mod reads;
 
 use std::cell::{Cell, RefCell};
@@ -19,6 +20,7 @@ use tokio::time::sleep;
 
 pub use self::actions::{ACTIONS, ADDED_BY_EDITS, STOCK, order};
 pub use self::incidents::{CONSEQUENCES, INCIDENTS};
+pub use self::limited::{LIMIT, LIMITED};
 use crate::invariants::no_write_lost;
 
 const BUYERS: usize = 5;
@@ -64,6 +66,8 @@ pub struct History {
     refunds_to_enter: VecDeque<String>,
     /// See [`Trade::reserve`].
     reserved: BTreeSet<String>,
+    /// See [`Trade::create_once`].
+    created: BTreeMap<String, String>,
     names: u64,
 }
 
@@ -209,6 +213,9 @@ impl Trade {
         ensure!(response.status != 400, "the request is malformed: {request:?}\n{}", response.text);
         self.count("unknown outcome", has_doubt.into());
         if response.status >= 300 {
+            if response.code() == "customer_limit_exceeded" {
+                self.count(&format!("{} above the limit", request.action), 1);
+            }
             // After an unknown outcome, the earlier attempt may still be on its way.
             self.history.borrow_mut().not_executed.extend((!has_doubt).then_some(request.body));
             return Ok(None);
