@@ -6,7 +6,7 @@ use shop::money::Currency;
 use shop::payment::ManualPayers;
 use shop::payment::offline::OfflineMethod;
 use shop::rejection::Rejection;
-use shop::settings::{Settings, SetupStep, UpdateSettings, WeightUnit};
+use shop::settings::{Hidden, Settings, SetupStep, UpdateSettings, WeightUnit};
 use shop::time::Timestamp;
 use utoipa::ToSchema;
 
@@ -34,6 +34,14 @@ pub struct SettingsInput {
     #[serde(default)]
     #[schema(max_items = 50)]
     pub skipped_setup_steps: Vec<SetupStep>,
+    /// What guests, and customers outside `wholesale_groups`, cannot see. Unless it is `nothing`, they cannot order.
+    /// Requires active version 10, as does `wholesale_groups`.
+    #[serde(default)]
+    pub hidden_from_public: Hidden,
+    /// The customer groups from which nothing is hidden.
+    #[serde(default)]
+    #[schema(max_items = 100)]
+    pub wholesale_groups: Vec<Slug>,
     /// Changing it converts no prices: see `GET /admin/v1/prices/missing`.
     pub currency: Currency,
     /// How long stock is held for an unpaid order.
@@ -116,6 +124,8 @@ impl SettingsInput {
             manual_payments_for: settings.manual_payments_for,
             manual_payment_groups: settings.manual_payment_groups.clone(),
             manual_payment_days: settings.manual_payment_days,
+            hidden_from_public: settings.hidden_from_public,
+            wholesale_groups: settings.wholesale_groups.clone(),
             cart_days: settings.cart_days,
             event_days: settings.event_days,
             payment_instructions: settings.payment_instructions.clone(),
@@ -161,6 +171,13 @@ impl SettingsInput {
                 "`manual_payment_groups` requires `manual_payments_for` to be `customers`",
             );
         }
+        checks.length("/wholesale_groups", self.wholesale_groups.len(), 0..=100, "groups");
+        if self.hidden_from_public != Hidden::Nothing && self.wholesale_groups.is_empty() {
+            checks.fail(
+                "/wholesale_groups",
+                shop::detail!("name at least one customer group, or nobody can order"),
+            );
+        }
         let zone = self
             .time_zone
             .as_deref()
@@ -187,6 +204,8 @@ impl SettingsInput {
             manual_payments_for: self.manual_payments_for,
             manual_payment_groups: self.manual_payment_groups,
             manual_payment_days: self.manual_payment_days,
+            hidden_from_public: self.hidden_from_public,
+            wholesale_groups: self.wholesale_groups,
             cart_days: self.cart_days,
             event_days: self.event_days,
             payment_instructions: (!instructions.is_empty()).then(|| instructions.to_owned()),
@@ -246,6 +265,10 @@ pub struct SettingsView {
     pub manual_payment_groups: Vec<Slug>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub manual_payment_days: Option<u32>,
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub hidden_from_public: Hidden,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub wholesale_groups: Vec<Slug>,
     pub cart_days: u32,
     pub event_days: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -281,6 +304,8 @@ impl From<&Settings> for SettingsView {
             manual_payments_for: settings.manual_payments_for,
             manual_payment_groups: settings.manual_payment_groups.clone(),
             manual_payment_days: settings.manual_payment_days,
+            hidden_from_public: settings.hidden_from_public,
+            wholesale_groups: settings.wholesale_groups.clone(),
             cart_days: settings.cart_days,
             event_days: settings.event_days,
             payment_instructions: settings.payment_instructions.clone(),

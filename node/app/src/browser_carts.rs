@@ -12,6 +12,7 @@ use shop::ids::{CartId, CustomerId, OrderId};
 use shop::order::Order;
 use shop::payment::CancelAttempt;
 use shop::pricing::promotion::{MAX_CODES, by_code};
+use shop::pricing::tax::VatCheck;
 use shop::version::KEPT_CARTS_SINCE;
 use shop::{Code, Command, Private};
 use shopnode_api_types::cart::{CartInput, CartView};
@@ -128,7 +129,13 @@ impl BrowserCart {
     ///
     /// # Errors
     /// `invalid_parameter`, and as [`Call::read`].
-    pub async fn view(&self, call: &Call, query: CartQuery, codes: Vec<String>) -> Result<CartView, Problem> {
+    pub async fn view(
+        &self,
+        call: &Call,
+        query: CartQuery,
+        codes: Vec<String>,
+        vat_check: Option<VatCheck>,
+    ) -> Result<CartView, Problem> {
         let (asking, buyer, id, cart) = (call.clone(), placing(call), self.id, self.cart.clone());
         let seen = call.app.read_lines(self.cart.items.len(), move |view| {
             let mut discounts = Vec::new();
@@ -137,7 +144,15 @@ impl BrowserCart {
                     discounts.push(code);
                 }
             }
-            priced(&asking, buyer, view, id, &cart, CartQuery { codes: Some(discounts.join(",")), ..query })
+            priced(
+                &asking,
+                buyer,
+                view,
+                id,
+                &cart,
+                CartQuery { codes: Some(discounts.join(",")), ..query },
+                vat_check,
+            )
         });
         Ok(seen.await?.value)
     }

@@ -9,6 +9,7 @@ use shop::ids::{CartId, CartItemId, CustomerId};
 use shop::order::Wanted;
 use shop::order::quantities::Buyer;
 use shop::pricing::Shopper;
+use shop::pricing::tax::VatCheck;
 use shop::{Code, Halt, Outcome};
 use shopnode_api_types::cart::{CartInput, CartPatch, CartView, ItemPatch, add_item};
 use shopnode_api_types::order::{LineInput, PlaceCartInput, Placing};
@@ -67,7 +68,7 @@ impl ChangedCart {
     pub async fn view(&self, call: &Call) -> Result<CartView, Problem> {
         let (asking, buyer, id, cart) = (call.clone(), placing(call), self.id, self.cart.clone());
         let seen = call.read_after(self.done.index, move |view| {
-            priced(&asking, buyer, view, id, &cart, CartQuery::default())
+            priced(&asking, buyer, view, id, &cart, CartQuery::default(), None)
         });
         Ok(seen.await?.value)
     }
@@ -96,7 +97,7 @@ pub async fn find_cart(call: &Call, id: CartId, query: CartQuery) -> Result<Read
     let seen = call.read(move |view| {
         let cart =
             queries::get(view, id)?.filter(|cart| caller.may_touch(cart.owner)).ok_or_else(cart_not_found)?;
-        priced(&asking, buyer, view, id, &cart, query)
+        priced(&asking, buyer, view, id, &cart, query, None)
     });
     seen.await
 }
@@ -226,6 +227,7 @@ pub(crate) fn priced(
     id: CartId,
     cart: &Cart,
     query: CartQuery,
+    vat_check: Option<VatCheck>,
 ) -> Result<CartView, Problem> {
     let view = &cart::unpaid::without_holds(view, Some(id))?;
     let mut shown = unpriced(call, view, id, cart, query.customer_id)?;
@@ -234,7 +236,8 @@ pub(crate) fn priced(
         return Ok(shown);
     }
     let order = query.input(cart.currency, lines).order(buyer);
-    let order = order.map_err(|wrong| Problem::new(Code::InvalidParameter, wrong.detail))?;
+    let mut order = order.map_err(|wrong| Problem::new(Code::InvalidParameter, wrong.detail))?;
+    order.checkout.vat_check = vat_check;
     match quote(call, view, &order) {
         Err(Halt::Rejected(too_large)) if too_large.code == Code::InvalidValue => shown.show(None),
         priced => {

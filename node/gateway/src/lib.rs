@@ -17,6 +17,7 @@ pub mod steps;
 pub mod testing;
 pub mod traffic;
 pub mod upstream;
+mod viewer;
 pub mod visit;
 
 pub use cache::{SURROGATE_KEY, ValidUntil};
@@ -51,3 +52,4 @@ pub use steps::route::Routes;
 pub use steps::verify;
 pub use steps::waiting_room::{check as check_waiting_room, place as place_in_waiting_room};
 pub use upstream::UpstreamProxy;
+pub use viewer::Viewer;

@@ -55,9 +55,11 @@ impl Pipeline {
         let channel = request.extensions().get::<Channel>().copied();
         let sharing = Sharing::of(&self.app, request.uri().path(), request.headers()).await;
         let mut answer = match cache::find(&self.app, &request) {
-            Some(found) => self.answer_from_cache(request, found).await,
+            Some(found) if cache::is_for_caller(&self.app, request.headers(), request.uri().path()).await => {
+                self.answer_from_cache(request, found).await
+            }
             // Its future is large. A hit neither allocates nor copies it.
-            None => Box::pin(self.answer_anew(request, &sharing)).await,
+            _ => Box::pin(self.answer_anew(request, &sharing)).await,
         };
         sharing.mark(answer.headers_mut());
         if let Some(token) = design_token {

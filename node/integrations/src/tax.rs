@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use shop::Timestamp;
 use shop::command::Dedupe;
+use shop::ids::CustomerId;
 use shop::pricing::tax::problems::TaxProblemKind;
 use shop::pricing::tax::{ExternalTax, TaxRequest, VatResult};
 use shopnode_base::backoff;
@@ -24,6 +25,8 @@ const VALID_ID_LIFETIME: Duration = Duration::from_secs(24 * 60 * 60);
 const INVALID_ID_LIFETIME: Duration = Duration::from_secs(10 * 60);
 /// How often a node reports one kind of problem.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5 * 60);
+/// How often a customer's browsing calls VIES while there is no result.
+const PAGE_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// How often a busy service is tried.
 const MAX_TRIES: u32 = 5;
 const MIN_RETRY_DELAY: Duration = Duration::from_millis(200);
@@ -40,6 +43,7 @@ pub struct TaxServices {
     /// By the buyer's id and the shop's.
     vat_checks: Cache<(String, Option<String>), (Checked, Timestamp)>,
     reported: Cache<TaxProblemKind, ()>,
+    page_checks: Cache<CustomerId, ()>,
 }
 
 /// The concurrent calls to one service. Further ones wait within their deadline.
@@ -84,6 +88,7 @@ impl TaxServices {
             calculations: Cache::default(),
             vat_checks: Cache::default(),
             reported: Cache::default(),
+            page_checks: Cache::default(),
         }
     }
 
@@ -149,6 +154,15 @@ impl TaxServices {
             if checked.result == VatResult::Valid { VALID_ID_LIFETIME } else { INVALID_ID_LIFETIME };
         self.vat_checks.insert(key, (checked.clone(), now), lifetime);
         Ok((checked, now))
+    }
+
+    /// Returns whether a page may call VIES for this customer now, so that an outage does not slow down every page.
+    pub fn may_check_for_page(&self, customer: CustomerId) -> bool {
+        let is_due = self.page_checks.with(&customer, |()| ()).is_none();
+        if is_due {
+            self.page_checks.insert(customer, (), PAGE_CHECK_INTERVAL);
+        }
+        is_due
     }
 
     /// Returns whether this node should report a problem now, so that requests cannot flood the log with reports.

@@ -15,31 +15,31 @@ operations! { "store":
     /// Creates a cart.
     ///
     /// A cart reserves no stock and always shows current prices.
-    CreateCart: POST "/store/v1/carts", Policy::guest_or(OrdersPlace),
+    CreateCart: POST "/store/v1/carts", Policy::guest_or(OrdersPlace).shows_prices(),
         (Json<CartInput>) -> 201 "The cart, with a `cart_token` for guests": CartView;
 
     /// Returns a cart with current prices.
-    GetCart: GET "/store/v1/carts/{id}", Policy::guest_or(OrdersPlace).looks_at(&[Field::CartToken]),
+    GetCart: GET "/store/v1/carts/{id}", Policy::guest_or(OrdersPlace).shows_prices().looks_at(&[Field::CartToken]),
         (Id<CartId>, Query<CartQuery>) -> 200 "The cart": CartView;
 
     /// Replaces the items of a cart.
     ReplaceCartItems: PATCH "/store/v1/carts/{id}",
-        Policy::guest_or(OrdersPlace).looks_at(&[Field::CartToken]).looks_at(&[Field::CartToken, Field::Revision]),
+        Policy::guest_or(OrdersPlace).shows_prices().looks_at(&[Field::CartToken]).looks_at(&[Field::CartToken, Field::Revision]),
         (Id<CartId>, Json<CartPatch> as MERGE_PATCH) -> 200 "The updated cart": CartView;
 
     /// Adds units of a SKU to a cart.
     AddCartItem: POST "/store/v1/carts/{id}/items",
-        Policy::guest_or(OrdersPlace).looks_at(&[Field::CartToken]).looks_at(&[Field::CartToken, Field::Revision]),
+        Policy::guest_or(OrdersPlace).shows_prices().looks_at(&[Field::CartToken]).looks_at(&[Field::CartToken, Field::Revision]),
         (Id<CartId>, Json<LineInput>) -> 201 "The updated cart": CartView;
 
     /// Updates the quantity of a cart item.
     ChangeCartItem: PATCH "/store/v1/carts/{id}/items/{item}",
-        Policy::guest_or(OrdersPlace).looks_at(&[Field::CartToken]).looks_at(&[Field::CartToken, Field::Revision]),
+        Policy::guest_or(OrdersPlace).shows_prices().looks_at(&[Field::CartToken]).looks_at(&[Field::CartToken, Field::Revision]),
         (Id<CartId>, Id<CartItemId>, Json<ItemPatch> as MERGE_PATCH) -> 200 "The updated cart": CartView;
 
     /// Removes an item from a cart.
     RemoveCartItem: DELETE "/store/v1/carts/{id}/items/{item}",
-        Policy::guest_or(OrdersPlace).looks_at(&[Field::CartToken]).looks_at(&[Field::CartToken, Field::Revision]),
+        Policy::guest_or(OrdersPlace).shows_prices().looks_at(&[Field::CartToken]).looks_at(&[Field::CartToken, Field::Revision]),
         (Id<CartId>, Id<CartItemId>) -> 200 "The updated cart": CartView;
 
     /// Places an order for the items in a cart.

@@ -152,22 +152,22 @@ operations! { "store":
     ///
     /// A request is a search unless it has only `limit`, `cursor`, one `category` and a `sort` by `created_at`. A search returns
     /// `count`, puts sold-out products last, and is never cached.
-    ListStoreProducts: GET "/store/v1/products", Policy::open().same_for_all(),
+    ListStoreProducts: GET "/store/v1/products", Policy::open().shows_products().same_for_all(),
         (RawQuery<SearchQuery>) -> 200 "Products": SearchResults, 304 "Not modified", 404 "There is no such collection";
 
     /// Returns a published product, by id or slug, and whether each variant is in stock.
     ///
     /// A slug that the product had before also finds it. Compare `slug` in the response to redirect the shopper.
-    GetStoreProduct: GET "/store/v1/products/{id_or_slug}", Policy::open().same_for_all(),
+    GetStoreProduct: GET "/store/v1/products/{id_or_slug}", Policy::open().shows_products().same_for_all(),
         (Id<String> = "The product's id or slug" [example "green-tea"])
         -> 200 "The product": ProductView, 304 "Not modified";
 
     /// Lists the public custom fields of products, in their order.
-    ListStoreProductFields: GET "/store/v1/product-fields", Policy::open().same_for_all(),
+    ListStoreProductFields: GET "/store/v1/product-fields", Policy::open().shows_products().same_for_all(),
         () -> 200 "Custom fields": List<FieldDefinition>, 304 "Not modified";
 
     /// Lists the categories.
-    ListStoreCategories: GET "/store/v1/categories", Policy::open().same_for_all(),
+    ListStoreCategories: GET "/store/v1/categories", Policy::open().shows_products().same_for_all(),
         (Query<CategoriesQuery>) -> 200 "Categories": List<CategoryView>, 304 "Not modified";
 }
 

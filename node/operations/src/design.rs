@@ -62,6 +62,6 @@ operations! { "storefront":
 
 operations! { "store":
     /// Returns the live design with the theme's defaults, without the sections of hidden pages.
-    GetStoreDesign: GET "/store/v1/design", Policy::open().same_for_all(),
+    GetStoreDesign: GET "/store/v1/design", Policy::open().shows_products().same_for_all(),
         () -> 200 "The design": Design, 304 "Not modified";
 }

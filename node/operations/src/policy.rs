@@ -2,6 +2,7 @@
 //! document is completed from it. So the two cannot differ.
 
 use shop::catalog::ImageType;
+use shop::settings::Hidden;
 use shop::user::Scope;
 
 /// The largest request to an OAuth endpoint.
@@ -119,6 +120,8 @@ pub struct Policy {
     /// Whether the response to a read is the same for every caller, so that the node keeps it and gives it to others. If it
     /// shows the state, it says in `Surrogate-Key` which parts.
     pub is_same_for_all: bool,
+    /// The route rejects callers from whom the shop hides this.
+    pub shows: Option<Hidden>,
     /// Whether the route only reads, although its method is `POST`.
     pub changes_nothing: bool,
     /// Whether the response is a file of any size, which no other node can send in this node's place.
@@ -139,6 +142,7 @@ impl Policy {
             any_query: false,
             recent: false,
             is_same_for_all: false,
+            shows: None,
             changes_nothing: false,
             is_download: false,
         }
@@ -190,7 +194,19 @@ impl Policy {
         self
     }
 
-    /// For a read that nobody's credentials change.
+    /// For a route that is closed to callers who may not see prices.
+    pub const fn shows_prices(mut self) -> Self {
+        self.shows = Some(Hidden::Prices);
+        self
+    }
+
+    /// For a route that is closed to callers who may not see products.
+    pub const fn shows_products(mut self) -> Self {
+        self.shows = Some(Hidden::Products);
+        self
+    }
+
+    /// For a read that nobody's credentials change, except through `Call::viewer`.
     pub const fn same_for_all(mut self) -> Self {
         self.is_same_for_all = true;
         self

@@ -110,6 +110,6 @@ operations! { "store":
     /// Calculates the current price of an order, with a breakdown.
     ///
     /// Nothing is stored or reserved.
-    Quote: POST "/store/v1/quotes", Policy::guest_or(OrdersPlace),
+    Quote: POST "/store/v1/quotes", Policy::guest_or(OrdersPlace).shows_prices(),
         (Json<QuoteInput>) -> 200 "The price": QuoteView;
 }

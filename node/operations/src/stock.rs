@@ -17,7 +17,7 @@ operations! { "store":
     /// Returns how many units of each SKU can be ordered now.
     ///
     /// SKUs that are not for sale are omitted from the response.
-    GetAvailability: GET "/store/v1/availability", Policy::open(),
+    GetAvailability: GET "/store/v1/availability", Policy::open().shows_products(),
         (Query<AvailabilityQuery>) -> 200 "Available units across all locations": List<AvailabilityView>;
 }
 

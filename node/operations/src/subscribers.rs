@@ -27,7 +27,7 @@ operations! { "store":
     /// Asks for one email when a variant is back in stock.
     ///
     /// Requires `forms.back_in_stock`.
-    CreateStockNotice: POST "/store/v1/stock-notices", Policy::guest_or(OrdersPlace),
+    CreateStockNotice: POST "/store/v1/stock-notices", Policy::guest_or(OrdersPlace).shows_products(),
         (Json<StockNoticeInput>) -> 204 "The request is stored";
 
     /// Sends a message to the merchant.

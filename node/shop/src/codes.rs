@@ -145,6 +145,8 @@ codes! {
     QuantityNotMultiple, "quantity_not_multiple", 422, "The quantity is not a multiple of the pack size", "Order a multiple of the quantity in the detail. All lines of a variant count together.";
     CustomerRequired, "customer_required", 422, "Guests cannot order a product with a limit per customer", "Sign in, or remove the line. An API client sends the `customer_id` of one of its customers.";
     CustomerLimitExceeded, "customer_limit_exceeded", 409, "The order exceeds the product's limit per customer", "Order fewer units. Unpaid orders count until they are canceled or expire. Staff can override the limit in a draft order.";
+    // Wholesale.
+    CustomerGroupRequired, "customer_group_required", 403, "The shop sells only to approved business customers", "Sign in as a customer in one of the shop's `wholesale_groups`. API clients need the scope `catalog:read` or `orders:place`.";
 }
 
 impl Code {

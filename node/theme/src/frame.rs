@@ -7,7 +7,7 @@ use serde::Serialize;
 use shop::Currency;
 use shop::catalog::{Category, Slug, Translation, categories, image_size};
 use shop::ids::OrderId;
-use shop::settings::Settings;
+use shop::settings::{Hidden, Settings};
 use shop::storefront::{
     Access, Font, GuaranteeNotice, ImageFit, ImageRatio, MenuItem, POLICIES, Pages, StorefrontSettings,
     WithdrawalFunction,
@@ -42,6 +42,9 @@ pub struct Frame {
     pub has_storefront: bool,
     /// Whether customers can sign in.
     pub has_accounts: bool,
+    /// Defined only for a visitor from whom the shop hides its prices or its products.
+    #[serde(skip_serializing_if = "shop::extended::is_default")]
+    pub hidden: Hidden,
     /// Whether every footer must link to `/withdrawal`.
     pub has_withdrawal: bool,
     /// The forms that work now.
@@ -155,6 +158,7 @@ impl Frame {
             base: base.trim_end_matches('/').to_owned(),
             has_storefront: storefront.access != Access::Off,
             has_accounts: false,
+            hidden: Hidden::Nothing,
             forms: storefront.forms,
             has_withdrawal: storefront.withdrawal_function == WithdrawalFunction::On,
             has_guarantee_notice: storefront.guarantee_notice == GuaranteeNotice::On,
@@ -221,6 +225,16 @@ impl Frame {
     pub fn with_accounts(self, has_accounts: bool) -> Frame {
         // The forms need the same as signing in: a mail server, and a public address for links.
         Frame { has_accounts, forms: if has_accounts { self.forms } else { Forms::default() }, ..self }
+    }
+
+    /// Returns the frame for a visitor from whom this is hidden.
+    #[must_use]
+    pub fn hiding(mut self, hidden: Hidden, storefront: &StorefrontSettings) -> Frame {
+        if hidden == Hidden::Products {
+            let menus = storefront.menus.clone().without_catalogue();
+            (self.menu, self.footer) = (self.links(&menus.main), self.links(&menus.footer));
+        }
+        Frame { hidden, ..self }
     }
 
     /// Returns the frame without what only visitors with the storefront's password may see.

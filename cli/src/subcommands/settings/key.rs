@@ -23,6 +23,8 @@ pub const KEYS: &[Key] = &[
     Key { name: "manual_payment_days", kind: Kind::Number },
     Key { name: "payment_instructions", kind: Kind::Text },
     Key { name: "offline_methods", kind: Kind::Objects },
+    Key { name: "hidden_from_public", kind: Kind::Word },
+    Key { name: "wholesale_groups", kind: Kind::List(&[';', '\n', ',']) },
     Key { name: "cart_days", kind: Kind::Number },
     Key { name: "event_days", kind: Kind::Number },
     Key { name: "skipped_setup_steps", kind: Kind::List(&[';', '\n', ',']) },

@@ -20,6 +20,7 @@ mod simple_html;
 mod synonyms;
 mod variant;
 mod view;
+mod viewer;
 
 pub use category::*;
 pub use changes::*;
@@ -40,3 +41,4 @@ pub use search::*;
 pub use synonyms::*;
 pub use variant::*;
 pub use view::*;
+pub use viewer::*;

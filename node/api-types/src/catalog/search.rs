@@ -52,6 +52,12 @@ pub struct SearchQuery {
     /// The handles of tags, all of which a product must have. Only the storefront's pages set it.
     #[param(ignore)]
     pub tags: Vec<String>,
+    /// The customer group whose prices are sorted, filtered and counted. The node sets it.
+    #[param(ignore)]
+    pub group: Option<Slug>,
+    /// Whether the search treats every product as having no price. The node sets it.
+    #[param(ignore)]
+    pub hides_prices: bool,
     /// The lowest price, in minor units.
     #[param(rename = "price[gte]", minimum = 0)]
     pub min_price: Option<i64>,
@@ -107,6 +113,12 @@ impl SearchQuery {
         };
         !parameters.iter().all(is_plain)
             || parameters.iter().filter(|(name, _)| name == "category").count() > 1
+    }
+
+    /// Returns whether the query filters or sorts by price.
+    pub fn uses_prices(&self) -> bool {
+        self.min_price.or(self.max_price).is_some()
+            || matches!(self.sort, Some(SearchSort::CheapestFirst | SearchSort::DearestFirst))
     }
 
     /// Returns the custom fields that have facets.

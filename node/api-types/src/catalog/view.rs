@@ -6,6 +6,7 @@ use shop::catalog::{
 };
 use shop::ids::{ProductId, VariantId};
 use shop::money::Money;
+use shop::pricing::QuantityPrice;
 use shop::pricing::history::{self, CurrentPrice};
 use shop::time::Timestamp;
 use storage::{Fault, ReadBytes};
@@ -43,6 +44,9 @@ pub struct ProductView {
     /// Omitted if the product has no details.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub details: ProductDetails,
+    /// True if the shop hides its prices from the caller. All lists of prices are then empty. Otherwise omitted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub prices_hidden: bool,
     /// Whether any variant can be ordered now. Returned only by the store API, for searches and single products.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_stock: Option<bool>,
@@ -63,6 +67,10 @@ pub struct VariantView {
     /// prices.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub current_prices: Vec<CurrentPrice>,
+    /// The caller's own prices with their quantity breaks, for each currency. Returned only by the store API, to a signed-in
+    /// customer who is in a group.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub customer_prices: Vec<QuantityPrice>,
     /// Whether the variant can be ordered now. Returned only by the store API, for single products.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_stock: Option<bool>,
@@ -120,6 +128,7 @@ impl ProductView {
             backorder: variant.backorder,
             details: variant.details.clone(),
             current_prices: Vec::new(),
+            customer_prices: Vec::new(),
             in_stock: None,
         };
         Self {
@@ -136,6 +145,7 @@ impl ProductView {
             images: product.images.clone(),
             image_srcsets: product.images.iter().map(|url| image_srcset(url)).collect(),
             image_sizes: Vec::new(),
+            prices_hidden: false,
             created_at: product.created_at,
             updated_at: product.updated_at,
             revision: product.revision,

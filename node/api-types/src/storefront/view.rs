@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use shop::money::Currency;
+use shop::settings::Hidden;
 use shop::storefront::{
     Access, GuaranteeNotice, Identity, ImageFit, ImageRatio, Menus, Section, Storefront, StorefrontSettings,
     WithdrawalFunction,
@@ -101,6 +102,9 @@ impl From<Storefront> for StorefrontView {
 pub struct PublicStorefrontView {
     /// The shop's name.
     pub name: String,
+    /// What the shop hides from this caller. Omitted if it is nothing.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub hidden: Hidden,
     /// The first is the default. Empty means English.
     pub languages: Vec<String>,
     /// The currencies that shoppers can choose besides the shop's own.
@@ -120,7 +124,13 @@ pub struct PublicStorefrontView {
 }
 
 impl PublicStorefrontView {
-    pub fn of(name: String, settings: StorefrontSettings) -> Self {
+    pub fn of(name: String, mut settings: StorefrontSettings, hidden: Hidden) -> Self {
+        if hidden == Hidden::Products {
+            settings.menus = settings.menus.without_catalogue();
+            // Any text of a section, and so its translation, may name a product.
+            settings.home.clear();
+            settings.translations.clear();
+        }
         let StorefrontSettings {
             languages,
             currencies,
@@ -136,6 +146,7 @@ impl PublicStorefrontView {
         } = settings;
         Self {
             name,
+            hidden,
             languages,
             currencies,
             identity,

@@ -10,6 +10,7 @@ use shopnode_api_types::Page;
 use shopnode_api_types::catalog::{CategoryView, ProductView, SearchQuery, StoreProductsQuery};
 use shopnode_app::catalog::products::{PublicProduct, public_product};
 use shopnode_app::catalog::search::search_products;
+use shopnode_app::pricing::members::callers_prices;
 use shopnode_cluster::replica::changes::{CATEGORIES, PRODUCTS};
 use shopnode_gateway::{Call, Problem, Query, ReadResult, ValidUntil, form_pairs};
 use shopnode_operations as op;
@@ -19,7 +20,9 @@ use crate::adapter::Api;
 pub fn routes(api: &mut Api) {
     api.add(op::ListStoreProducts, list_products);
     api.add(op::GetStoreProduct, async |call, name| {
-        let seen = call.read_records(|view| public_product(view, &name, call.app.clock.now())).await?;
+        let prices = callers_prices(&call).await?;
+        let seen =
+            call.read_records(|view| public_product(view, &name, &prices, call.app.clock.now())).await?;
         let PublicProduct { product, until, tags } = seen.value;
         answer(&call, ReadResult { value: (product, until), index: seen.index }, &tags.join(" "))
     });
@@ -42,10 +45,12 @@ async fn list_products(call: Call, uri: Uri) -> Result<Response, Problem> {
     }
     let Query(query) = Query::<StoreProductsQuery>::of(&uri)?;
     let (filter, after, limit) = query.read()?;
-    let now = call.app.clock.now();
+    let (now, prices) = (call.app.clock.now(), callers_prices(&call).await?);
     let seen = call.read(move |view| {
-        let found = products(view, &filter, after, limit)?
-            .try_map(|(id, product)| ProductView::public(view, id, &product, now))?;
+        let found = products(view, &filter, after, limit)?.try_map(|(id, product)| {
+            ProductView::public(view, id, &product, now)
+                .map(|(shown, until)| (shown.for_viewer(&product, &prices), until))
+        })?;
         let until = found.items.iter().filter_map(|(_, until)| *until).min();
         Ok((Page::of(found, |(product, _)| product), until))
     });

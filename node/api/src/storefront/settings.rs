@@ -30,9 +30,11 @@ pub fn routes(api: &mut Api) {
         done.answer(StatusCode::OK, &view)?.tagged(view.revision)
     });
     api.add(op::GetStoreStorefront, async |call, ()| {
-        let seen = call.read_records(|view| {
-            Ok(PublicStorefrontView::of(settings(view)?.store_name, storefront(view)?.settings))
+        call.catch_up().await?;
+        let hidden = call.viewer()?.hidden;
+        let seen = call.app.read_now(|view| {
+            Ok(PublicStorefrontView::of(settings(view)?.store_name, storefront(view)?.settings, hidden))
         });
-        seen.await?.answer_public(&call, STOREFRONT)
+        seen?.answer_public(&call, STOREFRONT)
     });
 }

@@ -10,7 +10,7 @@ use shop::inventory::queries::availability;
 use shop::user::Scope;
 use shop::{Code, Timestamp};
 use shopnode_api_types::catalog::{
-    ProductInput, ProductView, VariantStock, patch_variant, patched_product, variant_position,
+    Prices, ProductInput, ProductView, VariantStock, patch_variant, patched_product, variant_position,
 };
 use shopnode_api_types::inventory::SetStockInput;
 use shopnode_cluster::replica::changes::{PRODUCTS, STOCK, STOREFRONT, stock_tag};
@@ -175,7 +175,12 @@ pub struct PublicProduct {
 ///
 /// # Errors
 /// `not_found`.
-pub fn public_product(view: &View<'_>, name: &str, now: Timestamp) -> Result<PublicProduct, Problem> {
+pub fn public_product(
+    view: &View<'_>,
+    name: &str,
+    prices: &Prices,
+    now: Timestamp,
+) -> Result<PublicProduct, Problem> {
     let id = match (name.parse::<ProductId>(), name.parse::<Slug>()) {
         (Ok(id), _) => Some(id),
         (_, Ok(slug)) => {
@@ -186,7 +191,8 @@ pub fn public_product(view: &View<'_>, name: &str, now: Timestamp) -> Result<Pub
     let id = id.ok_or_else(product_not_found)?;
     let stored = product(view, id)?.filter(|product| product.status == Status::Published);
     let stored = stored.ok_or_else(product_not_found)?;
-    let (mut product, until) = ProductView::public(view, id, &stored, now)?;
+    let (product, until) = ProductView::public(view, id, &stored, now)?;
+    let mut product = product.for_viewer(&stored, prices);
     for variant in &mut product.variants {
         variant.in_stock = Some(availability(view, &variant.sku)?.is_some_and(|stock| stock.orderable));
     }

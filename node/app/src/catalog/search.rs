@@ -3,13 +3,15 @@
 use shop::Code;
 use shop::catalog::{Product, Status, fields, product};
 use shop::inventory::queries::availability;
-use shop::settings::settings;
+use shop::settings::{Hidden, settings};
 use shop::storefront::storefront;
 use shopnode_api_types::catalog::{ProductView, SearchQuery, SearchResults};
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_sql::Lane;
 use shopnode_sql::search::{Collection, Found, search};
 use storage::{Fault, View};
+
+use crate::pricing::members::callers_prices;
 
 /// Returns the ids of one page of products, with their count and facets.
 ///
@@ -50,13 +52,19 @@ pub async fn find_products(call: &Call, mut query: SearchQuery) -> Result<ReadRe
 /// As [`find_products`].
 pub async fn search_products(call: &Call, query: SearchQuery) -> Result<ReadResult<SearchResults>, Problem> {
     let now = call.app.clock.now();
+    let (viewer, prices) = (call.viewer()?, callers_prices(call).await?);
+    if query.uses_prices() {
+        viewer.require(Hidden::Prices)?;
+    }
+    let query =
+        SearchQuery { group: viewer.group.clone(), hides_prices: viewer.hidden != Hidden::Nothing, ..query };
     let ReadResult { value: found, index } = find_products(call, query).await?;
     let ids = found.products;
     let shown = call.app.read_local(move |view| {
         let mut data = Vec::new();
         for id in ids {
             if let Some(product) = product(view, id)?.filter(|product| product.status == Status::Published) {
-                let (shown, _) = ProductView::public(view, id, &product, now)?;
+                let shown = ProductView::public(view, id, &product, now)?.0.for_viewer(&product, &prices);
                 data.push(ProductView { in_stock: Some(is_in_stock(view, &product)?), ..shown });
             }
         }

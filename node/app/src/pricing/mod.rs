@@ -1,6 +1,7 @@
 //! Promotions, quotes, calls to tax services, and simulations of pricing rules.
 
 pub mod conversion;
+pub mod members;
 pub mod promotions;
 pub mod quotes;
 pub mod simulations;

@@ -4,10 +4,11 @@ use shop::cart::unpaid::without_holds;
 use shop::ids::CartId;
 use shop::order::{PlaceOrder, Wanted};
 use shop::pricing::{Occasion, Priced};
+use shop::settings::Hidden;
 use shop::{Code, Currency, Halt};
 use shopnode_api_types::pricing::{QuoteInput, QuoteView};
 use shopnode_api_types::user::AddressWarning;
-use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_gateway::{Call, Problem, ReadResult, Viewer};
 use shopnode_integrations::tax::Purpose;
 use storage::ReadBytes;
 
@@ -71,6 +72,9 @@ pub(crate) async fn quote_order(
 
 /// Prices an order from this node's state. SKUs are read as they are when it is placed.
 pub(crate) fn quote(call: &Call, view: &dyn ReadBytes, order: &PlaceOrder) -> Result<Priced, Halt> {
+    if call.principal.is_guest() || call.principal.customer().is_some() {
+        Viewer::read(view, &call.principal)?.hidden.require(Hidden::Prices)?;
+    }
     let mut order = order.clone();
     if let Wanted::Lines { lines, .. } = &mut order.wanted {
         for line in lines {

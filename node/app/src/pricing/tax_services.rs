@@ -133,19 +133,9 @@ pub(crate) async fn check_vat_id(
     id: &str,
     purpose: &Purpose,
 ) -> Option<VatCheck> {
-    let issuer: Area = match id.get(..2)? {
-        "XI" => "GB/BT".parse().ok()?,
-        prefix => prefix.parse().ok()?,
-    };
-    if !table.is_in_eu(&table.home, true)
-        || !table.is_in_eu(&issuer, true)
-        || issuer.country() == table.home.country()
-    {
-        return None;
-    }
+    let country = foreign_issuer(table, id)?;
     let (ids, now) = ((id, table.vat_id.as_deref()), call.app.clock.now());
     let may_call = || *purpose != Purpose::Quote || is_within_share(call);
-    let country = issuer.country().to_owned();
     match call.app.tax.check_vat_id(ids, purpose, now, time_left(call), may_call).await {
         Ok((checked, at)) => {
             if checked.is_requester_invalid {
@@ -160,6 +150,16 @@ pub(crate) async fn check_vat_id(
         Err(error) => warn!(%error, "VIES did not respond"),
     }
     Some(VatCheck { country, result: VatResult::Unavailable, at: now, consultation_number: None })
+}
+
+/// Returns the country of a VAT ID, if it is another member state than the shop's.
+pub(super) fn foreign_issuer(table: &TaxTable, id: &str) -> Option<String> {
+    let issuer: Area = match id.get(..2)? {
+        "XI" => "GB/BT".parse().ok()?,
+        prefix => prefix.parse().ok()?,
+    };
+    let is_in_eu = table.is_in_eu(&table.home, true) && table.is_in_eu(&issuer, true);
+    (is_in_eu && issuer.country() != table.home.country()).then(|| issuer.country().to_owned())
 }
 
 /// Counts a quote's call against the shopper's IP address. An API client quotes for many shoppers from one address.

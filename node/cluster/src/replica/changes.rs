@@ -22,6 +22,8 @@ pub const ARTICLES: &str = "articles";
 pub const CATEGORIES: &str = "categories";
 /// The tag of the shop's settings, tax and shipping, and of the storefront's settings, pages and theme.
 pub const STOREFRONT: &str = "storefront";
+/// The tag of the shop's settings alone. They decide what is public, so the node adds it to all other tags.
+pub const SETTINGS: &str = "settings";
 /// The tag of responses that change whenever any SKU sells out or is back in stock.
 pub const STOCK: &str = "stock";
 /// The tag of the stored connection to Stripe.
@@ -83,7 +85,8 @@ impl Changes {
                     self.changed(ARTICLES, index);
                     continue;
                 }
-                Event::Storefront(_) | Event::Broker(broker::Event::SettingsUpdated { .. }) => {
+                Event::Broker(broker::Event::SettingsUpdated { .. }) => (SETTINGS.to_owned(), STOREFRONT),
+                Event::Storefront(_) => {
                     self.changed(STOREFRONT, index);
                     continue;
                 }

@@ -8,6 +8,7 @@ mod shipping;
 mod staff;
 mod tax;
 mod webhooks;
+mod wholesale;
 
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
@@ -32,6 +33,8 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/console/settings/tax", tax::save, op::PutTax)
         .get("/console/settings/shipping", shipping::show, op::GetShipping)
         .post("/console/settings/shipping", shipping::save, op::PutShipping)
+        .get(wholesale::PATH, wholesale::show, op::GetSettings)
+        .post(wholesale::PATH, wholesale::save, op::PatchSettings)
         .get(services::PATH, services::show, op::GetServices)
         .post(services::PATH, services::save, op::PutServices)
         .get("/console/settings/staff", staff::show, op::ListStaff)

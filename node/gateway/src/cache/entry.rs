@@ -9,7 +9,7 @@ use http::header::{
     ACCEPT_ENCODING, AGE, CONTENT_ENCODING, CONTENT_LENGTH, ETAG, HeaderName, HeaderValue, IF_MATCH,
     IF_NONE_MATCH, VARY,
 };
-use shopnode_cluster::replica::changes::{Changes, Slot};
+use shopnode_cluster::replica::changes::{Changes, SETTINGS, Slot};
 use shopnode_proxy::encoding::{self, Encoding};
 
 use crate::handler::conditional::{body_tag, tagged};
@@ -68,7 +68,9 @@ impl Entry {
     pub fn new(route: RouteName, made_at: MadeAt, mut headers: HeaderMap, body: Bytes) -> Entry {
         let text = |name: &HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
         let tag = text(&ETAG).map_or_else(|| body_tag(&body), str::to_owned);
-        let slots = text(&SURROGATE_KEY).into_iter().flat_map(str::split_whitespace).map(Slot::of).collect();
+        let tags =
+            text(&SURROGATE_KEY).into_iter().flat_map(|tags| tags.split_whitespace().chain([SETTINGS]));
+        let slots = tags.map(Slot::of).collect();
         let is_text = encoding::is_text(&headers);
         let is_compressible = is_text && body.len() >= encoding::MIN_BYTES;
         let untried = if is_compressible { Encoding::ALL.to_vec() } else { Vec::new() };

@@ -26,6 +26,7 @@ use shopnode_proxy::Builders;
 use tokio::sync::Semaphore;
 
 pub use entry::{CACHE_STATUS, Entry, MadeAt, SURROGATE_KEY, ValidUntil};
+pub(crate) use outside::CDN_CACHE_CONTROL;
 pub use parts::{Part, Parts};
 
 use shopnode_base::clock::SystemClock;

@@ -6,7 +6,7 @@ use http::header::{CACHE_CONTROL, HeaderName, HeaderValue};
 use shopnode_base::config;
 
 /// For content delivery networks alone (RFC 9213).
-const CDN_CACHE_CONTROL: HeaderName = HeaderName::from_static("cdn-cache-control");
+pub(crate) const CDN_CACHE_CONTROL: HeaderName = HeaderName::from_static("cdn-cache-control");
 /// For how long such a network may show an old response while it fetches the new one, and while no node answers (RFC 5861).
 const STALE: &str = "stale-while-revalidate=60, stale-if-error=86400";
 

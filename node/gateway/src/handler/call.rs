@@ -2,7 +2,7 @@
 //! submit commands.
 
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 use axum::extract::FromRequestParts;
@@ -32,6 +32,7 @@ use crate::steps::hygiene::ClientAddress;
 use crate::steps::idempotency::dedupe;
 use crate::steps::observe::{record_order, record_wanted};
 use crate::steps::rate_limit::RouteClass;
+use crate::viewer::Viewer;
 
 /// An authorized request. Clones share the same data.
 #[derive(Debug, Clone)]
@@ -56,6 +57,7 @@ pub struct Authorized {
     pub(crate) consistency: Consistency,
     pub(crate) min_index: Option<u64>,
     pub(crate) key: Option<String>,
+    pub(crate) viewer: OnceLock<Viewer>,
 }
 
 impl From<Authorized> for Call {
@@ -84,6 +86,18 @@ impl Call {
     /// Returns the policy of the route.
     pub fn policy(&self) -> Policy {
         self.policy
+    }
+
+    /// Returns what the caller may see of the catalogue. Do not call it inside a query: it may open a view.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn viewer(&self) -> Result<&Viewer, Problem> {
+        if let Some(known) = self.viewer.get() {
+            return Ok(known);
+        }
+        let viewer = Viewer::of(&self.app, &self.principal)?;
+        Ok(self.viewer.get_or_init(|| viewer))
     }
 
     /// Returns the call with the rights and the body limits of another policy.

@@ -93,6 +93,17 @@ pub async fn authenticate(app: &App, request: &mut Request) -> Result<Option<Lim
     Ok(standing.flatten())
 }
 
+/// Returns the shopper or the client of a request, if this node can tell without waiting for the cluster. It counts nothing.
+pub(super) async fn peek(app: &App, headers: &HeaderMap) -> Option<Principal> {
+    let bearer = token(headers).ok()?;
+    let session = bearer.or_else(|| cookie(headers, cookies::SESSION));
+    match (session.and_then(|token| app.keys.sign_in.session(token)), bearer) {
+        (Some(id), _) => verify::session(app, id).ok()?,
+        (None, Some(token)) => Box::pin(verify::bearer(app, token)).await.ok()?.ok(),
+        (None, None) => Some(Principal::Guest),
+    }
+}
+
 /// Returns whether a route reads its credentials itself. Apps send theirs to `/oauth/`, with errors of another form (RFC 6749,
 /// section 5.2). The pages for apps need the person that the app is for: a customer or a staff member.
 fn authenticates_itself(path: &str) -> bool {

@@ -2,7 +2,7 @@
 //!
 //! [`answer`] comes before all expensive steps, for plain requests whose response is there. It keeps the limits, the checks
 //! of the request and the authentication. A hit is to cost little more than the connection itself. So it has no routing, no
-//! span, no timer, no state read and no JSON. The header fields are copied as one block, and the body is shared.
+//! span, no timer, no JSON, and for a guest no state read. The header fields are copied as one block, and the body is shared.
 //!
 //! [`serve`] comes after routing, for all other requests to routes whose response is the same for every caller. It also
 //! fills the cache.
@@ -20,6 +20,7 @@ use http::header::{
 };
 use http::{HeaderMap, Method, StatusCode};
 use shop::Code;
+use shopnode_auth::Principal;
 use shopnode_base::clock::fresh_request_id;
 
 use super::balance::NODE;
@@ -31,6 +32,7 @@ use crate::handler::conditional::tagged;
 use crate::handler::problem::Problem;
 use crate::handler::response::{INDEX, LAG};
 use crate::state::app::App;
+use crate::viewer::shares_cache;
 use crate::visit::cache_key;
 
 /// How long a request waits for the same response to another request. After that it makes its own.
@@ -54,6 +56,11 @@ pub fn find(app: &App, request: &Request) -> Option<Found> {
         && !console_host::is_misdirected(&app.http, request)
         && https::redirect(app, request).is_none();
     if is_plain { app.response_cache.find(&*app.core, &key(request)?) } else { None }
+}
+
+/// Returns whether a caller who is not authenticated yet may get what [`find`] has found.
+pub async fn is_for_caller(app: &App, headers: &HeaderMap, path: &str) -> bool {
+    authenticate::peek(app, headers).await.is_some_and(|principal| shares_cache(app, &principal, path))
 }
 
 /// Answers a request with what [`find`] has found. An overloaded node does this, too: it takes no slot.
@@ -110,7 +117,8 @@ pub fn take_conditions(app: &App, request: &mut Request) -> Option<HeaderMap> {
         && !headers.contains_key(CONSISTENCY)
         && !headers.contains_key(RANGE)
         && key(request).is_some();
-    if is_late || !is_general {
+    let principal = request.extensions().get().unwrap_or(&Principal::Guest);
+    if is_late || !is_general || !shares_cache(app, principal, request.uri().path()) {
         return None;
     }
     let conditions = headers.clone();

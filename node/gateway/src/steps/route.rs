@@ -1,6 +1,6 @@
 //! The last step before a handler. It validates a request against the policy of its route.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::Router;
 use axum::extract::{Request, State};
@@ -11,6 +11,7 @@ use axum::routing::{MethodFilter, MethodRouter, on};
 use futures::future::BoxFuture;
 use http::{HeaderMap, HeaderName, HeaderValue, Uri};
 use shop::Code;
+use shop::settings::Hidden;
 use shopnode_auth::Principal;
 use shopnode_base::terms::Consistency;
 use shopnode_operations::{Description, Policy, Route};
@@ -179,16 +180,35 @@ async fn build(contract: &Contract, call: Call, mut request: Request, target: Ta
     let second_choice = (contract.policy.stateful && !contract.app.read_model.is_ready())
         .then(|| balancer.pass_on_to_any(&call, &request))
         .flatten();
+    let since = contract.app.core.applied();
+    if let Some(shown) = contract.policy.shows
+        && let Err(problem) = Box::pin(check_viewer(&call, shown)).await
+    {
+        return problem.into_response();
+    }
     request.extensions_mut().insert(call.clone());
-    let response = match target {
-        Target::Operation(handler) => handler(call, request).await.unwrap_or_else(Problem::into_response),
+    let mut response = match target {
+        Target::Operation(handler) => {
+            handler(call.clone(), request).await.unwrap_or_else(Problem::into_response)
+        }
         Target::Page(next) => next.run(request).await,
     };
+    if let Some(viewer) = call.viewer.get().filter(|_| contract.policy.is_same_for_all) {
+        viewer.restrict_caching(&contract.app, since, response.headers_mut());
+    }
     let code = response.extensions().get::<Problem>().map(Problem::code);
     match second_choice.filter(|_| code == Some(Code::ReadModelUnavailable)) {
         Some(read) => Box::pin(balancer.ask(read)).await.unwrap_or(response),
         None => response,
     }
+}
+
+async fn check_viewer(call: &Call, shown: Hidden) -> Result<(), Problem> {
+    // Asking the leader twice would slow every cart down. Quotes and orders check again, in the state that prices them.
+    if call.min_index.is_some() || call.headers.contains_key(CONSISTENCY) {
+        call.catch_up().await?;
+    }
+    call.viewer()?.require(shown)
 }
 
 fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {
@@ -228,6 +248,7 @@ fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {
         policy: contract.policy,
         consistency: consistency(headers)?.unwrap_or(usual),
         min_index: min_index(headers)?,
+        viewer: OnceLock::new(),
         key,
     }))
 }

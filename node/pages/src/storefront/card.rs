@@ -77,7 +77,7 @@ impl Card {
             }
         }
         offered.add_to(shows, in_stock.unwrap_or(variants));
-        let offer = offers.iter().min_by_key(|offer| offer.price.amount).copied();
+        let offer = offers.iter().min_by_key(|offer| offer.price.amount).cloned();
         let mut images = matching.images.into_iter().map(|url| offered.image(url));
         let fields = Fields {
             id: offered.id,
@@ -86,7 +86,9 @@ impl Card {
             vendor: offered.product.vendor.clone(),
             image: images.next().transpose()?.flatten(),
             second_image: images.next().transpose()?.flatten(),
-            is_from: offer.is_some_and(|cheapest| offers.iter().any(|other| other.price != cheapest.price)),
+            is_from: offer
+                .as_ref()
+                .is_some_and(|cheapest| offers.iter().any(|other| other.price != cheapest.price)),
             offer,
             is_sold_out: in_stock.is_none(),
             swatches,
@@ -112,6 +114,9 @@ impl Card {
         except: Option<ProductId>,
         shows: &mut Dependencies,
     ) -> Result<Vec<Card>, Fault> {
+        if visit.hides_products() {
+            return Ok(Vec::new());
+        }
         let mut ids = published_ids(view, category, except, ROW)?;
         if ids.len() < ROW && except.is_some() {
             let later = published_ids(view, category, None, ROW - ids.len())?;

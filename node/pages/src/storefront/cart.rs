@@ -27,9 +27,10 @@ use super::offer::Offered;
 use super::product::{self, chosen_variant, published};
 use super::quantities::{self, ADJUSTED};
 use super::structured::variant_path;
-use super::summary::{Bill, Line, home_country, tax_note};
+use super::summary::{Bill, Line, assumed_country, tax_note};
 use super::tags::Report;
 use super::visit::{Dependencies, Head, Visit, YEAR_S};
+use super::wholesale::show_net;
 use crate::form::{Form, parameter};
 use crate::response::{local_path, see_other};
 use crate::waiting_room::detour;
@@ -68,10 +69,17 @@ impl OwnCart {
         Ok(Some(OwnCart { call, view, stored, codes }))
     }
 
-    /// Returns the cart with a quote for the shop's own country.
+    /// Returns the cart with a quote for a member's address, or else for the shop's own country.
     pub async fn priced(&self, visit: &Visit) -> Result<CartView, Problem> {
-        let query = CartQuery { country: home_country(visit).map(str::to_owned), ..CartQuery::default() };
-        self.stored.view(&self.call, query, self.codes.clone()).await
+        let address = visit.member.as_ref().and_then(|member| member.address.as_ref());
+        let query = CartQuery {
+            country: assumed_country(visit).map(str::to_owned),
+            region: address.map(|address| address.region().to_owned()),
+            postal_code: address.map(|address| address.postal_code().to_owned()),
+            ..CartQuery::default()
+        };
+        let vat_check = visit.member.as_ref().and_then(|member| member.checkout.vat_check.clone());
+        self.stored.view(&self.call, query, self.codes.clone(), vat_check).await
     }
 
     /// Returns the order that the next one replaces, while it can still be paid.
@@ -171,6 +179,10 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
         }
         cart.view = cart.priced(visit).await?;
     }
+    let free_shipping = cart.as_ref().and_then(|cart| FreeShipping::of(visit, &cart.view));
+    if let Some(cart) = &mut cart {
+        show_net(visit, &mut cart.view).await?;
+    }
     let (reader, items) =
         (visit.clone(), cart.as_ref().map(|cart| cart.view.items.clone()).unwrap_or_default());
     // An empty cart's page lists products.
@@ -190,7 +202,7 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
         lines,
         bill: quote.map(|quote| Bill { is_estimate: true, ..Bill::of_quote(visit, quote) }),
         tax: tax_note(visit, visit.frame.currency),
-        free_shipping: cart.as_ref().and_then(|cart| FreeShipping::of(visit, &cart.view)),
+        free_shipping,
         is_blocked: cart.as_ref().is_some_and(OwnCart::is_blocked),
         problem,
         related,

@@ -5,7 +5,7 @@ use axum::response::Response;
 use http::StatusCode;
 use serde::Serialize;
 use shop::catalog::Slug;
-use shop::storefront::{POLICIES, page, redirect};
+use shop::storefront::{POLICIES, Target, names_catalogue, page, redirect};
 use shopnode_api_types::catalog::html_text;
 use shopnode_api_types::storefront::redirect_key;
 use shopnode_gateway::{App, Call, Problem, Reader, is_page};
@@ -101,7 +101,7 @@ pub async fn unmatched(State(app): State<App>, request: Request) -> Result<Respo
     if !parts.method.is_safe() || !is_page(parts.uri.path()) || parts.uri.path().starts_with("/assets/") {
         return Err(no_route());
     }
-    let visit = Visit::read(&app, &parts.uri, &parts.headers)?;
+    let (visit, _) = Visit::of(&app, &parts).await?;
     if let Some(response) = visit.diversion(&parts.uri, &parts.headers).await? {
         return Ok(response);
     }
@@ -127,11 +127,14 @@ pub async fn not_found(visit: &Visit) -> Result<Response, Problem> {
         if reader.hides_catalogue {
             return Ok(Ok(Vec::new()));
         }
+        let is_public = |target: &Target| !reader.hides_products() || !names_catalogue(&target.url);
         let (frame, path) = (&reader.frame, &reader.path);
-        if let Some(target) = redirect(view, &redirect_key(&format!("{}{path}", frame.root)))? {
+        if let Some(target) =
+            redirect(view, &redirect_key(&format!("{}{path}", frame.root)))?.filter(is_public)
+        {
             return Ok(Err(target.url));
         }
-        if let Some(target) = redirect(view, &redirect_key(path))? {
+        if let Some(target) = redirect(view, &redirect_key(path))?.filter(is_public) {
             return Ok(Err(frame.link(&target.url)));
         }
         Ok(Ok(Card::row(&reader, view, None, None, &mut Dependencies::default())?))

@@ -4,7 +4,7 @@ use serde::Serialize;
 use shop::Money;
 use shopnode_api_types::cart::CartView;
 
-use super::summary::home_country;
+use super::summary::assumed_country;
 use super::visit::Visit;
 
 #[derive(Serialize)]
@@ -32,7 +32,7 @@ impl FreeShipping {
         Some(FreeShipping {
             missing: Money::new(from - reached, cart.currency),
             percent: (reached * 100).checked_div(from)?,
-            country: visit.frame.texts.country(home_country(visit)?).to_owned(),
+            country: visit.frame.texts.country(assumed_country(visit)?).to_owned(),
         })
     }
 }

@@ -1,7 +1,8 @@
 //! The storefront. Its templates are the theme's (`node/theme`), and its paths are Shopify's.
 //!
 //! Pages that are the same for every visitor are cached until a commit changes what they show. Their content has nothing of
-//! the visitor but the language and the currency. The cart, the checkout and an order's page are never cached.
+//! the visitor but the language and the currency. The cart, the checkout and an order's page are never cached, nor is any page of a
+//! customer in a group.
 
 mod aliases;
 mod assets;
@@ -34,6 +35,7 @@ mod structured;
 mod summary;
 mod tags;
 mod visit;
+mod wholesale;
 mod withdrawal;
 
 use shopnode_gateway::{Methods, Policy, Routes, get, post};

@@ -5,6 +5,7 @@ use shop::catalog::{Backorder, Product, Translation, Variant, image_in};
 use shop::ids::ProductId;
 use shop::inventory::queries::stock_of;
 use shop::pricing::history::{self, CurrentPrice};
+use shop::pricing::{Goods, QuantityPrice};
 use shop::{Money, Timestamp};
 use shopnode_cluster::replica::changes::{STOCK, stock_tag};
 use shopnode_theme::Image;
@@ -16,7 +17,7 @@ use super::visit::{Dependencies, Visit};
 const MAX_STOCK_TAGS: usize = 64;
 
 /// The price of a variant.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Offer {
     pub price: Money,
     /// The price before a reduction. It is never above the lowest price of the 30 days before.
@@ -27,6 +28,9 @@ pub struct Offer {
     /// The price per `unit`.
     pub unit_price: Option<Money>,
     pub unit: Option<&'static str>,
+    /// Present if a member pays less for larger quantities.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub breaks: Vec<QuantityPrice>,
 }
 
 /// A colour or an image that stands for an option's value.
@@ -89,8 +93,11 @@ impl<'a> Offered<'a> {
         values.collect::<Vec<_>>().join(" / ")
     }
 
-    /// Returns `None` if the variant has no price in the visitor's currency.
+    /// Returns `None` if the variant has no price in the visitor's currency, or the visitor may not see it.
     pub fn offer(&self, variant: &Variant) -> Result<Option<Offer>, Fault> {
+        if self.visit.hides_prices() {
+            return Ok(None);
+        }
         let (currency, details) = (self.visit.frame.currency, &variant.details);
         let current = if details.price_rules.is_empty() && details.compare_at.is_empty() {
             let price = variant.prices.iter().find(|price| price.currency == currency);
@@ -101,7 +108,11 @@ impl<'a> Offered<'a> {
                 history::current(self.view, &variant.sku, &record, self.product.created_at, self.visit.now)?;
             prices.into_iter().find(|current| current.price.currency == currency)
         };
-        Ok(current.map(|CurrentPrice { price, compare_at, lowest_30_days }| {
+        Ok(current.map(|CurrentPrice { price: public, compare_at, lowest_30_days }| {
+            let mut own = self.own_prices(variant).into_iter();
+            let price = own.next().map_or(public, |first| first.price);
+            // The shop knows only the history of the public price.
+            let compare_at = compare_at.filter(|_| price == public);
             let unit_price = details.net_content.and_then(|content| content.unit_price(price.amount));
             let percent_off = compare_at
                 .and_then(|before| ((before.amount - price.amount) * 100).checked_div(before.amount));
@@ -112,8 +123,30 @@ impl<'a> Offered<'a> {
                 percent_off: percent_off.filter(|percent| *percent > 0),
                 unit_price: unit_price.map(|amount| Money::new(amount, currency)),
                 unit: details.net_content.map(|content| content.unit.base().0.as_str()),
+                breaks: own.collect(),
             }
         }))
+    }
+
+    /// Returns a member's price and its quantity breaks.
+    pub fn own_prices(&self, variant: &Variant) -> Vec<QuantityPrice> {
+        let base = variant.prices.iter().find(|price| price.currency == self.visit.frame.currency);
+        let member = self.visit.member.as_ref().zip(base);
+        member.map(|(member, base)| member.prices(self.goods(variant), *base)).unwrap_or_default()
+    }
+
+    /// Returns an amount that is taxed like the variant as the visitor pays it, unless prices are hidden.
+    pub fn amount(&self, variant: &Variant, amount: Money) -> Option<Money> {
+        let own = self.visit.member.as_ref().map(|member| member.taxed(self.goods(variant), amount).price);
+        (!self.visit.hides_prices()).then_some(own.unwrap_or(amount))
+    }
+
+    fn goods<'v>(&self, variant: &'v Variant) -> Goods<'v> {
+        Goods {
+            sku: &variant.sku,
+            details: &variant.details,
+            is_gift_card: self.product.details.is_gift_card,
+        }
     }
 
     pub fn is_in_stock(&self, variant: &Variant) -> Result<bool, Fault> {

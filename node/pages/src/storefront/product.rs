@@ -236,8 +236,8 @@ impl ProductPage {
         let chosen = table.choose(offered, choice);
         let matching: Vec<&VariantState> = table.matching(&chosen, None).collect();
         let prices = || matching.iter().filter_map(|variant| table.offers.get(variant.offer?));
-        let offer = prices().min_by_key(|offer| offer.price.amount).copied();
         let quantity_rules = QuantityRules::of(offered, &table.states, &matching);
+        let offer = prices().min_by_key(|offer| offer.price.amount).cloned();
         let mut images = Vec::new();
         for (at, url) in urls.iter().enumerate() {
             let is_specific = product.details.image_variants.contains_key(*url);
@@ -260,7 +260,7 @@ impl ProductPage {
         let (text, [seo_title, seo_description]) = (html_text(&description), offered.seo());
         let stated = product.variants.iter().zip(&table.states);
         let stated = stated
-            .filter_map(|(variant, state)| Some((variant, *table.offers.get(state.offer?)?, state.in_stock)));
+            .filter_map(|(variant, state)| Some((variant, table.offers.get(state.offer?)?, state.in_stock)));
         let mut data = vec![structured::breadcrumbs(visit, &collections, offered.title())];
         data.extend(structured::product(visit, offered, &text, stated.collect()));
         let head = Head {
@@ -283,10 +283,10 @@ impl ProductPage {
                 sold_out.push((variant.id.to_string(), offered.options(variant)));
             }
         }
-        let report = offer.filter(|_| visit.services.is_some()).and_then(|offer| {
+        let report = offer.as_ref().filter(|_| visit.services.is_some()).and_then(|offer| {
             let shown = matching
                 .iter()
-                .find(|state| state.offer.and_then(|at| table.offers.get(at)) == Some(&offer))?;
+                .find(|state| state.offer.and_then(|at| table.offers.get(at)) == Some(offer))?;
             let variant = product.variants.iter().find(|variant| variant.id == shown.id)?;
             Some(Report::of_product(offered, variant, offer.price))
         });
@@ -307,7 +307,9 @@ impl ProductPage {
             videos: fields.videos,
             images,
             options: table.options(offered, &chosen),
-            is_from: offer.is_some_and(|cheapest| prices().any(|other| other.price != cheapest.price)),
+            is_from: offer
+                .as_ref()
+                .is_some_and(|cheapest| prices().any(|other| other.price != cheapest.price)),
             offer,
             is_sold_out: !matching.iter().any(|variant| variant.in_stock),
             may_be_held,
@@ -317,7 +319,7 @@ impl ProductPage {
             }),
             sold_out,
             tax: tax_note(visit, visit.frame.currency).filter(|_| !product.details.is_gift_card),
-            shipping: Shipping::standard(visit).filter(|_| needs_shipping),
+            shipping: Shipping::standard(visit).filter(|_| needs_shipping && !visit.hides_prices()),
             safety: Safety { warnings, ..product.details.safety.clone() },
             related: Card::row(visit, view, product.category.as_ref(), Some(offered.id), &mut shows)?,
             recipient: product.details.is_gift_card.then(Recipient::default),

@@ -50,7 +50,8 @@ impl QuantityField {
 
     /// Returns `None` if any quantity can be ordered. The page may be shared, so earlier orders do not count here.
     pub fn of_variant(offered: &Offered<'_>, variant: &Variant) -> Option<Self> {
-        let (product, rule) = (&offered.product.details, Quantities::of(&variant.details, None));
+        let (product, rule) =
+            (&offered.product.details, Quantities::of(&variant.details, offered.visit.group()));
         let (limit, can_be_split) =
             (product.max_per_customer, product.is_gift_card || !product.line_fields.is_empty());
         let choices = if can_be_split { Quantities::ANY.up_to(rule.max) } else { rule };
@@ -59,7 +60,12 @@ impl QuantityField {
     }
 
     pub fn of_item(visit: &Visit, record: &SkuRecord, choices: Quantities) -> Self {
-        Self::new(visit, choices, Quantities::of(&record.details, None), record.terms.max_per_customer)
+        Self::new(
+            visit,
+            choices,
+            Quantities::of(&record.details, visit.group()),
+            record.terms.max_per_customer,
+        )
     }
 
     /// Returns the field that all of these variants have.

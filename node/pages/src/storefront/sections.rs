@@ -15,6 +15,7 @@ use storage::{Fault, View};
 use super::home::{TILES, children, tiles};
 use super::list::Listing;
 use super::visit::{Dependencies, Visit};
+use super::wholesale::advertises;
 
 const PRODUCTS_OF_A_SECTION: u16 = 8;
 
@@ -26,11 +27,15 @@ pub struct Sections {
 }
 
 impl Sections {
-    /// Skips the sections that the theme does not declare.
+    /// Skips the sections that the theme does not declare, and those with hidden products.
     pub async fn read(visit: &Visit, call: &Call, planned: &[Section]) -> Result<Sections, Problem> {
         let mut sections = Sections::default();
         for (at, section) in planned.iter().enumerate() {
             let Some(kind) = visit.theme.declarations.sections.get(&section.kind) else { continue };
+            let shows_catalogue = || kind.settings.iter().any(|setting| setting.kind.shows_catalogue());
+            if visit.hides_products() && (shows_catalogue() || advertises(section)) {
+                continue;
+            }
             let mut shown =
                 call.read_records(|view| Ok(visit.frame.section(view, kind, section, at + 1)?)).await?.value;
             for setting in kind.settings.iter().filter(|setting| setting.kind.shows_catalogue()) {

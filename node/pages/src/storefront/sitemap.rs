@@ -38,7 +38,7 @@ impl fmt::Display for Xml<'_> {
 }
 
 pub async fn robots(call: Call, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
-    let visit = Visit::read(&call.app, &uri, &headers)?;
+    let visit = Visit::read(&call.app, &uri, &headers, call.viewer()?.hidden)?;
     if !visit.frame.has_storefront {
         return Err(no_route());
     }
@@ -64,7 +64,7 @@ pub async fn robots(call: Call, uri: Uri, headers: HeaderMap) -> Result<Response
 
 pub async fn index(visit: Visit, call: Call) -> Result<Response, Problem> {
     let (mut files, mut from) = (vec!["/sitemap-pages.xml".to_owned()], Some(ProductId([0; 16])));
-    while let Some(start) = from.filter(|_| files.len() < MAX_ENTRIES) {
+    while let Some(start) = from.filter(|_| files.len() < MAX_ENTRIES && !visit.hides_products()) {
         let ids = call.read(move |view| Ok(published_ids(view, start, FILE_PRODUCTS + 1)?)).await?.value;
         files.extend(ids.first().map(|first| format!("/sitemap-products.xml?from={first}")));
         from = ids.get(FILE_PRODUCTS).copied();
@@ -82,6 +82,10 @@ pub async fn pages(visit: Visit, call: Call) -> Result<Response, Problem> {
     let mut paths = Vec::from(["/", "/collections", "/collections/all"].map(|path| (path.to_owned(), None)));
     let limit = MAX_ENTRIES / visit.frame.languages.len() - MAX_LIMIT;
     let (mut category, mut page) = (Some(None), Some(None));
+    if visit.hides_products() {
+        paths.truncate(1);
+        category = None;
+    }
     while let Some(after) = category.filter(|_| paths.len() < limit) {
         let found = call.read(move |view| Ok(categories(view, after, MAX_LIMIT)?)).await?.value;
         let others = found.items.iter().filter(|(slug, _)| slug.as_str() != "all");

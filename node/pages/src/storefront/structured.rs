@@ -106,12 +106,12 @@ pub fn product<'a>(
     visit: &Visit,
     offered: &Offered<'a>,
     text: &str,
-    variants: Vec<(&'a Variant, Offer, bool)>,
+    variants: Vec<(&'a Variant, &Offer, bool)>,
 ) -> Option<String> {
     let (product, title) = (offered.product, offered.title());
     product.images.first()?;
     let properties = Vec::from_iter(product.options.iter().map(|name| property(name)));
-    let describe = |&(variant, offer, in_stock): &(&'a Variant, Offer, bool)| {
+    let describe = |&(variant, offer, in_stock): &(&'a Variant, &Offer, bool)| {
         let options = offered.options(variant);
         let values = properties.iter().zip(&variant.options);
         let values = values.filter_map(|(name, value)| Some(((*name)?, offered.translate(value))));

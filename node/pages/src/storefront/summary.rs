@@ -5,9 +5,9 @@ use shop::catalog::{NetContent, Sku, Slug, product, sku};
 use shop::ids::ProductId;
 use shop::order::{Order, Recipient, Totals};
 use shop::payment::gift_card::payable;
-use shop::pricing::Breakdown;
 use shop::pricing::promotion::PromotionStatus;
 use shop::pricing::shipping::ShippingMethod;
+use shop::pricing::{Breakdown, QuantityPrice};
 use shop::{Currency, Money, Private};
 use shopnode_api_types::cart::{ItemProblem, ItemView};
 use shopnode_api_types::pricing::QuoteView;
@@ -37,6 +37,9 @@ pub struct Line {
     /// The price per `unit`.
     pub unit_price: Option<Money>,
     pub unit: Option<&'static str>,
+    /// Present in a member's cart if a larger quantity costs less per unit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_break: Option<QuantityPrice>,
     pub problems: Vec<ItemProblem>,
     /// Only for a gift card. Its fields are null if the buyer gets it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -51,6 +54,7 @@ struct Description {
     url: String,
     image: Option<Prepared>,
     net_content: Option<NetContent>,
+    own_prices: Vec<QuantityPrice>,
 }
 
 impl Description {
@@ -67,6 +71,7 @@ impl Description {
             url: variant_path(&offered, variant),
             image: image.map(|image| Prepared::of(&image)),
             net_content: variant.details.net_content,
+            own_prices: offered.own_prices(variant),
         }))
     }
 }
@@ -74,7 +79,7 @@ impl Description {
 impl Line {
     /// Returns the line with what the catalogue says of its SKU now.
     pub fn described(mut self, visit: &Visit, view: &View<'_>, of: &Sku) -> Result<Line, Fault> {
-        let Some(record) = sku(view, of)? else { return Ok(self) };
+        let Some(record) = sku(view, of)?.filter(|_| !visit.hides_products()) else { return Ok(self) };
         let name = format!("{} {of}", record.product);
         let found =
             visit.part(&visit.app.response_cache.lines, &name, &mut Dependencies::default(), |shows| {
@@ -88,6 +93,12 @@ impl Line {
         }
         self.url = record.sellable.then_some(variant.url);
         self.image = variant.image;
+        let mut breaks = variant.own_prices.into_iter().skip(1).filter(|_| self.id.is_some());
+        self.next_break = breaks.find(|each| each.min_quantity > self.quantity);
+        if visit.member.is_some() {
+            // The cart notices changes of the public price, which a member may not be paying.
+            self.problems.retain(|problem| problem.now.is_none() || problem.now == self.price);
+        }
         if let Some((content, price)) = variant.net_content.zip(self.price) {
             self.unit_price =
                 content.unit_price(price.amount).map(|amount| Money::new(amount, price.currency));
@@ -291,9 +302,28 @@ pub fn home_country(visit: &Visit) -> Option<&str> {
 /// Returns the name of the text in `[tax]` that says whether prices include tax.
 pub fn tax_note(visit: &Visit, currency: Currency) -> Option<&'static str> {
     let tax = visit.rules.tax.as_ref()?;
-    Some(if tax.prices_include_tax && !tax.net_currencies.contains(&currency) {
+    let is_deducted = sample(visit, currency).is_some_and(|own| !own.includes_tax);
+    Some(if tax.prices_include_tax && !tax.net_currencies.contains(&currency) && !is_deducted {
         "included"
     } else {
         "excluded"
     })
+}
+
+/// An amount that is large enough for any tax to show.
+const SAMPLE: i64 = 100_000;
+
+fn sample(visit: &Visit, currency: Currency) -> Option<QuantityPrice> {
+    visit.member.as_ref()?.taxed_as_standard(Money::new(SAMPLE, currency))
+}
+
+/// Returns whether a member's prices have another tax than the shop's own.
+pub fn is_tax_adjusted(visit: &Visit) -> bool {
+    sample(visit, visit.frame.currency).is_some_and(|own| own.price.amount != SAMPLE)
+}
+
+/// Returns the country for which a cart is priced before the checkout.
+pub fn assumed_country(visit: &Visit) -> Option<&str> {
+    let own = visit.member.as_ref().and_then(|member| member.address.as_ref());
+    own.map(|address| address.country()).or_else(|| home_country(visit))
 }

@@ -9,17 +9,21 @@ use http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderV
 use http::request::Parts;
 use http::{HeaderMap, StatusCode, Uri};
 use serde::Serialize;
+use shop::catalog::Slug;
 use shop::design::{Design, design_state, live_design};
 use shop::ids::OrderId;
-use shop::pricing::Rules;
-use shop::settings::{Settings, settings};
+use shop::pricing::{Member, Rules};
+use shop::settings::{Hidden, Settings, settings};
 use shop::storefront::{Access, Services, Storefront, storefront, themes};
 use shop::{Code, Timestamp};
+use shopnode_api_types::catalog::Prices;
+use shopnode_app::pricing::members::prices;
+use shopnode_auth::Principal;
 use shopnode_cluster::replica::changes::{CATEGORIES, STOREFRONT};
 use shopnode_gateway::cookies::{self, cookie, set_cookie};
 use shopnode_gateway::visit::{FORMS, currency, is_prefix, split_language};
 use shopnode_gateway::{
-    App, Call, INDEX, Problem, SURROGATE_KEY, ValidUntil, cache, has_staff_pass, signed_in_member,
+    App, Call, INDEX, Problem, SURROGATE_KEY, ValidUntil, Viewer, cache, has_staff_pass, signed_in_member,
 };
 use shopnode_languages::{Language, Texts};
 use shopnode_theme::format::encoded;
@@ -29,6 +33,7 @@ use storage::{Fault, View};
 use super::draft_preview::{DraftPreview, allow_framing};
 use super::reuse::Reuse;
 use super::tags::{self, Needs, Report};
+use super::wholesale;
 use crate::form::parameter;
 use crate::response::{html, moved, see_other};
 
@@ -60,6 +65,8 @@ pub struct Shown {
     pub storefront: Arc<Storefront>,
     pub design: Arc<Design>,
     pub rules: Arc<Rules>,
+    /// The visitor, if they are a customer in a group. `frame.hidden` says what others cannot see.
+    pub member: Option<Box<Member>>,
     /// The third-party services, if there are any and this node loads them.
     pub services: Option<Services>,
     /// What the page tells them.
@@ -142,17 +149,53 @@ impl FromRequestParts<App> for Visit {
         if let Some(call) = DraftPreview::of(app, uri, headers).and_then(|_| parts.extensions.get::<Call>()) {
             call.linearizable().catch_up().await.map_err(IntoResponse::into_response)?;
         }
-        let visit = Visit::read(app, uri, headers).map_err(IntoResponse::into_response)?;
-        match visit.diversion(uri, headers).await.map_err(IntoResponse::into_response)? {
-            Some(response) => Err(response),
-            None => Ok(visit.screened(headers).await),
+        let (visit, viewer) = Visit::of(app, parts).await.map_err(IntoResponse::into_response)?;
+        if let Some(response) = visit.diversion(uri, headers).await.map_err(IntoResponse::into_response)? {
+            return Err(response);
         }
+        let visit = visit.screened(headers).await;
+        // A preview shows the catalogue, but does not admit to buying.
+        let is_refused = viewer.hidden != Hidden::Nothing
+            && wholesale::needed(&visit.path)
+                .is_some_and(|needed| needed == Hidden::Prices || needed == visit.frame.hidden);
+        if is_refused {
+            let is_signed_in = parts.extensions.get().and_then(Principal::customer).is_some();
+            return Err(wholesale::refusal(&visit, parts.method.is_safe().then_some(uri), is_signed_in)
+                .into_response());
+        }
+        Ok(visit)
     }
 }
 
 impl Visit {
+    /// As [`Visit::read`], with the visitor's own prices.
+    pub async fn of(app: &App, request: &Parts) -> Result<(Visit, Viewer), Problem> {
+        let principal = request.extensions.get().unwrap_or(&Principal::Guest);
+        let viewer = match request.extensions.get::<Call>() {
+            Some(call) => call.viewer()?.clone(),
+            None => Viewer::of(app, principal)?,
+        };
+        let mut visit = Visit::read(app, &request.uri, &request.headers, viewer.hidden)?;
+        if let Prices::Own(member) = prices(app, principal, &viewer).await? {
+            Arc::make_mut(&mut visit.0).member = Some(member);
+        }
+        Ok((visit, viewer))
+    }
+
+    pub fn group(&self) -> Option<&Slug> {
+        self.member.as_ref()?.terms.group.as_ref()
+    }
+
+    pub fn hides_prices(&self) -> bool {
+        self.frame.hidden != Hidden::Nothing
+    }
+
+    pub fn hides_products(&self) -> bool {
+        self.frame.hidden == Hidden::Products
+    }
+
     /// Reads what every page needs, whether or not the visitor may see the storefront.
-    pub fn read(app: &App, uri: &Uri, headers: &HeaderMap) -> Result<Visit, Problem> {
+    pub fn read(app: &App, uri: &Uri, headers: &HeaderMap, hidden: Hidden) -> Result<Visit, Problem> {
         let (language, path) = split_language(uri.path());
         let linked = parameter(uri, "currency").and_then(|code| code.parse().ok());
         let locale = Locale { language, currency: linked.or_else(|| currency(headers)) };
@@ -169,7 +212,7 @@ impl Visit {
             let preview = previewed.map(|number| preview(app, view, number)).transpose()?.flatten();
             let (previews_theme, is_preview) = (preview.is_some(), preview.is_some() || draft.is_some());
             let theme = preview.map_or_else(|| app.themes.live(view), Ok)?;
-            let reuse = if is_preview { reuse.never() } else { reuse };
+            let (reuse, hidden) = if is_preview { (reuse.never(), Hidden::Nothing) } else { (reuse, hidden) };
             let read = |shows: &mut Dependencies| -> Result<_, Fault> {
                 shows.add(CATEGORIES);
                 let (settings, mut storefront) = (settings(view)?, storefront(view)?);
@@ -177,6 +220,7 @@ impl Visit {
                 let drafted = drafted.inspect(|design| design.write_to(&mut storefront.settings));
                 let design = drafted.map_or_else(|| live_design(view, &storefront.settings), Ok)?;
                 let frame = Frame::read(view, &settings, &storefront.settings, locale, &app.public_base)?;
+                let frame = frame.hiding(hidden, &storefront.settings);
                 let policy = theme_policy(&frame);
                 Ok((
                     frame.with_design(view, &theme, &design)?.with_accounts(has_accounts).shared(),
@@ -186,7 +230,8 @@ impl Visit {
                     policy,
                 ))
             };
-            let key = format!("{language:?} {:?} {has_accounts} {}", locale.currency, theme.number);
+            let key =
+                format!("{language:?} {:?} {has_accounts} {} {hidden:?}", locale.currency, theme.number);
             let (frame, settings, storefront, design, theme_policy) =
                 reuse.part(app, &app.response_cache.frames, key, &mut Dependencies::default(), read)?;
             let has_prefix = language.is_some_and(|language| is_prefix(language, &frame.languages));
@@ -199,6 +244,7 @@ impl Visit {
                 rules: app.rules.get(view)?,
                 services: tags::active(app, view)?,
                 report: None,
+                member: None,
                 now,
                 path: if has_prefix { path } else { uri.path() }.to_owned(),
                 hides_catalogue: false,
@@ -287,7 +333,7 @@ impl Visit {
         if url.starts_with('/') { format!("{}{url}", self.frame.base) } else { url.to_owned() }
     }
 
-    /// Returns a part that is the same for all visitors with this language and currency. See [`Reuse::part`].
+    /// Returns a part that is the same for all visitors with this language and currency, except members. See [`Reuse::part`].
     pub fn part<T: Clone + Send + Sync + 'static>(
         &self,
         parts: &cache::Parts,
@@ -295,10 +341,13 @@ impl Visit {
         shows: &mut Dependencies,
         make: impl FnOnce(&mut Dependencies) -> Result<T, Fault>,
     ) -> Result<T, Fault> {
+        if self.member.is_some() {
+            return make(shows);
+        }
         // The revisions keep a visit that began before a change from rendering its old frame into a newer part.
-        let (Frame { texts, currency, .. }, revision) = (&*self.frame, self.storefront.revision);
+        let (Frame { texts, currency, hidden, .. }, revision) = (&*self.frame, self.storefront.revision);
         let key = format!(
-            "{name} {} {currency} {revision} {} {}",
+            "{name} {} {currency} {revision} {} {} {hidden:?}",
             texts.serial, self.settings.revision, self.theme.number
         );
         self.reuse.part(&self.app, parts, key, shows, make)
@@ -328,6 +377,7 @@ impl Visit {
                 if template == "pages/checkout.html" {
                     super::guarantee::complete_checkout(self, &mut text, page);
                 }
+                wholesale::complete(self, template, &mut text)?;
                 let text = self.with_withdrawal_link(text);
                 html(status, self.draft.as_ref().map(|draft| draft.complete(self, &text)).unwrap_or(text))
             }
@@ -434,7 +484,9 @@ fn frame_of(app: &App, language: Language) -> Result<Option<Frame>, Problem> {
             return Ok(None);
         }
         let locale = Locale { language: Some(language), currency: None };
-        let frame = Frame::read(view, &settings(view)?, &storefront, locale, &app.public_base)?;
+        let settings = settings(view)?;
+        let frame = Frame::read(view, &settings, &storefront, locale, &app.public_base)?
+            .hiding(settings.hidden_from_public, &storefront);
         let frame = frame.with_design(view, &Theme::built_in(), &live_design(view, &storefront)?)?;
         Ok(Some(if storefront.access == Access::Open { frame } else { frame.without_content() }))
     });

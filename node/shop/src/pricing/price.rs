@@ -148,7 +148,7 @@ pub fn price(basket: &Basket<'_>, rules: &Rules, candidates: &[Candidate<'_>]) -
 }
 
 /// Returns the place whose prices and promotions count: where the buyer gets the goods.
-fn market<'a>(basket: &Basket<'a>, rules: &'a Rules) -> Option<(&'a Area, Option<BuyerAddress>)> {
+pub(super) fn market<'a>(basket: &Basket<'a>, rules: &'a Rules) -> Option<(&'a Area, Option<BuyerAddress>)> {
     let has_goods = basket.items.iter().any(|item| item.details.needs_shipping);
     let mut methods = rules.shipping.iter().flat_map(|table| &table.methods);
     let wanted = basket.checkout.shipping_method.as_ref();

@@ -38,7 +38,11 @@ impl PriceRule {
 
     /// Returns whether it is for everybody who buys one unit.
     pub fn is_public(&self) -> bool {
-        self.min_quantity.unwrap_or(1) <= 1 && self.group.is_none() && self.areas.is_empty()
+        self.group.is_none() && self.is_for_any_order()
+    }
+
+    fn is_for_any_order(&self) -> bool {
+        self.min_quantity.unwrap_or(1) <= 1 && self.areas.is_empty()
     }
 }
 
@@ -47,6 +51,14 @@ pub fn public_price(record: &SkuRecord, currency: Currency, now: Timestamp) -> O
     let rules =
         record.details.price_rules.iter().filter(|rule| rule.is_public() && rule.is_current(currency, now));
     Some(rules.map(|rule| rule.price.amount).fold(record.price_in(currency)?.amount, i64::min))
+}
+
+/// Returns what one unit costs a group, wherever it goes.
+pub fn group_price(record: &SkuRecord, group: &Slug, currency: Currency, now: Timestamp) -> Option<i64> {
+    let rules = record.details.price_rules.iter().filter(|rule| {
+        rule.group.as_ref() == Some(group) && rule.is_for_any_order() && rule.is_current(currency, now)
+    });
+    Some(rules.map(|rule| rule.price.amount).fold(public_price(record, currency, now)?, i64::min))
 }
 
 /// Returns the rule with the lowest price for an item, if that is below the base price.

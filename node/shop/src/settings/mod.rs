@@ -1,5 +1,6 @@
 //! The settings that the shop's staff can change, in one record.
 
+mod hidden;
 mod setup_step;
 mod update_settings;
 mod weight_unit;
@@ -15,6 +16,7 @@ use crate::table;
 use crate::time::Timestamp;
 use crate::version::GUEST_HOLDS_SINCE;
 
+pub use hidden::Hidden;
 pub use setup_step::SetupStep;
 pub use update_settings::UpdateSettings;
 pub use weight_unit::WeightUnit;
@@ -85,6 +87,11 @@ pub struct Settings {
     pub weight_unit: Option<WeightUnit>,
     #[serde(with = "Since::<10>")]
     pub skipped_setup_steps: Vec<SetupStep>,
+    /// What guests, and customers outside `wholesale_groups`, cannot see. If it is anything, they cannot order.
+    #[serde(with = "Since::<10>")]
+    pub hidden_from_public: Hidden,
+    #[serde(with = "Since::<10>")]
+    pub wholesale_groups: Vec<Slug>,
 }
 
 storage::versioned!(Settings, 1);
@@ -108,6 +115,8 @@ impl Default for Settings {
             manual_payment_days: None,
             time_zone: None,
             search_synonyms: Vec::new(),
+            hidden_from_public: Hidden::Nothing,
+            wholesale_groups: Vec::new(),
             offline_methods: Vec::new(),
             guest_hold_percent: None,
             guest_hold_units: None,

@@ -218,6 +218,25 @@ pub struct MenuItem {
     pub links: Vec<Link>,
 }
 
+impl Menus {
+    /// Removes the links to products and collections.
+    #[must_use]
+    pub fn without_catalogue(mut self) -> Self {
+        for menu in [&mut self.main, &mut self.footer] {
+            menu.retain_mut(|item| {
+                item.links.retain(|link| !names_catalogue(&link.url));
+                !item.url.as_deref().map_or(item.links.is_empty(), names_catalogue)
+            });
+        }
+        self
+    }
+}
+
+/// Returns whether a URL names a product or a collection.
+pub fn names_catalogue(url: &str) -> bool {
+    url.contains("/products/") || url.contains("/collections/") && !url.ends_with("/collections/all")
+}
+
 pub fn storefront(read: &dyn ReadBytes) -> Result<Storefront, Fault> {
     Ok(read.get::<StorefrontTable>(&())?.unwrap_or_default())
 }

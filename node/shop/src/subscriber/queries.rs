@@ -12,6 +12,7 @@ use crate::catalog::Products;
 use crate::ids::{CustomerId, NoticeId, ProductId, SubscriberId, VariantId};
 use crate::inventory::queries::availability;
 use crate::pagination::Found;
+use crate::settings::Hidden;
 use crate::storefront::{Access, StorefrontSettings, storefront};
 use crate::user::{self, Customer, is_same_email};
 
@@ -58,6 +59,14 @@ pub(super) fn customers_of(read: &dyn ReadBytes, email: &str) -> Result<Vec<(Cus
         found.personal.as_ref().is_some_and(|own| is_same_email(&own.reveal().email, email))
     });
     Ok(all)
+}
+
+/// Returns what is hidden from the owner of an address.
+pub fn hidden_from(read: &dyn ReadBytes, email: &str) -> Result<Hidden, Fault> {
+    let settings = crate::settings::settings(read)?;
+    let accounts = customers_of(read, email)?.into_iter().filter_map(|(_, found)| found.personal);
+    let hidden = accounts.map(|account| settings.hidden_from(account.reveal().terms.group.as_ref()));
+    Ok(hidden.min().unwrap_or(settings.hidden_from_public))
 }
 
 /// Returns who is asked to confirm which consent, unless the link has expired.

@@ -27,6 +27,7 @@ mod findings;
 mod gift_cards;
 mod guard;
 mod guests;
+mod hidden;
 mod hosted;
 mod imports;
 mod indexes;
@@ -124,6 +125,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_sku_changes", sku_changes::play),
     ("from7_guard", guard::play),
     ("from7_guests", guests::play),
+    ("from7_hidden", hidden::play),
     ("from7_providers", providers::play),
     ("from7_meta", meta::play),
     ("from7_storefront", storefront::play),

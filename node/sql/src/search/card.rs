@@ -4,10 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use shop::catalog::{MAX_OPTIONS, Product, Variant};
+use shop::catalog::{MAX_OPTIONS, Product, Slug, Variant};
 use shop::ids::ProductId;
-use shop::pricing::public_price;
+use shop::pricing::{group_price, public_price};
 use shop::{Currency, Timestamp};
+use shopnode_api_types::catalog::SearchQuery;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::derived::sales_key;
@@ -21,8 +22,9 @@ pub(super) const VENDOR: u32 = 1;
 const FIELD: u32 = 1 << 31;
 /// A longer value is prose, by which nobody filters.
 const MAX_FIELD_CHARS: usize = 100;
-/// The currency, the time from which the price applies, the amount, and whether it is reduced.
-const PRICE_BYTES: usize = 3 + 8 + 8 + 1;
+/// A price has its currency, the time from which it applies, its amount, and a flag: 1 if it is reduced, or this value if the
+/// key of its group follows.
+const OF_GROUP: u8 = 2;
 
 /// A value of a facet, whatever its case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -137,11 +139,13 @@ pub(crate) fn encode(id: ProductId, product: &Product) -> Vec<u8> {
     card
 }
 
-/// Returns what a guest pays at any time, so that no row changes when a sale starts or ends.
+/// Returns what a guest and each group pay at any time, so that no row changes when a sale starts or ends.
 fn prices(id: ProductId, product: &Product, variant: &Variant) -> Vec<u8> {
     let record = product.sku_record(id, variant);
     let changes = variant.details.price_rules.iter().flat_map(|rule| [rule.from, rule.until]).flatten();
     let times: BTreeSet<_> = changes.chain([Timestamp::default()]).collect();
+    let groups: BTreeSet<_> =
+        variant.details.price_rules.iter().filter_map(|rule| rule.group.as_ref()).collect();
     let mut bytes = Vec::new();
     for base in &variant.prices {
         let currency = base.currency;
@@ -155,14 +159,34 @@ fn prices(id: ProductId, product: &Product, variant: &Variant) -> Vec<u8> {
             bytes.extend(amount.to_le_bytes());
             bytes.push(u8::from(amount < usual));
         }
+        for group in &groups {
+            let mut steps: Vec<_> = times
+                .iter()
+                .filter_map(|at| Some((at, group_price(&record, group, currency, *at)?)))
+                .collect();
+            steps.dedup_by_key(|(_, amount)| *amount);
+            for (from, amount) in steps {
+                bytes.extend(currency.as_str().bytes());
+                bytes.extend(from.millis().to_le_bytes());
+                bytes.extend(amount.to_le_bytes());
+                bytes.push(OF_GROUP);
+                bytes.extend(group_key(group));
+            }
+        }
     }
     bytes
+}
+
+fn group_key(group: &Slug) -> [u8; 8] {
+    xxh3_64(group.as_str().as_bytes()).to_le_bytes()
 }
 
 /// The card that was read last, with the prices of one currency at one time.
 #[derive(Default)]
 pub(super) struct Card {
     currency: [u8; 3],
+    group: Option<[u8; 8]>,
+    hides_prices: bool,
     now: Timestamp,
     pub id: [u8; 16],
     pub sales_key: i64,
@@ -179,7 +203,10 @@ pub(super) struct Card {
 pub(super) struct Offer {
     options: [u16; MAX_OPTIONS],
     option_count: u8,
+    /// What the caller sees.
     pub price: Option<i64>,
+    /// Decides the conditions of collections, which have the same products for everybody.
+    pub public_price: Option<i64>,
     pub is_on_sale: bool,
     pub is_in_stock: bool,
 }
@@ -194,6 +221,11 @@ impl Offer {
 impl Card {
     pub fn new(currency: Currency, now: Timestamp) -> Card {
         Card { currency: currency.as_str().as_bytes().try_into().unwrap_or_default(), now, ..Card::default() }
+    }
+
+    /// Returns a card with the prices that the query's caller sees.
+    pub fn for_caller(self, query: &SearchQuery) -> Card {
+        Card { group: query.group.as_ref().map(group_key), hides_prices: query.hides_prices, ..self }
     }
 
     pub fn is_in(&self, currency: Currency) -> bool {
@@ -239,15 +271,30 @@ impl Card {
                 *option = u16::from_le_bytes(take(&mut rest)?);
                 self.choices.get(usize::from(*option))?;
             }
-            let (mut price, mut is_on_sale) = (None, false);
-            for _ in 0..u32::from_le_bytes(take(&mut rest)?) as usize / PRICE_BYTES {
-                let (currency, from, amount) = (take::<3>(&mut rest)?, take(&mut rest)?, take(&mut rest)?);
-                let [is_reduced] = take(&mut rest)?;
-                if self.currency == currency && u64::from_le_bytes(from) <= self.now.millis() {
-                    (price, is_on_sale) = (Some(i64::from_le_bytes(amount)), is_reduced == 1);
+            let (mut own_price, mut public_price, mut is_on_sale) = (None, None, false);
+            let length = u32::from_le_bytes(take(&mut rest)?) as usize;
+            let mut prices = rest.split_off(..length)?;
+            while !prices.is_empty() {
+                let (currency, from, amount) =
+                    (take::<3>(&mut prices)?, take(&mut prices)?, take(&mut prices)?);
+                let ([kind], amount) = (take(&mut prices)?, Some(i64::from_le_bytes(amount)));
+                let applies = self.currency == currency && u64::from_le_bytes(from) <= self.now.millis();
+                if kind == OF_GROUP {
+                    let is_own = Some(take(&mut prices)?) == self.group;
+                    own_price = if applies && is_own { amount } else { own_price };
+                } else if applies {
+                    (public_price, is_on_sale) = (amount, kind == 1);
                 }
             }
-            self.offers.push(Offer { options, option_count, price, is_on_sale, is_in_stock: *flag == b'1' });
+            let price = own_price.or(public_price).filter(|_| !self.hides_prices);
+            self.offers.push(Offer {
+                options,
+                option_count,
+                price,
+                public_price,
+                is_on_sale,
+                is_in_stock: *flag == b'1',
+            });
         }
         rest.is_empty().then_some(())
     }

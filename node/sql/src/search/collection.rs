@@ -136,7 +136,7 @@ impl Test {
     fn passes(&self, card: &Card, others: &[Card], bytes: &[u8]) -> bool {
         let prices = |currency: Currency| {
             let card = others.iter().find(|other| other.is_in(currency)).unwrap_or(card);
-            card.offers.iter().filter_map(|offer| offer.price)
+            card.offers.iter().filter_map(|offer| offer.public_price)
         };
         match self {
             Test::Has(key) => card.keys(bytes).any(|own| own == *key),

@@ -50,7 +50,7 @@ pub struct Found {
     pub facets: Option<Facets>,
 }
 
-/// Searches the published products, with the prices that a guest pays at `now`. `collection` is the one that the query
+/// Searches the published products, with the prices that the caller sees at `now`. `collection` is the one that the query
 /// names, and `languages` are the tags of the storefront.
 ///
 /// # Errors
@@ -83,7 +83,7 @@ pub fn search(
 
     let (currency, limit) =
         (query.currency.unwrap_or(settings.currency), query.limit.unwrap_or_default().get());
-    let (mut card, mut sieve) = (Card::new(currency, now), Sieve::new(query));
+    let (mut card, mut sieve) = (Card::new(currency, now).for_caller(query), Sieve::new(query));
     let further = collection.iter().flat_map(|collection| &collection.currencies);
     let mut others: Vec<_> =
         further.filter(|other| **other != currency).map(|other| Card::new(*other, now)).collect();

@@ -19,6 +19,7 @@ mod fields;
 mod filtered;
 mod found;
 mod guarantee;
+mod hidden;
 mod kept_cart;
 mod languages;
 mod limits;

@@ -10,6 +10,7 @@ use shop::subscriber::{ReleaseStockNotices, ReportNotices, Unsubscribe, queries}
 use shopnode_integrations::email::Mail;
 use shopnode_workers::email::testing::notices;
 
+use super::hidden::{customer_in, hide};
 use super::{Browser, Shop, between, has};
 use crate::woocommerce::upload;
 
@@ -381,4 +382,18 @@ async fn privacy_requests_cover_people_with_and_without_an_account() {
     }
     shop.stock("Red-S", 1);
     assert_eq!(only(deliver(&shop, 0)).to, alike);
+}
+
+#[tokio::test]
+async fn only_members_get_emails_about_hidden_products() {
+    let shop = open().await;
+    customer_in(&shop, "trade").await;
+    for email in [ADA, "trade@example.com"] {
+        subscribe(&shop, email, "consent_with_reminder").await;
+        leave_checkout(&shop, email).await;
+        assert_eq!(post(&shop, "stock-notices", json!({"email": email, "sku": "Red-S"})).await.0, 204);
+    }
+    hide(&shop, "products").await;
+    shop.stock("Red-S", 5);
+    assert_eq!(Vec::from_iter(deliver(&shop, 5).into_iter().map(|mail| mail.to)), ["trade@example.com"; 2]);
 }

@@ -177,7 +177,7 @@ fn problems() -> BTreeMap<&'static str, Shared> {
         (
             "403",
             (
-                "The credentials lack the required scope",
+                "The credentials lack the required scope or customer group",
                 &[("WWW-Authenticate", "The challenge (RFC 6750)")][..],
             ),
         ),
@@ -235,7 +235,7 @@ fn complete(operation: &mut Operation, method: &str, policy: &Policy) {
     let changes = method != "GET" && !policy.changes_nothing;
     let is_webhook = policy.fields.contains(&Field::Signature);
     let mut statuses = vec!["400", "401", "405", "408", "413", "429", "431", "500", "503", "504"];
-    if !matches!(policy.access, Access::Open) {
+    if !matches!(policy.access, Access::Open) || policy.shows.is_some() {
         statuses.push("403");
     }
     if has_path || is_webhook {

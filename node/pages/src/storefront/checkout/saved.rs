@@ -2,10 +2,10 @@
 
 use shop::cart::CheckoutInput;
 use shop::order::Order;
-use shop::order::queries::list_of_owner;
-use shop::user::{Address, customer, normalize_email};
+use shop::user::{Address, normalize_email};
 use shopnode_app::browser_carts::BrowserCart;
 use shopnode_app::customer::load_customer;
+use shopnode_app::pricing::members;
 use shopnode_gateway::{Call, Problem};
 
 use super::fields::{BILLING, MAIN};
@@ -19,8 +19,6 @@ const OTHER_FIELDS: [&str; 8] =
 /// The most characters that are kept of a field, and of the note. The form accepts fewer.
 const MAX_CHARS: usize = 256;
 const MAX_NOTE_CHARS: usize = 2_000;
-/// How many of a customer's latest orders offer their address.
-const LATEST_ORDERS: usize = 5;
 
 /// Keeps the form's fields and the codes, as far as they are given. The checkout goes on if that fails.
 pub async fn keep(call: &Call, cart: &BrowserCart, form: Option<&Form>, codes: Option<Vec<String>>) {
@@ -103,18 +101,7 @@ fn with_address(form: Form, prefix: &str, address: Address) -> Form {
 /// Returns the addresses in a customer's account, and then those of their latest orders.
 pub async fn addresses(call: &Call) -> Result<Vec<Address>, Problem> {
     let Some(id) = call.principal.customer() else { return Ok(Vec::new()) };
-    let seen = call.app.read_local(move |view| {
-        let account = customer(view, id, None)?.and_then(|found| found.personal);
-        let mut all = account.map(|personal| personal.into_inner().addresses).unwrap_or_default();
-        for (_, order) in list_of_owner(view, None, Some(id), true, None, LATEST_ORDERS)?.items {
-            let personal = order.personal.map(shop::Private::into_inner);
-            let used = personal.and_then(|personal| personal.shipping_address.or(personal.billing_address));
-            let new = used.filter(|address| !address.line1.is_empty() && !all.contains(address));
-            all.extend(new);
-        }
-        Ok(all)
-    });
-    Ok(seen.await?.value)
+    Ok(call.app.read_local(move |view| Ok(members::addresses(view, id)?)).await?.value)
 }
 
 /// Fills in the address whose button was pressed.

@@ -11,6 +11,7 @@ use shopnode_theme::format::encoded;
 use super::Listing;
 use crate::storefront::fields;
 use crate::storefront::offer::Swatch;
+use crate::storefront::summary::is_tax_adjusted;
 use crate::storefront::visit::Visit;
 
 pub const PAGE_SIZE: u16 = 24;
@@ -46,9 +47,9 @@ impl Choices {
                     value = value.split_whitespace().take(MAX_QUERY_WORDS).collect::<Vec<_>>().join(" ");
                     is_first && path == "/search"
                 }
-                "sort" => is_first && SORTS.contains(&value.as_str()),
+                "sort" => is_first && sorts(visit).contains(&value.as_str()),
                 "in_stock" => is_first && value == "true",
-                "price_min" | "price_max" => is_first,
+                "price_min" | "price_max" => is_first && filters_prices(visit),
                 "tag" => true,
                 "field" => choices.pairs.len() < MAX_CHOICES && is_filter(visit, &value),
                 "category" | "vendor" | "option" => {
@@ -109,6 +110,15 @@ impl Choices {
     }
 }
 
+fn sorts(visit: &Visit) -> &'static [&'static str] {
+    if visit.hides_prices() { &SORTS[..2] } else { &SORTS }
+}
+
+/// The search knows no tax, so its amounts would differ from those that a net buyer sees.
+fn filters_prices(visit: &Visit) -> bool {
+    !visit.hides_prices() && !is_tax_adjusted(visit)
+}
+
 /// A link can outlive the filter that it names.
 fn is_filter(visit: &Visit, choice: &str) -> bool {
     let key = choice
@@ -137,7 +147,7 @@ pub struct Filters {
     /// The list without filters.
     reset: String,
     sort: String,
-    sorts: [&'static str; 4],
+    sorts: &'static [&'static str],
     groups: Vec<Group>,
     /// The lowest and the highest price. Empty if the products have no prices.
     prices: Vec<PriceField>,
@@ -244,8 +254,8 @@ impl Filters {
             action: visit.frame.link(&choices.path),
             reset: link(1, &|name, _| name == "q"),
             sort: choices.get("sort").unwrap_or_default().to_owned(),
-            sorts: SORTS,
-            prices: PRICES.into_iter().zip(limits).map(price).collect(),
+            sorts: sorts(visit),
+            prices: PRICES.into_iter().zip(limits).filter(|_| filters_prices(visit)).map(price).collect(),
             chips: choices.pairs.iter().filter_map(chip).collect(),
             pages: (1..=last).filter(|number| last > 1 && is_shown(*number)).filter_map(page_link).collect(),
             previous: page(current - 1),

@@ -11,6 +11,7 @@ use serde::Serialize;
 use shop::Code;
 use shop::catalog::{Slug, category};
 use shop::pagination::MAX_LIMIT;
+use shop::settings::Hidden;
 use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::{Facets, SearchQuery, html_text};
 use shopnode_app::catalog::search::find_products;
@@ -86,7 +87,9 @@ impl Listing {
         query: SearchQuery,
         shows: &mut Dependencies,
     ) -> Result<Listing, Problem> {
-        let query = SearchQuery { currency: Some(visit.frame.currency), ..query };
+        visit.frame.hidden.require(Hidden::Products)?;
+        let (group, hides_prices) = (visit.group().cloned(), visit.hides_prices());
+        let query = SearchQuery { currency: Some(visit.frame.currency), group, hides_prices, ..query };
         // No tag records the changes that a read model is catching up on.
         let lifetime = if call.app.read_model.is_ready() { ORDER_MILLIS } else { DEGRADED_MILLIS };
         let found = match find_products(call, query.clone()).await {

@@ -28,14 +28,14 @@ use crate::pricing::tax::transactions;
 use crate::pricing::{self, Area, Checkout, Occasion, Priced, PricedLine, Proof, Rules, Shopper};
 use crate::private::Private;
 use crate::rejection::{At, Halt, Rejection};
-use crate::settings::SettingsTable;
+use crate::settings::{Hidden, SettingsTable};
 use crate::tables::Present;
 use crate::{Detail, detail};
 
 /// Places an order: prices it, reserves its stock and its promotions, gives it a number, opens its payment,
 /// closes its cart. It does all of this or nothing.
 ///
-/// Rejected with the first of these that applies: `cart_changed`, an obstacle of its quote, `total_changed`,
+/// Rejected with the first of these that applies: `cart_changed`, `customer_group_required`, an obstacle of its quote, `total_changed`,
 /// `sku_not_sellable`, `out_of_stock`, `amount_not_chargeable`, `gift_card_not_usable`, `limit_reached`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlaceOrder {
@@ -96,6 +96,9 @@ impl Execute for PlaceOrder {
         let occasion = Occasion { now: ctx.now, active_version: ctx.active_version, actor: ctx.actor };
         let shopper = self.shopper(&*ctx.tx, occasion)?;
         let settings = ctx.settings.get::<SettingsTable>(&*ctx.tx)?;
+        if matches!(shopper.proof, Proof::Nobody | Proof::SignIn) {
+            settings.hidden_from(shopper.terms.group.as_ref()).require(Hidden::Prices)?;
+        }
         let offline_method = match &self.payment {
             Some(choice) if self.is_by_hand() => {
                 pay_later::check(ctx, &settings, &choice.method, "/payment")?

@@ -8,6 +8,7 @@ use shop::cart::{self, Recipients};
 use shop::catalog::{Product, Products, Skus, Variant};
 use shop::ids::{CartId, NoticeId};
 use shop::inventory::queries::availability;
+use shop::settings::Hidden;
 use shop::subscriber::{Content, EmailKey, Notice, Status, queries};
 use shopnode_auth::{LinkAction, SubscriptionLinks};
 use shopnode_integrations::email::templates::{Rendered, harmless, one_line};
@@ -66,6 +67,12 @@ pub fn draft(
         Content::Confirmation(consent) => {
             page.button = button(links.url(base, LinkAction::Confirm, &id));
             page.place = Some(Block { heading: say("consent"), lines: vec![one_line(&consent.wording)] });
+        }
+        Content::BackInStock { .. } if queries::hidden_from(view, email)? == Hidden::Products => {
+            return Ok(None);
+        }
+        Content::CheckoutReminder { .. } if queries::hidden_from(view, email)? != Hidden::Nothing => {
+            return Ok(None);
         }
         Content::BackInStock { product, variant } => {
             let Some(product) = view.get::<Products>(product)? else { return Ok(None) };

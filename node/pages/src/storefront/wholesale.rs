@@ -1,0 +1,111 @@
+//! The pages of a shop that hides its prices or its products, and the cart of a member who buys net.
+
+use axum::response::Response;
+use http::{StatusCode, Uri};
+use shop::Money;
+use shop::design::{Section, SettingValue};
+use shop::pricing::Goods;
+use shop::settings::Hidden;
+use shopnode_api_types::cart::CartView;
+use shopnode_gateway::Problem;
+use shopnode_theme::Theme;
+use shopnode_theme::format::Escaped;
+
+use super::content::ContentPage;
+use super::sections::body_only;
+use super::visit::{Visit, failed};
+
+const PROMPT: &str = "parts/members_only.html";
+
+/// Returns what a visitor must be allowed to see to open a path. A page that is not listed is for members only.
+pub fn needed(path: &str) -> Option<Hidden> {
+    match Vec::from_iter(path.split('/').skip(1))[..] {
+        ["orders", _, _, "reorder"] => Some(Hidden::Prices),
+        [
+            "" | "legal-guarantee" | "pages" | "policies" | "blogs" | "orders" | "withdrawal" | "discount",
+            ..,
+        ]
+        | ["localization" | "password" | "sitemap.xml" | "sitemap-pages.xml"]
+        | ["cart", "thank-you"]
+        | ["forms", "subscribe" | "contact"] => None,
+        ["products" | "collections" | "search" | "sitemap-products.xml", ..] | ["forms", "back-in-stock"] => {
+            Some(Hidden::Products)
+        }
+        _ => Some(Hidden::Prices),
+    }
+}
+
+/// Responds instead of a hidden page. It reads no product, so it is the same for one that does not exist.
+pub fn refusal(visit: &Visit, wanted: Option<&Uri>, is_signed_in: bool) -> Result<Response, Problem> {
+    let (title, mut head) = (visit.text("members", "title"), visit.head(wanted.map_or("/", |_| &visit.path)));
+    head.title = Some(title.clone());
+    let next = wanted.and_then(Uri::path_and_query).map_or(head.path.as_str(), |target| target.as_str());
+    let body = prompt(visit, next, is_signed_in)?;
+    let page = ContentPage { head, title, body, sections: body_only(visit)? };
+    visit.personal(StatusCode::FORBIDDEN, "pages/page.html", &page)
+}
+
+fn prompt(visit: &Visit, next: &str, is_signed_in: bool) -> Result<String, Problem> {
+    let page = serde_json::json!({"head": {"path": next}, "is_signed_in": is_signed_in});
+    Theme::built_in().render(PROMPT, &visit.frame, &page).map_err(|error| failed(&error))
+}
+
+/// Explains the missing prices on a page whose theme does not. Such a theme would blame the currency.
+pub fn complete(visit: &Visit, template: &str, text: &mut String) -> Result<(), Problem> {
+    let pages = ["pages/home.html", "pages/product.html", "pages/collection.html", "pages/search.html"];
+    if visit.frame.hidden == Hidden::Nothing
+        || !pages.contains(&template)
+        || text.contains("data-members-only")
+    {
+        return Ok(());
+    }
+    let [wrong, right] =
+        ["product", "members"].map(|name| Escaped(&visit.text(name, "no_price")).to_string());
+    if !wrong.is_empty() {
+        *text = text.replace(&wrong, &right);
+    }
+    let start = text.find("<main").or_else(|| text.find("<body"));
+    if let Some(at) = start.and_then(|start| Some(start + text[start..].find('>')? + 1)) {
+        let prompt = prompt(visit, &visit.frame.link(&visit.path), false)?;
+        text.insert_str(at, &format!("<div class=\"wide\">{prompt}</div>"));
+    }
+    Ok(())
+}
+
+/// Returns whether a section links to a product, and so is likely to name it.
+pub fn advertises(section: &Section) -> bool {
+    let mut values = section.blocks.iter().chain([&section.settings]).flat_map(|values| values.values());
+    values.any(|value| {
+        matches!(value, SettingValue::Link { url, .. } | SettingValue::Text(url) if url.contains("/products/"))
+    })
+}
+
+/// Takes the tax that the buyer does not owe out of each amount, instead of deducting it at the end. The total stays.
+pub async fn show_net(visit: &Visit, cart: &mut CartView) -> Result<(), Problem> {
+    let Some(member) = &visit.member else { return Ok(()) };
+    let Some(mut quote) = cart.quote.take_if(|quote| quote.tax.amount == 0 && quote.tax_in_prices.amount > 0)
+    else {
+        return Ok(());
+    };
+    let skus = Vec::from_iter(cart.items.iter().filter(|item| item.sellable).map(|item| item.sku.clone()));
+    let records = visit.app.read_lines(skus.len(), move |view| {
+        skus.into_iter()
+            .map(|sku| Ok((shop::catalog::sku(view, &sku)?, sku)))
+            .collect::<Result<Vec<_>, Problem>>()
+    });
+    let records = records.await?.value;
+    let (mut subtotal, mut goods) = (0, 0);
+    for (line, (record, sku)) in quote.pricing.lines.iter_mut().zip(&records) {
+        if let Some(record) = record {
+            let variant = Goods { sku, details: &record.details, is_gift_card: record.is_gift_card };
+            let net = |amount| member.taxed(variant, Money::new(amount, cart.currency)).price.amount;
+            (line.unit_price, line.subtotal) = (net(line.unit_price), line.total + net(line.discount));
+        }
+        subtotal += line.subtotal;
+        goods += line.total;
+    }
+    (quote.subtotal.amount, quote.discount.amount) = (subtotal, subtotal - goods);
+    (quote.shipping.amount, quote.tax_in_prices.amount) = (quote.total.amount - goods, 0);
+    cart.show(Some(quote));
+    Ok(())
+}
