@@ -6,6 +6,7 @@ use shop::guard::{GuardAction, GuardHeader, GuardRule};
 use shopnode_api_types::guard::{GuardInput, GuardTestQuery, GuardTestView, GuardView, WaitingRoomInput};
 use shopnode_operations::{self as op, Operation};
 
+use super::pricing::time;
 use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
@@ -30,6 +31,16 @@ pub enum Guard {
         /// Close the waiting room and admit everyone
         #[arg(long, conflicts_with = "per_minute")]
         all: bool,
+        /// Admit nobody before this time, e.g. 2027-03-05T10:00 in the shop's time zone. Visitors queue from 15 minutes
+        /// earlier. An empty value removes it
+        #[arg(long, value_name = "TIME", conflicts_with = "all")]
+        starts_at: Option<String>,
+        /// Whether visitors who arrive before the start are admitted in random order (default: unchanged)
+        #[arg(long, value_name = "BOOL")]
+        random_order: Option<bool>,
+        /// Whether a ticket is valid only for the first buyer who orders with it (default: unchanged)
+        #[arg(long, value_name = "BOOL")]
+        one_buyer_per_ticket: Option<bool>,
     },
     /// Show which rules match a request, without sending it
     Test {
@@ -109,9 +120,7 @@ impl Guard {
             Self::List => {
                 let answer = context.client.get(&op::GetGuardRules.at([]), &()).await?;
                 context.output.answer(&answer.body, |view: &GuardView| {
-                    let room =
-                        view.admitted_per_minute.map(|count| ("admitted a minute", Cell::number(count)));
-                    [list(view)].into_iter().chain(room.map(|room| Table::details([room]))).collect()
+                    [list(view)].into_iter().chain(waiting_room(context, view)).collect()
                 })
             }
             Self::Add(add) => {
@@ -137,11 +146,28 @@ impl Guard {
                 })
                 .await
             }
-            Self::Admit { per_minute, all: _ } => {
-                let body = Payload::json(&WaitingRoomInput { admitted_per_minute: per_minute })?;
+            Self::Admit { per_minute, all: _, starts_at, random_order, one_buyer_per_ticket } => {
+                // The response also names the time zone.
+                let before: GuardView =
+                    output::read(&context.client.get(&op::GetGuardRules.at([]), &()).await?.body)?;
+                let read =
+                    |text: String| time(context, "--starts-at", Some(text).filter(|text| !text.is_empty()));
+                let starts_at = starts_at.map(read).transpose()?;
+                let start = starts_at.unwrap_or(before.starts_at);
+                if per_minute.is_some() && random_order == Some(true) && start.is_none() {
+                    return Err(Failure::Usage("--random-order needs a start: add --starts-at".into()));
+                }
+                let from =
+                    start.map(|at| format!(" from {}", context.client.zone().show(at))).unwrap_or_default();
+                let body = Payload::json(&WaitingRoomInput {
+                    admitted_per_minute: per_minute,
+                    starts_at,
+                    one_buyer_per_ticket,
+                    random_order,
+                })?;
                 let answer = context.client.change(&op::PutWaitingRoom.at([]), body).await?;
                 let sentence = match per_minute {
-                    Some(count) => format!("the waiting room admits {count} visitors per minute"),
+                    Some(count) => format!("the waiting room admits {count} visitors per minute{from}"),
                     None => "the waiting room is closed: everyone is admitted".to_owned(),
                 };
                 context.ended(&answer, &sentence)
@@ -189,6 +215,17 @@ fn list(view: &GuardView) -> Table {
         ]);
     }
     table
+}
+
+fn waiting_room(context: &Context, view: &GuardView) -> Option<Table> {
+    let rows = [
+        Some(("admitted a minute", Cell::number(view.admitted_per_minute?))),
+        view.starts_at.map(|at| ("starts at", Cell::text(context.client.zone().show(at)))),
+        view.random_order.then(|| ("random order", Cell::text("yes"))),
+        view.random_order.then(|| ("tickets in the draw", Cell::number(view.entrants))),
+        view.one_buyer_per_ticket.then(|| ("one buyer per ticket", Cell::text("yes"))),
+    ];
+    Some(Table::details(rows.into_iter().flatten()))
 }
 
 fn tested(view: &GuardTestView) -> Table {

@@ -150,6 +150,9 @@ pub struct ItemView {
     /// The quantities that this buyer can choose for the item, given the other items. Omitted if no rule restricts them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quantities: Option<Quantities>,
+    /// The expected shipping date. Omitted unless the item is a pre-order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ships_from: Option<shop::calendar::Date>,
     /// Whether the item buys gift cards. Omitted if false.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub is_gift_card: bool,
@@ -189,6 +192,8 @@ pub enum ItemProblemCode {
     /// `out_of_stock`.
     FewerLeft,
     PriceChanged,
+    /// The product's `available_from` is still ahead. An order with it is rejected with `sku_not_sellable`.
+    NotReleased,
     /// The item is no longer for sale. An order with it is rejected with `sku_not_sellable`.
     NotSoldAnyMore,
     /// An order with the item is rejected with the same code, as for the next four.
@@ -301,9 +306,12 @@ impl ItemView {
         let unit_price =
             sku.and_then(|sku| public_price(sku, currency, now)).map(|price| Money::new(price, currency));
         let subtotal = unit_price.and_then(|price| totals::subtotal(price.amount, item.quantity));
-        let problems = problems(item, offer, unit_price, currency);
+        let problems = problems(item, offer, unit_price, currency, now);
         let is_barred = |problem: &ItemProblem| {
-            matches!(problem.code, ItemProblemCode::SoldOut | ItemProblemCode::NotSoldAnyMore)
+            matches!(
+                problem.code,
+                ItemProblemCode::SoldOut | ItemProblemCode::NotReleased | ItemProblemCode::NotSoldAnyMore
+            )
         };
         Self {
             id: item.id,
@@ -315,13 +323,22 @@ impl ItemView {
             subtotal: subtotal.map(|amount| Money::new(amount, currency)),
             problems,
             quantities: None,
+            ships_from: sku
+                .and_then(|sku| sku.terms.ships_from)
+                .filter(|_| Some(now) < offer.pre_order_until),
             is_gift_card: sku.is_some_and(|sku| sku.is_gift_card),
             recipient: offer.recipient.clone(),
         }
     }
 }
 
-fn problems(item: &Item, offer: &Offer, price: Option<Money>, currency: Currency) -> Vec<ItemProblem> {
+fn problems(
+    item: &Item,
+    offer: &Offer,
+    price: Option<Money>,
+    currency: Currency,
+    now: Timestamp,
+) -> Vec<ItemProblem> {
     let problem = |code, detail: String| ItemProblem {
         code,
         detail,
@@ -334,6 +351,10 @@ fn problems(item: &Item, offer: &Offer, price: Option<Money>, currency: Currency
         let detail = "This item is no longer for sale. Remove it from the cart.".to_owned();
         return vec![problem(ItemProblemCode::NotSoldAnyMore, detail)];
     };
+    if offer.sku.as_ref().is_some_and(|sku| !sku.is_on_sale(now)) {
+        let detail = "This item is not on sale yet. Remove it from the cart, or wait for its release.";
+        return vec![problem(ItemProblemCode::NotReleased, detail.to_owned())];
+    }
     let mut problems = Vec::new();
     let has_no_end = offer.sku.as_ref().is_some_and(|sku| sku.backorder == Backorder::Allow);
     if !availability.orderable {

@@ -134,6 +134,18 @@ pub struct GuardView {
     pub rules: Vec<GuardRuleView>,
     /// The number of visitors that the waiting room admits per minute, or null if the waiting room is off.
     pub admitted_per_minute: Option<u32>,
+    /// When the waiting room admits its first visitor. Omitted if it has no start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub starts_at: Option<Timestamp>,
+    /// Omitted if false.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub one_buyer_per_ticket: bool,
+    /// Omitted if false.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub random_order: bool,
+    /// The number of tickets in the draw. Omitted if 0.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub entrants: u32,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -144,7 +156,8 @@ pub struct GuardRuleView {
     pub refused_last_hour: u64,
 }
 
-/// The rate at which the waiting room admits visitors.
+/// The settings of the waiting room. All but `admitted_per_minute` keep their value if they are omitted, and require active
+/// version 10.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WaitingRoomInput {
@@ -152,6 +165,21 @@ pub struct WaitingRoomInput {
     /// buy.
     #[schema(minimum = 1, maximum = 1000000)]
     pub admitted_per_minute: Option<u32>,
+    /// When the first visitor is admitted. The waiting room takes effect 15 minutes earlier. A time in the past means now.
+    /// Null removes the start, as does turning the waiting room off.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Timestamp>)]
+    pub starts_at: Option<Option<Timestamp>>,
+    /// Whether a ticket is valid only for the first buyer who orders with it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub one_buyer_per_ticket: Option<bool>,
+    /// Whether visitors who arrive before `starts_at` are admitted in random order, ahead of all later ones.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub random_order: Option<bool>,
+}
+
+fn present<'de, D: serde::Deserializer<'de>>(source: D) -> Result<Option<Option<Timestamp>>, D::Error> {
+    Deserialize::deserialize(source).map(Some)
 }
 
 impl WaitingRoomInput {
@@ -159,15 +187,22 @@ impl WaitingRoomInput {
     pub fn command(self) -> Result<SetWaitingRoom, Rejection> {
         let mut checks = Checks::new();
         if self.admitted_per_minute.is_some_and(|count| !(1..=1_000_000).contains(&count)) {
-            checks.fail("/admitted_per_minute", "1 to 1000000 are allowed");
+            checks.fail("/admitted_per_minute", shop::detail!("enter 1 to 1,000,000 visitors per minute"));
+        }
+        if self.admitted_per_minute.is_none() && self.starts_at.flatten().is_some() {
+            checks.fail(
+                "/admitted_per_minute",
+                shop::detail!("a start needs the number of visitors per minute"),
+            );
         }
         checks.finish()?;
-        Ok(SetWaitingRoom { admitted_per_minute: self.admitted_per_minute })
+        let Self { admitted_per_minute, starts_at, one_buyer_per_ticket, random_order } = self;
+        Ok(SetWaitingRoom { admitted_per_minute, starts_at, one_buyer_per_ticket, random_order })
     }
 }
 
 /// A visitor's ticket for the waiting room. It is valid on every node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WaitingRoomView {
     /// Whether the waiting room is currently on. If it is off, no ticket is issued.
     pub is_open: bool,
@@ -176,6 +211,10 @@ pub struct WaitingRoomView {
     /// The time from which the ticket is valid.
     pub admitted_at: Option<Timestamp>,
     pub expires_at: Option<Timestamp>,
+    /// Whether the visitor's place is still to be drawn. If so, `admitted_at` is the start of the sale: ask again with the
+    /// ticket then. Omitted if false.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub awaits_draw: bool,
 }
 
 /// A sample request to test the rules against. The test does not affect counters.

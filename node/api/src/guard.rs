@@ -11,6 +11,7 @@ use shopnode_gateway::{Call, ClientAddress, Problem};
 use shopnode_operations as op;
 
 use crate::adapter::Api;
+use crate::pricing::zone::with_zone;
 
 pub fn routes(api: &mut Api) {
     api.add(op::GetGuardRules, |call, ()| get(call));
@@ -43,15 +44,21 @@ async fn get(call: Call) -> Result<Response, Problem> {
             GuardRuleView { rule, refused_last_hour }
         });
         let rules = rules.collect();
+        let start = guard.waiting_room.and_then(|room| room.start);
         Ok(GuardView {
             revision: guard.revision,
             updated_at: guard.updated_at,
             node: app.node,
             rules,
             admitted_per_minute: guard.waiting_room.map(|room| room.admitted_per_minute),
+            starts_at: start.map(|start| start.at),
+            one_buyer_per_ticket: guard.one_buyer_per_ticket,
+            random_order: guard.random_order,
+            entrants: start.map_or(0, |start| start.entrants),
         })
     });
-    seen.await?.answer()
+    let response = seen.await?.answer()?;
+    with_zone(&call, response).await
 }
 
 /// Loads the rules written at `index` on this node. If they are not readable yet, the node loads them within a second.

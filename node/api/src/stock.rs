@@ -70,28 +70,37 @@ async fn availability(call: Call, query: AvailabilityQuery) -> Result<Response, 
     if skus.as_ref().is_ok_and(|skus| skus.len() > MAX_SKUS) {
         return Err(invalid(format!("at most {MAX_SKUS} SKUs per request")));
     }
+    let now = call.app.clock.now();
     let seen = call.read(move |view| {
         let mut data = Vec::new();
         if let Some(whole) = whole
-            && let Some(found) = available(view, whole)?
+            && let Some(found) = available(view, whole, now)?
         {
             return Ok(Page { data: vec![found], next_cursor: None });
         }
         let skus = skus.map_err(|error: ParseSkuError| invalid(error.to_string()))?;
         for sku in skus {
-            data.extend(available(view, sku)?);
+            data.extend(available(view, sku, now)?);
         }
         Ok(Page { data, next_cursor: None })
     });
     seen.await?.answer()
 }
 
-fn available(view: &storage::View<'_>, typed: Sku) -> Result<Option<AvailabilityView>, storage::Fault> {
-    if let Some(found) = queries::availability(view, &typed)? {
-        return Ok(Some(AvailabilityView::of(typed, found)));
+fn available(
+    view: &storage::View<'_>,
+    typed: Sku,
+    now: shop::Timestamp,
+) -> Result<Option<AvailabilityView>, storage::Fault> {
+    let read = |sku: Sku| {
+        let Some(found) = queries::availability(view, &sku)? else { return Ok(None) };
+        let orderable = found.orderable && queries::is_orderable(view, &sku, now)?;
+        Ok::<_, storage::Fault>(Some(AvailabilityView { orderable, ..AvailabilityView::of(sku, found) }))
+    };
+    if let Some(found) = read(typed.clone())? {
+        return Ok(Some(found));
     }
-    let Some(meant) = input::sku(view, &typed)?.filter(|meant| *meant != typed) else { return Ok(None) };
-    Ok(queries::availability(view, &meant)?.map(|found| AvailabilityView::of(meant, found)))
+    input::sku(view, &typed)?.filter(|meant| *meant != typed).map_or(Ok(None), read)
 }
 
 async fn one_row(call: &Call, command: Command, fingerprint: [u8; 32]) -> Result<Response, Problem> {

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use http::StatusCode;
 use shopnode_api_types::guard::WaitingRoomView;
-use shopnode_gateway::{Call, ClientAddress, Problem, json, place_in_waiting_room};
+use shopnode_gateway::{Call, Problem, json, place_in_waiting_room};
 use shopnode_operations as op;
 
 use crate::adapter::Api;
@@ -13,15 +13,14 @@ pub fn routes(api: &mut Api) {
 }
 
 async fn get(call: Call) -> Result<Response, Problem> {
-    let address = ClientAddress(call.address);
-    let place = place_in_waiting_room(&call.app, &call.headers, address)?;
-    let view = match place {
-        None => WaitingRoomView { is_open: false, ticket: None, admitted_at: None, expires_at: None },
+    let view = match place_in_waiting_room(&call, None).await? {
+        None => WaitingRoomView::default(),
         Some(place) => WaitingRoomView {
             is_open: true,
             ticket: Some(place.ticket),
             admitted_at: Some(place.admitted_at),
             expires_at: Some(place.expires_at),
+            awaits_draw: place.awaits_draw,
         },
     };
     json(StatusCode::OK, &view, None)

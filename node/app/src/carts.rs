@@ -15,7 +15,9 @@ use shopnode_api_types::cart::{CartInput, CartPatch, CartView, ItemPatch, add_it
 use shopnode_api_types::order::{LineInput, PlaceCartInput, Placing};
 use shopnode_api_types::pricing::{CartQuery, QuoteView};
 use shopnode_auth::CART_TOKEN;
-use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, optional_revision, unexpected};
+use shopnode_gateway::{
+    Call, CommandResult, Problem, ReadResult, optional_revision, ticket_for_order, unexpected,
+};
 use storage::{ReadBytes, View};
 
 use super::orders::placing;
@@ -191,6 +193,7 @@ pub async fn place_cart(
     caller(call, id).await?;
     let expected = optional_revision(&call.headers)?;
     let mut command = input.command(id, None, placing(call))?;
+    command.checkout.ticket = ticket_for_order(call)?;
     apply_tax_services(call, &mut command).await?;
     let done = call.execute_if_match(expected, command, fingerprint, |command, expected| {
         if let Wanted::Cart { revision, .. } = &mut command.wanted {

@@ -40,4 +40,4 @@ pub use sign_in::{CODE_DIGITS, Device, SignInKeys, code_of};
 pub use signing::{NewSigningKey, SigningKeys, new_signing_key};
 pub use staff::{StaffDevice, StaffKeys};
 pub use subscription::{LinkAction, SubscriptionLinks};
-pub use ticket::{TICKET, Tickets};
+pub use ticket::{TICKET, Ticket, Tickets};

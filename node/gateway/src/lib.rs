@@ -50,6 +50,8 @@ pub use steps::observe::REQUEST_ID;
 pub use steps::rate_limit::exchange as exchange_limits;
 pub use steps::route::Routes;
 pub use steps::verify;
-pub use steps::waiting_room::{check as check_waiting_room, place as place_in_waiting_room};
+pub use steps::waiting_room::{
+    Place as WaitingPlace, orders_need_ticket, place as place_in_waiting_room, ticket_for_order,
+};
 pub use upstream::UpstreamProxy;
 pub use viewer::Viewer;

@@ -99,6 +99,14 @@ impl UtcOffsets {
         Ok(read.get::<UtcOffsetsTable>(&())?.unwrap_or_default())
     }
 
+    /// Returns the first moment of a day. Where the clocks skip midnight, that is the time of their change.
+    pub fn start_of(&self, date: Date) -> Timestamp {
+        let midnight = days_from_civil(date.year.into(), date.month.into(), date.day.into()) * DAY_MILLIS;
+        let at = |seconds: i32| Timestamp::from_millis((midnight - i64::from(seconds) * 1_000).max(0) as u64);
+        let candidates = self.0.iter().map(|(from, seconds)| at(*seconds).max(*from));
+        candidates.filter(|time| self.date(*time) >= date).min().unwrap_or(at(0))
+    }
+
     /// Returns the day of a time. The first offset also applies before its start.
     pub fn date(&self, at: Timestamp) -> Date {
         let current = self.0.iter().rfind(|(from, _)| *from <= at).or(self.0.first());

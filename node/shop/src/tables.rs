@@ -169,6 +169,8 @@ prefixes! {
     ACME_REQUEST = 0xb4;
     // broker, continued
     GUARD = 0x29;
+    // The tickets of the waiting room with which orders were placed.
+    USED_TICKETS = 0x2e;
     // notification, continued
     MAILED_FINDINGS = 0x7d;
     PAYMENT_REMINDERS = 0x7e;

@@ -162,6 +162,8 @@ pub const REPEATED_REFUNDS_SINCE: u32 = 10;
 pub const RECEIVABLES_SINCE: u32 = 10;
 /// A cart and an order can have 500 lines instead of 100.
 pub const MORE_LINES_SINCE: u32 = 10;
+/// Products have release times and pre-orders.
+pub const RELEASES_SINCE: u32 = 10;
 /// The settings have a country.
 pub const COUNTRY_SINCE: u32 = 10;
 /// A job can be a test restore.

@@ -27,6 +27,7 @@ mod cluster_passkeys;
 mod cluster_providers;
 mod cluster_reads;
 mod cluster_register;
+mod cluster_release;
 mod cluster_repair;
 mod cluster_restore;
 mod cluster_sessions;

@@ -10,9 +10,10 @@ use crate::table::{Cell, Table, format_time};
 /// Makes a table with one line for each order.
 pub fn list(orders: &[OrderView]) -> Table {
     let header = ["NUMBER", "ID", "STATUS", "PAYMENT", "FULFILMENT", "TOTAL", "LINES", "PLACED"];
-    let mut table = Table::new(&header);
+    let dates = orders.iter().any(|order| order.ships_from.is_some()).then_some("SHIPS FROM");
+    let mut table = Table::new(&[&header[..], dates.as_slice()].concat());
     for order in orders {
-        table.row(vec![
+        let mut row = vec![
             Cell::number(order.number),
             Cell::of(order.id),
             Cell::word(&order.status),
@@ -21,7 +22,9 @@ pub fn list(orders: &[OrderView]) -> Table {
             Cell::money(order.total),
             Cell::number(order.lines.len()),
             Cell::time(order.created_at),
-        ]);
+        ];
+        row.extend(dates.map(|_| Cell::maybe(order.ships_from)));
+        table.row(row);
     }
     table
 }
@@ -57,6 +60,7 @@ pub fn one(order: &OrderView) -> Vec<Table> {
     ]);
     let mut tables = vec![details, lines(&order.lines)];
     tables.extend(order.pricing.iter().map(|pricing| breakdown(pricing, order.currency)));
+    tables.push(pre_orders(&order.lines));
     tables.push(adjustments(order));
     tables.push(attempts(&order.payment_attempts));
     tables.push(refunds(&order.refunds));
@@ -113,6 +117,14 @@ fn lines(lines: &[LineView]) -> Table {
             Cell::money(line.unit_price),
             Cell::money(line.total),
         ]);
+    }
+    table
+}
+
+fn pre_orders(lines: &[LineView]) -> Table {
+    let mut table = Table::new(&["PRE-ORDER", "SHIPS FROM"]);
+    for line in lines.iter().filter(|line| line.ships_from.is_some()) {
+        table.row(vec![Cell::of(&line.sku), Cell::maybe(line.ships_from)]);
     }
     table
 }

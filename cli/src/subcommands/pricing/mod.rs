@@ -30,7 +30,11 @@ use crate::output;
 const MAX_PAGES: usize = 100_000;
 
 /// Reads the value of a flag in the shop's time zone, which is not known yet when the command line is parsed.
-fn time(context: &Context, flag: &str, text: Option<String>) -> Result<Option<Timestamp>, Failure> {
+pub(super) fn time(
+    context: &Context,
+    flag: &str,
+    text: Option<String>,
+) -> Result<Option<Timestamp>, Failure> {
     let read = text.map(|text| context.client.zone().read(&text)).transpose();
     read.map_err(|cause| Failure::Usage(format!("invalid value for {flag}: {cause}")))
 }

@@ -15,6 +15,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 use crate::subcommands::input::{Patch, pair};
+use crate::subcommands::pricing::time;
 use crate::subcommands::words::word;
 
 /// Change a product's custom fields, swatches, variant images, net content or safety data. An empty value removes an entry
@@ -43,6 +44,12 @@ pub struct Set {
     /// Warnings and safety information
     #[arg(long, value_name = "TEXT")]
     warnings: Option<String>,
+    /// Release time, before which nobody can order it, e.g. 2027-03-05T10:00 in the shop's time zone
+    #[arg(long, value_name = "TIME")]
+    available_from: Option<String>,
+    /// Expected shipping date, until which it is a pre-order, e.g. 2027-04-01
+    #[arg(long, value_name = "DATE")]
+    ships_from: Option<String>,
     /// Whether each unit issues a gift card that is worth its price
     #[arg(long, value_name = "BOOL")]
     gift_card: Option<bool>,
@@ -56,6 +63,11 @@ impl Set {
         let mut patch = Patch::of(self.file.as_deref())?;
         let answer = context.client.get(&op::GetProduct.at([&self.id]), &()).await?;
         let product: ProductView = output::read(&answer.body)?;
+        if let Some(text) = self.available_from {
+            let at = time(context, "--available-from", Some(text).filter(|text| !text.is_empty()))?;
+            patch.set(&["details", "available_from"], Some(json!(at)));
+        }
+        patch.set(&["details", "ships_from"], self.ships_from);
         patch.set(&["details", "safety", "manufacturer"], self.manufacturer);
         patch.set(&["details", "safety", "responsible_person"], self.responsible_person);
         patch.set(&["details", "safety", "warnings"], self.warnings);

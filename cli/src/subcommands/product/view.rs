@@ -24,19 +24,26 @@ pub fn list(products: &[ProductView]) -> Table {
 
 /// Makes the tables of one product and its variants.
 pub fn one(product: &ProductView) -> Vec<Table> {
-    let details = Table::details([
-        ("id", Cell::of(product.id)),
-        ("slug", Cell::of(&product.slug)),
-        ("title", Cell::text(&product.title)),
-        ("status", Cell::word(&product.status)),
-        ("category", Cell::maybe(product.category.as_ref())),
-        ("vendor", Cell::maybe(product.vendor.as_ref())),
-        ("tags", Cell::text(product.tags.join(", "))),
-        ("images", Cell::number(product.images.len())),
-        ("created", Cell::time(product.created_at)),
-        ("updated", Cell::time(product.updated_at)),
-        ("revision", Cell::number(product.revision)),
-    ]);
+    let release = product.details.available_from.map(|at| ("available from", Cell::time(at)));
+    let pre_order = product.details.ships_from.map(|date| ("ships from", Cell::of(date)));
+    let details = Table::details(
+        [
+            ("id", Cell::of(product.id)),
+            ("slug", Cell::of(&product.slug)),
+            ("title", Cell::text(&product.title)),
+            ("status", Cell::word(&product.status)),
+            ("category", Cell::maybe(product.category.as_ref())),
+            ("vendor", Cell::maybe(product.vendor.as_ref())),
+            ("tags", Cell::text(product.tags.join(", "))),
+            ("images", Cell::number(product.images.len())),
+            ("created", Cell::time(product.created_at)),
+            ("updated", Cell::time(product.updated_at)),
+            ("revision", Cell::number(product.revision)),
+        ]
+        .into_iter()
+        .chain(release)
+        .chain(pre_order),
+    );
     let mut variants = Table::new(&["SKU", "OPTIONS", "PRICES", "BACKORDER", "VARIANT"]);
     for variant in &product.variants {
         let options: Vec<String> =

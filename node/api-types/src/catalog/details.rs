@@ -36,6 +36,12 @@ pub fn read_product_details(mut details: ProductDetails, checks: &mut Checks) ->
         }
         description
     });
+    if details.is_gift_card && details.ships_from.is_some() {
+        checks.fail(
+            "/details/ships_from",
+            shop::detail!("a gift card is sent as soon as it is paid: remove the pre-order date"),
+        );
+    }
     details.image_variants.retain(|_, skus| !skus.is_empty());
     checks.length("/details/image_variants", details.image_variants.len(), 0..=MAX_IMAGES, "images");
     for (url, skus) in details.image_variants.iter().take(MAX_IMAGES) {

@@ -102,7 +102,8 @@ impl ProductView {
             view.image_sizes = sizes;
         }
         let rules = product.variants.iter().flat_map(|variant| &variant.details.price_rules);
-        Ok((view, rules.flat_map(|rule| [rule.from, rule.until]).flatten().filter(|at| now < *at).min()))
+        let times = rules.flat_map(|rule| [rule.from, rule.until]).chain([product.details.available_from]);
+        Ok((view, times.flatten().filter(|at| now < *at).min()))
     }
 
     /// Removes costs, customer group prices, and prices that do not currently apply.

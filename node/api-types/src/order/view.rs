@@ -77,6 +77,9 @@ pub struct OrderView {
     pub payment_attempts: Vec<AttemptView>,
     pub refunds: Vec<RefundView>,
     pub fulfilments: Vec<FulfilmentView>,
+    /// The latest `ships_from` of the lines that are still to be shipped. Omitted if none is a pre-order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ships_from: Option<shop::calendar::Date>,
     /// When the stock hold expires. Set only while the order is unpaid and no payment is in flight.
     pub held_until: Option<Timestamp>,
     /// When the order will be canceled if it is still unpaid. Set only for orders with the provider `manual`
@@ -177,6 +180,12 @@ impl OrderView {
             payment_attempts: attempts,
             refunds: RefundView::all(id, order),
             fulfilments: FulfilmentView::all(id, order),
+            ships_from: order
+                .lines
+                .iter()
+                .filter(|line| line.outstanding() > 0)
+                .filter_map(|line| line.ships_from)
+                .max(),
             held_until: match order.hold {
                 Hold::Active { expires_at } if !order.is_pinned() => Some(expires_at),
                 Hold::Active { .. } | Hold::Committed | Hold::Released | Hold::Expired => None,
@@ -219,6 +228,9 @@ pub struct LineView {
     #[serde(default)]
     #[schema(required = true)]
     pub canceled: u32,
+    /// For a pre-order, the shipping date that was expected when it was placed. Otherwise omitted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ships_from: Option<shop::calendar::Date>,
     pub unit_price: Money,
     pub subtotal: Money,
     pub discount: Money,
@@ -249,6 +261,7 @@ impl LineView {
             quantity: line.quantity,
             shipped: line.shipped(),
             canceled: order.canceled_units(line),
+            ships_from: line.ships_from,
             unit_price: money(line.unit_price),
             subtotal: money(line.subtotal),
             discount: money(line.discount),

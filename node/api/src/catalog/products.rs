@@ -11,6 +11,7 @@ use shopnode_gateway::{CommandResult, Problem, Tagged, expected_revision, unexpe
 use shopnode_operations as op;
 
 use crate::adapter::Api;
+use crate::pricing::zone::with_zone;
 
 pub fn routes(api: &mut Api) {
     api.add(op::ListProducts, async |call, query| list_products(&call, query).await?.answer());
@@ -26,7 +27,8 @@ pub fn routes(api: &mut Api) {
             Ok(show(id, &product))
         });
         let seen = seen.await?;
-        seen.answer_revision(seen.value.revision, &call)
+        let response = seen.answer_revision(seen.value.revision, &call)?;
+        with_zone(&call, response).await
     });
     api.add(op::PatchProduct, async |call, (id, body)| {
         let done = update_product(&call, id, body.value, body.fingerprint).await?;

@@ -7,7 +7,7 @@ mod promotions;
 mod quotes;
 mod simulations;
 mod tables;
-mod zone;
+pub(crate) mod zone;
 
 pub fn routes(api: &mut Api) {
     quotes::routes(api);

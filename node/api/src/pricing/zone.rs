@@ -10,7 +10,7 @@ use shopnode_api_types::pricing::{ShopZone, TIME_ZONE};
 use shopnode_gateway::{Call, Problem};
 
 /// Adds `Shopnode-Time-Zone` to the response to a read, if the shop has set a zone.
-pub(super) async fn with_zone(call: &Call, mut response: Response) -> Result<Response, Problem> {
+pub(crate) async fn with_zone(call: &Call, mut response: Response) -> Result<Response, Problem> {
     // The read has already waited until this node is fresh enough.
     let name = call.app.read_local(|view| Ok(settings(view)?.time_zone)).await?.value;
     if let Some(name) = name.and_then(|name| HeaderValue::from_str(&name).ok()) {

@@ -6,7 +6,7 @@ use shop::catalog::{
     product, product_id,
 };
 use shop::ids::ProductId;
-use shop::inventory::queries::availability;
+use shop::inventory::queries::is_orderable;
 use shop::user::Scope;
 use shop::{Code, Timestamp};
 use shopnode_api_types::catalog::{
@@ -130,6 +130,9 @@ async fn save(
         }
     }
     confirm_images(call, &content).await?;
+    if content.details.ships_from.is_some() {
+        Box::pin(crate::invoices::settings::follow_time_zone(call)).await?;
+    }
     // Without stock, the command is one that every active version has.
     if stock.is_empty() && renamed.is_empty() {
         return match replaces {
@@ -194,7 +197,7 @@ pub fn public_product(
     let (product, until) = ProductView::public(view, id, &stored, now)?;
     let mut product = product.for_viewer(&stored, prices);
     for variant in &mut product.variants {
-        variant.in_stock = Some(availability(view, &variant.sku)?.is_some_and(|stock| stock.orderable));
+        variant.in_stock = Some(is_orderable(view, &variant.sku, now)?);
     }
     product.in_stock = Some(product.variants.iter().any(|variant| variant.in_stock == Some(true)));
     let mut tags = vec![id.to_string()];

@@ -2,7 +2,7 @@
 
 use shop::Code;
 use shop::catalog::{Product, Status, fields, product};
-use shop::inventory::queries::availability;
+use shop::inventory::queries::is_orderable;
 use shop::settings::{Hidden, settings};
 use shop::storefront::storefront;
 use shopnode_api_types::catalog::{ProductView, SearchQuery, SearchResults};
@@ -65,7 +65,7 @@ pub async fn search_products(call: &Call, query: SearchQuery) -> Result<ReadResu
         for id in ids {
             if let Some(product) = product(view, id)?.filter(|product| product.status == Status::Published) {
                 let shown = ProductView::public(view, id, &product, now)?.0.for_viewer(&product, &prices);
-                data.push(ProductView { in_stock: Some(is_in_stock(view, &product)?), ..shown });
+                data.push(ProductView { in_stock: Some(is_in_stock(view, &product, now)?), ..shown });
             }
         }
         Ok(data)
@@ -80,9 +80,9 @@ pub async fn search_products(call: &Call, query: SearchQuery) -> Result<ReadResu
     Ok(ReadResult { value: results, index })
 }
 
-fn is_in_stock(view: &View<'_>, product: &Product) -> Result<bool, Fault> {
+fn is_in_stock(view: &View<'_>, product: &Product, now: shop::Timestamp) -> Result<bool, Fault> {
     for variant in &product.variants {
-        if availability(view, &variant.sku)?.is_some_and(|stock| stock.orderable) {
+        if is_orderable(view, &variant.sku, now)? {
             return Ok(true);
         }
     }

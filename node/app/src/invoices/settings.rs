@@ -48,7 +48,7 @@ pub async fn update_invoice_settings(
     Ok((done, seen.value))
 }
 
-/// Makes the dates of future invoices follow the shop's time zone. Call it after each change of the shop's settings.
+/// Makes the dates of future invoices and of pre-orders follow the shop's time zone. Call it after each change of the shop's settings.
 ///
 /// # Errors
 /// As [`Call::execute_further`].
@@ -56,12 +56,13 @@ pub async fn follow_time_zone(call: &Call) -> Result<(), Problem> {
     store_offsets(call, false).await
 }
 
-/// Stores the offsets if they have changed. A shop that has none gets them only with `even_the_first`.
+/// Stores the offsets if they have changed. A shop that has none gets them with `even_the_first`, or once it can have pre-orders.
 async fn store_offsets(call: &Call, even_the_first: bool) -> Result<(), Problem> {
     let found = call.read_records(|view| Ok((settings(view)?.time_zone, UtcOffsets::read(view)?)));
     let (zone, stored) = found.await?.value;
     let offsets = utc_offsets(&time_zone(zone.as_deref()), call.app.clock.now());
-    if offsets != stored && (even_the_first || !stored.0.is_empty()) {
+    let has_days = zone.is_some() && call.app.health.active_version() >= shop::version::RELEASES_SINCE;
+    if offsets != stored && (even_the_first || has_days || !stored.0.is_empty()) {
         call.execute_further(SetUtcOffsets { offsets }).await?;
     }
     Ok(())

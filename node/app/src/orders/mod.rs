@@ -22,7 +22,9 @@ use shopnode_api_types::Page;
 use shopnode_api_types::order::{LedgerEntryView, OrderPatch, OrderView, PlaceOrderInput, Placing};
 use shopnode_api_types::payment::PaymentInput;
 use shopnode_auth::ORDER_TOKEN;
-use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revision, unexpected};
+use shopnode_gateway::{
+    Call, CommandResult, Problem, ReadResult, expected_revision, ticket_for_order, unexpected,
+};
 
 use crate::invoices::retention::{Erased, invoices_kept_until};
 use crate::payments::execute_refund;
@@ -98,6 +100,7 @@ pub async fn place_order(
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
     let mut command = input.command(placing(call))?;
+    command.checkout.ticket = ticket_for_order(call)?;
     apply_tax_services(call, &mut command).await?;
     call.execute(command, fingerprint).await
 }

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use shop::catalog::Sku;
 use shop::event::Batch;
-use shop::{Command, Event, broker, catalog, inventory, pricing, storefront};
+use shop::{Command, Event, broker, catalog, inventory, invoice, pricing, storefront};
 
 /// The number of indexes: 512 KiB. Two tags may share one. That costs a cache miss, and never shows an old price.
 const SLOTS: usize = 1 << 16;
@@ -26,6 +26,8 @@ pub const STOREFRONT: &str = "storefront";
 pub const SETTINGS: &str = "settings";
 /// The tag of responses that change whenever any SKU sells out or is back in stock.
 pub const STOCK: &str = "stock";
+/// The tag of what shows a release or a pre-order, which depends on the waiting room and on when days begin.
+pub const RELEASES: &str = "releases";
 /// The tag of the stored connection to Stripe.
 pub const STRIPE: &str = "stripe";
 
@@ -100,7 +102,7 @@ impl Changes {
     /// Records a command that erases personal data, or changes cached responses without an event, before its changes
     /// are visible.
     pub fn record_command(&self, index: u64, command: &Command) {
-        if !matches!(command, Command::Cart(_)) {
+        if !matches!(command, Command::Cart(_) | Command::Broker(broker::Command::EnterDraw(_))) {
             self.work.store(index, Ordering::Release);
         }
         if command.properties().erases {
@@ -111,6 +113,11 @@ impl Changes {
         | Command::Broker(broker::Command::SetMailServer(_)) = command
         {
             self.changed(STOREFRONT, index);
+        }
+        if let Command::Broker(broker::Command::SetWaitingRoom(_))
+        | Command::Invoice(invoice::Command::SetUtcOffsets(_)) = command
+        {
+            self.changed(RELEASES, index);
         }
         if let Command::Broker(broker::Command::SetStripe(_)) = command {
             self.changed(STRIPE, index);

@@ -87,6 +87,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
                     "to": order.gift_card_address(position),
                     "cards": if sees_cards { gift_cards(view, line)? } else { Vec::new() },
                 })),
+                "expected_on": shop::catalog::release::expected_on(view, line, now)?,
                 "is_goods": deliveries.of_line(position) != Delivery::Nothing,
                 "image": if sees_images { image_of(view, line)? } else { None },
             }));

@@ -7,6 +7,7 @@ mod services;
 mod shipping;
 mod staff;
 mod tax;
+mod waiting_room;
 mod webhooks;
 mod wholesale;
 
@@ -41,6 +42,8 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/console/settings/staff", staff::change, op::InviteStaff)
         .get("/console/settings/staff/roles", staff::show_roles, op::ListRoles)
         .post("/console/settings/staff/roles", staff::change_role, op::PutRole)
+        .get(waiting_room::PATH, waiting_room::show, op::GetGuardRules)
+        .post(waiting_room::PATH, waiting_room::save, op::PutWaitingRoom)
         .get("/console/settings/clients", clients::show, op::ListClients)
         .post("/console/settings/clients", clients::change, op::CreateClient)
         .get(webhooks::LIST, webhooks::list, op::ListWebhooks)

@@ -73,6 +73,7 @@ columns! {
     "billing_country" [CustomersRead] => text(billing.map(|address| &address.country)),
     "note" [CustomersRead] => text(personal.and_then(|personal| personal.details.note.as_ref())),
     "purchase_order" [CustomersRead] => text(personal.and_then(|personal| personal.details.purchase_order.as_ref())),
+    "ships_from" => plain(order.lines.iter().filter_map(|line| line.ships_from).max()),
 }
 
 fn list(items: impl Iterator<Item = String>) -> Cell {
@@ -113,6 +114,7 @@ columns! {
     "total" => amount(line.total),
     "customer_id" => plain(order.customer),
     "email" [CustomersRead] => text(order.personal.as_ref().map(|personal| &personal.reveal().email)),
+    "ships_from" => plain(line.ships_from),
 }
 
 /// The query of `GET /admin/v1/exports/payments`.

@@ -2,7 +2,7 @@
 //!
 //! Apply writes the index of each change to [`Changes`](shopnode_cluster::replica::changes::Changes) before the change is visible.
 //! A hit compares these numbers with the index of its entry. So no response shows an older price than this node has
-//! applied, on no node, and nobody has to send word of a change. Only scheduled prices end by time. A node that is cut off
+//! applied, on no node, and nobody has to send word of a change. Only scheduled prices and releases end by time. A node that is cut off
 //! from the others answers what it knows, and says since when in `Shopnode-Lag` and `Age`.
 //!
 //! - `entry.rs` has one answer, ready to be sent, also compressed.

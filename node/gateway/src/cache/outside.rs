@@ -8,7 +8,7 @@ use shopnode_base::config;
 /// For content delivery networks alone (RFC 9213).
 pub(crate) const CDN_CACHE_CONTROL: HeaderName = HeaderName::from_static("cdn-cache-control");
 /// For how long such a network may show an old response while it fetches the new one, and while no node answers (RFC 5861).
-const STALE: &str = "stale-while-revalidate=60, stale-if-error=86400";
+const STALE_S: [u64; 2] = [60, 86_400];
 
 #[derive(Debug)]
 pub struct Outside {
@@ -29,14 +29,18 @@ impl Outside {
     /// Sets the fields of a response that is right for so long. No event tells a merchant to purge it when a sale ends.
     pub fn end_in(&self, millis: u64, headers: &mut HeaderMap) {
         let value = |text: String| HeaderValue::try_from(text).ok();
-        // `s-maxage` forbids old answers after that time (RFC 9111, section 5.2.2.10), so `STALE` would say nothing here.
+        // `s-maxage` forbids old answers after that time (RFC 9111, section 5.2.2.10), so `STALE_S` would say nothing here.
         let shared = match self.shared_s.min(millis / 1_000) {
             0 => None,
             seconds => value(format!("public, max-age=0, s-maxage={seconds}")),
         };
         headers.insert(CACHE_CONTROL, shared.unwrap_or(HeaderValue::from_static("no-cache")));
+        let fresh = self.cdn_s.min(millis / 1_000);
+        let [fetching, failing] = STALE_S.map(|seconds| seconds.min(millis / 1_000 - fresh));
         if self.cdn_s > 0
-            && let Some(cdn) = value(format!("public, max-age={}, {STALE}", self.cdn_s.min(millis / 1_000)))
+            && let Some(cdn) = value(format!(
+                "public, max-age={fresh}, stale-while-revalidate={fetching}, stale-if-error={failing}"
+            ))
         {
             headers.insert(CDN_CACHE_CONTROL, cdn);
         }

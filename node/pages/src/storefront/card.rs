@@ -13,6 +13,7 @@ use storage::{Fault, View};
 use super::fields::{ShownField, ShownFields};
 use super::matching::{Matching, selects_variants};
 use super::offer::{Offer, Offered, Swatch};
+use super::release::Release;
 use super::visit::{Dependencies, Visit};
 
 const MAX_SWATCHES: usize = 6;
@@ -41,6 +42,9 @@ struct Fields {
     is_from: bool,
     is_sold_out: bool,
     swatches: Vec<Swatch>,
+    /// Defined only before the release, and for a pre-order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    release: Option<Release>,
     tags: Vec<String>,
     fields: BTreeMap<Slug, ShownField>,
     /// Null if the shopper has something to choose: a variant, or the recipient of a gift card.
@@ -92,6 +96,7 @@ impl Card {
             offer,
             is_sold_out: in_stock.is_none(),
             swatches,
+            release: Release::read(offered, shows)?,
             tags: offered.product.tags.clone(),
             fields: ShownFields::of_card(offered)?,
             sku: variants

@@ -33,7 +33,7 @@ use super::visit::{Dependencies, Head, Visit, YEAR_S};
 use super::wholesale::show_net;
 use crate::form::{Form, parameter};
 use crate::response::{local_path, see_other};
-use crate::waiting_room::detour;
+use crate::waiting_room::{Admitted, admit};
 
 pub const DAY_S: u64 = 24 * 3_600;
 
@@ -238,6 +238,7 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
         let Some(product) = published(view, id)? else { return Ok(Err("unavailable")) };
         let offered = Offered::new(&visit, view, id, &product);
         Ok(match chosen_variant(&product, &form) {
+            _ if product.details.upcoming_release(visit.now).is_some() => Err("not_released"),
             Some(variant) if offered.offer(variant)?.is_none() => Err("no_price"),
             Some(variant)
                 if !offered.is_in_stock(variant)?
@@ -266,17 +267,17 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
         Err(problem) => return product::refused(&visit, &call, id, form, problem).await,
     }
     let is_adjusted = form.optional("quantity").is_some() && quantity != Some(item.quantity);
+    let admitted = if cart.is_none() { admit(&call, None, &url).await? } else { Ok(Admitted::default()) };
+    let admitted = match admitted {
+        Ok(admitted) => admitted,
+        Err(waiting_room) => return Ok(waiting_room),
+    };
     let added = match cart {
         Some(cart) if cart.view.currency == visit.frame.currency => {
             add_to_cart(&cart.call, cart.view.id, item, form.fingerprint()).await
         }
         Some(cart) => create(&call, visit.frame.currency, [lines(&cart.view), vec![item]].concat()).await,
-        None => {
-            if let Some(response) = detour(&call, &url)? {
-                return Ok(response);
-            }
-            create(&call, visit.frame.currency, vec![item]).await
-        }
+        None => create(&call, visit.frame.currency, vec![item]).await,
     };
     let next = if is_adjusted {
         ADJUSTED
@@ -285,10 +286,11 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
     } else {
         "/cart"
     };
-    match added {
+    let response = match added {
         Ok(added) => remember(&visit, added.id, &added.cart, see_other(&visit.frame.link(next))),
         Err(problem) => product::refused(&visit, &call, id, form, refusal(problem)?).await,
-    }
+    };
+    admitted.remember(&call, response?)
 }
 
 /// Sets the quantity of an item. A button's `step` or `set` takes precedence over the typed `quantity`.
@@ -370,7 +372,7 @@ pub async fn create(call: &Call, currency: Currency, items: Vec<LineInput>) -> R
     let mut kept = Vec::new();
     for item in items {
         let record = call.app.read_now(|view| Ok(shop::catalog::sku(view, &item.sku)?))?.value;
-        kept.extend(record.filter(|record| record.sellable).map(|_| item));
+        kept.extend(record.filter(|record| record.is_on_sale(call.app.clock.now())).map(|_| item));
     }
     Box::pin(put_cart(call, named(call), CartInput { currency, items: kept })).await
 }

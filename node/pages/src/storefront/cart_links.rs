@@ -31,7 +31,7 @@ use super::quantities::{ADJUSTED, fit_all};
 use super::visit::Visit;
 use crate::form::{Form, parameter};
 use crate::response::{local_path, see_other};
-use crate::waiting_room::detour;
+use crate::waiting_room::{Admitted, admit};
 
 const MAX_CODE_CHARS: usize = 64;
 
@@ -189,11 +189,11 @@ async fn fill(
     if wanted.iter().all(Option::is_none) {
         return Ok(to("/cart?missing=1"));
     }
-    let (own, mut items) = match OwnCart::open(call).await? {
-        Some(cart) => (Some(cart.view.id), lines(&cart.view)),
-        None => match detour(call, here)? {
-            Some(response) => return Ok(response),
-            None => (None, Vec::new()),
+    let (own, mut items, admitted) = match OwnCart::open(call).await? {
+        Some(cart) => (Some(cart.view.id), lines(&cart.view), Admitted::default()),
+        None => match admit(call, None, here).await? {
+            Err(waiting_room) => return Ok(waiting_room),
+            Ok(admitted) => (None, Vec::new(), admitted),
         },
     };
     let before = items.len();
@@ -205,7 +205,9 @@ async fn fill(
     }
     let is_adjusted = Box::pin(fit_all(call, own, &mut items)).await?;
     let ChangedCart { id, cart, .. } = match create(call, visit.frame.currency, items).await {
-        Err(problem) if problem.code() == Code::InvalidValue => return Ok(to("/cart?missing=1")),
+        Err(problem) if matches!(problem.code(), Code::InvalidValue | Code::SkuNotSellable) => {
+            return Ok(to("/cart?missing=1"));
+        }
         created => created?,
     };
     let is_missing = |item: &LineInput| cart.items.iter().all(|own| own.sku != item.sku);
@@ -221,5 +223,5 @@ async fn fill(
         Some((_, query)) => to(&format!("{ADJUSTED}&{query}")),
         None => to(ADJUSTED),
     };
-    remember(visit, id, &cart, response)
+    remember(visit, id, &cart, admitted.remember(call, response)?)
 }

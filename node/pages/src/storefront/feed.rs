@@ -17,9 +17,10 @@ use tokio::sync::Semaphore;
 
 use super::card::newest;
 use super::offer::{Offer, Offered};
+use super::release::{Availability, Release};
 use super::sitemap::{DECLARATION, XML, Xml};
 use super::structured::{gtin, property, variant_url};
-use super::visit::{Visit, with_media};
+use super::visit::{Dependencies, Visit, with_media};
 use crate::response::html;
 
 /// The products that are read at once. Commits wait meanwhile.
@@ -66,16 +67,21 @@ fn items(
     for (id, product) in &products {
         let offered = Offered::new(visit, view, *id, product);
         let description = html_text(&description_html(offered.description()));
+        let release = Release::read(&offered, &mut Dependencies::default())?;
         let mut verdicts = BTreeMap::new();
         for variant in &product.variants {
             let mut images = offered.image_of(variant).into_iter().chain(&product.images);
             let image = images.find(|url| *verdicts.entry(*url).or_insert_with(|| is_accepted(visit, url)));
             // Google rejects an item without an image.
             let Some((offer, image)) = offered.offer(variant)?.zip(image) else { continue };
-            let availability = if offered.is_in_stock(variant)? { "in_stock" } else { "out_of_stock" };
+            let availability = Availability::of(release.as_ref(), offered.is_in_stock(variant)?);
             let mut attributes = attributes(visit, &offered, variant, offer, &description);
+            attributes.extend([
+                ("image_link", visit.absolute(image)),
+                ("availability", availability.in_feed().to_owned()),
+            ]);
             attributes
-                .extend([("image_link", visit.absolute(image)), ("availability", availability.to_owned())]);
+                .extend(availability.date(visit, "%Y-%m-%dT%H:%M%z").map(|date| ("availability_date", date)));
             text += "<item>";
             attributes
                 .iter()

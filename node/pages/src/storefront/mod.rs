@@ -27,6 +27,7 @@ mod order;
 mod payment;
 mod product;
 mod quantities;
+mod release;
 mod returns;
 mod reuse;
 mod sections;

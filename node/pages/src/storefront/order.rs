@@ -405,7 +405,9 @@ impl Opened {
                 let recipient = (line.is_gift_card() && !shown.is_recipient_erased(position))
                     .then(|| shop::Private(shown.recipient(position).cloned().unwrap_or_default()));
                 let sku = line.current_sku(view)?;
-                Line { title, options, quantity, price, subtotal, recipient, ..Line::default() }
+                let ships_from = shop::catalog::release::expected_on(view, line, reader.now)?
+                    .filter(|_| line.outstanding() > 0);
+                Line { title, options, quantity, price, subtotal, ships_from, recipient, ..Line::default() }
                     .described(&reader, view, &sku)
             };
             Ok((

@@ -22,6 +22,7 @@ use super::fields::{ShownField, ShownFields};
 use super::list::ancestors;
 use super::offer::{Offer, Offered, Swatch};
 use super::quantities::{QuantityField, QuantityRules};
+use super::release::Release;
 use super::structured;
 use super::summary::{Shipping, tax_note};
 use super::tags::Report;
@@ -72,6 +73,9 @@ struct ProductPage {
     tax: Option<&'static str>,
     shipping: Option<Shipping>,
     safety: Safety,
+    /// Defined only before the release, and for a pre-order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    release: Option<Release>,
     related: Vec<Card>,
     /// Only for a gift card: what the shopper has entered.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -261,8 +265,9 @@ impl ProductPage {
         let stated = product.variants.iter().zip(&table.states);
         let stated = stated
             .filter_map(|(variant, state)| Some((variant, table.offers.get(state.offer?)?, state.in_stock)));
+        let release = Release::read(offered, &mut shows)?;
         let mut data = vec![structured::breadcrumbs(visit, &collections, offered.title())];
-        data.extend(structured::product(visit, offered, &text, stated.collect()));
+        data.extend(structured::product(visit, offered, release.as_ref(), &text, stated.collect()));
         let head = Head {
             title: Some(seo_title.map_or(offered.title(), String::as_str).to_owned()),
             description: seo_description.cloned().or_else(|| summary(&text)),
@@ -319,7 +324,10 @@ impl ProductPage {
             }),
             sold_out,
             tax: tax_note(visit, visit.frame.currency).filter(|_| !product.details.is_gift_card),
-            shipping: Shipping::standard(visit).filter(|_| needs_shipping && !visit.hides_prices()),
+            shipping: Shipping::standard(visit)
+                .filter(|_| needs_shipping && !visit.hides_prices())
+                .map(|shipping| if release.is_some() { shipping.without_days() } else { shipping }),
+            release,
             safety: Safety { warnings, ..product.details.safety.clone() },
             related: Card::row(visit, view, product.category.as_ref(), Some(offered.id), &mut shows)?,
             recipient: product.details.is_gift_card.then(Recipient::default),

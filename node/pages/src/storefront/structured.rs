@@ -11,6 +11,7 @@ use shopnode_theme::MenuLink;
 use shopnode_theme::format::{decimal, script_safe};
 
 use super::offer::{Offer, Offered};
+use super::release::{Availability, Release};
 use super::visit::Visit;
 
 const CONTEXT: &str = "https://schema.org";
@@ -91,6 +92,8 @@ struct ListedOffer {
     price: String,
     price_currency: Currency,
     availability: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    availability_starts: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -105,6 +108,7 @@ struct Document<'a> {
 pub fn product<'a>(
     visit: &Visit,
     offered: &Offered<'a>,
+    release: Option<&Release>,
     text: &str,
     variants: Vec<(&'a Variant, &Offer, bool)>,
 ) -> Option<String> {
@@ -115,6 +119,7 @@ pub fn product<'a>(
         let options = offered.options(variant);
         let values = properties.iter().zip(&variant.options);
         let values = values.filter_map(|(name, value)| Some(((*name)?, offered.translate(value))));
+        let availability = Availability::of(release, in_stock);
         Listing::Product {
             name: if options.is_empty() { title.to_owned() } else { [title, &options].join(" – ") },
             sku: &variant.sku,
@@ -123,11 +128,8 @@ pub fn product<'a>(
                 url: variant_url(visit, offered, variant),
                 price: decimal(offer.price),
                 price_currency: offer.price.currency,
-                availability: if in_stock {
-                    "https://schema.org/InStock"
-                } else {
-                    "https://schema.org/OutOfStock"
-                },
+                availability: availability.in_schema(),
+                availability_starts: availability.date(visit, "%Y-%m-%dT%H:%M:%S%:z"),
             },
             properties: values.chain(gtin(variant).map(|code| ("gtin", code.to_owned()))).collect(),
         }

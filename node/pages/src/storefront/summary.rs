@@ -41,6 +41,9 @@ pub struct Line {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_break: Option<QuantityPrice>,
     pub problems: Vec<ItemProblem>,
+    /// Only for a pre-order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ships_from: Option<shop::calendar::Date>,
     /// Only for a gift card. Its fields are null if the buyer gets it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipient: Option<Private<Recipient>>,
@@ -116,6 +119,7 @@ impl Line {
                 price: item.unit_price,
                 subtotal: item.subtotal.filter(|_| item.sellable),
                 problems: item.problems.clone(),
+                ships_from: item.ships_from,
                 recipient: item.is_gift_card.then(|| item.recipient.clone().unwrap_or_default()),
                 ..Line::default()
             };
@@ -278,6 +282,11 @@ pub struct Shipping {
 }
 
 impl Shipping {
+    /// Shoppers would count the days from today.
+    pub fn without_days(self) -> Shipping {
+        Shipping { min_days: None, max_days: None, ..self }
+    }
+
     pub fn standard(visit: &Visit) -> Option<Shipping> {
         let home = home_country(visit);
         let methods = visit.rules.shipping.iter().flat_map(|table| &table.methods);

@@ -269,6 +269,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::GIFT_CARDS_TO_ISSUE,
         tables::CART_CUSTOMERS,
         tables::CART_CHECKOUTS,
+        tables::USED_TICKETS,
         tables::CARTS_BY_EMAIL,
         tables::CUSTOMER_CARTS,
         tables::RULES_CHANGED,

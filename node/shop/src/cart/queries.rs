@@ -2,6 +2,7 @@
 
 use storage::{Fault, Read, ReadBytes, Span};
 
+use crate::calendar::UtcOffsets;
 use crate::cart::checkout::hash_of;
 use crate::cart::{
     Cart, CartCustomers, CartPrices, Carts, CartsByEmail, CustomerCarts, Item, Recipients, State,
@@ -11,6 +12,7 @@ use crate::ids::{CartId, CustomerId};
 use crate::inventory::queries::{Availability, availability};
 use crate::order::Recipient;
 use crate::private::Private;
+use crate::time::Timestamp;
 
 /// The most carts that one look-up finds under an email address.
 pub const MAX_OF_EMAIL: usize = 100;
@@ -64,6 +66,8 @@ pub struct Offer {
     pub sku: Option<SkuRecord>,
     /// What is available now; `None` if the SKU is not for sale.
     pub availability: Option<Availability>,
+    /// When the product stops being a pre-order.
+    pub pre_order_until: Option<Timestamp>,
     /// The unit price when the item was put into the cart, if it is known.
     pub price_then: Option<i64>,
     pub recipient: Option<Private<Recipient>>,
@@ -74,9 +78,15 @@ pub fn offers(read: &dyn ReadBytes, id: CartId, cart: &Cart) -> Result<Vec<Offer
     let then = read.get::<CartPrices>(&id)?.unwrap_or_default();
     let recipients = Recipients::of(read, id)?;
     let offer = |item: &Item| {
+        let sku = read.get::<Skus>(&item.sku)?;
+        let pre_order_until = match sku.as_ref().and_then(|sku| sku.terms.ships_from) {
+            Some(date) => Some(UtcOffsets::read(read)?.start_of(date)),
+            None => None,
+        };
         Ok(Offer {
             recipient: recipients.get(item.id).cloned(),
-            sku: read.get::<Skus>(&item.sku)?,
+            sku,
+            pre_order_until,
             availability: availability(read, &item.sku)?,
             price_then: then.prices.iter().find(|(known, _)| *known == item.id).map(|(_, price)| *price),
         })

@@ -6,7 +6,7 @@ use crate::actor::Caller;
 use crate::cart::{
     self, Cart, CartCustomers, CartPrices, Carts, CheckoutState, Item, ItemPrices, Recipients, State,
 };
-use crate::catalog::Skus;
+use crate::catalog::{Skus, release};
 use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::ids::CartId;
@@ -82,14 +82,21 @@ pub(super) fn remember_prices(ctx: &mut Ctx<'_, '_>, id: CartId, cart: &Cart) ->
     Ok(())
 }
 
-/// Rejects an item that can never be ordered. Whether it can be ordered now is checked when the order is
-/// placed.
+/// Rejects an item that is not on sale. Its stock is checked when the order is placed.
 pub(super) fn check_item(ctx: &Ctx<'_, '_>, line: &LineRequest, pointer: &str) -> Result<(), Halt> {
     check_quantity(line.quantity, pointer)?;
     let Some(record) = ctx.tx.get::<Skus>(&line.sku)?.filter(|record| record.sellable) else {
         let detail = format!("{} is not for sale", line.sku);
         return Err(Rejection::at(Code::SkuNotSellable, format!("{pointer}/sku"), detail).into());
     };
+    if !record.is_on_sale(ctx.now) {
+        return Err(Rejection::at(
+            Code::SkuNotSellable,
+            format!("{pointer}/sku"),
+            release::not_released(&line.sku),
+        )
+        .into());
+    }
     if line.recipient.is_some() && !record.is_gift_card {
         return Err(gift_cards::needless_recipient(pointer).into());
     }

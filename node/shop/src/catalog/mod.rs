@@ -15,6 +15,7 @@ mod outcome;
 mod product;
 mod quantity_rule;
 mod queries;
+pub mod release;
 mod rename;
 pub(crate) mod save;
 mod size;

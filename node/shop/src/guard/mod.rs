@@ -1,17 +1,25 @@
 //! The guard: which requests the nodes log, rate-limit or reject before any other processing, and the waiting
 //! room.
 
+mod enter_draw;
 mod set_guard_rules;
 mod set_waiting_room;
+mod used_tickets;
+mod waiting_room;
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, ReadBytes};
+use storage::since::is_omitted;
+use storage::{Fault, Read, ReadBytes, Since};
 
 use crate::table;
 use crate::time::Timestamp;
 
+pub use enter_draw::EnterDraw;
 pub use set_guard_rules::SetGuardRules;
 pub use set_waiting_room::SetWaitingRoom;
+pub(crate) use used_tickets::use_ticket;
+pub use used_tickets::{Buyer, TicketId, UsedTicket, UsedTickets, may_use_ticket};
+pub use waiting_room::{PRE_QUEUE_MILLIS, SaleStart, WaitingRoom};
 
 table!(
     /// The rules: one record.
@@ -41,17 +49,15 @@ pub struct Guard {
     pub updated_at: Timestamp,
     /// Counts the changes; 0: never set.
     pub revision: u64,
+    /// This setting of the waiting room and the next one are kept while it is closed.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub one_buyer_per_ticket: bool,
+    /// Whether those who come before the start are admitted in random order.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub random_order: bool,
 }
 
 storage::versioned!(Guard, 1);
-
-/// The waiting room of a sale.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct WaitingRoom {
-    /// How many visitors a minute may begin to buy, at all nodes together.
-    pub admitted_per_minute: u32,
-    pub opened_at: Timestamp,
-}
 
 /// What the node does with requests that match a rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]

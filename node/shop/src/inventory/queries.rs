@@ -8,6 +8,7 @@ use crate::event::Event;
 use crate::ids::LocationId;
 use crate::inventory::{self, Location, LocationBook, Locations, Movement, Stock, StockLevel};
 use crate::pagination::{Found, MAX_LIMIT};
+use crate::time::Timestamp;
 
 /// Returns all locations; the first is the default.
 pub fn locations(read: &dyn ReadBytes) -> Result<LocationBook, Fault> {
@@ -30,7 +31,7 @@ pub fn stock_of(read: &dyn ReadBytes, sku: &Sku) -> Result<Vec<StockLevel>, Faul
 pub struct Availability {
     /// The available units over all locations; negative with backorders.
     pub units: i64,
-    /// Whether a customer can order a unit now.
+    /// Whether a unit is in stock or can be backordered. See also [`is_orderable`].
     pub orderable: bool,
 }
 
@@ -43,6 +44,15 @@ pub fn availability(read: &dyn ReadBytes, sku: &Sku) -> Result<Option<Availabili
     let units = rows.iter().map(|level| level.row.available()).sum();
     let in_stock = rows.iter().any(|level| level.row.available() > 0);
     Ok(Some(Availability { units, orderable: in_stock || record.backorder == Backorder::Allow }))
+}
+
+/// Returns whether a customer can order a unit now: the SKU is released, and not sold out.
+pub fn is_orderable(read: &dyn ReadBytes, sku: &Sku, now: Timestamp) -> Result<bool, Fault> {
+    let Some(record) = read.get::<Skus>(sku)?.filter(|record| record.is_on_sale(now)) else {
+        return Ok(false);
+    };
+    Ok(record.backorder == Backorder::Allow
+        || stock_of(read, sku)?.iter().any(|level| level.row.available() > 0))
 }
 
 /// Returns all rows, by SKU and location.

@@ -261,6 +261,9 @@ pub struct Line {
     /// The cards that were issued so far, if the line buys gift cards.
     #[serde(with = "Since::<9>")]
     pub gift_cards: Option<Vec<GiftCardId>>,
+    /// For a pre-order, the date that the buyer was promised.
+    #[serde(with = "Since::<10>")]
+    pub ships_from: Option<crate::calendar::Date>,
 }
 
 impl Line {

@@ -23,6 +23,9 @@ pub struct Checkout {
     pub shipping_method: Option<Slug>,
     pub vat_check: Option<VatCheck>,
     pub outside_tax: Option<ExternalTax>,
+    /// The buyer's ticket, while the waiting room allows one buyer for each.
+    #[serde(default, with = "storage::Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub ticket: Option<crate::guard::TicketId>,
 }
 
 /// Everything about a cart and its buyer that the price depends on.

@@ -85,6 +85,7 @@ impl Exchange {
             }),
             checkout: Checkout {
                 codes: Vec::new(),
+                ticket: None,
                 shipping_method: method.map(|method| method.name.clone()),
                 vat_check: self.vat_check.clone(),
                 outside_tax: self.outside_tax.clone(),

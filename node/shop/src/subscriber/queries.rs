@@ -10,7 +10,7 @@ use super::{
 use crate::Timestamp;
 use crate::catalog::Products;
 use crate::ids::{CustomerId, NoticeId, ProductId, SubscriberId, VariantId};
-use crate::inventory::queries::availability;
+use crate::inventory::queries::is_orderable;
 use crate::pagination::Found;
 use crate::settings::Hidden;
 use crate::storefront::{Access, StorefrontSettings, storefront};
@@ -125,6 +125,7 @@ fn queued(read: &dyn ReadBytes, queue: u8, now: Timestamp, limit: usize) -> Resu
 pub fn restocked(
     read: &dyn ReadBytes,
     mut after: Option<VariantKey>,
+    now: Timestamp,
 ) -> Result<Found<VariantKey, VariantKey>, Fault> {
     let (mut items, settings) = (Vec::new(), storefront(read)?.settings);
     for _ in 0..VARIANTS_PER_STEP {
@@ -132,7 +133,7 @@ pub fn restocked(
         let next = read.scan::<StockWaitlist>(after.map_or_else(Span::all, behind)).next().transpose()?;
         let Some(((product, variant, _), _)) = next else { return Ok(Found { items, next: None }) };
         after = Some((product, variant));
-        if is_back(read, &settings, (product, variant))? {
+        if is_back(read, &settings, (product, variant), now)? {
             items.push((product, variant));
         }
     }
@@ -143,21 +144,22 @@ fn is_back(
     read: &dyn ReadBytes,
     settings: &StorefrontSettings,
     (product, variant): VariantKey,
+    now: Timestamp,
 ) -> Result<bool, Fault> {
     if !settings.forms.back_in_stock || settings.access == Access::Password {
         return Ok(false);
     }
     let mut variants = read.get::<Products>(&product)?.into_iter().flat_map(|product| product.variants);
     let Some(variant) = variants.find(|found| found.id == variant) else { return Ok(false) };
-    Ok(availability(read, &variant.sku)?.is_some_and(|stock| stock.orderable))
+    is_orderable(read, &variant.sku, now)
 }
 
 /// Returns whether what a notice says is still true.
-pub fn still_applies(read: &dyn ReadBytes, notice: &Notice) -> Result<bool, Fault> {
+pub fn still_applies(read: &dyn ReadBytes, notice: &Notice, now: Timestamp) -> Result<bool, Fault> {
     let settings = storefront(read)?.settings;
     match notice.content {
         Content::Confirmation(_) | Content::ContactMessage { .. } => Ok(true),
-        Content::BackInStock { product, variant } => is_back(read, &settings, (product, variant)),
+        Content::BackInStock { product, variant } => is_back(read, &settings, (product, variant), now),
         Content::CheckoutReminder { cart, left_at } => Ok(settings.forms.checkout_reminder
             && settings.access == Access::Open
             && reminder::is_abandoned(read, cart, notice.email.reveal(), left_at)?),

@@ -2,7 +2,10 @@ use shop::broker::{
     CommitOffsets, CreateTopic, Event, Group, JoinGroup, LeaveGroup, Offset, Outcome, Position, PublishEvent,
     ResetOffset, Topic, TrimEvents,
 };
-use shop::guard::{Guard, GuardAction, GuardHeader, GuardRule, SetGuardRules, SetWaitingRoom, WaitingRoom};
+use shop::guard::{
+    Buyer, EnterDraw, Guard, GuardAction, GuardHeader, GuardRule, SaleStart, SetGuardRules, SetWaitingRoom,
+    UsedTicket, WaitingRoom,
+};
 use shop::idempotency::{TrimReplies, TrimRepliesByEpoch};
 use shop::ids::JobId;
 use shop::job::{CreateJob, FinishJob, Job, JobError, JobKind, JobStatus, Progress, ReportJob};
@@ -137,16 +140,20 @@ fn broker() {
         command(SetGuardRules { if_revision: 300, rules: vec![guard_rule(GuardAction::Log)] }),
         part("guard action limit", &GuardAction::Limit),
         part("guard action block", &GuardAction::Block),
-        command(SetWaitingRoom { admitted_per_minute: Some(600) }),
+        command(SetWaitingRoom { admitted_per_minute: Some(600), ..Default::default() }),
         value(
             "Guard",
             &Guard {
                 rules: vec![guard_rule(GuardAction::Limit)],
-                waiting_room: Some(WaitingRoom { admitted_per_minute: 600, opened_at: AT }),
+                waiting_room: Some(WaitingRoom { admitted_per_minute: 600, opened_at: AT, start: None }),
                 updated_at: AT,
                 revision: 2,
+                ..Guard::default()
             },
         ),
+        command(EnterDraw {}),
+        part("sale start", &SaleStart { at: AT, entrants: 3, admitted_per_minute: 600 }),
+        value("UsedTicket", &UsedTicket { buyer: Buyer { customer: None, cart: None }, used_at: AT }),
     ];
     check("broker", golden);
 }

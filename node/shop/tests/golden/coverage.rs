@@ -209,6 +209,7 @@ fn every_table_s_value_has_golden_bytes() {
         order::drafts::PlacedDrafts,
         certificate::RequestedCertificate,
         shop::guard::GuardTable,
+        shop::guard::UsedTickets,
         shop::providers::StripeTable,
         shop::providers::health::StripeHealthTable,
         shop::providers::MailServerTable,

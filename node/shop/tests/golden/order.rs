@@ -96,6 +96,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
             total: 1999,
             allocations: vec![Allocation { location: LocationId(sixteen(7)), quantity: 2, shipped: 1 }],
             gift_cards: None,
+            ships_from: None,
         }],
         totals: Totals { subtotal: 1998, discount: 1, tax: 2, shipping: 3, total: 2002 },
         hold,

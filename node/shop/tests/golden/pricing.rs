@@ -87,6 +87,7 @@ fn pricing() {
     let with_fee = ExternalTax { shipping_excess: 5, ..outside.clone() };
     let checkout = Checkout {
         codes: vec!["A".into()],
+        ticket: None,
         shipping_method: example(name),
         vat_check: example("/breakdown/vat_check"),
         outside_tax: Some(outside),

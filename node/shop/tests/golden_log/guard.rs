@@ -36,7 +36,7 @@ pub fn play() -> Vec<Entry> {
     }
     player.ok(SetGuardRules { if_revision: 20, rules: Vec::new() });
     for admitted_per_minute in [Some(60), Some(600), None, Some(60)] {
-        player.ok(SetWaitingRoom { admitted_per_minute });
+        player.ok(SetWaitingRoom { admitted_per_minute, ..Default::default() });
     }
     player.into_entries()
 }

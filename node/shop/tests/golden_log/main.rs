@@ -51,6 +51,7 @@ mod pricing;
 mod providers;
 mod quantities;
 mod receivables;
+mod releases;
 mod restore;
 mod retry;
 mod returns;
@@ -124,6 +125,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_stock_forms", stock_forms::play),
     ("from7_sku_changes", sku_changes::play),
     ("from7_guard", guard::play),
+    ("from7_releases", releases::play),
     ("from7_guests", guests::play),
     ("from7_hidden", hidden::play),
     ("from7_providers", providers::play),

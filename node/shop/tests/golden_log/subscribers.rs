@@ -60,7 +60,9 @@ pub fn play() -> Vec<Entry> {
         player.ok(RequestStockNotice { email: email(name), language: language(), sku: stock(0).sku });
     }
     player.ok(stock(1));
-    let variant = queries::restocked(&player.view(), None).expect("a waiting list").items[0];
+    let variant = queries::restocked(&player.view(), None, shop::Timestamp::from_millis(player.now_ms))
+        .expect("a waiting list")
+        .items[0];
     player.ok(ReleaseStockNotices { fence: fence(), variant });
     let (name, message) = (Private("Ada".into()), Private("Hello".into()));
     player.ok(SendContactMessage { email: email("ada"), language: language(), name, message });

@@ -98,6 +98,10 @@ async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
         browser.post("/forms/contact", &[]).await,
         browser.post("/forms/back-in-stock", &[("product", product), ("variant", variant)]).await,
     ]);
+    super::releases::set_tea(shop, json!({"ships_from": "2098-07-04"})).await;
+    seen.extend([browser.get("/products/tea").await, browser.get("/cart").await]);
+    super::releases::set_tea(shop, json!({"available_from": "2098-06-01T10:00:00Z"})).await;
+    seen.extend([browser.get("/products/tea").await, browser.get("/collections/goods").await]);
     shop.admin("PATCH /admin/v1/storefront", json!({"access": "password"})).await;
     seen.push(browser.post("/password", &[("password", "wrong")]).await);
     seen

@@ -27,12 +27,14 @@ mod menu;
 mod meta;
 mod pickup_address;
 mod postal_codes;
+mod releases;
 mod reuse;
 mod rush;
 mod subscribers;
 mod tags;
 mod text_filters;
 mod traffic;
+mod waiting_room;
 mod withdrawal;
 
 use std::collections::BTreeMap;

@@ -40,7 +40,9 @@ fn fence() -> Fence {
 }
 
 fn release(shop: &Shop) {
-    for variant in shop.harness.app.read_now(|view| Ok(queries::restocked(view, None)?)).unwrap().value.items
+    let now = shop.harness.app.clock.now();
+    for variant in
+        shop.harness.app.read_now(|view| Ok(queries::restocked(view, None, now)?)).unwrap().value.items
     {
         shop.harness.run(ReleaseStockNotices { fence: fence(), variant });
     }
@@ -396,4 +398,19 @@ async fn only_members_get_emails_about_hidden_products() {
     hide(&shop, "products").await;
     shop.stock("Red-S", 5);
     assert_eq!(Vec::from_iter(deliver(&shop, 5).into_iter().map(|mail| mail.to)), ["trade@example.com"; 2]);
+}
+
+#[tokio::test]
+async fn a_stock_notice_waits_for_the_release_and_names_a_pre_order() {
+    let shop = open().await;
+    super::releases::set_tea(
+        &shop,
+        json!({"available_from": "2098-01-01T00:00:00Z", "ships_from": "2098-07-04"}),
+    )
+    .await;
+    let typed = [("product", shop.tea["id"].as_str().unwrap()), ("email", ADA)];
+    assert_eq!(shop.browser().post("/forms/back-in-stock", &typed).await.status, 200);
+    assert!(deliver(&shop, 0).is_empty());
+    super::releases::set_tea(&shop, json!({"available_from": null})).await;
+    has(&only(deliver(&shop, 0)).content.text, &["Tea is a pre-order", "4 July 2098"]);
 }

@@ -36,8 +36,8 @@ impl Waitlist {
         if self.last_step.is_some_and(|at| at.elapsed() < PAUSE) {
             return Ok(());
         }
-        let after = self.after;
-        let found = context.read(move |view| queries::restocked(view, after)).await?;
+        let (after, now) = (self.after, context.now());
+        let found = context.read(move |view| queries::restocked(view, after, now)).await?;
         // The next step returns to these variants, because one command may not reach everybody.
         if found.items.is_empty() {
             self.after = found.next;
@@ -60,7 +60,7 @@ pub async fn send(
     let found = context.read(move |view| {
         let Some(notice) = view.get::<Notices>(&id)? else { return Ok(None) };
         let State::Pending { next_at, tries } = notice.state else { return Ok(None) };
-        let draft = draft(view, id, &notice, &mail.themes, &mail.public_base, &keys.subscriptions)?;
+        let draft = draft(view, id, &notice, &mail.themes, &mail.public_base, &keys.subscriptions, now)?;
         Ok(Some((notice, next_at, tries, draft)))
     });
     let Some((notice, due_at, tries, draft)) = found.await? else { return Ok(Called::not(None)) };

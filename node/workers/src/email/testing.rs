@@ -31,7 +31,7 @@ pub fn notices(
     let compose = |id| {
         let notice = storage::Read::get::<shop::subscriber::Notices>(view, &id).unwrap().unwrap();
         let draft =
-            compose::notice::draft(view, id, &notice, &Themes::default(), "https://shop.example", links);
+            compose::notice::draft(view, id, &notice, &Themes::default(), "https://shop.example", links, now);
         (id, draft.unwrap().map(|draft| draft.render(id, "shop.example", 0).unwrap()))
     };
     shop::subscriber::queries::due(view, now, 100).unwrap().into_iter().map(compose).collect()

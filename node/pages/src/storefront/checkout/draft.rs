@@ -106,12 +106,14 @@ impl Draft {
             bill.plan_gift_card(visit, code.label.clone(), balance);
         }
         let chosen = quote.pricing.shipping.as_ref().map(|charge| &charge.method);
+        // Shoppers would count the days from today.
+        let ships_now = cart.view.items.iter().all(|item| item.ships_from.is_none());
         let shipping_methods = quote.shipping_options.iter().map(|option| ShippingChoice {
             value: option.method.clone(),
             title: method_title(visit, option.title.as_deref(), option.is_pickup),
             price: option.price,
-            min_days: option.min_days,
-            max_days: option.max_days,
+            min_days: option.min_days.filter(|_| ships_now),
+            max_days: option.max_days.filter(|_| ships_now),
             is_chosen: Some(&option.method) == chosen,
             is_pickup: option.is_pickup,
             pickup_address: option.pickup_address.clone().or_else(|| pickup_area(visit, &option.method)),

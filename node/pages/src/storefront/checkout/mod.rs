@@ -21,7 +21,7 @@ use shopnode_app::browser_carts::BrowserCart;
 use shopnode_app::carts::place_cart;
 use shopnode_app::orders::{order_of, pay_order};
 use shopnode_app::providers::meta::track_purchase;
-use shopnode_gateway::{Call, Problem};
+use shopnode_gateway::{Call, Problem, orders_need_ticket};
 use shopnode_theme::Prepared;
 
 use self::delivery::Delivery;
@@ -35,6 +35,7 @@ use super::summary::{Bill, Line};
 use super::visit::{Head, Visit};
 use crate::form::Form;
 use crate::response::{see_other, with_cookie};
+use crate::waiting_room::{self, Admitted};
 
 /// How long the checkout leads to the order that the browser has placed. Others may use the browser later.
 const PLACED_MILLIS: u64 = 2 * 60 * 60 * 1_000;
@@ -81,10 +82,14 @@ pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
         Ok(cart) => cart,
         Err(elsewhere) => return Ok(elsewhere),
     };
+    let admitted = match admit(&visit, &cart).await? {
+        Ok(admitted) => admitted,
+        Err(waiting_room) => return Ok(waiting_room),
+    };
     shopnode_gateway::traffic::record_checkout(&call, cart.stored.id);
     let form = saved::form(&cart).await?;
     let Some(draft) = Draft::read(&visit, &cart, form).await? else { return Ok(to_cart(&visit)) };
-    page(&visit, &cart, draft, StatusCode::OK).await
+    admitted.remember(&call, page(&visit, &cart, draft, StatusCode::OK).await?)
 }
 
 /// Shows the page again after a change of the country, the shipping method or the codes.
@@ -128,6 +133,13 @@ pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Pro
     let placing = cart
         .call
         .with_header(IF_MATCH, revision.map_err(|_| Problem::new(Code::Internal, "invalid revision"))?);
+    let placing = match admit(&visit, &cart).await? {
+        Ok(admitted) => admitted.with_ticket(placing),
+        Err(waiting_room) => {
+            saved::keep(&call, &cart.stored, Some(&draft.form), Some(draft.code_values())).await;
+            return Ok(waiting_room);
+        }
+    };
     // The order has the fields, and the codes have rarely changed. So most orders need no further command.
     saved::keep(&call, &cart.stored, None, Some(draft.code_values())).await;
     let placed = match cart.stored.end_earlier_payment(&call).await {
@@ -164,6 +176,10 @@ pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Pro
         Ok(Ok(current)) => current,
         Err(_) => cart,
     };
+    if problem.code() == Code::InWaitingRoom {
+        saved::keep(&call, &cart.stored, Some(&draft.form), None).await;
+        return Ok(see_other(&visit.frame.link("/checkout")));
+    }
     let draft = match problem.status().is_client_error() {
         true => Draft::read(&visit, &cart, draft.form).await?,
         false => Some(draft),
@@ -197,6 +213,13 @@ async fn orderable(visit: &Visit, call: &Call) -> Result<Result<OwnCart, Respons
         }
         _ => Ok(Ok(cart)),
     }
+}
+
+async fn admit(visit: &Visit, cart: &OwnCart) -> Result<Result<Admitted, Response>, Problem> {
+    if !orders_need_ticket(&visit.app)? {
+        return Ok(Ok(Admitted::default()));
+    }
+    waiting_room::admit(&cart.call, Some(cart.view.id), &visit.frame.link("/checkout")).await
 }
 
 fn to_cart(visit: &Visit) -> Response {

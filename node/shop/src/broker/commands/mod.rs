@@ -35,4 +35,5 @@ crate::commands! {
     "set_mail_server" => providers::SetMailServer { adds_data: false, audited: true, restore: Repeat, since: 9 },
     "commit_kafka_offsets" => commit_kafka_offsets::CommitKafkaOffsets { adds_data: false, audited: false, restore: Discard, since: 9 },
     "report_stripe" => providers::ReportStripe { adds_data: false, audited: false, restore: Discard, since: 10 },
+    "enter_draw" => guard::EnterDraw { adds_data: false, audited: false, restore: Discard, since: 10 },
 }

@@ -3,7 +3,7 @@ use storage::{Read, ReadBytes};
 
 use super::cancel_units::take_out;
 use super::place::{LineRequest, line};
-use crate::catalog::{Backorder, SkuRecord, Skus};
+use crate::catalog::{Backorder, SkuRecord, Skus, release};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -153,7 +153,7 @@ impl EditOrder {
             let detail = detail!("no item would be left: cancel the order instead");
             return Err(Rejection::at(Code::InvalidValue, "/remove", detail).into());
         }
-        let records = Self::records(&added, read, &order, &released)?;
+        let records = Self::records(&added, read, &order, &released, occasion.now)?;
         if !self.add.is_empty() {
             let wanted = Vec::from_iter(added.iter().zip(&records));
             self.check_limits(read, before, &wanted)?;
@@ -161,6 +161,7 @@ impl EditOrder {
             let rules = Rules { kept, ..rules.clone() };
             let priced = pricing::add_lines(read, &rules, occasion, &mut order, &wanted)?;
             order.lines.extend(wanted.into_iter().zip(&priced).map(line));
+            release::drop_past_dates(read, &mut order.lines[before.lines.len()..], occasion.now)?;
         }
         let mut edit =
             Edit { written_off: (-before.due()).max(0), ..Edit::of(before, occasion.now, &removed) };
@@ -214,6 +215,7 @@ impl EditOrder {
         read: &dyn ReadBytes,
         order: &Order,
         released: &Outstanding,
+        now: crate::Timestamp,
     ) -> Result<Vec<SkuRecord>, Halt> {
         let released = inventory::current_rows(read, released)?;
         let mut records = Vec::with_capacity(added.len());
@@ -229,6 +231,9 @@ impl EditOrder {
             let Some(record) = read.get::<Skus>(sku)?.filter(|record| record.sellable) else {
                 return refuse(Code::SkuNotSellable, detail!("\"{sku}\" is not for sale", sku));
             };
+            if !record.is_on_sale(now) {
+                return refuse(Code::SkuNotSellable, release::not_released(sku));
+            }
             // An order that was paid with a gift card could otherwise buy one.
             if record.is_gift_card || recipient.is_some() {
                 return refuse(

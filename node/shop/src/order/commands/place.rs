@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use storage::{Read, ReadBytes, Since};
 
 use crate::cart::{self, Carts};
-use crate::catalog::{Backorder, Sku, SkuRecord, Skus};
+use crate::catalog::{Backorder, Sku, SkuRecord, Skus, release};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -30,13 +30,14 @@ use crate::private::Private;
 use crate::rejection::{At, Halt, Rejection};
 use crate::settings::{Hidden, SettingsTable};
 use crate::tables::Present;
-use crate::{Detail, detail};
+use crate::time::Timestamp;
+use crate::{Detail, detail, guard};
 
 /// Places an order: prices it, reserves its stock and its promotions, gives it a number, opens its payment,
 /// closes its cart. It does all of this or nothing.
 ///
 /// Rejected with the first of these that applies: `cart_changed`, `customer_group_required`, an obstacle of its quote, `total_changed`,
-/// `sku_not_sellable`, `out_of_stock`, `amount_not_chargeable`, `gift_card_not_usable`, `limit_reached`.
+/// `sku_not_sellable`, `in_waiting_room`, `out_of_stock`, `amount_not_chargeable`, `gift_card_not_usable`, `limit_reached`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlaceOrder {
     pub wanted: Wanted,
@@ -117,7 +118,7 @@ impl Execute for PlaceOrder {
             obstacles.into_iter().chain(broken).next().map_or(Ok(()), Err)?;
             self.check_total(Money::new(totals.total, ordered.currency))?;
         }
-        check_sellable(&ordered, &records)?;
+        check_sellable(&ordered, &records, ctx.now)?;
         check_gift_cards(&ordered, &records)?;
 
         let id = OrderId::fresh(&mut ctx.ids);
@@ -161,6 +162,10 @@ impl Execute for PlaceOrder {
             })),
         };
         customer_units::mark(&mut order, records.iter().flatten());
+        release::drop_past_dates(&*ctx.tx, &mut order.lines, ctx.now)?;
+        if let Some(ticket) = &self.checkout.ticket {
+            guard::use_ticket(ctx, ticket, guard::Buyer { customer: order.customer, cart: order.cart })?;
+        }
         // The first order of an exchange has counted these uses.
         order.promotion_uses.retain(|(name, _)| !applied.kept.values().any(|kept| kept.has(name)));
         claim_stock(ctx, id, &mut order, &records, if certain { Claim::Commit } else { Claim::Hold })?;
@@ -198,7 +203,7 @@ impl PlaceOrder {
     pub fn quote(&self, read: &dyn ReadBytes, rules: &Rules, occasion: Occasion) -> Result<Priced, Halt> {
         let ordered = self.ordered(read, occasion.active_version)?;
         let records = self.records(read, &ordered)?;
-        check_sellable(&ordered, &records)?;
+        check_sellable(&ordered, &records, occasion.now)?;
         check_gift_cards(&ordered, &records)?;
         let (known, shopper) = (ordered.known(&records), self.shopper(read, occasion)?);
         let mut priced = pricing::quote(
@@ -359,10 +364,11 @@ pub(super) fn line(((wanted, record), priced): ((&LineRequest, &SkuRecord), &Pri
         total: priced.total,
         allocations: Vec::new(),
         gift_cards: record.is_gift_card.then(Vec::new),
+        ships_from: record.terms.ships_from,
     }
 }
 
-fn check_sellable(ordered: &Ordered, records: &[Option<SkuRecord>]) -> Result<(), Rejection> {
+fn check_sellable(ordered: &Ordered, records: &[Option<SkuRecord>], now: Timestamp) -> Result<(), Rejection> {
     let refuse = |(position, detail): (usize, Detail)| At {
         pointer: format!("/lines/{position}"),
         code: Code::SkuNotSellable,
@@ -374,6 +380,7 @@ fn check_sellable(ordered: &Ordered, records: &[Option<SkuRecord>]) -> Result<()
         Some(record) if !record.sellable => {
             Some((position, detail!("{sku} is not for sale", sku = wanted.sku)))
         }
+        Some(record) if !record.is_on_sale(now) => Some((position, release::not_released(&wanted.sku))),
         Some(record) if record.price_in(ordered.currency).is_none() => {
             Some((position, detail!("{sku} has no price in this currency", sku = wanted.sku)))
         }

@@ -26,7 +26,7 @@ impl Execute for RequestStockNotice {
                 Rejection::at(Code::SkuNotSellable, "/sku", format!("{} is not for sale", self.sku)).into()
             );
         };
-        if stock.orderable {
+        if stock.orderable && sku.is_on_sale(ctx.now) {
             return Err(
                 Rejection::at(Code::Conflict, "/sku", format!("{} can be ordered now", self.sku)).into()
             );

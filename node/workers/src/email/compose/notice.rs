@@ -7,7 +7,7 @@ use serde::Serialize;
 use shop::cart::{self, Recipients};
 use shop::catalog::{Product, Products, Skus, Variant};
 use shop::ids::{CartId, NoticeId};
-use shop::inventory::queries::availability;
+use shop::inventory::queries::is_orderable;
 use shop::settings::Hidden;
 use shop::subscriber::{Content, EmailKey, Notice, Status, queries};
 use shopnode_auth::{LinkAction, SubscriptionLinks};
@@ -44,8 +44,9 @@ pub fn draft(
     themes: &Themes,
     base: &str,
     links: &SubscriptionLinks,
+    now: shop::Timestamp,
 ) -> Result<Option<Draft>, Fault> {
-    if !queries::still_applies(view, notice)? {
+    if !queries::still_applies(view, notice, now)? {
         return Ok(None);
     }
     let (mut common, kind, email) =
@@ -81,10 +82,12 @@ pub fn draft(
             subject = words.say("back_in_stock_subject", &[("title", &item.title)]);
             page.button =
                 button(format!("{base}{}?variant={}", frame.path("products", &product.slug), variant.id));
+            let date = shop::catalog::release::pre_order(view, product.details.ships_from, now)?;
+            page.paragraphs.extend(date.map(|date| words.pre_order(&item.title, date)));
             items.push(item);
         }
         Content::CheckoutReminder { cart, .. } => {
-            items = orderable_items(view, &frame, *cart)?;
+            items = orderable_items(view, &frame, *cart, now)?;
             if items.is_empty() {
                 return Ok(None);
             }
@@ -132,11 +135,16 @@ impl Draft {
 }
 
 /// Leaves out gift cards with a recipient, as the link does.
-fn orderable_items(view: &View<'_>, frame: &Frame, cart: CartId) -> Result<Vec<Item>, Fault> {
+fn orderable_items(
+    view: &View<'_>,
+    frame: &Frame,
+    cart: CartId,
+    now: shop::Timestamp,
+) -> Result<Vec<Item>, Fault> {
     let (mut items, recipients) = (Vec::new(), Recipients::of(view, cart)?);
     for line in cart::queries::get(view, cart)?.into_iter().flat_map(|cart| cart.items) {
         if recipients.get(line.id).is_none()
-            && availability(view, &line.sku)?.is_some_and(|stock| stock.orderable)
+            && is_orderable(view, &line.sku, now)?
             && let Some(sku) = view.get::<Skus>(&line.sku)?
             && let Some(product) = view.get::<Products>(&sku.product)?
             && let Some(variant) = product.variants.iter().find(|variant| variant.id == sku.variant)

@@ -1,6 +1,6 @@
 //! The parts that several emails share: items, totals, the address and the logo.
 
-use shop::catalog::{image_in, product};
+use shop::catalog::{image_in, product, release};
 use shop::event::Event;
 use shop::inventory;
 use shop::order::{Delivery, Line};
@@ -30,6 +30,7 @@ impl Facts<'_> {
     /// Adds the units that the order charges for, with their prices and the totals.
     pub(super) fn add_bill(&self, page: &mut Page, heading: &str) -> Result<(), Fault> {
         page.lists.extend(self.list(heading, &self.units(|_, line| self.order.priced_units(line)), true)?);
+        self.add_pre_orders(page)?;
         let amounts = &self.order.totals;
         let mut rows = vec![("subtotal", amounts.subtotal)];
         if amounts.discount != 0 {
@@ -59,6 +60,21 @@ impl Facts<'_> {
             row
         };
         page.totals = rows.into_iter().map(row).collect();
+        Ok(())
+    }
+
+    /// They are paragraphs, so that a theme's older copy of the template shows them too.
+    fn add_pre_orders(&self, page: &mut Page) -> Result<(), Fault> {
+        for line in &self.order.lines {
+            if let Some(date) = release::expected_on(self.view, line, self.at)?
+                && self.order.priced_units(line) > 0
+            {
+                let text = self.words().pre_order(&self.item(line, 0, false)?.title, date);
+                if !page.paragraphs.contains(&text) {
+                    page.paragraphs.push(text);
+                }
+            }
+        }
         Ok(())
     }
 

@@ -40,6 +40,10 @@ impl Words<'_> {
         self.fill(text.as_deref().unwrap_or(name), values)
     }
 
+    pub fn pre_order(&self, title: &str, date: shop::calendar::Date) -> String {
+        self.say("pre_order", &[("title", title), ("date", &self.frame.texts.date(&date.to_string()))])
+    }
+
     /// Returns the merchant's words for the email that `event` names.
     pub fn own<'s>(&self, settings: &'s EmailSettings, event: &str) -> Option<&'s EmailText> {
         self.frame.language.pick(settings.texts.get(event)?)

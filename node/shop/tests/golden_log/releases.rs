@@ -1,0 +1,61 @@
+//! From active version 10, a pre-order is released behind a waiting room with a draw and one buyer for each ticket.
+
+use shop::cart::{self, CreateCart, ResumeCart};
+use shop::catalog::{Backorder, CreateProduct};
+use shop::cluster::RaiseActiveVersion;
+use shop::guard::{EnterDraw, SetWaitingRoom, UsedTickets};
+use shop::order::Wanted;
+use shop::{Currency, Outcome, Timestamp};
+use storage::{Read, Span};
+
+use crate::Entry;
+use crate::script::{DAY_MILLIS, Player, content, fill, line, lines, order, set_up};
+
+pub fn play() -> Vec<Entry> {
+    let mut player = Player::new();
+    set_up(&mut player);
+    fill(&mut player);
+    for to in [8, 9, 10] {
+        player.ok(RaiseActiveVersion { to, program: "0.4.0".into() });
+    }
+    let start = Timestamp::from_millis(player.now_ms + 600_000);
+    let mut content = content("harvest", 900);
+    content.variants[0].backorder = Backorder::Allow;
+    (content.details.available_from, content.details.ships_from) = (Some(start), "2026-12-01".parse().ok());
+    player.ok(CreateProduct { content });
+    player.ok(SetWaitingRoom {
+        admitted_per_minute: Some(60),
+        starts_at: Some(Some(start)),
+        one_buyer_per_ticket: Some(true),
+        random_order: Some(true),
+    });
+    for _ in 0..15 {
+        player.ok(EnterDraw {});
+    }
+    let buy = |wanted, ticket| {
+        let mut command = order(wanted, None);
+        command.checkout.ticket = Some([ticket; 16]);
+        command
+    };
+    let one = || lines(&[("harvest-1", 1)]);
+    player.now_ms = start.millis() - 1;
+    player.refused(buy(one(), 1), "sku_not_sellable");
+    player.now_ms = start.millis();
+    player.ok(buy(one(), 1));
+    player.refused(buy(one(), 1), "in_waiting_room");
+    player.refused(EnterDraw {}, "conflict");
+
+    // A guest comes back from a payment that has failed.
+    let created =
+        player.ok(CreateCart { owner: None, currency: Currency::EUR, items: vec![line("harvest-1", 1)] });
+    let Outcome::Cart(cart::Outcome::Cart(cart, _)) = created else { panic!("{created:?}") };
+    for _ in 0..2 {
+        player.ok(buy(Wanted::Cart { cart, revision: None }, 2));
+        player.ok(ResumeCart { cart });
+    }
+    player.now_ms += 30 * DAY_MILLIS;
+    player.ok(buy(one(), 3));
+    assert_eq!(player.view().scan(Span::<UsedTickets>::all()).count(), 1);
+    player.ok(SetWaitingRoom::default());
+    player.into_entries()
+}
