@@ -34,6 +34,7 @@ use shopnode_base::secrets::SealKey;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::enrolment::{self, Credentials, JoinServer, establish, signing_authority};
 use shopnode_cluster::membership::Membership;
+use shopnode_cluster::peers::BlobClass;
 use shopnode_cluster::peers::Condition;
 use shopnode_cluster::replica::compaction::{self, Compactor};
 use shopnode_cluster::replica::images::Blobs;
@@ -64,6 +65,8 @@ pub struct Node {
     pub replica: Replica,
     pub read_model: Arc<ReadModel>,
     pub blobs: Blobs,
+    /// The pieces of private files.
+    pub files: Blobs,
     pub membership: Membership,
     pub compactor: Compactor,
     pub consumers: Consumers,
@@ -151,7 +154,12 @@ impl Node {
         let images = directory.blobs();
         let images = tokio::task::spawn_blocking(move || BlobStore::open(&images)).await?;
         let images = images.context("cannot open this node's image store")?;
-        let blobs = Blobs::new(Arc::new(images), replica.host.clone(), replica.peers.clone());
+        let blobs =
+            Blobs::new(BlobClass::Images, Arc::new(images), replica.host.clone(), replica.peers.clone());
+        let files = directory.files();
+        let files = tokio::task::spawn_blocking(move || BlobStore::open(&files)).await?;
+        let files = Arc::new(files.context("cannot open this node's private files")?);
+        let files = Blobs::new(BlobClass::PrivateFiles, files, replica.host.clone(), replica.peers.clone());
         let membership = Membership::new(replica.clone(), identity.node);
         endpoint.set_registrar(Arc::new(JoinServer {
             store: replica.store.clone(),
@@ -172,6 +180,7 @@ impl Node {
             replica,
             read_model,
             blobs,
+            files,
             membership,
             compactor: Compactor::default(),
             consumers: Consumers::default(),

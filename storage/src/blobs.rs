@@ -14,7 +14,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use sha2::{Digest, Sha256};
 
@@ -94,6 +94,17 @@ pub struct BlobStore {
     /// Held while a file is renamed into place, or a damaged file is removed.
     rename_lock: Mutex<()>,
     drafts: AtomicU64,
+    removal: Mutex<Removal>,
+}
+
+/// Blobs that a store does not remove while this value exists.
+pub type HeldBlobs = Arc<BTreeSet<BlobHash>>;
+
+#[derive(Debug, Default)]
+struct Removal {
+    /// The blobs that the next sweep may remove.
+    marked: BTreeSet<BlobHash>,
+    held: Vec<Weak<BTreeSet<BlobHash>>>,
 }
 
 impl BlobStore {
@@ -119,6 +130,7 @@ impl BlobStore {
             new: Mutex::default(),
             rename_lock: Mutex::new(()),
             drafts: AtomicU64::new(0),
+            removal: Mutex::default(),
         };
         // A file may have been renamed and the directory not synced.
         store.sync()?;
@@ -134,7 +146,7 @@ impl BlobStore {
             return Err(Fault::TooLarge { what: "a blob", found: bytes.len(), limit: MAX_BLOB_BYTES });
         }
         let hash = BlobHash::of(bytes);
-        if matches!(self.find(hash), Ok(Some(_))) {
+        if self.claim(hash) && matches!(self.find(hash), Ok(Some(_))) {
             return Ok(hash);
         }
         let number = self.drafts.fetch_add(1, Ordering::Relaxed);
@@ -249,6 +261,56 @@ impl BlobStore {
         self.present().contains(&hash)
     }
 
+    /// As [`BlobStore::contains`], for a caller that relies on the answer: the blob is no longer marked.
+    pub fn claim(&self, hash: BlobHash) -> bool {
+        self.removal().marked.remove(&hash);
+        self.contains(hash)
+    }
+
+    pub fn hold(&self, hashes: BTreeSet<BlobHash>) -> HeldBlobs {
+        let (held, mut removal) = (Arc::new(hashes), self.removal());
+        removal.held.retain(|held| held.strong_count() > 0);
+        removal.held.push(Arc::downgrade(&held));
+        held
+    }
+
+    /// Marks all other blobs for [`BlobStore::sweep`], and returns their number. Only one task may mark and sweep.
+    pub fn mark_unused(&self, used: &BTreeSet<BlobHash>) -> usize {
+        let mut removal = self.removal();
+        removal.marked = &*self.present() - used;
+        removal.marked.len()
+    }
+
+    /// Removes the marked blobs, except those that are `used` or held, or were stored or claimed since. Returns their number.
+    ///
+    /// # Errors
+    /// [`Fault::Io`] when a file cannot be removed.
+    pub fn sweep(&self, used: &BTreeSet<BlobHash>) -> Result<usize, Fault> {
+        let mut removed = 0;
+        loop {
+            let (_lock, mut removal) = (self.lock_renames(), self.removal());
+            let Some(hash) = removal.marked.pop_first() else { return Ok(removed) };
+            if used.contains(&hash)
+                || removal.held.iter().filter_map(Weak::upgrade).any(|held| held.contains(&hash))
+            {
+                continue;
+            }
+            self.present().remove(&hash);
+            drop(removal);
+            match fs::remove_file(self.path(hash)) {
+                Err(error) if error.kind() != ErrorKind::NotFound => {
+                    self.present().insert(hash);
+                    return Err(Fault::io("remove", self.path(hash), error));
+                }
+                _ => removed += 1,
+            }
+        }
+    }
+
+    pub fn directory(&self) -> &Path {
+        &self.directory
+    }
+
     pub fn count(&self) -> usize {
         self.present().len()
     }
@@ -261,6 +323,10 @@ impl BlobStore {
 
     fn path(&self, hash: BlobHash) -> PathBuf {
         self.directory.join(hash.to_string())
+    }
+
+    fn removal(&self) -> MutexGuard<'_, Removal> {
+        self.removal.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn lock_renames(&self) -> MutexGuard<'_, ()> {
@@ -402,5 +468,22 @@ mod tests {
             }
         });
         assert_eq!((files(&home), store.list(None, 100).len()), (20, 20));
+    }
+
+    #[test]
+    fn a_sweep_spares_what_is_used_or_held_or_was_stored_or_claimed_after_the_mark() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = BlobStore::open(directory.path()).unwrap();
+        let [unused, used, held, claimed, _] = [1, 2, 3, 4, 5].map(|byte| store.put(&[byte]).unwrap());
+        let hold = store.hold([held].into());
+        assert_eq!(store.mark_unused(&[].into()), 5);
+        assert!(store.claim(claimed));
+        store.put(&[5]).unwrap();
+        store.put(&[6]).unwrap();
+        assert_eq!((store.sweep(&[used].into()).unwrap(), store.contains(unused)), (1, false));
+        drop(hold);
+        store.mark_unused(&[].into());
+        assert_eq!(store.sweep(&[].into()).unwrap(), 5);
+        assert_eq!(directory.path().read_dir().unwrap().count(), 0);
     }
 }

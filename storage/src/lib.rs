@@ -35,7 +35,7 @@ mod watch;
 mod write_behind;
 mod writer_cache;
 
-pub use blobs::{BlobHash, BlobStore, MAX_BLOB_BYTES, ParseBlobHashError};
+pub use blobs::{BlobHash, BlobStore, HeldBlobs, MAX_BLOB_BYTES, ParseBlobHashError};
 pub use blocks::Blocks;
 pub use codec::{Value, decode, encode};
 pub use decoded::Decoded;

@@ -18,6 +18,7 @@ mod email;
 mod explain;
 mod export;
 mod field;
+mod file;
 mod gift_card;
 mod group;
 mod guard;
@@ -84,6 +85,8 @@ pub enum Noun {
     Category(category::Category),
     #[command(subcommand)]
     Field(field::Field),
+    #[command(subcommand)]
+    File(file::File),
     #[command(subcommand)]
     Storefront(storefront::Storefront),
     #[command(subcommand)]
@@ -217,6 +220,7 @@ impl Noun {
             Self::Search(verb) => verb.run(context).await,
             Self::Product(verb) => verb.run(context).await,
             Self::Field(verb) => verb.run(context).await,
+            Self::File(verb) => verb.run(context).await,
             Self::Category(verb) => verb.run(context).await,
             Self::Design(verb) => verb.run(context).await,
             Self::Storefront(verb) => verb.run(context).await,

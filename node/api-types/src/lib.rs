@@ -42,6 +42,7 @@ pub mod past_order;
 pub mod payment;
 mod phone;
 pub mod pricing;
+pub mod private_file;
 pub mod probe;
 mod problem;
 pub mod providers;

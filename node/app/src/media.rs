@@ -7,17 +7,17 @@
 //! "media 1 " | media type | "\n" | the file's length u64 BE | hash 32 of each piece of 1 MiB
 //! ```
 
-use std::io::{self, SeekFrom};
+use std::io;
 use std::ops::Range;
 
 use bytes::Bytes;
-use futures::{Stream, StreamExt};
+use futures::stream::BoxStream;
 use shopnode_api_types::media::{MediaFormat, MediaName, MediaView};
 use shopnode_base::unavailable::Unavailable;
-use shopnode_gateway::{App, Problem};
+use shopnode_gateway::{App, Problem, read_pieces};
 use storage::{BlobHash, Fault};
 use tokio::fs::File;
-use tokio::io::{AsyncReadExt, AsyncSeekExt, Take};
+use tokio::io::AsyncReadExt;
 
 const PIECE_BYTES: u64 = 1 << 20;
 /// More than the list of the largest file.
@@ -67,20 +67,8 @@ impl StoredMedia {
         Ok(found.filter(|file| file.length.div_ceil(PIECE_BYTES) == file.pieces.len() as u64))
     }
 
-    /// Opens the pieces of a range one by one, each limited to its part of the range.
-    pub fn open(self, app: App, range: Range<u64>) -> impl Stream<Item = io::Result<Take<File>>> + Send {
-        let Range { start, end } = range;
-        let pieces =
-            (0..end).step_by(PIECE_BYTES as usize).zip(self.pieces).skip((start / PIECE_BYTES) as usize);
-        futures::stream::iter(pieces).then(move |(offset, hash)| {
-            let app = app.clone();
-            async move {
-                let blob = app.images.find(hash).await.ok().flatten().ok_or(io::ErrorKind::NotFound)?;
-                let (mut file, first) = (File::from_std(blob.file), start.max(offset));
-                file.seek(SeekFrom::Start(first - offset)).await?;
-                Ok(file.take(end - first))
-            }
-        })
+    pub fn read(self, app: &App, range: Range<u64>) -> BoxStream<'static, io::Result<Bytes>> {
+        read_pieces(app.images.clone(), self.pieces, PIECE_BYTES, range)
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Instant;
 use shopnode_base::clock::random;
 use shopnode_base::secrets::SealKey;
 use shopnode_base::throttle::rest_after;
-use storage::{BlobHash, BlobStore, Export, Store, View};
+use storage::{BlobHash, BlobStore, Export, HeldBlobs, Store, View};
 
 use super::cipher::{SealedWrite, Sealer};
 use super::error::BackupError;
@@ -20,6 +20,7 @@ use super::passphrase::{Passphrase, Strength};
 pub(super) const WITHOUT_IMAGES: u8 = 1;
 pub(super) const WITH_IMAGES: u8 = 2;
 pub(super) const IN_ARCHIVE: u8 = 3;
+pub(super) const WITH_FILES: u8 = 4;
 
 /// The fields of the manifest that do not come from the state.
 #[derive(Debug, Clone)]
@@ -36,6 +37,8 @@ pub struct CapturedState {
     export: Export,
     index: u64,
     images: Images,
+    /// The pieces of private files, and their store.
+    files: Option<(Arc<BlobStore>, HeldBlobs)>,
 }
 
 enum Images {
@@ -59,7 +62,7 @@ impl CapturedState {
     }
 
     pub(crate) fn of_view(view: &View<'_>, index: u64) -> Result<CapturedState, BackupError> {
-        Ok(CapturedState { index, export: view.export()?, images: Images::None })
+        Ok(CapturedState { index, export: view.export()?, images: Images::None, files: None })
     }
 
     /// Adds the images, if there are any. Images never change, and each is stored before the state names it.
@@ -69,6 +72,10 @@ impl CapturedState {
             self.images = Images::Included(images.clone());
         }
         self
+    }
+
+    pub(crate) fn with_files(self, store: &Arc<BlobStore>, pieces: HeldBlobs) -> CapturedState {
+        CapturedState { files: (!pieces.is_empty()).then(|| (store.clone(), pieces)), ..self }
     }
 
     /// Makes this a backup of an archive, which has these images.
@@ -131,13 +138,18 @@ pub fn create(
     out.write_all(&bytes).map_err(BackupError::io("write", what))?;
     let mut sealer = Sealer::new(out, &key, &head, hash)?;
     let version = match captured.images {
+        _ if captured.files.is_some() => WITH_FILES,
         Images::None => WITHOUT_IMAGES,
         Images::Included(_) => WITH_IMAGES,
         Images::Archived(_) => IN_ARCHIVE,
     };
     sealer.write(&[version]).map_err(failed)?;
     sealer.write(seal.bytes()).map_err(failed)?;
+    if let Some(files) = &captured.files {
+        images::write_pieces(files, &mut sealer, failed, || progress(0))?;
+    }
     match &captured.images {
+        Images::None if version == WITH_FILES => sealer.write(&[images::END]).map_err(failed)?,
         Images::None => {}
         Images::Included(images) => images::write(images, &mut sealer, failed, || progress(0))?,
         Images::Archived(hashes) => sealer.write(&images::encode_hashes(hashes)).map_err(failed)?,

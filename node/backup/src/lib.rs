@@ -10,8 +10,10 @@
 //! plain    = version u8 (1), seal key 32, the frames of an export (`storage/src/snapshot/frame.rs`)
 //!          | version u8 (2), seal key 32, images, 0 u8, the frames of an export
 //!          | version u8 (3), seal key 32, hashes, the frames of an export      (part of an [`archive`])
+//!          | version u8 (4), seal key 32, pieces, images, 0 u8, the frames of an export
 //! hashes   = count u32, the SHA-256 of each image
 //! image    = 1 u8, SHA-256 32, length u32, its bytes
+//! piece    = 2 u8, SHA-256 32, length u32, its bytes      (of a private file; no bytes if no node had them)
 //! ```
 //!
 //! Numbers are big-endian. The nonce of a chunk is `prefix, counter u32, last u8`. This is the STREAM

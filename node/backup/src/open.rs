@@ -6,13 +6,29 @@ use storage::{BlobHash, BlobStore, Received, Store};
 use zeroize::Zeroizing;
 
 use super::cipher::Opener;
-use super::create::{IN_ARCHIVE, WITH_IMAGES, WITHOUT_IMAGES};
+use super::create::{IN_ARCHIVE, WITH_FILES, WITH_IMAGES, WITHOUT_IMAGES};
 use super::error::BackupError;
 use super::head::Head;
 use super::images;
 use super::manifest::{Manifest, tables};
 use super::passphrase::{KEY_BYTES, Passphrase};
 use super::store::Source;
+
+/// Where a restore puts what is not in the state.
+#[derive(Debug)]
+pub struct BlobStores {
+    pub images: BlobStore,
+    pub files: BlobStore,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub enum Blob {
+    Image(Vec<u8>),
+    /// A piece of a private file.
+    Piece(Vec<u8>),
+    /// A piece that the node could not get when it made the backup.
+    MissingPiece,
+}
 
 /// A backup whose passphrase was right.
 pub struct OpenBackup {
@@ -22,7 +38,7 @@ pub struct OpenBackup {
     opener: Opener<BufReader<Box<dyn Read + Send>>>,
     /// Decrypted bytes that are not read yet.
     rest: Zeroizing<Vec<u8>>,
-    /// Whether images come next, before the export.
+    /// Whether images or pieces of private files come next, before the export.
     pub has_images: bool,
     /// For a backup of an archive, the images that the archive had then.
     pub archived_images: Option<Vec<BlobHash>>,
@@ -55,14 +71,14 @@ impl OpenBackup {
         let mut opener = Opener::new(input, &key, &head, hash, &what)?;
         let piece = opener.next_piece()?.ok_or_else(|| BackupError::Truncated(what.clone()))?;
         let (&version, rest) = piece.split_first().ok_or_else(|| BackupError::Truncated(what.clone()))?;
-        if ![WITHOUT_IMAGES, WITH_IMAGES, IN_ARCHIVE].contains(&version) {
-            let (found, known) = (u32::from(version), u32::from(IN_ARCHIVE));
+        if ![WITHOUT_IMAGES, WITH_IMAGES, IN_ARCHIVE, WITH_FILES].contains(&version) {
+            let (found, known) = (u32::from(version), u32::from(WITH_FILES));
             return Err(BackupError::Version { what, found, known });
         }
         let split = rest.split_first_chunk::<KEY_BYTES>();
         let (seal_key, rest) = split.ok_or_else(|| BackupError::Truncated(what.clone()))?;
         let (seal_key, rest) = (Zeroizing::new(*seal_key), Zeroizing::new(rest.to_vec()));
-        let has_images = version == WITH_IMAGES;
+        let has_images = [WITH_IMAGES, WITH_FILES].contains(&version);
         let manifest = head.manifest;
         let mut backup =
             OpenBackup { manifest, seal_key, opener, rest, has_images, archived_images: None, what };
@@ -72,17 +88,21 @@ impl OpenBackup {
         Ok(backup)
     }
 
-    /// Stores the images, receives the tables that `keep` selects, and checks the whole backup. `progress` gets
+    /// Stores the blobs, receives the tables that `keep` selects, and checks the whole backup. `progress` gets
     /// the number of records read, and stops by returning false.
     pub fn receive(
         &mut self,
         store: &Store,
-        images: Option<&BlobStore>,
+        blobs: Option<&BlobStores>,
         keep: fn(u8) -> bool,
         mut progress: impl FnMut(u64) -> bool,
     ) -> Result<Received, BackupError> {
-        while let Some(image) = self.next_image()? {
-            images.map(|images| images.put(&image)).transpose()?;
+        while let Some(blob) = self.next_blob()? {
+            match (blob, blobs) {
+                (Blob::Image(bytes), Some(blobs)) => blobs.images.put(&bytes)?,
+                (Blob::Piece(bytes), Some(blobs)) => blobs.files.put(&bytes)?,
+                _ => continue,
+            };
         }
         let mut incoming = store.receive_only(keep)?;
         while let Some(piece) = self.next_piece()? {
@@ -101,28 +121,36 @@ impl OpenBackup {
         Ok(received)
     }
 
-    /// Returns the next image, after checking its hash; `None` after the last. Images come before the export.
-    pub fn next_image(&mut self) -> Result<Option<Vec<u8>>, BackupError> {
+    /// Returns the next blob, after checking its hash; `None` after the last. Blobs come before the export.
+    pub fn next_blob(&mut self) -> Result<Option<Blob>, BackupError> {
         if !self.has_images {
             return Ok(None);
         }
         let what = self.what.clone();
         let damaged = |detail: &str| BackupError::damaged(&what, detail);
-        match self.take(1)?[..] {
-            [images::ONE] => {}
+        let is_piece = match self.take(1)?[..] {
+            [images::ONE] => false,
+            [images::PIECE] => true,
             [images::END] => {
                 self.has_images = false;
                 return Ok(None);
             }
             _ => return Err(damaged("an expected image is missing")),
-        }
+        };
         let head = images::parse(&self.take(images::HEAD_BYTES)?);
         let (hash, length) = head.ok_or_else(|| damaged("an image is too large"))?;
+        if is_piece && length == 0 {
+            return Ok(Some(Blob::MissingPiece));
+        }
         let bytes = self.take(length)?;
         if BlobHash::of(&bytes) != hash {
-            return Err(damaged("an image does not match its hash"));
+            return Err(damaged(if is_piece {
+                "a private file does not match its hash"
+            } else {
+                "an image does not match its hash"
+            }));
         }
-        Ok(Some(bytes))
+        Ok(Some(if is_piece { Blob::Piece(bytes) } else { Blob::Image(bytes) }))
     }
 
     /// Returns the next `length` bytes.

@@ -8,7 +8,8 @@ use shop::Timestamp;
 use shopnode_base::config::{Backup as Settings, Config, ConfigError, Storage};
 use shopnode_base::data_dir::SCRATCH;
 use shopnode_base::secrets::SealKey;
-use storage::{BlobStore, Fault, Store, View};
+use shopnode_base::terms::STORE;
+use storage::{BlobStore, Fault, HeldBlobs, Store, View};
 
 use super::bucket::{Bucket, RetryPolicy};
 use super::create::{BackupOrigin, CapturedState, create};
@@ -117,10 +118,10 @@ impl BackupService {
         self.open_store()?.check()
     }
 
-    /// Writes a backup of the current state and the images, then removes this shop's backups beyond those to keep.
+    /// Writes a backup of the current state, the images and the private files, then removes this shop's backups beyond those to keep.
     /// Also returns the number of backups that it has left because they may be another shop's.
     ///
-    /// `images` is called once the state is captured, so every image that the state names exists by then.
+    /// `gather` is called once the state is captured. It fetches these pieces into `files`, and returns all images.
     /// `progress` gets the number of records written and the total; it stops the backup by returning false. The
     /// call blocks.
     ///
@@ -129,7 +130,8 @@ impl BackupService {
     pub fn create(
         &self,
         store: &Store,
-        images: impl FnOnce() -> Arc<BlobStore>,
+        files: &Arc<BlobStore>,
+        gather: impl FnOnce(&HeldBlobs) -> Arc<BlobStore>,
         index: impl FnOnce(&View<'_>) -> Result<u64, Fault>,
         active_version: u32,
         now: Timestamp,
@@ -137,7 +139,12 @@ impl BackupService {
     ) -> Result<(Name, Manifest, usize), BackupError> {
         let (backups, passphrase) = (self.open_store_with(RetryPolicy::Job)?, self.passphrase()?);
         backups.tidy("")?;
-        let captured = CapturedState::of(store, index)?.with(&images());
+        let (captured, pieces) = {
+            let view = store.view();
+            let (captured, view) = (CapturedState::of_view(&view, index(&view)?)?, view.in_scope(STORE));
+            (captured, files.hold(shop::catalog::file_pieces(&view)?))
+        };
+        let captured = captured.with(&gather(&pieces)).with_files(files, pieces);
         let origin = self.origin(active_version, now);
         let name = Name::fresh(&origin.created_at, captured.index());
         let manifest = backups.add(&name, |out, what| {

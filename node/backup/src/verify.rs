@@ -4,11 +4,11 @@ use storage::CopyCheck;
 
 use super::error::BackupError;
 use super::manifest::{Manifest, tables};
-use super::open::{OpenBackup, frame_error};
+use super::open::{Blob, OpenBackup, frame_error};
 use super::passphrase::Passphrase;
 use super::store::Source;
 
-/// Checks everything that can be checked without restoring: the passphrase, every chunk, every image's hash,
+/// Checks everything that can be checked without restoring: the passphrase, every chunk, every blob's hash,
 /// every frame's checksum, the order of records, and each table's digest against the manifest. `progress` gets
 /// the number of records read and the total, and stops the check by returning false.
 ///
@@ -20,7 +20,9 @@ pub fn verify(
     mut progress: impl FnMut(u64, u64) -> bool,
 ) -> Result<Manifest, BackupError> {
     let mut backup = OpenBackup::open(source, passphrase)?;
-    while backup.next_image()?.is_some() {
+    let mut lacks_files = false;
+    while let Some(blob) = backup.next_blob()? {
+        lacks_files |= blob == Blob::MissingPiece;
         if !progress(0, backup.manifest.records) {
             return Err(BackupError::Stopped);
         }
@@ -36,6 +38,12 @@ pub fn verify(
     let manifest = backup.manifest;
     if found.records != manifest.records || tables(&found.digests) != manifest.tables {
         return Err(BackupError::damaged(&what, "its records do not match its manifest"));
+    }
+    if lacks_files {
+        return Err(BackupError::damaged(
+            &what,
+            "a private file is incomplete; everything else can be restored",
+        ));
     }
     Ok(manifest)
 }

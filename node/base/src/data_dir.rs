@@ -1,4 +1,4 @@
-//! A node's data directory: `DIR/{config.toml, wal/, state/, blobs/, secrets/}`. Only its owner can read it, and only
+//! A node's data directory: `DIR/{config.toml, wal/, state/, blobs/, files/, secrets/}`. Only its owner can read it, and only
 //! one process can open it. `DIR/LOG` records that `wal/` has a log; raft then refuses to start a new one.
 
 use std::fs::{DirEntry, File, OpenOptions, Permissions, TryLockError};
@@ -25,7 +25,7 @@ pub const SCRATCH: &str = "scratch";
 /// Marks a copy from `restore --rehearse`.
 pub const REHEARSAL: &str = "REHEARSAL";
 /// The directories that `init` creates.
-const PARTS: [&str; 4] = ["wal", "state", "blobs", "secrets"];
+const PARTS: [&str; 5] = ["wal", "state", "blobs", "files", "secrets"];
 /// What file systems themselves put on a fresh disk: ext4, NetApp, Btrfs with Snapper, and ZFS.
 const OF_FILE_SYSTEM: [&str; 4] = ["lost+found", ".snapshot", ".snapshots", ".zfs"];
 
@@ -237,6 +237,11 @@ impl DataDir {
 
     pub fn blobs(&self) -> PathBuf {
         self.root.join("blobs")
+    }
+
+    /// Returns the directory with the pieces of private files.
+    pub fn files(&self) -> PathBuf {
+        self.root.join("files")
     }
 
     pub fn secrets(&self) -> PathBuf {

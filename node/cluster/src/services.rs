@@ -82,7 +82,7 @@ pub trait Health: Send + Sync + 'static {
     fn metrics_text(&self) -> Result<String, prometheus::Error>;
 }
 
-/// Stores and finds images on this node and the others.
+/// Stores and finds images, or the pieces of private files, on this node and the others.
 pub trait Images: Send + Sync + 'static {
     /// Returns the blobs of this node.
     fn blobs(&self) -> &Arc<BlobStore>;

@@ -51,7 +51,6 @@ use crate::{Problem, Reader};
 /// Applies commands to the shop at once.
 pub struct Direct {
     store: Arc<Store>,
-    blobs: Arc<BlobStore>,
     shop: Mutex<(Shop, u64)>,
     known: CredentialCache,
     changes: Changes,
@@ -200,14 +199,20 @@ impl Health for Direct {
     }
 }
 
-impl Images for Direct {
+/// The blobs of a cluster with one node.
+struct DirectBlobs {
+    blobs: Arc<BlobStore>,
+    core: Arc<Direct>,
+}
+
+impl Images for DirectBlobs {
     fn blobs(&self) -> &Arc<BlobStore> {
         &self.blobs
     }
 
     fn keep(&self, bytes: Bytes) -> BoxFuture<'_, Result<BlobHash, Unavailable>> {
         Box::pin(async move {
-            match self.refuse.lock().unwrap().clone() {
+            match self.core.refuse.lock().unwrap().clone() {
                 Some(error) => Err(error),
                 None => Ok(self.blobs.put(&bytes).unwrap()),
             }
@@ -364,13 +369,10 @@ impl<S: Site> Harness<S> {
         config.rate_limit.enabled = false;
         change(&mut config);
         let directory = tempfile::tempdir().unwrap();
-        let blobs = directory.path().join("blobs");
-        std::fs::create_dir(&blobs).unwrap();
         let seal = Arc::new(SealKey::create(directory.path()).unwrap());
         let clock = SystemClock::start();
         let core = Arc::new(Direct {
             store: Arc::new(Store::open(Arc::new(MemoryEngine::new())).unwrap()),
-            blobs: Arc::new(BlobStore::open(&blobs).unwrap()),
             shop: Mutex::new((Shop::collecting_events(), 0)),
             known: CredentialCache::default(),
             changes: Changes::default(),
@@ -404,12 +406,18 @@ impl<S: Site> Harness<S> {
             has_room: Arc::new(|| true),
         };
         let read_model = shopnode_sql::ReadModel::start(directory.path().join("sql"), replica).unwrap();
+        let blobs = |name: &str| {
+            let path = directory.path().join(name);
+            std::fs::create_dir(&path).unwrap();
+            Arc::new(DirectBlobs { blobs: Arc::new(BlobStore::open(&path).unwrap()), core: core.clone() })
+        };
         let app = App::new(Resources {
             read_model: Arc::new(read_model),
             tax,
             core: core.clone(),
             health: core.clone(),
-            images: core.clone(),
+            images: blobs("blobs"),
+            files: crate::PrivateFileStore::new(blobs("files"), &config),
             cluster: core.clone(),
             node: 1,
             clock,

@@ -27,6 +27,7 @@ mod oauth;
 mod orders;
 mod payments;
 mod pricing;
+mod private_files;
 mod providers;
 mod reports;
 mod returns;
@@ -46,6 +47,6 @@ pub use policy::{Access, Field, Media, Policy};
 pub use self::{
     access::*, articles::*, audit::*, backups::*, carts::*, catalog::*, cluster::*, customers::*, design::*,
     drafts::*, events::*, files::*, gift_cards::*, guard::*, invoices::*, messages::*, oauth::*, orders::*,
-    payments::*, pricing::*, providers::*, reports::*, returns::*, staff::*, stock::*, storefront::*,
-    subscribers::*, system::*, telemetry::*, views::*, webhooks::*, withdrawals::*,
+    payments::*, pricing::*, private_files::*, providers::*, reports::*, returns::*, staff::*, stock::*,
+    storefront::*, subscribers::*, system::*, telemetry::*, views::*, webhooks::*, withdrawals::*,
 };

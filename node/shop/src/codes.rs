@@ -147,6 +147,8 @@ codes! {
     CustomerLimitExceeded, "customer_limit_exceeded", 409, "The order exceeds the product's limit per customer", "Order fewer units. Unpaid orders count until they are canceled or expire. Staff can override the limit in a draft order.";
     // Wholesale.
     CustomerGroupRequired, "customer_group_required", 403, "The shop sells only to approved business customers", "Sign in as a customer in one of the shop's `wholesale_groups`. API clients need the scope `catalog:read` or `orders:place`.";
+    // Downloads.
+    RangeNotSatisfiable, "range_not_satisfiable", 416, "The requested range begins after the end of the file", "Content-Range has the size of the file. If your copy has that size, the download is complete. Otherwise download it from the start.";
 }
 
 impl Code {

@@ -226,6 +226,8 @@ id!(/// A stock location.
     LocationId, "loc_");
 id!(/// A long-running job.
     JobId, "job_");
+id!(/// An upload of a private file.
+    UploadId, "upl_");
 id!(/// A request to the API; also the dedupe key of commands without an idempotency key.
     RequestId, "req_");
 id!(/// A provider's event or object that does not match any order.

@@ -219,6 +219,8 @@ prefixes! {
     SKU_HISTORIES = 0x4e;
     PRODUCT_FIELDS = 0xc1;
     DELETED_PRODUCT_FIELDS = 0xc2;
+    PRIVATE_FILES = 0xc3;
+    FILE_UPLOADS = 0xc4;
     // storefront
     STOREFRONT = 0x48;
     PAGES = 0x49;

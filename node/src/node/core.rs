@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
 use futures::future::BoxFuture;
 use shop::cluster::{self, AddAuthority};
 use shop::{Code, Envelope, Reply};
@@ -17,11 +16,10 @@ use shopnode_cluster::enrolment;
 use shopnode_cluster::peers::membership::{ChangeRejected, MembershipChange};
 use shopnode_cluster::peers::{SearchResult, TrafficResult};
 use shopnode_cluster::replica::changes::Changes;
-use shopnode_cluster::replica::images::Image;
-use shopnode_cluster::services::{Cluster, Core, Health, Images};
+use shopnode_cluster::services::{Cluster, Core, Health};
 use shopnode_telemetry::store::Query;
 use shopnode_telemetry::traffic::TrafficRequest;
-use storage::{BlobHash, BlobStore, Fault, Store, View};
+use storage::{Fault, Store, View};
 
 use crate::node::Node;
 
@@ -105,28 +103,6 @@ impl Health for Node {
         self.sample_mirror();
         self.metrics.net.sample(&self.endpoint.peer_stats());
         self.metrics.render()
-    }
-}
-
-impl Images for Node {
-    fn blobs(&self) -> &Arc<BlobStore> {
-        &self.blobs.store
-    }
-
-    fn keep(&self, bytes: Bytes) -> BoxFuture<'_, Result<BlobHash, Unavailable>> {
-        Box::pin(self.blobs.keep(bytes))
-    }
-
-    fn find(&self, hash: BlobHash) -> BoxFuture<'_, Result<Option<Image>, Unavailable>> {
-        Box::pin(self.blobs.image(hash))
-    }
-
-    fn confirm(&self, hashes: Vec<BlobHash>) -> BoxFuture<'_, Result<Vec<BlobHash>, Unavailable>> {
-        Box::pin(self.blobs.confirm(hashes))
-    }
-
-    fn gather(&self) -> BoxFuture<'_, ()> {
-        Box::pin(self.blobs.gather())
     }
 }
 

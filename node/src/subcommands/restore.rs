@@ -25,6 +25,7 @@ use shop::restore::RecordRestore;
 use shop::{Actor, Timestamp};
 use shopnode_backup::archive::{Plan, Restored, Until};
 use shopnode_backup::error::BackupError;
+use shopnode_backup::open::BlobStores;
 use shopnode_backup::open::OpenBackup;
 use shopnode_backup::passphrase::Passphrase;
 use shopnode_backup::store::Source;
@@ -229,16 +230,25 @@ impl Restoring {
         }
     }
 
-    /// Writes the state, the images and the seal key. The call blocks.
+    /// Writes the state, the images, the private files and the seal key. The call blocks.
     fn prepare(&self, config: &Config, directory: &DataDir, backup: Option<OpenBackup>) -> Result<Prepared> {
         let store = Arc::new(open_state(&directory.state(), &config.storage)?);
-        let images = BlobStore::open(&directory.blobs())?;
+        let blobs = BlobStores {
+            images: BlobStore::open(&directory.blobs())?,
+            files: BlobStore::open(&directory.files())?,
+        };
         let mut prepared = match (&self.from, backup) {
-            (Origin::Archive { plan, margin }, _) => self.replay(plan, *margin, config, &store, &images)?,
+            (Origin::Archive { plan, margin }, _) => self.replay(plan, *margin, config, &store, &blobs)?,
             (Origin::File { margin, .. }, backup) => {
-                self.receive(backup.context("the backup is not open")?, *margin, config, &store, &images)?
+                self.receive(backup.context("the backup is not open")?, *margin, config, &store, &blobs)?
             }
         };
+        let incomplete = shop::catalog::incomplete_files(&store.view().in_scope(STORE), &|hash| {
+            !blobs.files.contains(hash)
+        })?;
+        prepared.lines.extend(
+            incomplete.iter().map(|key| format!("warning: the file {key} is incomplete: upload it again")),
+        );
         prepared.seal = match self.is_rehearsal {
             true => {
                 change(&store, |tx| shop::restore::forget_secrets(tx, SystemClock::start().now()))?;
@@ -256,12 +266,11 @@ impl Restoring {
         margin: u64,
         config: &Config,
         store: &Store,
-        images: &BlobStore,
+        blobs: &BlobStores,
     ) -> Result<Prepared> {
         let (total, mut progress) = (backup.manifest.records, report::progress("", 0));
         let each = |done| progress(shopnode_backup::archive::Step::Records { done, total });
-        let received =
-            backup.receive(store, Some(images), shop::restore::is_kept, each).map_err(with_code)?;
+        let received = backup.receive(store, Some(blobs), shop::restore::is_kept, each).map_err(with_code)?;
         let shopnode_backup::Manifest { cluster, index, created_at, node, .. } = backup.manifest;
         raft::restore_as_new_group(store, received, index, Identity::FIRST.node, node_info(config))?;
         let clock = SystemClock::start();
@@ -293,11 +302,11 @@ impl Restoring {
         margin: u64,
         config: &Config,
         store: &Arc<Store>,
-        images: &BlobStore,
+        blobs: &BlobStores,
     ) -> Result<Prepared> {
         let mut progress = report::progress("replaying the log", plan.end.index);
         let restored =
-            plan.restore(&self.passphrase, store.clone(), Some(images), &mut progress).map_err(with_code)?;
+            plan.restore(&self.passphrase, store.clone(), Some(blobs), &mut progress).map_err(with_code)?;
         let mut lines: Vec<String> =
             restored.warnings.iter().map(|warning| format!("warning: {warning}")).collect();
         let (timeline, root) = (&plan.timeline.name, self.root.display());

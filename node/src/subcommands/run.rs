@@ -210,7 +210,8 @@ fn gateway_app(node: &Arc<Node>) -> Result<App> {
     Ok(App::new(shopnode_gateway::Resources {
         core: node.clone(),
         health: node.clone(),
-        images: node.clone(),
+        images: Arc::new(node.blobs.clone()),
+        files: shopnode_gateway::PrivateFileStore::new(Arc::new(node.files.clone()), &node.config),
         cluster: node.clone(),
         read_model: node.read_model.clone(),
         node: node.identity.node,
@@ -275,6 +276,7 @@ fn archiving(node: &Node, app: &App) -> Option<Archiving> {
         service: app.backups.clone(),
         replica: node.replica.clone(),
         blobs: node.blobs.clone(),
+        files: node.files.clone(),
         status: node.archive.clone(),
     })
 }
@@ -372,6 +374,8 @@ async fn serve_until_shutdown(node: &Node, app: App, clients: ClientListeners) -
     let consumers = node.consumers.clone().watch(node.replica.clone(), node.metrics.clone());
     let consumers = AbortOnDropHandle::new(tokio::spawn(consumers));
     let blobs = AbortOnDropHandle::new(tokio::spawn(node.blobs.clone().follow()));
+    let files =
+        AbortOnDropHandle::new(tokio::spawn(shopnode_app::private_files::replicate::follow(app.clone())));
     let archive = archiving(node, &app).map(|archiving| archive::follow(archiving, node.metrics.clone()));
     let _archive = archive.map(|following| AbortOnDropHandle::new(tokio::spawn(following)));
     let lost_jobs = AbortOnDropHandle::new(tokio::spawn(shopnode_app::jobs::supervise_jobs(app.clone())));
@@ -395,7 +399,7 @@ async fn serve_until_shutdown(node: &Node, app: App, clients: ClientListeners) -
     // The gateway enforces the drain time itself: it cuts the remaining connections when it is over.
     let (served, worked) = tokio::join!(serving, tokio::time::timeout(drain, workers.stop()));
     exchange.abort();
-    drop((reads, clock_watch, reserve, consumers, blobs));
+    drop((reads, clock_watch, reserve, consumers, blobs, files));
     // These tasks hold the state. Closing the state waits for the piece that they are working on.
     if !compaction.is_finished() && tokio::time::timeout(drain, compaction).await.is_err() {
         tracing::warn!("a compaction was still writing new files; the next start removes them");

@@ -43,6 +43,7 @@ mod outside;
 mod pages;
 mod passkeys;
 mod pricing;
+mod private_files;
 mod product_forms;
 mod providers;
 mod proxies;

@@ -634,6 +634,11 @@ fn of_people(customer: &str, client: &str) -> Vec<Route> {
         ("huge label", changed(&field, "/label", json!("x".repeat(100_000))), &[422], "/label"),
         ("control characters", changed(&field, "/label", json!("a\u{0}b")), &[422], "/label"),
     ];
+    let upload = json!({"name": "Guide.pdf", "bytes": 1});
+    let uploads: Vec<Case> = vec![
+        ("a path", changed(&upload, "/name", json!("../etc")), &[422], "/name"),
+        ("huge file", changed(&upload, "/bytes", json!(1_u64 << 50)), &[422], "/bytes"),
+    ];
     let cakes = json!({"title": "Cakes"});
     let mut renames = titles(&cakes);
     renames.push(("another slug", changed(&cakes, "/slug", json!("other")), &[400], "/slug"));
@@ -652,6 +657,7 @@ fn of_people(customer: &str, client: &str) -> Vec<Route> {
         post(format!("/admin/v1/clients/{client}/keys"), 201, named.clone(), names(greedy)),
         post("/admin/v1/prices/convert", 200, conversion, rates),
         post("/admin/v1/product-fields", 201, field, fields),
+        post("/admin/v1/file-uploads", 201, upload, uploads),
         post("/admin/v1/categories", 201, pie, categories),
         patch("/admin/v1/categories/cake", cakes, renames),
     ]
@@ -826,6 +832,7 @@ const WANT_NONE: &[&str] = &[
     "claim_orders",
     "commit_offsets",
     "compact_node",
+    "complete_file_upload",
     "confirm_clock",
     "copy_images",
     "create_api_key",
@@ -833,6 +840,7 @@ const WANT_NONE: &[&str] = &[
     "create_cart",
     "create_category",
     "create_client",
+    "create_file_upload",
     "create_contact_message",
     "create_customer",
     "create_draft",

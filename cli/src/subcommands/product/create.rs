@@ -16,7 +16,7 @@ use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
-use crate::subcommands::input::{Patch, pair};
+use crate::subcommands::input::{Patch, items, pair};
 use crate::subcommands::payment::amount;
 use crate::subcommands::words::word;
 
@@ -125,6 +125,12 @@ pub struct Variant {
     /// An empty value removes the barcode
     #[arg(long)]
     barcode: Option<String>,
+    /// Keys of all files that buyers download, separated by commas. An empty value removes them
+    #[arg(long, value_name = "KEYS", value_delimiter = ',')]
+    downloads: Option<Vec<String>>,
+    /// Whether the variant is shipped. Use false for one that is only downloaded
+    #[arg(long, value_name = "BOOL")]
+    needs_shipping: Option<bool>,
     /// Grams, or a weight with its unit, e.g. 0.5kg, 12oz or 1.5lb
     #[arg(long, value_parser = weight)]
     weight: Option<u32>,
@@ -152,6 +158,8 @@ impl Variant {
         }
         patch.set(&["sku"], self.rename);
         patch.set(&["details", "barcode"], self.barcode);
+        patch.set(&["details", "downloads"], items(self.downloads));
+        patch.set(&["details", "needs_shipping"], self.needs_shipping);
         patch.set(&["details", "weight_grams"], self.weight);
         let body = Payload::json(&patch.finish()?)?;
         let target = op::PatchVariant.at([&product.id, &variant.id]);

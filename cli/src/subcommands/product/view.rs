@@ -61,10 +61,16 @@ pub fn one(product: &ProductView) -> Vec<Table> {
     for (key, value) in &product.details.fields {
         fields.row(vec![Cell::of(key), Cell::text(value.items().join(", "))]);
     }
+    let mut downloads = Table::new(&["SKU", "DOWNLOAD"]);
+    for variant in &product.variants {
+        for key in &variant.details.downloads {
+            downloads.row(vec![Cell::of(&variant.sku), Cell::of(key)]);
+        }
+    }
     [details, variants]
         .into_iter()
         .chain(super::quantities::tables(product))
-        .chain((!product.details.fields.is_empty()).then_some(fields))
+        .chain([fields, downloads].into_iter().filter(|table| !table.is_empty()))
         .collect()
 }
 

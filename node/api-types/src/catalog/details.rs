@@ -13,6 +13,7 @@ use shop::input::{country, refused};
 use super::description::{clean_description, is_too_tangled};
 use super::{ProductInput, colour, is_image_url, quantity_rules, read_html};
 use crate::pricing::{check_amounts, check_price_rules};
+use crate::private_file::check_downloads;
 use crate::{Checks, item, member, merge_patch};
 
 const MAX_LANGUAGES: usize = 30;
@@ -180,6 +181,7 @@ pub fn read_variant_details(
     let at = |name| member(pointer, name);
     checks.optional_line(&at("barcode"), details.barcode.as_deref(), 1..=64);
     checks.optional_line(&at("hs_code"), details.hs_code.as_deref(), 1..=20);
+    check_downloads(checks, &at("downloads"), &details.downloads);
     check_amounts(checks, &at("compare_at"), &details.compare_at);
     check_price_rules(checks, &at("price_rules"), &details.price_rules);
     quantity_rules::read_rules(checks, &at("quantity_rules"), &mut details.quantity_rules);

@@ -106,12 +106,13 @@ impl ProductView {
         Ok((view, times.flatten().filter(|at| now < *at).min()))
     }
 
-    /// Removes costs, customer group prices, and prices that do not currently apply.
+    /// Removes costs, files, customer group prices, and prices that do not currently apply.
     pub fn without_secrets(mut self, now: Timestamp) -> Self {
         self.details.copied_images.clear();
         for VariantView { details, .. } in &mut self.variants {
             details.quantity_rules.retain(|rule| rule.group.is_none());
             details.cost = None;
+            details.downloads.clear();
             details
                 .price_rules
                 .retain(|rule| rule.group.is_none() && rule.is_current(rule.price.currency, now));

@@ -7,19 +7,15 @@ use axum::body::Body;
 use axum::extract::{FromRequest, Request};
 use axum::response::Response;
 use bytes::Bytes;
-use futures::TryStreamExt;
-use http::header::{
-    ACCEPT, ACCEPT_RANGES, CACHE_CONTROL, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, HeaderValue, LOCATION,
-    VARY, X_CONTENT_TYPE_OPTIONS,
-};
-use http::{HeaderMap, Method, StatusCode};
+use http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, HeaderValue, LOCATION, VARY};
+use http::{HeaderMap, StatusCode};
 use shop::Code;
 use shop::catalog::ImageType;
 use shopnode_api_types::catalog::{ImageQuery, ImageWidth, upload_format};
 use shopnode_app::catalog::images::{store_image, upload_permit};
 use shopnode_app::media::StoredMedia;
 use shopnode_cluster::replica::images::Image;
-use shopnode_gateway::{Call, ClientAddress, Problem, Raw, json, media_type, tagged, wanted_bytes};
+use shopnode_gateway::{Call, ClientAddress, Problem, Raw, json, media_type, ranged};
 use shopnode_images::{Encoding, Rendition};
 use shopnode_operations as op;
 use storage::{BlobHash, Fault};
@@ -153,19 +149,16 @@ pub(super) async fn send(
     length: u64,
     cache: HeaderValue,
 ) -> Result<Response, Problem> {
-    let tag = format!("\"{hash}\"");
-    // The field is for GET alone (RFC 9110, section 14.2).
-    let part = wanted_bytes(&call.headers, &tag, length).filter(|_| call.method == Method::GET);
-    let sent = part.clone().unwrap_or(0..length);
-    let body = match source {
+    let (mut response, sent) = ranged(call, &format!("\"{hash}\""), length)?;
+    response.headers_mut().insert(CACHE_CONTROL, cache);
+    if response.status() == StatusCode::NOT_MODIFIED {
+        return Ok(response);
+    }
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media));
+    *response.body_mut() = match source {
         // Both ends are within the bytes, whose length is a `usize`.
         Source::Memory(bytes) => Body::from(bytes.slice(sent.start as usize..sent.end as usize)),
-        Source::Pieces(file) => {
-            let pieces = file.open(call.app.clone(), sent.clone());
-            Body::from_stream(
-                pieces.map_ok(|piece| ReaderStream::with_capacity(piece, PIECE_BYTES)).try_flatten(),
-            )
-        }
+        Source::Pieces(file) => Body::from_stream(file.read(&call.app, sent)),
         Source::File(file) => {
             let mut file = tokio::fs::File::from_std(file);
             if sent.start > 0 {
@@ -175,20 +168,5 @@ pub(super) async fn send(
             Body::from_stream(ReaderStream::with_capacity(file.take(sent.end - sent.start), PIECE_BYTES))
         }
     };
-    let mut response = Response::new(body);
-    let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(media));
-    headers.insert(CONTENT_LENGTH, HeaderValue::from(sent.end - sent.start));
-    headers.insert(ACCEPT_RANGES, HeaderValue::from_static("bytes"));
-    headers.insert(CACHE_CONTROL, cache);
-    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    let mut response = tagged(response, &tag, &call.headers)?;
-    if let Some(part) = part.filter(|_| response.status() == StatusCode::OK) {
-        *response.status_mut() = StatusCode::PARTIAL_CONTENT;
-        let range = format!("bytes {}-{}/{}", part.start, part.end - 1, length);
-        if let Ok(range) = HeaderValue::try_from(range) {
-            response.headers_mut().insert(CONTENT_RANGE, range);
-        }
-    }
     Ok(response)
 }

@@ -7,6 +7,7 @@ mod changes;
 mod fields;
 mod images;
 mod media;
+mod private_files;
 mod products;
 mod store;
 
@@ -16,6 +17,7 @@ pub fn routes(api: &mut Api) {
     changes::routes(api);
     images::routes(api);
     media::routes(api);
+    private_files::routes(api);
     categories::routes(api);
     fields::routes(api);
 }

@@ -113,18 +113,39 @@ fn run_blocking(app: &App, work: &Work, shared: &Shared) -> Result<String, Backu
         Work::Create => {
             let index = |view: &storage::View<'_>| app.core.applied_index(view);
             let version = app.health.active_version();
-            let images = || {
+            let mut lacks_files = false;
+            let gather = |pieces: &storage::HeldBlobs| {
+                for hash in pieces
+                    .iter()
+                    .filter(|hash| !app.files.pieces.blobs().contains(**hash))
+                    .take_while(|_| report(0, 0))
+                {
+                    lacks_files |=
+                        !matches!(Handle::current().block_on(app.files.pieces.find(*hash)), Ok(Some(_)));
+                }
                 Handle::current().block_on(app.images.gather());
                 app.images.blobs().clone()
             };
             let now = app.clock.now();
-            let (name, manifest, others) =
-                app.backups.create(app.core.store(), images, index, version, now, report)?;
+            let (name, manifest, others) = app.backups.create(
+                app.core.store(),
+                app.files.pieces.blobs(),
+                gather,
+                index,
+                version,
+                now,
+                report,
+            )?;
             tracing::info!(%name, index = manifest.index, records = manifest.records, "backup created");
             let (index, digest) = (manifest.index, manifest.digest);
             let left = (others > 0)
                 .then(|| format!("; kept because they are unreadable or another shop's: {others}"));
-            Ok(format!("backup {name} created at index {index}, digest {digest}{}", left.unwrap_or_default()))
+            let lacking =
+                if lacks_files { "; a private file is incomplete: see `shopctl doctor`" } else { "" };
+            Ok(format!(
+                "backup {name} created at index {index}, digest {digest}{lacking}{}",
+                left.unwrap_or_default()
+            ))
         }
         Work::TestRestore => {
             let pause = |rest| {

@@ -31,7 +31,7 @@ pub async fn upload_permit(call: &Call) -> Result<SemaphorePermit<'_>, Problem> 
     let permit = tokio::time::timeout(PERMIT_TIMEOUT, call.app.uploads.acquire()).await;
     // The semaphore is never closed.
     let permit = permit.ok().and_then(Result::ok);
-    permit.ok_or_else(|| Problem::new(Code::Overloaded, "too many concurrent image uploads").retry_after(1))
+    permit.ok_or_else(|| Problem::new(Code::Overloaded, "too many concurrent uploads").retry_after(1))
 }
 
 /// Checks an uploaded image, strips its metadata, and stores it on a majority of the nodes. The caller holds an

@@ -3,6 +3,7 @@
 mod import_keys;
 mod meta;
 mod pricing;
+mod private_files;
 mod references;
 mod rules;
 mod stripe;
@@ -38,6 +39,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(app.read_local(move |view| Ok(webhooks::find(view, now)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(import_keys::find(view, now)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(meta::find(view)?))?.value);
+    findings.extend(private_files::find(app).await?);
     if app.providers().stripe {
         findings.extend(app.read_local(move |view| Ok(stripe::find(view, now)?)).await?.value);
     }

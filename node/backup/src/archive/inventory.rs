@@ -1,4 +1,4 @@
-//! The files that a restore of the newest point needs: one backup, the log after it, and the images.
+//! The files that a restore of the newest point needs: one backup, the log after it, the images and the private files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,7 +14,11 @@ use crate::verify::verify;
 
 /// What the writers of one node expect in the destination. Clones share it.
 #[derive(Debug, Clone, Default)]
-pub struct Inventory(Arc<Mutex<Files>>);
+pub struct Inventory {
+    files: Arc<Mutex<Files>>,
+    /// Held while pieces of private files are added or removed.
+    pub(super) files_turn: Arc<Mutex<()>>,
+}
 
 #[derive(Debug, Default)]
 struct Files {
@@ -34,7 +38,7 @@ struct Needed {
 
 impl Inventory {
     fn lock(&self) -> MutexGuard<'_, Files> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.files.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(super) fn add(&self, path: String, until: u64, bytes: Option<u64>) {
@@ -120,7 +124,10 @@ impl ArchiveWriter {
                 Some(hash) => survey.fault = Some(self.lost(&timeline.image_path(*hash)).to_string()),
                 None => {
                     inventory.start_at(path, backup.index);
-                    survey.backup = Some(backup);
+                    match self.survey_files(backup)? {
+                        Some(lost) => survey.fault = Some(self.lost(&lost).to_string()),
+                        None => survey.backup = Some(backup),
+                    }
                 }
             },
         }

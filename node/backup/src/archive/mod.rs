@@ -5,6 +5,8 @@
 //! archive/CLUSTER.node-N                                  a piece with the settings of a node, as TOML
 //! archive/TIMELINE/backups/INDEX-TIME.shopbackup          a backup without images
 //! archive/TIMELINE/failed-test                            a piece with the last test restore that failed: "TIME CAUSE"
+//! archive/TIMELINE/file-lists/INDEX-HASH                  a piece with hashes of `files/` that the state at INDEX needs
+//! archive/TIMELINE/files/HASH                             a piece with a part of a private file
 //! archive/TIMELINE/images/HASH                            a piece with one image
 //! archive/TIMELINE/log/RUN/FOLDER/FIRST-INDEX-TIME.shoplog  a piece with a segment: the entries FIRST to INDEX
 //! archive/TIMELINE/proofs/INDEX-TIME                      a test restore that succeeded at TIME
@@ -18,6 +20,7 @@
 
 mod check;
 mod contents;
+mod files;
 mod inventory;
 mod piece;
 mod plan;

@@ -8,15 +8,16 @@ use shop::event::Batch;
 use shop::version::FOUNDED_AT;
 use shop::{EntryInfo, Envelope, Shop, Timestamp, VERSIONS};
 use shopnode_base::secrets::SealKey;
+use shopnode_base::terms::STORE;
 use storage::{BlobHash, BlobStore, Fault, Store, Txn};
 
 use super::Point;
 use super::piece::PieceKey;
 use super::plan::{Plan, Until};
 use super::segment::Segment;
-use super::timeline::SegmentName;
+use super::timeline::{SegmentName, Timeline};
 use crate::error::BackupError;
-use crate::open::OpenBackup;
+use crate::open::{BlobStores, OpenBackup};
 use crate::passphrase::Passphrase;
 use crate::store::Source;
 
@@ -49,7 +50,7 @@ pub struct Restored {
     pub backed_up_by: Option<u64>,
     /// Pieces that are damaged or missing, and without which the state is still right.
     pub warnings: Vec<String>,
-    /// The paths of the images among them.
+    /// The paths of the images and private files among them.
     pub(super) damaged_images: Vec<String>,
     /// The images that the backup and the replayed segments name.
     images: BTreeSet<BlobHash>,
@@ -75,7 +76,7 @@ pub struct Discarded {
 }
 
 impl Plan {
-    /// Restores the point into an empty store. The images go to `images`; without it, they are only checked.
+    /// Restores the point into an empty store. Images and private files go to `blobs`; without it, they are only checked.
     ///
     /// # Errors
     /// [`BackupError::Incomplete`] when the archive does not reach the point, or why no backup can be used.
@@ -83,14 +84,22 @@ impl Plan {
         &self,
         passphrase: &Passphrase,
         store: Arc<Store>,
-        images: Option<&BlobStore>,
+        blobs: Option<&BlobStores>,
         progress: Progress<'_>,
     ) -> Result<Restored, BackupError> {
-        let mut restored = self.restore_state(passphrase, store, images, progress)?;
-        let (key, expected) = (PieceKey::of(&restored.seal)?, std::mem::take(&mut restored.images));
-        for (path, error) in self.receive_images(&key, expected, images, progress)? {
-            restored.warnings.push(format!("{error}: the shop will lack this image"));
-            restored.damaged_images.push(path);
+        let mut restored = self.restore_state(passphrase, store.clone(), blobs, progress)?;
+        let (key, timeline) = (PieceKey::of(&restored.seal)?, &self.timeline);
+        let images = &std::mem::take(&mut restored.images) | &timeline.images()?;
+        let pieces = shop::catalog::file_pieces(&store.view().in_scope(STORE))?;
+        let into = blobs.map(|blobs| &blobs.images);
+        let images = self.receive_blobs(&key, images, Timeline::image_path, into, progress)?;
+        let into = blobs.map(|blobs| &blobs.files);
+        let pieces = self.receive_blobs(&key, pieces, Timeline::file_piece_path, into, progress)?;
+        for (damaged, what) in [(images, "this image"), (pieces, "a part of a private file")] {
+            for (path, error) in damaged {
+                restored.warnings.push(format!("{error}: the shop will lack {what}"));
+                restored.damaged_images.push(path);
+            }
         }
         Ok(restored)
     }
@@ -103,11 +112,11 @@ impl Plan {
         &self,
         passphrase: &Passphrase,
         store: Arc<Store>,
-        images: Option<&BlobStore>,
+        blobs: Option<&BlobStores>,
         progress: Progress<'_>,
     ) -> Result<Restored, BackupError> {
         let mut warnings = self.warnings.clone();
-        let opened = self.receive_newest(passphrase, &store, images, progress, &mut warnings)?;
+        let opened = self.receive_newest(passphrase, &store, blobs, progress, &mut warnings)?;
         let seal = SealKey::from_bytes(opened.seal_key);
         let mut replayer = Replayer::open(self, &seal, store, ())?;
         let backup = replayer.at;
@@ -179,13 +188,13 @@ impl Plan {
         &self,
         passphrase: &Passphrase,
         store: &Store,
-        images: Option<&BlobStore>,
+        blobs: Option<&BlobStores>,
         progress: Progress<'_>,
         warnings: &mut Vec<String>,
     ) -> Result<OpenBackup, BackupError> {
         let mut first_error = None;
         for (point, source) in self.backups.iter().rev().filter(|(point, _)| self.until.includes(*point)) {
-            match self.receive(*point, source, passphrase, store, images, progress) {
+            match self.receive(*point, source, passphrase, store, blobs, progress) {
                 Ok(opened) => return Ok(opened),
                 Err(error) if error.is_damage() => {
                     warnings.push(error.to_string());
@@ -204,7 +213,7 @@ impl Plan {
         source: &Source,
         passphrase: &Passphrase,
         store: &Store,
-        images: Option<&BlobStore>,
+        blobs: Option<&BlobStores>,
         progress: Progress<'_>,
     ) -> Result<OpenBackup, BackupError> {
         let mut opened = OpenBackup::open(source, passphrase)?;
@@ -218,23 +227,23 @@ impl Plan {
             ));
         }
         let each = |done| progress(Step::Records { done, total });
-        let received = opened.receive(store, images, storage::key::is_replicated, each)?;
+        let received = opened.receive(store, blobs, storage::key::is_replicated, each)?;
         // The members are a placeholder: no host runs on this state yet.
         raft::restore_as_new_group(store, received, point.index, 1, NodeInfo::default())?;
         Ok(opened)
     }
 
-    /// Reads all images of the timeline. Returns the path and the error of each that is damaged, or `expected` and missing.
-    fn receive_images(
+    /// Reads blobs. Returns the path and the error of each that is damaged or missing.
+    fn receive_blobs(
         &self,
         key: &PieceKey,
         mut expected: BTreeSet<BlobHash>,
+        path: fn(&Timeline, BlobHash) -> String,
         into: Option<&BlobStore>,
         progress: Progress<'_>,
     ) -> Result<Vec<(String, BackupError)>, BackupError> {
-        expected.extend(self.timeline.images()?);
         expected.retain(|hash| !into.is_some_and(|images| images.contains(*hash)));
-        let paths: Vec<String> = expected.iter().map(|hash| self.timeline.image_path(*hash)).collect();
+        let paths: Vec<String> = expected.iter().map(|hash| path(&self.timeline, *hash)).collect();
         let (mut damaged, mut done) = (Vec::new(), 0);
         for some in paths.chunks(MAX_IMAGES_IN_MEMORY) {
             for (path, image) in some.iter().zip(self.timeline.read_pieces(key, some)?) {

@@ -1,5 +1,6 @@
 //! Tests that a writer notices what happens to its files in a bucket. The simulation does so for a directory.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use raft::{ArchivedEntry, Position};
@@ -7,10 +8,10 @@ use shop::Timestamp;
 use shopnode_base::config::{Config, SecretFile};
 use shopnode_base::data_dir::write_private;
 use shopnode_base::secrets::SealKey;
-use storage::{MemoryEngine, Store};
+use storage::{BlobHash, BlobStore, MemoryEngine, Store};
 use zeroize::Zeroizing;
 
-use super::{ArchiveWriter, Checker, FailedTest, Inventory};
+use super::{ArchiveWriter, Checker, FailedTest, Inventory, Point};
 use crate::bucket::tests::server::Server;
 use crate::bucket::tests::{off, settings};
 use crate::{BackupService, RetryPolicy};
@@ -42,7 +43,10 @@ impl Cluster {
 
     fn back_up(&self) {
         let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();
-        self.writer.add_backup(&store, Vec::new(), Timestamp::from_millis(0), || true).unwrap();
+        let files = BlobStore::open(self.home.path()).unwrap();
+        self.writer
+            .add_backup(&store, Vec::new(), (&files, &|_| Ok(None)), Timestamp::from_millis(0), || true)
+            .unwrap();
     }
 
     fn add(&self, index: u64) {
@@ -163,6 +167,47 @@ async fn an_abandoned_timeline_is_reported_until_it_is_moved_away() {
         server.stored().objects.retain(|key, _| !key.contains("archive/a/"));
         assert_eq!(cluster.check(2), None);
         assert_eq!(cluster.checker.abandoned, None);
+    })
+    .await;
+}
+
+fn pieces(names: &[u8]) -> BTreeSet<BlobHash> {
+    names.iter().map(|name| BlobHash([*name; 32])).collect()
+}
+
+#[tokio::test]
+async fn a_private_file_stays_as_long_as_a_backup_or_the_log_needs_it() {
+    let (_server, port) = Server::start().await;
+    off(move || {
+        let cluster = Cluster::new(port, "a", 1);
+        let writer = &cluster.writer;
+        // The indexes 10, 20 and 30 have backups.
+        for (index, names) in [(10, &[1, 2][..]), (15, &[3]), (20, &[2]), (25, &[4]), (30, &[5])] {
+            writer.add_files(index, &pieces(names), &|hash| Ok(Some(hash.0.to_vec()))).unwrap();
+        }
+        let left = |backups: &[u64], log| {
+            let backups = backups.iter().map(|index| Point { index: *index, at: Timestamp::from_millis(0) });
+            writer.prune_files(&Vec::from_iter(backups), log, &|| true).unwrap();
+            writer.timeline.hashes_in("files").unwrap()
+        };
+        assert_eq!(left(&[10, 20, 30], 10), pieces(&[1, 2, 3, 4, 5]));
+        assert_eq!(left(&[10, 20, 30], 20), pieces(&[1, 2, 4, 5]));
+        assert_eq!(left(&[20, 30], 30), pieces(&[2, 5]));
+        assert_eq!(left(&[40], 40), pieces(&[]));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_backup_does_not_count_while_a_piece_of_its_files_is_lost() {
+    let (server, port) = Server::start().await;
+    off(move || {
+        let mut cluster = Cluster::new(port, "a", 1);
+        cluster.writer.add_files(0, &pieces(&[1]), &|_| Ok(Some(vec![1]))).unwrap();
+        assert!(cluster.writer.survey().unwrap().backup.is_some());
+        server.stored().objects.retain(|key, _| !key.contains("/files/"));
+        assert!(cluster.check(6).unwrap().contains("/files/"));
+        assert_eq!(cluster.writer.survey().unwrap().backup, None);
     })
     .await;
 }

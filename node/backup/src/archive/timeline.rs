@@ -139,7 +139,11 @@ impl Timeline {
     /// # Errors
     /// As [`Timeline::all`].
     pub fn images(&self) -> Result<BTreeSet<BlobHash>, BackupError> {
-        let files = self.store.folder(&self.path("images"))?.files;
+        self.hashes_in("images")
+    }
+
+    pub(super) fn hashes_in(&self, folder: &str) -> Result<BTreeSet<BlobHash>, BackupError> {
+        let files = self.store.folder(&self.path(folder))?.files;
         Ok(files.iter().filter_map(|(name, _)| name.parse().ok()).collect())
     }
 
@@ -282,6 +286,10 @@ impl Timeline {
 
     pub(super) fn failed_test_path(&self) -> String {
         self.path("failed-test")
+    }
+
+    pub(super) fn file_piece_path(&self, hash: BlobHash) -> String {
+        self.path(&format!("files/{hash}"))
     }
 
     pub(super) fn image_path(&self, hash: BlobHash) -> String {

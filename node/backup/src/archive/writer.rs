@@ -6,9 +6,11 @@ use std::sync::Arc;
 use raft::{ArchivedEntry, Position};
 use shop::Timestamp;
 use shopnode_base::clock::random;
-use storage::{BlobHash, Store};
+use shopnode_base::terms::STORE;
+use storage::{BlobHash, BlobStore, Store};
 
 use super::contents::History;
+use super::files::ReadPiece;
 use super::inventory::Inventory;
 use super::piece::PieceKey;
 use super::plan::Until;
@@ -89,7 +91,12 @@ impl ArchiveWriter {
     }
 
     /// `needed_until` is the index of the first backup that makes the piece unnecessary.
-    fn add_piece(&self, path: String, content: Vec<u8>, needed_until: u64) -> Result<(), BackupError> {
+    pub(super) fn add_piece(
+        &self,
+        path: String,
+        content: Vec<u8>,
+        needed_until: u64,
+    ) -> Result<(), BackupError> {
         let piece = self.key.seal(&path, content)?;
         let bytes = piece.len() as u64;
         self.timeline.store.put(&path, piece)?;
@@ -130,11 +137,12 @@ impl ArchiveWriter {
         self.add_piece(self.timeline.image_path(hash), bytes, u64::MAX)
     }
 
-    /// Backs up the current state. `images` are those that the archive has. `go_on` stops by returning false.
+    /// Backs up the state and its private files. `images` are those that the archive has. `go_on` stops by returning false.
     pub fn add_backup(
         &self,
         store: &Store,
         images: Vec<BlobHash>,
+        (files, read): (&BlobStore, ReadPiece<'_>),
         now: Timestamp,
         go_on: impl Fn() -> bool,
     ) -> Result<Point, BackupError> {
@@ -143,7 +151,11 @@ impl ArchiveWriter {
         let view = store.view();
         let (mut point, version) = (Point::from(Position::of(&view)?), raft::active_version(&view)?);
         let captured = CapturedState::of_view(&view, point.index)?.in_archive(images);
+        let view = view.in_scope(STORE);
+        let pieces = files.hold(shop::catalog::file_pieces(&view)?);
         drop(view);
+        // The list comes first, so that a survey notices if the copying below is interrupted.
+        self.add_file_list(point.index, &pieces)?;
         // A backup of the same state may be the only one that opens with the right passphrase.
         while self.timeline.store.has(&self.timeline.backup_path(point))? {
             point.at = point.at.plus_millis(1);
@@ -154,24 +166,29 @@ impl ArchiveWriter {
             create(&captured, &origin, &service.seal, &passphrase, strength, out, what, |_| go_on())
         })?;
         self.inventory.start_at(self.timeline.backup_path(point), point.index);
+        drop(captured);
+        self.add_files(point.index, &pieces, read)?;
         Ok(point)
     }
 
-    /// Removes the backups and the log that have expired. Images stay, as they do in the shop.
+    /// Removes the backups, the log and the private files that have expired. Images stay, as they do in the shop.
     pub fn prune(&self, now: Timestamp, go_on: impl Fn() -> bool) -> Result<(), BackupError> {
         let timeline = &self.timeline;
-        let expired = retention::expired(&timeline.backups()?, &self.service.settings, now);
+        let mut backups = timeline.backups()?;
+        let expired = retention::expired(&backups, &self.service.settings, now);
         let segments = timeline.segments(0, expired.log)?.into_iter();
         let segments = segments.filter(|segment| segment.end.index < expired.log);
         let mut paths: Vec<String> =
             expired.backups.iter().map(|backup| timeline.backup_path(*backup)).collect();
         paths.extend(segments.map(|segment| timeline.segment_path(segment)));
         paths.extend(timeline.proofs()?.iter().rev().skip(1).map(|proof| timeline.proof_path(*proof)));
-        paths.chunks(256).take_while(|_| go_on()).try_for_each(|paths| timeline.store.remove(paths))
+        paths.chunks(256).take_while(|_| go_on()).try_for_each(|paths| timeline.store.remove(paths))?;
+        backups.retain(|backup| !expired.backups.contains(backup));
+        self.prune_files(&backups, expired.log, &go_on)
     }
 
     /// Restores the end of the timeline into `scratch`, which compares its digests with those that the cluster had.
-    /// It reads all images too, and marks the damaged ones in the inventory. Records the success, and returns the point
+    /// It reads all images and private files too, and marks the damaged ones in the inventory. Records the success, and returns the point
     /// that it reached.
     pub fn prove(
         &self,

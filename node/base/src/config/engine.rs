@@ -27,6 +27,8 @@ pub struct Storage {
     pub scaled_images_mb: u64,
     /// Whether this node scales new images to the common sizes in the background.
     pub prepare_images: bool,
+    /// The most space for private files, which buyers download. Every node holds all of them.
+    pub private_files_gb: u64,
     /// Whether this node keeps a read model, for search, reports and SQL.
     pub read_model: bool,
 }
@@ -44,12 +46,17 @@ impl Default for Storage {
             disk_warning_mb: 4_096,
             scaled_images_mb: 512,
             prepare_images: true,
+            private_files_gb: 20,
             read_model: true,
         }
     }
 }
 
 impl Storage {
+    pub fn private_files_bytes(&self) -> u64 {
+        self.private_files_gb * 1_000_000_000
+    }
+
     pub(super) fn check(&self, problems: &mut Problems<'_>) {
         problems.range("storage.cache_mb", self.cache_mb, 8..=65_536);
         problems.range("storage.recent_mb", self.recent_mb, 0..=65_536);
@@ -63,6 +70,7 @@ impl Storage {
         }
         problems.range("storage.disk_reserve_mb", self.disk_reserve_mb, 0..=1_048_576);
         problems.range("storage.disk_warning_mb", self.disk_warning_mb, 0..=1_048_576);
+        problems.range("storage.private_files_gb", self.private_files_gb, 0..=200);
         problems.range("storage.scaled_images_mb", self.scaled_images_mb, 0..=1_048_576);
     }
 }

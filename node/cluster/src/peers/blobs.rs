@@ -27,7 +27,7 @@ use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
 
-use super::{Peers, kind};
+use super::{Peers, Shared, kind};
 
 const VERSION: u8 = 1;
 /// The largest number of hashes in a request or an answer.
@@ -42,6 +42,30 @@ const TRANSFER_LIMIT: Duration = Duration::from_secs(25);
 /// The number of blobs that this node receives from peers at once.
 const MAX_INCOMING_BLOBS: usize = 4;
 
+/// A node has one store for each class, so that no request for an image can find a private file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BlobClass {
+    Images,
+    PrivateFiles,
+}
+
+impl BlobClass {
+    fn choose(self, for_images: Kind, for_files: Kind) -> Kind {
+        if self == Self::Images { for_images } else { for_files }
+    }
+}
+
+impl Shared {
+    /// Returns the server for requests of this kind, once the node has opened its store.
+    pub(super) fn blob_server(&self, kind: Kind) -> Option<Arc<BlobServer>> {
+        let class = match kind {
+            kind::HAS_PIECES | kind::GIVE_PIECE | kind::TAKE_PIECE => BlobClass::PrivateFiles,
+            _ => BlobClass::Images,
+        };
+        self.blob_servers[class as usize].get().cloned()
+    }
+}
+
 /// This node's own blobs, as it serves them to peers.
 pub(super) struct BlobServer {
     store: Arc<BlobStore>,
@@ -50,17 +74,24 @@ pub(super) struct BlobServer {
 
 impl Peers {
     /// Sets the store from which peers fetch blobs, and to which they give blobs. Only the first call has an effect.
-    pub fn share_blobs(&self, store: Arc<BlobStore>) {
+    pub fn share_blobs(&self, class: BlobClass, store: Arc<BlobStore>) {
         // An error means that the store is already set.
-        let _ = self
-            .0
-            .blob_server
+        let _ = self.0.blob_servers[class as usize]
             .set(Arc::new(BlobServer { store, places: Semaphore::new(MAX_INCOMING_BLOBS) }));
     }
 
     /// Returns which of these blobs `node` has, or `None` if it does not answer.
-    pub async fn has_blobs(&self, node: NodeId, hashes: &[BlobHash], deadline: Instant) -> Option<Vec<bool>> {
-        let answer = self.call(node, kind::HAS_BLOBS, hashes_after(hashes), deadline).await.ok()?;
+    pub async fn has_blobs(
+        &self,
+        class: BlobClass,
+        node: NodeId,
+        hashes: &[BlobHash],
+        deadline: Instant,
+    ) -> Option<Vec<bool>> {
+        let answer = self
+            .call(node, class.choose(kind::HAS_BLOBS, kind::HAS_PIECES), hashes_after(hashes), deadline)
+            .await
+            .ok()?;
         let (&VERSION, has) = answer.split_first()? else { return None };
         (has.len() == hashes.len()).then(|| has.iter().map(|has| *has == 1).collect())
     }
@@ -82,9 +113,16 @@ impl Peers {
     ///
     /// # Errors
     /// The reason why it is unknown whether `node` has the blob.
-    pub async fn give_blob(&self, node: NodeId, hash: BlobHash, bytes: Bytes) -> Result<(), String> {
+    pub async fn give_blob(
+        &self,
+        class: BlobClass,
+        node: NodeId,
+        hash: BlobHash,
+        bytes: Bytes,
+    ) -> Result<(), String> {
         let giving = async {
-            let Channel { mut sender, mut receiver } = self.open_blobs(node, kind::GIVE_BLOB).await?;
+            let Channel { mut sender, mut receiver } =
+                self.open_blobs(node, class.choose(kind::GIVE_BLOB, kind::GIVE_PIECE)).await?;
             in_time(sender.send(giving(hash, bytes.len()))).await?;
             let mut rest = bytes;
             while !rest.is_empty() {
@@ -108,9 +146,10 @@ impl Peers {
     ///
     /// # Errors
     /// The reason why the node sent no blob.
-    pub async fn take_blob(&self, node: NodeId, hash: BlobHash) -> Result<Bytes, String> {
+    pub async fn take_blob(&self, class: BlobClass, node: NodeId, hash: BlobHash) -> Result<Bytes, String> {
         let taking = async {
-            let Channel { mut sender, mut receiver } = self.open_blobs(node, kind::TAKE_BLOB).await?;
+            let Channel { mut sender, mut receiver } =
+                self.open_blobs(node, class.choose(kind::TAKE_BLOB, kind::TAKE_PIECE)).await?;
             in_time(sender.send(hashes_after(&[hash]))).await?;
             in_time(sender.finish()).await?;
             let head = in_time(receiver.receive()).await?.ok_or("the peer does not have the blob")?;
@@ -130,7 +169,7 @@ impl BlobServer {
     /// Answers which of the requested blobs this node has.
     pub(super) fn has(&self, question: &[u8]) -> Result<Bytes, String> {
         let hashes = hashes_in(question).ok_or("unknown format of a blob request")?;
-        let has = hashes.into_iter().map(|hash| u8::from(self.store.contains(hash)));
+        let has = hashes.into_iter().map(|hash| u8::from(self.store.claim(hash)));
         Ok(std::iter::once(VERSION).chain(has).collect())
     }
 

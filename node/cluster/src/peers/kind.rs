@@ -34,3 +34,7 @@ pub const CONFIRM_CLOCK: Kind = Kind(17);
 pub const SEARCH: Kind = Kind(18);
 /// Shares hits of the storefront, or asks for their counts: see [`super::traffic`].
 pub const TRAFFIC: Kind = Kind(19);
+/// As the requests for blobs, for the pieces of private files. The state lists those.
+pub const HAS_PIECES: Kind = Kind(20);
+pub const GIVE_PIECE: Kind = Kind(21);
+pub const TAKE_PIECE: Kind = Kind(22);

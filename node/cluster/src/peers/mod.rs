@@ -33,7 +33,7 @@ use shopnode_base::quarantine::Quarantine;
 use tokio::time::Instant;
 
 use blobs::BlobServer;
-pub use blobs::{MAX_HASHES, put as put_blob};
+pub use blobs::{BlobClass, MAX_HASHES, put as put_blob};
 use forward_batcher::ForwardBatchers;
 use load_cache::LoadCache;
 pub use load_cache::PeerLoad;
@@ -81,7 +81,7 @@ struct Shared {
     on_compact: OnceLock<OnCompact>,
     on_heartbeat: OnceLock<OnHeartbeat>,
     own_authority: OnceLock<OwnAuthority>,
-    blob_server: OnceLock<Arc<BlobServer>>,
+    blob_servers: [OnceLock<Arc<BlobServer>>; 2],
     telemetry: OnceLock<Arc<shopnode_telemetry::store::Store>>,
     traffic: OnceLock<Arc<shopnode_telemetry::traffic::Traffic>>,
     forward_batchers: ForwardBatchers,
@@ -112,7 +112,7 @@ impl Peers {
             on_compact: OnceLock::new(),
             on_heartbeat: OnceLock::new(),
             own_authority: OnceLock::new(),
-            blob_server: OnceLock::new(),
+            blob_servers: Default::default(),
             telemetry: OnceLock::new(),
             traffic: OnceLock::new(),
             forward_batchers: ForwardBatchers::default(),

@@ -158,10 +158,10 @@ impl NodeService {
 impl NodeService {
     /// Sends or receives a blob. If the channel is dropped early, the peer knows that the transfer failed.
     async fn carry_blob(&self, from: NodeId, kind: Kind, channel: Channel) {
-        let blob_server = self.shared.upgrade().and_then(|shared| shared.blob_server.get().cloned());
+        let blob_server = self.shared.upgrade().and_then(|shared| shared.blob_server(kind));
         let Some(blob_server) = blob_server else { return };
         let carried = match kind {
-            kind::GIVE_BLOB => blob_server.keep(channel).await,
+            kind::GIVE_BLOB | kind::GIVE_PIECE => blob_server.keep(channel).await,
             _ => blob_server.send(channel).await,
         };
         if let Err(why) = carried {
@@ -214,8 +214,8 @@ impl Service for NodeService {
                 kind::COMPACT => compact::answer(shared.on_compact.get(), &body),
                 kind::HEARTBEAT => heartbeat::answer(shared.on_heartbeat.get(), body),
                 kind::AUTHORITY => authority::answer(shared.own_authority.get(), &body),
-                kind::HAS_BLOBS => shared.blob_server.get().ok_or(STARTING)?.has(&body),
-                kind::LIST_BLOBS => shared.blob_server.get().ok_or(STARTING)?.list(&body),
+                kind::HAS_BLOBS | kind::HAS_PIECES => shared.blob_server(kind).ok_or(STARTING)?.has(&body),
+                kind::LIST_BLOBS => shared.blob_server(kind).ok_or(STARTING)?.list(&body),
                 kind::SEARCH => search::answer(&shared, &body).await,
                 kind::TRAFFIC => super::traffic::answer(&shared, &body).await,
                 Kind(other) => Err(format!("this node does not support requests of kind {other}")),
@@ -227,7 +227,9 @@ impl Service for NodeService {
         Box::pin(async move {
             match kind {
                 kind::SUBMIT_MANY => self.submit_many(from, channel).await,
-                kind::GIVE_BLOB | kind::TAKE_BLOB => self.carry_blob(from, kind, channel).await,
+                kind::GIVE_BLOB | kind::TAKE_BLOB | kind::GIVE_PIECE | kind::TAKE_PIECE => {
+                    self.carry_blob(from, kind, channel).await
+                }
                 // The peer sees that the channel was dropped.
                 _ => tracing::debug!(from, kind = kind.0, "channel of an unknown kind"),
             }

@@ -1,8 +1,8 @@
-//! The blobs of the cluster, which are images. A majority of the voters has a blob before any record names it, and
-//! every node has it soon after.
+//! The blobs of the cluster, which are images or pieces of private files. A majority of the voters has a blob before a
+//! product or a file names it, and every node has it soon after.
 //!
 //! Blobs do not go through the log. The name of a blob is its hash. So its origin does not matter, and sending it
-//! twice does no harm. Blobs are never removed.
+//! twice does no harm. Images are never removed, so a node copies all that the others have. For pieces, it follows the state.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::NodeId;
 use raft::Host;
@@ -22,7 +23,8 @@ use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
 
-use crate::peers::{MAX_HASHES, Peers, put_blob};
+use crate::peers::{BlobClass, MAX_HASHES, Peers, put_blob};
+use crate::services::Images;
 
 /// How long a node may take to answer which blobs it has.
 const ASK_LIMIT: Duration = Duration::from_millis(500);
@@ -64,6 +66,7 @@ impl Image {
 #[derive(Clone)]
 pub struct Blobs {
     pub store: Arc<BlobStore>,
+    class: BlobClass,
     host: Host,
     peers: Peers,
     slots: Arc<Semaphore>,
@@ -87,9 +90,9 @@ impl BlobHolders {
 
 impl Blobs {
     /// Serves the blobs of `store` to the other nodes from now on.
-    pub fn new(store: Arc<BlobStore>, host: Host, peers: Peers) -> Blobs {
-        peers.share_blobs(store.clone());
-        Blobs { store, host, peers, slots: Arc::new(Semaphore::new(MAX_CONCURRENT_FETCHES)) }
+    pub fn new(class: BlobClass, store: Arc<BlobStore>, host: Host, peers: Peers) -> Blobs {
+        peers.share_blobs(class, store.clone());
+        Blobs { store, class, host, peers, slots: Arc::new(Semaphore::new(MAX_CONCURRENT_FETCHES)) }
     }
 
     /// Stores a blob on this node and on a majority of the voters.
@@ -154,14 +157,14 @@ impl Blobs {
         Ok(missing)
     }
 
-    /// Fetches the missing blobs from all nodes that answer.
+    /// Fetches the missing images from all nodes that answer.
     pub async fn gather(&self) {
         for turn in 0..self.others().len() {
             self.catch_up(turn).await;
         }
     }
 
-    /// Fetches missing blobs from the other nodes until dropped. So a node that joins or returns gets all of them.
+    /// Fetches missing images from the other nodes until dropped. So a node that joins or returns gets all of them.
     pub async fn follow(self) {
         for turn in 0.. {
             let caught_up = self.catch_up(turn).await;
@@ -169,7 +172,7 @@ impl Blobs {
         }
     }
 
-    /// Fetches the missing blobs from one other node. Returns whether this node now has all of them.
+    /// Fetches the missing images from one other node. Returns whether this node now has all of them.
     async fn catch_up(&self, turn: usize) -> bool {
         let others = self.others();
         let Some(node) = turn.checked_rem(others.len()).map(|at| others[at]) else { return false };
@@ -223,13 +226,14 @@ impl Blobs {
         if node == self.peers.node() {
             return self.keep_here(bytes).await.is_ok();
         }
-        let sent = self.peers.give_blob(node, hash, bytes).await;
+        let sent = self.peers.give_blob(self.class, node, hash, bytes).await;
         sent.inspect_err(|why| tracing::debug!(node, %hash, why, "a blob was not sent")).is_ok()
     }
 
     /// Fetches a blob from `node` and stores it here.
     async fn fetch(&self, node: NodeId, hash: BlobHash) -> bool {
-        let fetched = async { put_blob(&self.store, hash, self.peers.take_blob(node, hash).await?).await };
+        let fetched =
+            async { put_blob(&self.store, hash, self.peers.take_blob(self.class, node, hash).await?).await };
         fetched.await.inspect_err(|why| tracing::warn!(node, %hash, why, "a blob was not fetched")).is_ok()
     }
 
@@ -253,11 +257,11 @@ impl Blobs {
         let deadline = Instant::now() + ASK_LIMIT;
         let mut found =
             BlobHolders { answered: BTreeSet::new(), holders: vec![BTreeSet::new(); hashes.len()] };
-        found.add(own, hashes.iter().map(|hash| self.store.contains(*hash)).collect());
+        found.add(own, hashes.iter().map(|hash| self.store.claim(*hash)).collect());
         let mut answers: FuturesUnordered<_> = self
             .others()
             .into_iter()
-            .map(|node| async move { (node, self.peers.has_blobs(node, hashes, deadline).await) })
+            .map(|node| async move { (node, self.peers.has_blobs(self.class, node, hashes, deadline).await) })
             .collect();
         while !enough(&found)
             && let Some((node, has)) = answers.next().await
@@ -295,6 +299,28 @@ impl Blobs {
     fn is_majority(&self, nodes: &BTreeSet<NodeId>) -> bool {
         let voters = self.voters();
         voters.iter().filter(|voter| nodes.contains(voter)).count() > voters.len() / 2
+    }
+}
+
+impl Images for Blobs {
+    fn blobs(&self) -> &Arc<BlobStore> {
+        &self.store
+    }
+
+    fn keep(&self, bytes: Bytes) -> BoxFuture<'_, Result<BlobHash, Unavailable>> {
+        Box::pin(Blobs::keep(self, bytes))
+    }
+
+    fn find(&self, hash: BlobHash) -> BoxFuture<'_, Result<Option<Image>, Unavailable>> {
+        Box::pin(self.image(hash))
+    }
+
+    fn confirm(&self, hashes: Vec<BlobHash>) -> BoxFuture<'_, Result<Vec<BlobHash>, Unavailable>> {
+        Box::pin(Blobs::confirm(self, hashes))
+    }
+
+    fn gather(&self) -> BoxFuture<'_, ()> {
+        Box::pin(Blobs::gather(self))
     }
 }
 

@@ -60,6 +60,7 @@ pub(super) fn add_to(templates: &mut Environment<'static>) {
     templates
         .add_filter("number", |state: &State, value: i64| Ok::<_, Error>(number(value, language(state)?)));
     templates.add_filter("figure", figure);
+    templates.add_filter("file_size", shopnode_api_types::private_file::size_text);
     templates.add_filter("date", date);
     templates.add_filter("time", time);
     templates.add_filter("local", |state: &State, time: &str, pattern: &str| {

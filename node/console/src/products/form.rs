@@ -95,7 +95,8 @@ async fn around(
         let tax_categories: BTreeSet<Slug> = rates.into_iter().filter_map(|rate| rate.category).collect();
         Ok(json!({"stock": stock, "tax_categories": tax_categories}))
     });
-    let (read, choices) = (read.await?.value, choices(page).await?);
+    let (read, mut choices) = (read.await?.value, choices(page).await?);
+    choices["private_files"] = json!(super::private_files::choices(page).await?);
     Ok(page.show(template, content).and(read).and(choices).and(json!({"locations": locations})))
 }
 

@@ -14,6 +14,7 @@ mod groups;
 mod images;
 mod list;
 mod options;
+mod private_files;
 
 use std::collections::BTreeSet;
 
@@ -37,7 +38,7 @@ const MAX_CHOICES: usize = 500;
 const MAX_SHOWN: usize = 100;
 
 pub fn routes(routes: Routes) -> Routes {
-    routes
+    private_files::routes(routes)
         .get("/console/products", list::show, op::ListProducts)
         .post("/console/products", bulk::act, op::ChangeProducts)
         .get("/console/products/change", bulk::show, op::ChangeProducts)

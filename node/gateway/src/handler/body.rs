@@ -7,6 +7,7 @@ use axum::body::{Body, BodyDataStream, HttpBody};
 use axum::extract::{FromRequest, Request};
 use bytes::{Bytes, BytesMut};
 use futures::StreamExt;
+use futures::stream::BoxStream;
 use http::HeaderMap;
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use serde::de::DeserializeOwned;
@@ -104,6 +105,24 @@ impl FromRequest<App> for Upload {
 }
 
 impl Upload {
+    /// Returns the body's length, and its bytes as they arrive.
+    ///
+    /// # Errors
+    /// The request does not declare its length.
+    pub fn into_stream(self) -> Result<(u64, BoxStream<'static, Result<Bytes, Problem>>), Problem> {
+        let Self(Expected { body, limit, .. }) = self;
+        let unknown = || Problem::new(Code::BadRequest, "this route requires a Content-Length header");
+        let length = body.size_hint().exact().ok_or_else(unknown)?;
+        let stream = futures::stream::try_unfold(
+            Pieces::of(body, limit, UPLOAD_PAUSE),
+            move |mut pieces| async move {
+                let piece = pieces.next().await.map_err(|failure| failure.problem(limit))?;
+                Ok::<_, Problem>(piece.map(|piece| (piece, pieces)))
+            },
+        );
+        Ok((length, stream.boxed()))
+    }
+
     /// Writes the body to `file`. Returns the hash of its bytes, to which the caller can add more.
     ///
     /// # Errors

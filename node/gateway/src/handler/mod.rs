@@ -7,6 +7,7 @@ pub mod cookies;
 pub mod document;
 pub mod erased;
 pub mod json;
+pub(crate) mod pieces;
 pub(crate) mod problem;
 pub(crate) mod query;
 pub(crate) mod range;

@@ -30,6 +30,7 @@ use tokio::sync::Semaphore;
 use super::jobs::Jobs;
 use super::origins::Origins;
 use super::polls::Polls;
+use super::private_files::PrivateFileStore;
 use super::providers::StripeCache;
 use super::spool::Spool;
 use crate::cache::Cache;
@@ -76,6 +77,7 @@ pub struct Resources {
     pub core: Arc<dyn Core>,
     pub health: Arc<dyn Health>,
     pub images: Arc<dyn Images>,
+    pub files: PrivateFileStore,
     pub cluster: Arc<dyn Cluster>,
     pub read_model: Arc<shopnode_sql::ReadModel>,
     /// This node's id.

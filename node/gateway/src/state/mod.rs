@@ -4,5 +4,6 @@ pub(crate) mod app;
 pub mod jobs;
 pub(crate) mod origins;
 pub mod polls;
+pub(crate) mod private_files;
 mod providers;
 pub mod spool;

@@ -124,9 +124,11 @@ fn in_flight(app: &App) -> usize {
 }
 
 /// The routes that accept large files, and those that may take as long to prepare one. Sending it has no deadline.
-const FILE_ROUTES: [&str; 8] = [
+const FILE_ROUTES: [&str; 10] = [
     "/admin/v1/images",
     "/admin/v1/media",
+    "/admin/v1/files/",
+    "/admin/v1/file-uploads/",
     "/console/products/images",
     "/admin/v1/imports",
     "/admin/v1/exports/",

@@ -30,6 +30,7 @@ pub const TABLES: &[u8] = &[
     tables::PRODUCTS,
     tables::CATEGORIES,
     tables::PRODUCT_FIELDS,
+    tables::PRIVATE_FILES,
     tables::CLIENTS,
     tables::API_KEYS,
     tables::SIGNING_KEYS,
@@ -109,6 +110,7 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::PRODUCTS => key_of::<catalog::Products>(key)?.to_string(),
         tables::CATEGORIES => format!("categories/{}", key_of::<catalog::Categories>(key)?),
         tables::PRODUCT_FIELDS => format!("product-fields/{}", key_of::<catalog::Fields>(key)?),
+        tables::PRIVATE_FILES => format!("files/{}", key_of::<catalog::PrivateFiles>(key)?),
         tables::CLIENTS => key_of::<Clients>(key)?.to_string(),
         tables::API_KEYS => key_of::<ApiKeys>(key)?.to_string(),
         tables::SIGNING_KEYS => format!("signing-keys/{}", key_of::<SigningKeys>(key)?),
@@ -275,6 +277,7 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
         | tables::APPS
         | tables::CATEGORIES
         | tables::PRODUCT_FIELDS
+        | tables::PRIVATE_FILES
         | tables::LOCATIONS
         | tables::STOCK
         | tables::UNMATCHED

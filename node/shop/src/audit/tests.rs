@@ -346,6 +346,7 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::OLD_SLUGS,
         tables::SKU_HISTORIES,
         tables::IMAGE_SIZES,
+        tables::FILE_UPLOADS,
         tables::THEME_FILES,
         tables::LANGUAGE_TEXTS,
         tables::INVOICE_TEXTS,

@@ -12,6 +12,7 @@ mod field;
 mod image;
 mod line_field;
 mod outcome;
+mod private_file;
 mod product;
 mod quantity_rule;
 mod queries;
@@ -38,6 +39,10 @@ pub use field::{
 pub use image::{ImageSize, ImageSizes, ImageType, image_in, image_size, image_url};
 pub use line_field::{LineField, LineFieldType};
 pub use outcome::{Change, Outcome, Upserted};
+pub use private_file::{
+    FILE_PIECE_BYTES, FileUpload, FileUploads, MAX_PRIVATE_FILE_BYTES, PrivateFile, PrivateFiles,
+    file_checksum, file_pieces, file_upload, incomplete_files, part_missing, private_file,
+};
 pub use product::{
     Content, MAX_DESCRIPTION_BYTES, MAX_IMAGES, MAX_OPTIONS, MAX_PRICES, MAX_TAGS, MAX_VARIANTS, OldSlugs,
     Product, Products, ProductsByCategory, ProductsBySlug, ProductsByStatus, Status, Variant, VariantContent,

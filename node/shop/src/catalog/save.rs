@@ -1,6 +1,7 @@
 //! Writes a product with its SKUs, indexes, category and events. No other code writes them, so they always
 //! agree.
 
+use crate::catalog::private_file::check_downloads;
 use crate::catalog::sku_history::{self, SkuStep};
 use crate::catalog::{
     Categories, Category, CategoryDetails, Content, Event, OldSlugs, Product, Products, ProductsByCategory,
@@ -31,6 +32,7 @@ pub fn save(
 ) -> Result<Product, Halt> {
     check_variants(content, pointer)?;
     super::quantity_rule::check_limit(content, pointer)?;
+    check_downloads(&*ctx.tx, before, content, pointer)?;
     claim_slug(ctx, id, before, content, pointer)?;
     ensure_category(ctx, content, pointer)?;
     let product = build(ctx, before, content);

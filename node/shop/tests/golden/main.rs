@@ -30,6 +30,7 @@ mod passkey;
 mod past_order;
 mod payment;
 mod pricing;
+mod private_files;
 mod providers;
 mod returns;
 mod sms;

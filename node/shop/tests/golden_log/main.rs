@@ -48,6 +48,7 @@ mod payments;
 mod phone_customers;
 mod places;
 mod pricing;
+mod private_files;
 mod providers;
 mod quantities;
 mod receivables;
@@ -136,6 +137,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_subscribers", subscribers::play),
     ("from7_imports", imports::play),
     ("from7_fields", fields::play),
+    ("from7_private_files", private_files::play),
     ("from7_findings", findings::play),
     ("from7_pricing", pricing::play),
     ("from7_tax_transactions", tax_transactions::play),

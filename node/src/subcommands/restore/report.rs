@@ -24,7 +24,7 @@ pub fn progress(log: &'static str, last_index: u64) -> impl FnMut(Step) -> bool 
             match step {
                 Step::Records { done, total } => eprintln!("reading the backup: {done} of {total} records"),
                 Step::Log(point) => eprintln!("{log}: at {point}; the archive ends at {last_index}"),
-                Step::Images { done, total } => eprintln!("reading images: {done} of {total}"),
+                Step::Images { done, total } => eprintln!("reading images and files: {done} of {total}"),
             }
         }
         true

@@ -197,7 +197,7 @@ async fn a_backup_without_images_is_one_of_the_first_version() {
     replica.close().await;
     let mut opened = OpenBackup::open(&Source::File(file.clone()), &right()).unwrap();
     assert_eq!(opened.manifest, manifest);
-    assert_eq!((opened.has_images, opened.next_image().unwrap()), (false, None));
+    assert_eq!((opened.has_images, opened.next_blob().unwrap()), (false, None));
     restoring(&file, &new).run().await.unwrap();
     assert_eq!(std::fs::read_dir(new.join("blobs")).unwrap().count(), 0);
 }

@@ -15,7 +15,7 @@ use storage::Store;
 use tracing::{info, warn};
 
 use super::status::Part;
-use super::{EVERY, Holder, images};
+use super::{EVERY, Holder, files, images};
 
 const HOUR: Duration = Duration::from_secs(3_600);
 /// The cache of a test restore, which runs beside the shop.
@@ -96,8 +96,13 @@ fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
     if !holder.node.service.settings.continuous {
         archived = images::copy_missing(holder, writer, archived)?;
     }
-    let point =
-        writer.add_backup(&holder.node.replica.store, archived.into_iter().collect(), now, goes_on)?;
+    let point = writer.add_backup(
+        &holder.node.replica.store,
+        archived.into_iter().collect(),
+        (&holder.node.files.store, &|hash| files::read(holder, hash)),
+        now,
+        goes_on,
+    )?;
     holder.progress.backed_up(point);
     info!(index = point.index, "scheduled backup created");
     // Only logged, because credentials without the right to delete are a good idea.

@@ -1,4 +1,4 @@
-//! Archives each image once.
+//! Archives each image once, and private files as they are added.
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -10,22 +10,25 @@ use shopnode_base::throttle::rest_after;
 use storage::BlobHash;
 
 use super::status::Part;
-use super::{EVERY, Holder};
+use super::{EVERY, Holder, files};
 
 pub(super) fn run(holder: &Holder, timeline: &str) {
     let (mut writer, mut archived, mut seen) = (None, None, None);
+    let mut pieces = BTreeSet::new();
     loop {
         // Images bypass the log, and this node may not be among the majority that has a new one. Every record that names
         // one is in these tables.
         let catalogue = holder.node.replica.store.digest().only(|table| {
             (tables::PRODUCTS..=tables::LIVE_THEME).contains(&table)
-                || [tables::DESIGN_STATE, tables::ARTICLES].contains(&table)
+                || [tables::DESIGN_STATE, tables::ARTICLES, tables::PRIVATE_FILES].contains(&table)
         });
         let state = Some((catalogue, holder.node.blobs.store.count()));
         if state != seen {
             let copied = holder.step(&mut writer, timeline, RetryPolicy::Job, |writer| {
                 let known = archived.take().map_or_else(|| writer.images(), Ok)?;
-                copy_missing(holder, writer, known)
+                let images = copy_missing(holder, writer, known)?;
+                pieces = files::copy_missing(holder, writer, &pieces)?;
+                Ok(images)
             });
             archived = holder.note(Part::Images, copied);
             seen = state.filter(|_| archived.is_some());
@@ -37,11 +40,13 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
     }
 }
 
-/// Archives the images again that a test restore has found damaged or missing. Returns whether it archived any.
+/// Archives the images and private files again that a test restore has found damaged or missing. Returns whether another test
+/// may succeed.
 pub(super) fn repair(holder: &Holder, writer: &ArchiveWriter) -> Result<bool, BackupError> {
     let intact = writer.images()?;
     let before = intact.len();
-    Ok(copy_missing(holder, writer, intact)?.len() > before)
+    let has_files = !files::copy_missing(holder, writer, &BTreeSet::new())?.is_empty();
+    Ok(copy_missing(holder, writer, intact)?.len() > before || has_files)
 }
 
 /// Archives the cluster's images that are not in `archived`, and returns all that the archive has then.

@@ -1,4 +1,4 @@
-//! Keeps the archive up to date: the log, the images, the scheduled backups and the test restores.
+//! Keeps the archive up to date: the log, the images, the private files, the scheduled backups and the test restores.
 //!
 //! The holder of the lease runs one thread for each, so that a long backup never delays the log. The threads only read
 //! the state and the log, so a slow destination never delays an order. They write nothing to the log either: the next
@@ -6,6 +6,7 @@
 
 mod backups;
 mod check;
+mod files;
 mod images;
 mod log;
 mod status;
@@ -42,6 +43,8 @@ pub struct Archiving {
     pub service: Arc<BackupService>,
     pub replica: Replica,
     pub blobs: Blobs,
+    /// The pieces of private files.
+    pub files: Blobs,
     pub status: ArchiveStatus,
 }
 

@@ -2,8 +2,11 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "test support")]
 
-use crate::catalog::{Backorder, Content, CreateProduct, Outcome, Product, Status, VariantContent};
-use crate::ids::ProductId;
+use crate::catalog::{
+    AddUploadPiece, Backorder, BeginUpload, CompleteUpload, Content, CreateProduct, Outcome, Product, Status,
+    VariantContent, file_checksum,
+};
+use crate::ids::{ProductId, UploadId};
 use crate::money::{Currency, Money};
 use crate::testing::Harness;
 
@@ -37,4 +40,20 @@ pub fn create(harness: &mut Harness, content: Content) -> (ProductId, Product) {
         crate::Outcome::Catalog(Outcome::Product { id, product }) => (id, product),
         other => panic!("{other:?}"),
     }
+}
+
+/// The commands that add the private file `KEY.pdf`. No node has its bytes.
+pub fn upload_file(key: &str) -> Vec<super::Command> {
+    let (id, name, hash) = (UploadId([1; 16]), format!("{key}.pdf"), [7; 32]);
+    vec![
+        super::Command::BeginUpload(BeginUpload {
+            id,
+            key: key.parse().expect("a slug"),
+            name,
+            bytes: 9,
+            replace: true,
+        }),
+        super::Command::AddUploadPiece(AddUploadPiece { id, number: 1, bytes: 9, hash }),
+        super::Command::CompleteUpload(CompleteUpload { id, checksum: file_checksum(&[hash]).0 }),
+    ]
 }

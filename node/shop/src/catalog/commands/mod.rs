@@ -1,9 +1,14 @@
 //! The commands of the catalogue, one file each.
 
+mod add_upload_piece;
+mod begin_upload;
+mod cancel_upload;
+mod complete_upload;
 mod create_category;
 mod create_product;
 mod delete_category;
 mod delete_field;
+mod delete_file;
 mod delete_product;
 mod edit_variants;
 #[cfg(any(test, feature = "testing"))]
@@ -33,4 +38,9 @@ crate::commands! {
     "edit_variants" => edit_variants::EditVariants { adds_data: true, audited: true, restore: Discard, since: 9 },
     "put_field" => put_field::PutField { adds_data: true, audited: true, restore: Discard, since: 10 },
     "delete_field" => delete_field::DeleteField { adds_data: false, audited: true, restore: Discard, since: 10 },
+    "begin_upload" => begin_upload::BeginUpload { adds_data: true, audited: false, restore: Discard, since: 10 },
+    "add_upload_piece" => add_upload_piece::AddUploadPiece { adds_data: true, audited: false, restore: Discard, since: 10 },
+    "complete_upload" => complete_upload::CompleteUpload { adds_data: false, audited: true, restore: Discard, since: 10 },
+    "cancel_upload" => cancel_upload::CancelUpload { adds_data: false, audited: false, restore: Discard, since: 10 },
+    "delete_file" => delete_file::DeleteFile { adds_data: false, audited: true, restore: Discard, since: 10 },
 }

@@ -1,0 +1,41 @@
+//! Routes for private files and their uploads.
+
+use axum::extract::FromRequest;
+use http::StatusCode;
+use shopnode_api_types::private_file::UploadInput;
+use shopnode_app::catalog::images::upload_permit;
+use shopnode_app::private_files::upload::{
+    begin_upload, cancel_upload, complete_upload, store_part, upload_whole,
+};
+use shopnode_app::private_files::{delete_file, describe_file, find_file, list_files};
+use shopnode_gateway::{Raw, Upload, send_private_file};
+use shopnode_operations as op;
+
+use crate::adapter::Api;
+
+pub fn routes(api: &mut Api) {
+    api.add(op::ListFiles, async |call, query| list_files(&call, query, "").await?.answer());
+    api.add(op::GetFile, async |call, key| describe_file(&call, key).await?.answer());
+    api.add(op::PutFile, async |call, (key, query, request)| {
+        let (bytes, body) = Upload::from_request(request, &call.app).await?.into_stream()?;
+        let input = UploadInput { key: Some(key), name: query.name, bytes, replace: true };
+        upload_whole(&call, input, body).await?.answer()
+    });
+    api.add(op::DeleteFile, async |call, key| Ok(delete_file(&call, key).await?.no_content()));
+    api.add(op::DownloadFile, async |call, key| {
+        send_private_file(&call, find_file(&call, &key).await?.value).await
+    });
+    api.add(op::CreateFileUpload, async |call, body| {
+        let (done, upload) = begin_upload(&call, body.value).await?;
+        done.answer(StatusCode::CREATED, &upload)
+    });
+    api.add(op::PutFileUploadPart, async |call, (id, number, request)| {
+        let _permit = upload_permit(&call).await?;
+        let Raw(part) = Raw::from_request(request, &call.app).await?;
+        Ok(store_part(&call, id, number, part).await?.no_content())
+    });
+    api.add(op::CompleteFileUpload, async |call, (id, body)| {
+        complete_upload(&call, id, body.value.and_then(|body| body.checksum)).await?.answer()
+    });
+    api.add(op::CancelFileUpload, async |call, id| Ok(cancel_upload(&call, id).await?.no_content()));
+}

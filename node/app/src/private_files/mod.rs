@@ -1,0 +1,82 @@
+//! Private files, which buyers download: lists them, finds their variants, and deletes them.
+
+pub mod replicate;
+pub mod upload;
+
+use shop::catalog::{DeleteFile, PrivateFile, PrivateFiles, Skus, Slug, private_file};
+use shop::pagination::{Found, MAX_LIMIT};
+use shop::{Code, detail};
+use shopnode_api_types::private_file::{FileVariant, PrivateFileView};
+use shopnode_api_types::{Cursor, Page, PageQuery};
+use shopnode_gateway::{App, Call, CommandResult, Problem, ReadResult};
+use storage::{Read, Span};
+
+/// Commits wait for an open view, so SKUs are searched in steps.
+const SKUS_PER_READ: usize = 1_000;
+
+/// Lists the files whose key or name contains `text`.
+pub async fn list_files(
+    call: &Call,
+    query: PageQuery,
+    text: &str,
+) -> Result<ReadResult<Page<PrivateFileView>>, Problem> {
+    let after: Option<Slug> = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let (limit, text) = (query.limit.unwrap_or_default().get(), text.trim().to_lowercase());
+    let read = call.read(move |view| {
+        let all = view.scan::<PrivateFiles>(after.as_ref().map_or_else(Span::all, Span::after));
+        let matches = all.filter(|record| match record {
+            Ok((key, file)) => key.as_str().contains(&text) || file.name.to_lowercase().contains(&text),
+            Err(_) => true,
+        });
+        Ok(Page::of(Found::of(matches, limit)?, |(key, file)| PrivateFileView::of(key, file)))
+    });
+    read.await
+}
+
+/// # Errors
+/// `not_found`.
+pub async fn find_file(call: &Call, key: &Slug) -> Result<ReadResult<PrivateFile>, Problem> {
+    let missing = || Problem::new(Code::NotFound, format!("there is no file {key}"));
+    call.read_records(|view| private_file(view, key)?.ok_or_else(missing)).await
+}
+
+/// As [`find_file`], with the file's variants.
+pub async fn describe_file(call: &Call, key: Slug) -> Result<ReadResult<PrivateFileView>, Problem> {
+    let ReadResult { value: file, index } = find_file(call, &key).await?;
+    let variants = Some(variants_with(&call.app, &key).await?);
+    Ok(ReadResult { value: PrivateFileView { variants, ..PrivateFileView::of(key, file) }, index })
+}
+
+/// # Errors
+/// `not_found`, and `conflict` while a variant has the file.
+pub async fn delete_file(call: &Call, key: Slug) -> Result<CommandResult, Problem> {
+    call.linearizable().catch_up().await?;
+    if let Some(variant) = variants_with(&call.app, &key).await?.first() {
+        let detail =
+            detail!("the variant {sku} has this file: remove it there first", sku = variant.sku.as_str());
+        return Err(Problem::new(Code::Conflict, detail));
+    }
+    call.execute(DeleteFile { key }, call.no_body()).await
+}
+
+async fn variants_with(app: &App, key: &Slug) -> Result<Vec<FileVariant>, Problem> {
+    let (mut variants, mut after) = (Vec::new(), None);
+    loop {
+        let read = app.read_local(move |view| {
+            let skus = view.scan::<Skus>(after.as_ref().map_or_else(Span::all, Span::after));
+            Ok(skus.take(SKUS_PER_READ).collect::<Result<Vec<_>, _>>()?)
+        });
+        let skus = read.await?.value;
+        after = skus.get(SKUS_PER_READ - 1).map(|(sku, _)| sku.clone());
+        let found = skus.into_iter().filter(|(_, record)| record.details.downloads.contains(key));
+        variants.extend(found.map(|(sku, record)| FileVariant {
+            product_id: record.product,
+            title: record.title,
+            sku,
+        }));
+        if after.is_none() || variants.len() >= MAX_LIMIT {
+            variants.truncate(MAX_LIMIT);
+            return Ok(variants);
+        }
+    }
+}

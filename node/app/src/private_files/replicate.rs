@@ -1,0 +1,120 @@
+//! Makes this node's pieces match the state: it fetches those of complete files, and removes those that nothing names.
+//!
+//! Removal needs no grace period. A piece is named in the log before any node stores it. So a state that is newer than the
+//! stored piece names it, unless its upload or its file has ended.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use shop::catalog::{CancelUpload, FileUploads, file_pieces};
+use shop::cluster::Room;
+use shop::{Actor, tables};
+use shopnode_base::disk_space::FileSystem;
+use shopnode_base::terms::{Consistency, READ_TIMEOUT, SUBMIT_TIMEOUT};
+use shopnode_base::throttle::rest_after;
+use shopnode_base::unavailable::Unavailable;
+use shopnode_gateway::{App, Problem};
+use storage::{BlobHash, Read, Span, View};
+
+/// How often the node looks for a change of the files.
+const EVERY: Duration = Duration::from_secs(1);
+/// The most looks between two passes.
+const LOOKS_PER_PASS: u64 = 10;
+/// After this many, a pass reads the state again.
+const FETCHES_PER_PASS: usize = 64;
+
+/// Runs until it is dropped.
+pub async fn follow(app: App) {
+    let (store, mut seen, mut verified) = (app.files.pieces.blobs(), None, None);
+    for look in 1_u64.. {
+        tokio::time::sleep(EVERY).await;
+        let is_due = look.is_multiple_of(LOOKS_PER_PASS);
+        if is_due && app.files.settings.scrub_every_hours > 0 {
+            verified = store.list(verified, 1).pop();
+            if let Some(hash) = verified {
+                // Reading replaces a damaged piece. If that fails, the pass finds the piece missing.
+                let _ = app.files.pieces.find(hash).await;
+            }
+        }
+        let records = app
+            .core
+            .store()
+            .digest()
+            .only(|table| [tables::PRIVATE_FILES, tables::FILE_UPLOADS].contains(&table));
+        let state = Some((records, store.count()));
+        if is_due || state != seen {
+            seen = state;
+            if let Err(problem) = pass(&app).await {
+                tracing::debug!(detail = %problem.detail(), "private files were not brought up to date");
+            }
+        }
+    }
+}
+
+/// Takes each step once, even if an earlier one fails.
+pub async fn pass(app: &App) -> Result<(), Problem> {
+    expire_uploads(app).await.and(remove_unused(app).await).and(fetch_lacking(app).await)
+}
+
+async fn expire_uploads(app: &App) -> Result<(), Problem> {
+    let uploads =
+        app.read_local(|view| Ok(view.scan::<FileUploads>(Span::all()).collect::<Result<Vec<_>, _>>()?));
+    for (id, upload) in uploads.await?.value {
+        if upload.expires_at <= app.clock.now() {
+            let (command, deadline) =
+                (CancelUpload { id, if_expired: true }, Instant::now() + SUBMIT_TIMEOUT);
+            app.submit_as(Actor::Worker, app.fresh_request()?, command, deadline).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn remove_unused(app: &App) -> Result<(), Problem> {
+    let store = Arc::clone(app.files.pieces.blobs());
+    if store.mark_unused(&app.read_local(named_pieces).await?.value) == 0 {
+        return Ok(());
+    }
+    app.core.barrier(Consistency::Linearizable, None, Instant::now() + READ_TIMEOUT).await?;
+    let named = app.read_local(named_pieces).await?.value;
+    match tokio::task::spawn_blocking(move || store.sweep(&named)).await.map_err(|_| Unavailable::NotReady)? {
+        Ok(0) => {}
+        Ok(pieces) => tracing::info!(pieces, "removed unused pieces of private files"),
+        Err(fault) => {
+            tracing::warn!(code = fault.code(), %fault, "a piece of a private file was not removed")
+        }
+    }
+    Ok(())
+}
+
+fn named_pieces(view: &View<'_>) -> Result<BTreeSet<BlobHash>, Problem> {
+    let mut pieces = file_pieces(view)?;
+    for record in view.scan::<FileUploads>(Span::all()) {
+        pieces.extend(record?.1.pieces.into_values().map(BlobHash));
+    }
+    Ok(pieces)
+}
+
+async fn fetch_lacking(app: &App) -> Result<(), Problem> {
+    let (files, store, mut fetched) = (&app.files, app.files.pieces.blobs(), 0);
+    let mut lacking = app.read_local(|view| Ok(file_pieces(view)?)).await?.value;
+    lacking.retain(|hash| !store.contains(*hash));
+    files.missing().retain(|hash| lacking.contains(hash));
+    for hash in lacking {
+        let disk = FileSystem::of(store.directory());
+        if disk.is_ok_and(|disk| disk.room(&files.settings, Room::Short) == Room::Short) {
+            return Err(Unavailable::DiskFull.into());
+        }
+        let began = Instant::now();
+        if files.pieces.find(hash).await?.is_none() {
+            files.missing().insert(hash);
+            continue;
+        }
+        fetched += 1;
+        if fetched == FETCHES_PER_PASS {
+            break;
+        }
+        tokio::time::sleep(rest_after(began.elapsed())).await;
+    }
+    Ok(())
+}
