@@ -12,6 +12,7 @@ mod cluster_clocks;
 mod cluster_compaction;
 mod cluster_copied;
 mod cluster_failover;
+mod cluster_files;
 mod cluster_findings;
 mod cluster_growth;
 mod cluster_image_sizes;
