@@ -36,7 +36,8 @@ fn import(products: usize) -> usize {
         Survey::of(&mut file, Hints::default(), FieldSupport::Shown).expect("a file that can be read"),
     );
     file.rewind().expect("the beginning");
-    let mut parts = Products::of(file, survey, Currency::EUR).expect("a file that can be read");
+    let mut parts =
+        Products::of(file, survey, Currency::EUR, Default::default()).expect("a file that can be read");
     let mut found = 0;
     while let Some(part) = parts.next_part().expect("a file that can be read") {
         found += usize::from(part.product.is_some_and(|product| product.content.variants.len() == 2));

@@ -32,6 +32,7 @@ mod images;
 mod import_archives;
 mod import_files;
 mod import_people;
+mod import_sale_rules;
 mod imports;
 mod limits;
 mod lists;

@@ -53,6 +53,10 @@ pub fn products(
             merged.gone += known.variants.iter().filter(|known| !stays(&known.sku)).count() as u32;
         }
         found.drop_unused_swatches(known.as_ref(), &mut merged.notes);
+        if let Err(rejection) = found.check_quantity_rules() {
+            merged.refused.push((found, rejection));
+            continue;
+        }
         if survey.lacks_options() {
             let mut checks = Checks::new();
             check_content(&found.content, &mut checks);

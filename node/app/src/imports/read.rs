@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use shop::job::JobError;
 use shop::money::Currency;
+use shopnode_api_types::pricing::ShopZone;
 use shopnode_files::import::{Found, Inventory, Listed, MAX_KEPT_ITEMS, Notes, Products, Survey};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
@@ -33,10 +34,15 @@ pub struct Batch {
 }
 
 /// Returns the batches of a file, the same ones each time. An error ends them.
-pub fn batches(file: File, survey: Arc<Survey>, currency: Currency) -> Receiver<io::Result<Batch>> {
+pub fn batches(
+    file: File,
+    survey: Arc<Survey>,
+    currency: Currency,
+    zone: ShopZone,
+) -> Receiver<io::Result<Batch>> {
     let (sender, receiver) = channel(1);
     tokio::task::spawn_blocking(move || {
-        if let Err(error) = read(file, survey, currency, &sender) {
+        if let Err(error) = read(file, survey, currency, zone, &sender) {
             let _ = sender.blocking_send(Err(error));
         }
     });
@@ -47,9 +53,10 @@ fn read(
     file: File,
     survey: Arc<Survey>,
     currency: Currency,
+    zone: ShopZone,
     sender: &Sender<io::Result<Batch>>,
 ) -> io::Result<()> {
-    let mut products = Products::of(file, survey, currency)?;
+    let mut products = Products::of(file, survey, currency, zone)?;
     let mut batch = Batch::default();
     while let Some(mut part) = products.next_part()? {
         // Lines that belong to no product stay with the batch before: progress cannot report a batch without items.

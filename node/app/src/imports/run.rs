@@ -15,6 +15,7 @@ use shop::rejection::At;
 use shop::version::{EXTENDED_SINCE, STOREFRONT_SINCE};
 use shop::{Code, Command, Detail, Rejection, detail};
 use shopnode_api_types::catalog::HasImages;
+use shopnode_api_types::pricing::ShopZone;
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::{Counted, Edits, Found, Inventory, Listed, Notes, Place, Places, Survey};
 use shopnode_gateway::Problem;
@@ -103,7 +104,9 @@ impl Run {
             }
         };
         self.progress.total = survey.items;
-        let mut batches = batches(file()?, Arc::clone(&survey), work.about.currency);
+        let zone = self.job.app.read_local(|view| Ok(shop::settings::settings(view)?.time_zone)).await?.value;
+        let zone = zone.as_deref().and_then(ShopZone::named).unwrap_or_default();
+        let mut batches = batches(file()?, Arc::clone(&survey), work.about.currency, zone);
         self.create_fields(&survey).await?;
         let mut done = 0;
         // A dry run checks the whole file again, and reports what it has already reported only once.

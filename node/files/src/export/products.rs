@@ -7,12 +7,13 @@ use shop::catalog::{self, Backorder, Company, Product, Slug, Status, Variant};
 use shop::ids::ProductId;
 use shop::inventory::{Stock, StockRow, queries};
 use shop::money::{Currency, Money};
+use shopnode_api_types::pricing::ShopZone;
 use storage::{Fault, Read, View};
 
 use super::sheet::{Rows, columns, json, plain, text, truth};
 use super::stock::on_hand;
 use super::{Cell, Context, Sheet};
-use crate::import::{EXEMPT, TITLE_OPTION, images_by_sku};
+use crate::import::{EXEMPT, TITLE_OPTION, images_by_sku, sale_rules};
 
 pub const PRODUCTS: Sheet<ProductId> = Sheet { name: "products", header: PRODUCT, rows };
 
@@ -42,6 +43,7 @@ fn rows(view: &View<'_>, id: &ProductId, context: &Context) -> Result<Rows, Faul
     });
     let location = queries::locations(view)?.default_location();
     let images = images_by_sku(&product.images, &product.details.image_variants);
+    let zone = context.zone.iana_name().and_then(ShopZone::named).unwrap_or_default();
     let mut rows = Vec::new();
     for at in 0..product.variants.len().max(product.images.len()) {
         let stock = match (product.variants.get(at).filter(|variant| variant.details.tracks_stock), location)
@@ -61,7 +63,7 @@ fn rows(view: &View<'_>, id: &ProductId, context: &Context) -> Result<Rows, Faul
             variant_images,
             stock,
         };
-        let mut cells = row(&shown, context.currency);
+        let mut cells = row(&shown, context.currency, &zone);
         cells.extend(context.fields.cells((at == 0).then_some(&product.details)));
         rows.push(cells);
     }
@@ -70,13 +72,14 @@ fn rows(view: &View<'_>, id: &ProductId, context: &Context) -> Result<Rows, Faul
 
 // There is no column `Published`: it would overrule an edit of `Status`.
 columns! {
-    PRODUCT, fn row(shown: &Shown<'_>, currency: Currency) {
+    PRODUCT, fn row(shown: &Shown<'_>, currency: Currency, zone: &ShopZone) {
         let (product, variant, image) = (shown.product, shown.product.variants.get(shown.at), shown.product.images.get(shown.at));
         let first = |cell: &dyn Fn() -> Cell| if shown.at == 0 { cell() } else { Cell::default() };
         let each = |cell: &dyn Fn(&Variant) -> Cell| variant.map(cell).unwrap_or_default();
         let name = |option: usize| first(&|| text(product.options.get(option)));
         let value = |option: usize| text(variant.and_then(|variant| variant.options.get(option)));
         let content = variant.and_then(|variant| variant.details.net_content);
+        let (rule, group_rules) = variant.map(|variant| sale_rules::split(&variant.details.quantity_rules)).unwrap_or_default();
         let safety = &product.details.safety;
         let company = |company: &Option<Company>, part: fn(&Company) -> &String| first(&|| text(company.as_ref().map(part)));
     }
@@ -125,8 +128,7 @@ columns! {
     "Shopnode Tax Category" => each(&|variant| text(tax_category(variant).filter(|category| *category != EXEMPT))),
     "Shopnode Origin" => each(&|variant| text(variant.details.origin.as_ref())),
     "Shopnode HS Code" => each(&|variant| text(variant.details.hs_code.as_ref())),
-    "Shopnode Categories" =>
-        first(&|| Cell::text(product.details.categories.iter().map(Slug::as_str).collect::<Vec<_>>().join(", "))),
+    "Shopnode Categories" => first(&|| slugs(&product.details.categories)),
     "Shopnode Category Titles" => first(&|| json(shown.category_titles)),
     "Shopnode Translations" => first(&|| json(&product.details.translations)),
     "Shopnode Metadata" => first(&|| json(&product.details.metadata)),
@@ -143,6 +145,15 @@ columns! {
     "Shopnode Responsible Person Address" => company(&safety.responsible_person, |company| &company.address),
     "Shopnode Responsible Person Contact" => company(&safety.responsible_person, |company| &company.contact),
     "Shopnode Warnings" => first(&|| text(safety.warnings.as_ref())),
+    "Shopnode Min Quantity" => plain(rule.min_quantity),
+    "Shopnode Max Quantity" => plain(rule.max_quantity),
+    "Shopnode Quantity Step" => plain(rule.step),
+    "Shopnode Group Quantity Rules" [CatalogWrite] => json(&group_rules),
+    "Shopnode Max Per Customer" => first(&|| plain(product.details.max_per_customer)),
+    "Shopnode Available From" => first(&|| text(product.details.available_from.map(|time| zone.show(time)))),
+    "Shopnode Ships From" => first(&|| text(product.details.ships_from.map(|date| date.to_string()))),
+    "Shopnode Line Fields" => first(&|| json(&product.details.line_fields)),
+    "Shopnode Downloads" [CatalogWrite] => each(&|variant| slugs(&variant.details.downloads)),
 }
 
 /// In Shopify's format, the option `Title` with the value `Default Title` stands for no options.
@@ -156,6 +167,10 @@ fn first_option(product: &Product) -> Cell {
         }
         Some(name) => Cell::text(name),
     }
+}
+
+fn slugs(slugs: &[Slug]) -> Cell {
+    Cell::text(Vec::from_iter(slugs.iter().map(Slug::as_str)).join(", "))
 }
 
 fn tax_category(variant: &Variant) -> Option<&str> {

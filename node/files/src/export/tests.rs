@@ -52,7 +52,7 @@ fn export_stock(shop: &Harness) -> String {
 fn import(shop: &mut Harness, file: &str) -> Vec<(u32, String)> {
     let survey = Arc::new(Survey::of(Cursor::new(file), Hints::default(), FieldSupport::Shown).unwrap());
     assert_eq!(survey.errors, []);
-    let mut parts = Products::of(file.as_bytes(), survey.clone(), Currency::EUR).unwrap();
+    let mut parts = Products::of(file.as_bytes(), survey.clone(), Currency::EUR, Default::default()).unwrap();
     let (mut notes, mut claimed) = (Notes::default(), BTreeSet::new());
     while let Some(part) = parts.next_part().unwrap() {
         notes.add(part.notes);

@@ -95,6 +95,15 @@ columns! {
     Metadata: "Shopnode Metadata";
     FieldDefinitions: "Shopnode Field Definitions";
     FieldTranslations: "Shopnode Field Translations";
+    MinQuantity: "Shopnode Min Quantity";
+    MaxQuantity: "Shopnode Max Quantity";
+    QuantityStep: "Shopnode Quantity Step";
+    GroupQuantityRules: "Shopnode Group Quantity Rules";
+    MaxPerCustomer: "Shopnode Max Per Customer";
+    AvailableFrom: "Shopnode Available From";
+    ShipsFrom: "Shopnode Ships From";
+    LineFields: "Shopnode Line Fields";
+    Downloads: "Shopnode Downloads";
     ExportedQty: "Shopnode Exported Qty";
     Currency: "Currency";
     ListCompareAt: "Compare at price", "Compare at", "Compare-at";

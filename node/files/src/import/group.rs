@@ -24,6 +24,7 @@ use super::rows::hashed;
 use super::sku::{read_sku, unique_sku};
 use super::stock::count;
 use super::{Counted, Found, Inventory, Origin, Part, details, matrixify, net_content, truth};
+use crate::rule_sheet::Dates;
 
 /// In this shop's exports: an option that is really named `Title`, although it has the value `Default Title`.
 pub(crate) const TITLE_OPTION: &str = "'Title";
@@ -84,7 +85,13 @@ pub(super) struct Numbers {
 
 impl Group {
     /// Begins a product with its first row.
-    pub(super) fn begin(handle: Handle, columns: Arc<Columns>, numbers: Numbers, row: &Row<'_>) -> Self {
+    pub(super) fn begin(
+        handle: Handle,
+        columns: Arc<Columns>,
+        numbers: Numbers,
+        dates: &mut Dates,
+        row: &Row<'_>,
+    ) -> Self {
         let text = |column| row.text(column).to_owned();
         let names = OPTIONS.iter().map(|(name, _)| text(*name)).take_while(|name| !name.is_empty());
         let mut options: Vec<String> = names.collect();
@@ -100,7 +107,7 @@ impl Group {
         let mut notes = Notes::default();
         Self {
             handle: if columns.is_own { handle.exact() } else { handle },
-            own: OwnProduct::read(row, &mut notes),
+            own: OwnProduct::read(row, numbers, dates, &mut notes),
             columns,
             numbers,
             line: row.line,

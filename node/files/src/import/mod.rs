@@ -32,6 +32,7 @@ mod own;
 mod places;
 mod products;
 mod rows;
+pub(crate) mod sale_rules;
 mod sku;
 mod stock;
 mod survey;

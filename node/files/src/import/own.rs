@@ -21,6 +21,8 @@ use super::fields::FieldCell;
 use super::fit::Cell;
 use super::group::Numbers;
 use super::notes::Notes;
+use super::sale_rules;
+use crate::rule_sheet::Dates;
 
 /// The most further categories of a product.
 pub(super) const MAX_CATEGORIES: usize = 50;
@@ -45,9 +47,7 @@ pub(super) struct OwnVariant {
 }
 
 impl OwnProduct {
-    pub(super) fn read(row: &Row<'_>, notes: &mut Notes) -> Self {
-        let slugs =
-            |text: &str| text.split(',').map(str::trim).filter(|slug| !slug.is_empty()).map(parse).collect();
+    pub(super) fn read(row: &Row<'_>, numbers: Numbers, dates: &mut Dates, notes: &mut Notes) -> Self {
         let details = ProductDetails {
             copied_images: BTreeMap::new(),
             is_gift_card: false,
@@ -66,7 +66,7 @@ impl OwnProduct {
                 responsible_person: company(row, RESPONSIBLE, notes),
                 warnings: row.read(Column::Warnings, notes, parse),
             },
-            ..ProductDetails::default()
+            ..sale_rules::read_product(row, numbers.decimal, dates, notes)
         };
         let category_titles: BTreeMap<Slug, String> =
             row.read(Column::CategoryTitles, notes, json).unwrap_or_default();
@@ -147,7 +147,7 @@ impl OwnVariant {
             origin: row.read(Column::Origin, notes, parse),
             hs_code: row.read(Column::HsCode, notes, parse),
             price_rules: row.read(Column::PriceRules, notes, json).unwrap_or_default(),
-            ..VariantDetails::default()
+            ..sale_rules::read_variant(row, numbers.decimal, notes)
         };
         for column in [Column::Grams, Column::CompareAt, Column::RequiresShipping, Column::Taxable] {
             row.read(column, notes, |text| details::read(&mut details, column, &code(text), numbers));
@@ -169,7 +169,11 @@ pub(super) fn parse<T: std::str::FromStr<Err: std::fmt::Display>>(text: &str) ->
     text.parse().map_err(|error: T::Err| input::refused(text, error.to_string()))
 }
 
-fn json<T: DeserializeOwned>(text: &str) -> Result<T, Detail> {
+pub(super) fn slugs(text: &str) -> Result<Vec<Slug>, Detail> {
+    text.split(',').map(str::trim).filter(|slug| !slug.is_empty()).map(parse).collect()
+}
+
+pub(super) fn json<T: DeserializeOwned>(text: &str) -> Result<T, Detail> {
     serde_json::from_str(text).map_err(|error| {
         let cause: String = error.to_string().chars().take(200).collect();
         format!("expected JSON as the export writes it ({cause}): correct the cell, or delete the column")
@@ -198,6 +202,7 @@ pub(super) fn cost(text: &str, numbers: Numbers) -> Result<Money, Detail> {
 fn report(checks: Checks, row: &Row<'_>, notes: &mut Notes) {
     for at in checks.finish().err().into_iter().flat_map(|rejection| rejection.errors) {
         let mut path = at.pointer.trim_start_matches("/details").split('/').skip(1);
+        let of_rule = sale_rules::column(&Vec::from_iter(path.clone()), sale_rules::has_general_rule(row));
         let column = match path.next() {
             Some("swatches") => Column::Swatches,
             Some("safety") => {
@@ -226,14 +231,14 @@ fn report(checks: Checks, row: &Row<'_>, notes: &mut Notes) {
             Some("compare_at") => Column::OtherCompareAt,
             Some("price_rules") => Column::PriceRules,
             Some("cost") => Column::Cost,
-            _ => Column::Handle,
+            _ => of_rule.unwrap_or(Column::Handle),
         };
         notes.fail(row.line, row.columns.name(column), at.detail);
     }
 }
 
 /// Takes the shop's value if the file has no column for it, or if its cell is unchanged.
-fn keep<T: Clone>(said: &mut T, known: &T, is_kept: impl FnOnce(&T, &T) -> bool) {
+pub(super) fn keep<T: Clone>(said: &mut T, known: &T, is_kept: impl FnOnce(&T, &T) -> bool) {
     if is_kept(said, known) {
         said.clone_from(known);
     }
@@ -279,6 +284,7 @@ pub(super) fn merge_product(columns: &Columns, said: &mut Content, known: &Conte
     });
 
     let (images, said, known) = (&said.images, &mut said.details, &known.details);
+    sale_rules::merge_product(columns, said, known);
     if lacks(Column::Categories) {
         said.categories = details::joined(&known.categories, std::mem::take(&mut said.categories));
     }
@@ -329,6 +335,7 @@ pub(super) fn merge_variant(
     let lacks = |column| !columns.has(column);
     keep(&mut variant.options, &known.options, |said, known| are_same(said, known));
     let said = &mut variant.details;
+    sale_rules::merge_variant(columns, said, stored);
     keep(&mut said.weight_grams, &stored.weight_grams, |_, _| lacks(Column::Grams));
     keep(&mut said.barcode, &stored.barcode, |said, known| lacks(Column::Barcode) || is_same(said, known));
     keep(&mut said.net_content, &stored.net_content, |_, _| lacks(Column::Measure));

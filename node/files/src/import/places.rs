@@ -5,6 +5,7 @@ use std::sync::Arc;
 use shop::rejection::Rejection;
 
 use super::columns::{Column, Columns};
+use super::sale_rules;
 
 /// The row and the column of a cell.
 pub type Place = (u32, &'static str);
@@ -55,17 +56,19 @@ impl Places {
             Some("tags") => (self.line, Column::Tags),
             Some("options") => (self.line, Column::Option1Name),
             Some("images") => (self.line, Column::ImageSrc),
-            Some("variants") => self.at_variant(parts.next(), parts.next()),
+            Some("variants") => self.at_variant(parts.next(), &Vec::from_iter(parts)),
+            Some("details") => (self.line, detail_column(&Vec::from_iter(parts))),
             _ => (self.line, Column::Handle),
         };
         (line, self.columns.name(column))
     }
 
-    fn at_variant(&self, number: Option<&str>, member: Option<&str>) -> (u32, Column) {
-        let column = match member {
-            Some("sku") => Column::VariantSku,
-            Some("prices") => Column::VariantPrice,
-            Some("options") => Column::Option1Value,
+    fn at_variant(&self, number: Option<&str>, path: &[&str]) -> (u32, Column) {
+        let column = match path {
+            ["sku", ..] => Column::VariantSku,
+            ["prices", ..] => Column::VariantPrice,
+            ["options", ..] => Column::Option1Value,
+            ["details", path @ ..] => detail_column(path),
             _ => Column::Handle,
         };
         (self.line_of(number.and_then(|number| number.parse().ok())), column)
@@ -74,4 +77,9 @@ impl Places {
     fn line_of(&self, variant: Option<usize>) -> u32 {
         variant.and_then(|variant| self.variants.get(variant)).copied().unwrap_or(self.line)
     }
+}
+
+/// The rules for groups are checked when their cell is read, so a later error is one of the general rule.
+fn detail_column(path: &[&str]) -> Column {
+    sale_rules::column(path, true).unwrap_or(Column::Handle)
 }

@@ -5,12 +5,14 @@ use std::io::{self, Read};
 use std::sync::Arc;
 
 use shop::money::Currency;
+use shopnode_api_types::pricing::ShopZone;
 
 use super::columns::Column;
 use super::group::{Group, Numbers};
 use super::notes::Notes;
 use super::rows::{Next, Rows};
 use super::{Found, Inventory, Listed, Survey, list};
+use crate::rule_sheet::Dates;
 
 /// The memory limit for products that wait for later rows.
 const MAX_PARKED_BYTES: usize = 64 << 20;
@@ -37,6 +39,7 @@ pub struct Products<R> {
     notes: Option<Notes>,
     survey: Arc<Survey>,
     numbers: Numbers,
+    dates: Dates,
     /// The product whose rows are being read.
     current: Option<(u64, Group)>,
     /// Products that continue further down, by the key of the handle, and the memory that they take.
@@ -50,16 +53,17 @@ pub struct Products<R> {
 
 impl<R: Read> Products<R> {
     /// Begins to read. `file` is the surveyed file, at its beginning. Prices are in `currency`, with its
-    /// decimals.
+    /// decimals, and times without an offset are in `zone`.
     ///
     /// # Errors
     /// If the file cannot be read.
-    pub fn of(file: R, survey: Arc<Survey>, currency: Currency) -> io::Result<Self> {
+    pub fn of(file: R, survey: Arc<Survey>, currency: Currency, zone: ShopZone) -> io::Result<Self> {
         let rows = survey.errors.is_empty().then(|| Rows::of(file, &survey));
         Ok(Self {
             rows: rows.transpose()?,
             notes: survey.converted.as_ref().map(|converted| converted.notes.clone()),
             numbers: Numbers { currency, decimal: survey.decimal },
+            dates: Dates::of(survey.date_order, zone, std::iter::empty()),
             current: None,
             parked: BTreeMap::new(),
             parked_bytes: 0,
@@ -94,7 +98,13 @@ impl<R: Read> Products<R> {
                         }
                         None => {
                             let handle = handle.clone().apart_from(&self.survey.clashes);
-                            Group::begin(handle, Arc::clone(&self.survey.columns), self.numbers, &row)
+                            Group::begin(
+                                handle,
+                                Arc::clone(&self.survey.columns),
+                                self.numbers,
+                                &mut self.dates,
+                                &row,
+                            )
                         }
                     };
                     group.add(&row);

@@ -38,7 +38,7 @@ pub(super) fn parse(file: &[u8], currency: Currency) -> Import {
 fn parse_with(file: &[u8], currency: Currency, hints: Hints) -> Import {
     let survey = Arc::new(Survey::of(Cursor::new(file), hints, FieldSupport::Shown).unwrap());
     let mut import = Import { errors: survey.errors.clone(), ..Import::default() };
-    let mut products = Products::of(file, survey.clone(), currency).unwrap();
+    let mut products = Products::of(file, survey.clone(), currency, Default::default()).unwrap();
     let mut items = 0;
     while let Some(part) = products.next_part().unwrap() {
         items += part.items;

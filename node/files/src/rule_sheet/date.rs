@@ -1,6 +1,7 @@
 //! Reads dates and times as spreadsheets save them, in the user's locale.
 
 use serde::{Deserialize, Serialize};
+use shop::calendar::Date;
 use shop::input;
 use shop::time::Timestamp;
 use shopnode_api_types::pricing::ShopZone;
@@ -70,6 +71,16 @@ impl Dates {
             }
             self.assumes_zone |= !time.is_empty() || self.zone.name().is_some();
             Ok(self.zone.when_clocks_show(read))
+        });
+        read.map_err(|cause| input::refused(cell, cause).into())
+    }
+
+    /// Reads a day. Spreadsheets may add a time to it, which is ignored.
+    pub(crate) fn day(&self, cell: &str) -> Result<Date, String> {
+        let read = self.date(split(&input::code(cell).to_lowercase()).0).and_then(|(year, month, day)| {
+            format!("{year:04}-{month:02}-{day:02}")
+                .parse()
+                .map_err(|_| "this date does not exist".to_owned())
         });
         read.map_err(|cause| input::refused(cell, cause).into())
     }

@@ -124,8 +124,9 @@ impl Converted {
             self.warn(line, Field::TaxClass, detail);
         }
         if line.is("downloadable") {
-            let detail =
-                detail!("the shop does not deliver downloads: the product is imported without its files");
+            let detail = detail!(
+                "the product is imported without its files: upload them as downloads, and attach them to its variants"
+            );
             self.warn(line, Field::Type, detail);
         }
         let (price, compare_at) = self.prices(line, dates);
