@@ -61,6 +61,10 @@ impl Api {
         self.send(Method::PUT, path, |request| request.json(body)).await
     }
 
+    pub async fn put_text(&self, path: &str, text: &'static str) -> Result<Value> {
+        self.send(Method::PUT, path, |request| request.body(text)).await
+    }
+
     pub async fn patch(&self, path: &str, body: &Value) -> Result<Value> {
         self.send(Method::PATCH, path, |request| request.header(IF_MATCH, "*").json(body)).await
     }

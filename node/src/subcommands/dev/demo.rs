@@ -12,6 +12,7 @@ mod images;
 mod orders;
 mod products;
 mod settings;
+mod specials;
 
 pub use customers::customers;
 pub(crate) use history::{PastClock, play_history};

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use shopnode_studio::{Look, Photo, Thing};
 
 use super::goods::{FAVOURITES, Goods, Item, goods, item};
+use super::specials::{Special, specials};
 use crate::subcommands::dev::api::{Api, text};
 
 /// The photos that are in progress at a time. One is drawn while the other is uploaded.
@@ -27,16 +28,18 @@ const HERO: [(&str, usize, usize); 7] = [
 const HERO_WALL: u32 = 0xd9cdb9;
 const ICON: (&str, usize, usize) = ("ceramics", 0, 0);
 const ICON_BACKDROP: u32 = 0x24483a;
+const SPECIALS_BACKDROP: u32 = 0xe8e3da;
 /// The category whose image the home page's text has.
 const STORY: &str = "coffee";
 /// The collections that have the image of a category.
-const COVERS: [(&str, &str); 6] = [
+const COVERS: [(&str, &str); 7] = [
     ("pantry", "tea"),
     ("table", "ceramics"),
     ("living", "candles"),
     ("pastimes", "games"),
     ("favourites", "kitchen"),
     ("sale", "chocolate"),
+    ("specials", "stationery"),
 ];
 
 pub async fn add_images(api: &Api) -> Result<()> {
@@ -66,7 +69,24 @@ pub async fn add_images(api: &Api) -> Result<()> {
     });
     let products = stream::iter(things)
         .map(|(goods, thing)| add_products(api, goods, thing, &groups[goods.slug.as_str()]));
-    products.buffer_unordered(MAX_CONCURRENT_PHOTOS).try_collect().await
+    products.buffer_unordered(MAX_CONCURRENT_PHOTOS).try_collect::<()>().await?;
+    for special in specials()? {
+        add_special(api, special).await?;
+    }
+    Ok(())
+}
+
+async fn add_special(api: &Api, special: &'static Special) -> Result<()> {
+    let product = api.find(&format!("/store/v1/products/{}", special.content()?.slug)).await?;
+    let Some(product) = product.filter(|product| product["images"][0].is_null()) else { return Ok(()) };
+    let photo = &special.photo;
+    let (model, finish) =
+        (photo.model.parse().map_err(Error::msg)?, photo.finish.parse().map_err(Error::msg)?);
+    let look = Look { color: photo.rgb, finish, label: photo.label.each_ref().map(String::as_str), motif: 0 };
+    let images = draw(api, move || Photo::single(model, SPECIALS_BACKDROP), vec![vec![look]]).await?;
+    api.patch(&format!("/admin/v1/products/{}", text(&product, "/id")?), &json!({"images": images}))
+        .await
+        .map(drop)
 }
 
 /// Sets the image of the first section of a kind, and the shop's icon.

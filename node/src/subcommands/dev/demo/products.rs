@@ -1,4 +1,4 @@
-//! The products of the demo shop: 300 with variants, prices and stock, and a gift card.
+//! The products of the demo shop: 300 with variants, prices and stock, a gift card, and the specials.
 
 use anyhow::{Context, Result};
 use shop::catalog::{
@@ -8,6 +8,7 @@ use shop::catalog::{
 use shop::{Currency, Money};
 
 use super::goods::{COLOR_OPTION, Goods, Item, Text, goods};
+use super::specials::specials;
 
 /// Prices in pounds, in percent of those in euros.
 const POUNDS: i64 = 86;
@@ -41,6 +42,11 @@ pub fn demo() -> Result<Demo> {
     let mut products = Vec::from_iter(products.into_iter().map(|(_, product)| product));
     // It has no photo of its own, so it begins no list, whichever way that is sorted.
     products.insert(products.len() / 2, gift_card()?);
+    for special in specials()? {
+        let content = special.content()?;
+        stock.extend(special.stock.map(|units| (content.variants[0].sku.clone(), units)));
+        products.insert(products.len() / 2, content);
+    }
     Ok(Demo { products, stock })
 }
 
@@ -199,7 +205,7 @@ mod tests {
             products.iter().filter_map(|product| product.category.clone()).collect();
         let slugs: BTreeSet<_> = products.iter().map(|product| product.slug.as_str()).collect();
         let skus: BTreeSet<_> = stock.iter().map(|(sku, _)| sku.as_str()).collect();
-        assert_eq!((products.len(), categories.len()), (301, 12));
+        assert_eq!((products.len(), categories.len()), (306, 12));
         assert_eq!((slugs.len(), skus.len()), (products.len(), stock.len()));
         assert!(stock.iter().any(|(_, units)| *units == 0) && stock.iter().any(|(_, units)| *units == 1));
         assert!(stock[0].1 > 100);

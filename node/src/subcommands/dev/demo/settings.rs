@@ -76,6 +76,7 @@ pub async fn set_up(api: &Api) -> Result<()> {
         try_join_all(pages.iter().map(page)),
         try_join_all(queries.iter().map(query)),
         add_collections(api, collections),
+        super::specials::complete(api),
     )?;
     api.patch("/admin/v1/storefront", &storefront).await?;
     Ok(())
