@@ -16,7 +16,7 @@ use shop::{Currency, Money, Outcome};
 use crate::script::{Player, fence, line, lines, order, placed};
 
 /// The price of `rooibos-1`.
-pub(crate) const PRICE: i64 = 1;
+const PRICE: i64 = 1;
 
 pub fn play(player: &mut Player) {
     move_stock(player);

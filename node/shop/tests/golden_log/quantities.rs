@@ -4,13 +4,21 @@ use shop::catalog::{Backorder, CreateProduct, QuantityRule};
 use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
 use shop::ids::PaymentId;
+use shop::order::testing::report;
 use shop::order::{ExpireOrder, Status, queries};
-use shop::payment::{Operation, PaymentStatus, RefundCause, Source};
+use shop::payment::{Observe, Operation, PaymentStatus, Provider, RefundCause, Source};
 use shop::{Actor, Outcome, user};
 
 use crate::Entry;
-use crate::money::{PRICE, hear, send};
+use crate::money::send;
 use crate::script::{Player, content, customer_with, fence, fill, lines, order, placed, set_up};
+
+const PRICE: i64 = 1_000;
+
+fn hear(player: &mut Player, payment: PaymentId, status: PaymentStatus) {
+    let report = report(payment, status, 2 * PRICE);
+    player.ok(Observe { fence: None, provider: Provider::Sandbox, source: Source::Webhook, report });
+}
 
 pub fn play() -> Vec<Entry> {
     let mut player = Player::new();
@@ -40,7 +48,7 @@ pub fn play() -> Vec<Entry> {
     let declined = [(); 2].map(|()| {
         let id = placed(player.play(buy(2), Dedupe::Request));
         send(&mut player, PaymentId::of(id, 1), Operation::Authorize, 1);
-        hear(&mut player, PaymentId::of(id, 1), PaymentStatus::Declined, Source::Poll);
+        hear(&mut player, PaymentId::of(id, 1), PaymentStatus::Declined);
         id
     });
     player.refused(buy(4), "customer_limit_exceeded");
@@ -51,7 +59,7 @@ pub fn play() -> Vec<Entry> {
     player.ok(buy(4));
     // Both payments arrive after all, and the limit has room for one.
     let late = declined.map(|id| {
-        hear(&mut player, PaymentId::of(id, 1), PaymentStatus::Captured, Source::Webhook);
+        hear(&mut player, PaymentId::of(id, 1), PaymentStatus::Captured);
         let order = queries::get(&player.view(), id).expect("a view").expect("the order");
         (order.status, order.refunds.first().map(|refund| refund.cause))
     });
