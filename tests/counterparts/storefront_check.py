@@ -405,8 +405,22 @@ def zoom_and_add(shopper: Shopper) -> None:
         page.get_by_role("dialog").get_by_role("button", name="Close").click()
     assert page.evaluate("added") == [{"sku": "Fleece-Red-M", "quantity": 2}, {"sku": "SOCKS", "quantity": 1}]
     expect(page.locator("[data-units]").first).to_have_text("3")
+    choose_packs(shopper)
     admin("PATCH", "design/draft", {"settings": {"quantity": False, "quick_add": False}})
     admin("POST", "design/publish")
+
+
+def choose_packs(visitor: Visitor) -> None:
+    page = visitor.page
+    variants = [{"sku": f"PEG-{size}", "options": {"Size": size}, "prices": [euros(100)], "backorder": "allow", "details": {"quantity_rules": rules}}
+                for size, rules in [("S", [{"min_quantity": 12, "step": 6}]), ("M", [])]]
+    admin("POST", "products", {"title": "Pegs", "status": "published", "variants": variants})
+    page.goto(f"{SHOP}/products/pegs")
+    for size, hint, stepped in [("S", "Sold in multiples of 6. Minimum: 12.", "18"), ("M", "", "19")]:
+        page.get_by_role("radio", name=size, exact=True).check()
+        page.get_by_role("button", name="Increase the quantity of Pegs").click()
+        expect(page.locator("[data-quantity-hint]")).to_have_text(hint)
+        expect(page.locator("#quantity")).to_have_value(stepped)
 
 
 def no_form_reaches_the_console(visitor: Visitor) -> None:

@@ -24,7 +24,7 @@ pub(super) fn read_rules(checks: &mut Checks, pointer: &str, rules: &mut Vec<Qua
                 if quantity.is_multiple_of(step) {
                     return Some(quantity);
                 }
-                let example = (quantity - quantity % step).max(step);
+                let example = quantity.next_multiple_of(step).min(MAX_QUANTITY - MAX_QUANTITY % step);
                 checks.fail(
                     at(name),
                     detail!("expected a multiple of {step}, such as {example}", step, example),
