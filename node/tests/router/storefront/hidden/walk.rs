@@ -16,6 +16,7 @@ const PRICES: [&str; 5] = ["73193", "84617", "146386", "69871", "12971"];
 /// The prices and the quantity rule of groups. Nobody else ever sees them.
 const OF_GROUPS: [&str; 4] = ["59381", "47243", "31957", "8641"];
 const WORDS: [&str; 5] = ["zanzibar", "islandblend", "spice9", "cloves", "rarities"];
+const METHODS: [&str; 5] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 /// These end the session, so they come last.
 const LAST: [&str; 4] =
     ["POST /account/sign-out", "POST /account/erase", "DELETE /store/v1/me", "DELETE /store/v1/session"];
@@ -135,7 +136,8 @@ impl<'a> Walker<'a> {
         body.to_string()
     }
 
-    async fn send(&self, method: &str, route: &str, target: &str, number: usize) -> Found {
+    /// Returns `None` if the route lacks the method.
+    async fn send(&self, method: &str, route: &str, target: &str, number: usize) -> Option<Found> {
         let (line, tokens) = (format!("{method} {target}"), &self.browser.shop.harness.app.keys.guests);
         let cart =
             format!("shopnode-cart-token: {}", tokens.for_cart(self.values("carts")[0].parse().unwrap()));
@@ -150,14 +152,23 @@ impl<'a> Walker<'a> {
         }
         let response = ask(&self.browser, &line, &fields, &body).await;
         assert_ne!(response.status, 500, "{line}: {}", response.text);
-        search(&format!("{line} {body}"), &response)
+        (response.status != 405).then(|| search(&format!("{line} {body}"), &response))
+    }
+
+    /// Offers every public response to the caches.
+    async fn browse(&self) {
+        for route in routes(self.browser.shop).iter().filter(|route| is_public(route)) {
+            for target in self.targets(route) {
+                ask(&self.browser, &format!("GET {target}"), &[], "").await;
+            }
+        }
     }
 
     /// Returns the most that each route shows.
-    async fn walk(&self, methods: &[&str]) -> BTreeMap<String, Found> {
+    async fn walk(&self) -> BTreeMap<String, Found> {
         let (routes, mut found) = (routes(self.browser.shop), BTreeMap::new());
         // A cart's longer paths come first, before its items are replaced.
-        let all = methods.iter().flat_map(|method| routes.iter().rev().map(move |route| (*method, route)));
+        let all = METHODS.iter().flat_map(|method| routes.iter().rev().map(move |route| (*method, route)));
         let mut requests = Vec::from_iter(all.filter(|(method, route)| *method == "GET" || is_public(route)));
         let is_last = |method: &str, route: &str| LAST.contains(&format!("{method} {route}").as_str());
         requests.sort_by_key(|(method, route)| is_last(method, route));
@@ -169,7 +180,8 @@ impl<'a> Walker<'a> {
             }
             for target in self.targets(route) {
                 let most = found.entry(route.clone()).or_insert(Found::Nothing);
-                *most = self.send(method, route, &target, number).await.max(*most);
+                let Some(shown) = self.send(method, route, &target, number).await else { break };
+                *most = shown.max(*most);
             }
         }
         found
@@ -207,7 +219,7 @@ async fn walk(hidden: &str, is_signed_in: bool, dumps: bool) -> BTreeMap<String,
         shop.harness.run(PublishTheme { number: Some(number) });
     }
     let guest = Walker { browser: shop.browser(), ..walker };
-    guest.walk(&["GET"]).await;
+    guest.browse().await;
     for line in
         ["GET /products/islandblend", "GET /store/v1/products/islandblend", "GET /store/v1/categories"]
     {
@@ -220,12 +232,8 @@ async fn walk(hidden: &str, is_signed_in: bool, dumps: bool) -> BTreeMap<String,
     hide(&shop, hidden).await;
     // What a member sees must not stay behind either.
     let member = Walker { browser: customer_in(&shop, "trade").await, ..guest };
-    for route in routes(&shop).iter().filter(|route| is_public(route)) {
-        for target in member.targets(route) {
-            ask(&member.browser, &format!("GET {target}"), &[], "").await;
-        }
-    }
-    Walker { browser: walker.browser, ..member }.walk(&["GET", "POST", "PUT", "PATCH", "DELETE"]).await
+    member.browse().await;
+    Walker { browser: walker.browser, ..member }.walk().await
 }
 
 async fn check(hidden: &str, most: Found) {
