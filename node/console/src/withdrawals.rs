@@ -115,7 +115,10 @@ async fn submit(
 async fn accept(page: Page, PathId(id): PathId<WithdrawalId>, form: Form) -> Response {
     let accepted = async {
         let mut lines = Vec::new();
-        for line in (0..=u16::MAX).filter(|line| !matches!(form.text(&format!("units/={line}")), "" | "0")) {
+        for line in (0..)
+            .take(shop::order::MAX_LINES)
+            .filter(|line| !matches!(form.text(&format!("units/={line}")), "" | "0"))
+        {
             lines.push(WithdrawnLine { line, quantity: form.parse(&format!("units/={line}"))? });
         }
         if lines.is_empty() {

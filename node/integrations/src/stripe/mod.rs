@@ -16,6 +16,7 @@ mod pages;
 mod payments;
 mod refunds;
 mod tax;
+mod tax_items;
 mod tax_transactions;
 mod units;
 pub mod webhook;

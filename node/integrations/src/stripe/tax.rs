@@ -7,6 +7,7 @@ use shop::{Currency, Money};
 
 use super::Stripe;
 use super::client::{Answer, path_id};
+use super::tax_items::{items, tax_of_lines};
 use super::units::{from_stripe, to_stripe};
 use crate::payment::CallError;
 use crate::tax::TaxError;
@@ -47,8 +48,14 @@ impl Stripe {
             .map_err(|_| unusable("the calculation has no id"))?;
         let all = vec![("limit", "100".to_owned())];
         let lines = json(self.client.get(&format!("{CALCULATIONS}/{id}/line_items"), &all, None).await)?;
-        let tax = read(question, id, &calculation, &lines).filter(|tax| tax.answers(question));
-        tax.ok_or_else(|| unusable("the response is incomplete, or its sums do not agree"))
+        let incomplete = || unusable("the response is incomplete, or its sums do not agree");
+        let tax = read(question, id, &calculation, &lines).ok_or_else(incomplete)?;
+        if tax.lines.len() < question.lines.len() {
+            let detail =
+                "an order of more than 100 lines has goods whose tax rate depends on their price: split it";
+            return Err(TaxError::Refused(detail.to_owned()));
+        }
+        Some(tax).filter(|tax| tax.answers(question)).ok_or_else(incomplete)
     }
 }
 
@@ -79,9 +86,8 @@ fn form(question: &TaxRequest) -> Option<Vec<(String, String)>> {
     for (name, value) in [("country", country), ("state", place.region()), ("postal_code", &postal_code)] {
         add("customer_details[address]", name, value);
     }
-    // Stripe takes only lines with a positive amount, and at least one.
-    let priced = lines.iter().enumerate().filter(|(_, line)| line.amount > 0);
-    let mut items = Vec::from_iter(priced.map(|(at, line)| (at.to_string(), line.clone())));
+    // Stripe takes at least one item.
+    let mut items = Vec::from_iter(items(lines).into_iter().map(|item| (item.reference, item.sum)));
     let mut taxables = Vec::new();
     if items.is_empty() {
         let category = shipping.category.as_ref().or(lines.first()?.category.as_ref()).cloned();
@@ -135,12 +141,14 @@ pub(super) fn line_item<'a>(lines: &'a Value, reference: &str) -> Option<&'a Val
     lines["data"].as_array()?.iter().find(|line| line["reference"] == reference)
 }
 
+/// The result has no lines if the tax of a shared item cannot be divided among them.
 fn read(question: &TaxRequest, id: &str, calculation: &Value, lines: &Value) -> Option<ExternalTax> {
     let tax_of = |object: &Value| from_stripe(object["amount_tax"].as_i64()?, question.currency);
-    let line = |(at, line): (usize, &Taxable)| match line.amount {
-        0 => Some(0),
-        _ => tax_of(line_item(lines, &at.to_string())?),
-    };
+    let items = items(&question.lines);
+    let of_items = items.iter().map(|item| {
+        tax_of(line_item(lines, &item.reference)?).filter(|tax| (0..=item.sum.amount).contains(tax))
+    });
+    let of_items: Vec<i64> = of_items.collect::<Option<_>>()?;
     let shipping =
         tax_of(line_item(lines, DELIVERY_LINE).unwrap_or(&calculation["shipping_cost"])).unwrap_or(0);
     let within_price = shipping.min(question.shipping.amount);
@@ -148,7 +156,7 @@ fn read(question: &TaxRequest, id: &str, calculation: &Value, lines: &Value) -> 
     Some(ExternalTax {
         id: id.to_owned(),
         question: question.hash(),
-        lines: question.lines.iter().enumerate().map(line).collect::<Option<_>>()?,
+        lines: tax_of_lines(&question.lines, &items, &of_items).unwrap_or_default(),
         shipping: within_price,
         taxes: taxes.map(|tax| tax_line(tax, question.currency)).collect::<Option<_>>()?,
         shipping_excess: shipping - within_price,

@@ -11,6 +11,7 @@ use shop::{Currency, Money};
 use super::Stripe;
 use super::client::{Answer, path_id};
 use super::tax::{DELIVERY_LINE, describe, line_item};
+use super::tax_items::has_line;
 use super::units::to_stripe;
 use crate::payment::{CallError, IdempotencyKey};
 
@@ -51,17 +52,28 @@ impl Stripe {
 
 /// Returns the fields of a partial reversal. `lines` are those of the sale.
 fn reversed(shares: &[Share], currency: Currency, lines: &Value) -> Option<Vec<(String, String)>> {
+    // The sum for each item of the sale. `None` is its shipping cost.
+    let mut sums: Vec<(Option<&Value>, Share)> = Vec::new();
+    for (at, share) in shares.iter().enumerate().filter(|(_, share)| share.total > 0) {
+        let has_it =
+            |item: &&Value| item["reference"].as_str().is_some_and(|reference| has_line(reference, at));
+        let item = match at + 1 == shares.len() {
+            true => line_item(lines, DELIVERY_LINE),
+            false => Some(lines["data"].as_array()?.iter().find(has_it)?),
+        };
+        match sums.iter_mut().find(|(known, _)| *known == item) {
+            Some((_, sum)) => (sum.total, sum.tax) = (sum.total + share.total, sum.tax + share.tax),
+            None => sums.push((item, *share)),
+        }
+    }
     let mut form = Vec::new();
-    for (position, (at, share)) in shares.iter().enumerate().filter(|(_, share)| share.total > 0).enumerate()
-    {
-        let is_shipping = at + 1 == shares.len();
-        let reference = if is_shipping { DELIVERY_LINE.to_owned() } else { at.to_string() };
-        let object = match line_item(lines, &reference) {
-            None if is_shipping => "shipping_cost".to_owned(),
-            line => {
+    for (position, (item, share)) in sums.into_iter().enumerate() {
+        let object = match item {
+            None => "shipping_cost".to_owned(),
+            Some(item) => {
                 let object = format!("line_items[{position}]");
-                form.push((format!("{object}[original_line_item]"), line?["id"].as_str()?.to_owned()));
-                form.push((format!("{object}[reference]"), reference));
+                form.push((format!("{object}[original_line_item]"), item["id"].as_str()?.to_owned()));
+                form.push((format!("{object}[reference]"), item["reference"].as_str()?.to_owned()));
                 object
             }
         };

@@ -29,6 +29,7 @@ pub(crate) mod properties;
 pub mod quantities;
 pub mod queries;
 pub(crate) mod record;
+mod size;
 mod status;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;

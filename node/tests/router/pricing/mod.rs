@@ -10,6 +10,7 @@ mod erasure;
 mod gift_cards;
 mod internal;
 mod invoices;
+mod large_order;
 mod late_payments;
 mod limits;
 mod messages;

@@ -3,9 +3,13 @@
 use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
+use shop::lease::{AcquireLease, Fence};
+use shop::pricing::ReportTaxCall;
+use shop::pricing::tax::transactions::{QUEUE, TaxCalls};
 use shopnode_api_types::merge_patch;
 use shopnode_base::config::Config;
 use shopnode_integrations::stripe::TaxSandbox;
+use storage::Read;
 
 use super::{Shop, due, each, id, to};
 use crate::Harness;
@@ -157,4 +161,37 @@ async fn a_sale_that_is_not_recorded_is_a_finding() {
     assert_eq!(shop.findings().await, json!([]));
     shop.change(&format!("POST /admin/v1/orders/{}/mark-paid", id(&order)), json!({})).await;
     assert_eq!(each(&shop.findings().await, "/code"), json!(["tax_transactions_wait"]));
+}
+
+#[tokio::test]
+async fn an_order_of_500_lines_is_taxed_recorded_and_reversed() {
+    let (mut shop, stripe) = open("outside", |_| {}).await;
+    shop.add_500().await;
+    let order = shop.order(to(AUSTIN)).await;
+    assert_eq!(
+        each(&order["pricing"]["lines"], "/tax"),
+        Value::from_iter((0..500).map(|at| if at % 7 == 0 { 0 } else { at }))
+    );
+
+    let (app, path) = (&shop.harness.app, format!("/admin/v1/orders/{}", id(&order)));
+    let order = id(&order).parse().unwrap();
+    shop.harness.run(AcquireLease { queue: QUEUE.into(), holder: 1 });
+    let lines = [300, 301, 302, 499].map(|line| json!({"line": line, "quantity": 1}));
+    shop.act(&path, "mark-paid", json!({})).await;
+    shop.act(&path, "cancel", json!({"lines": lines})).await;
+    for number in 0..2 {
+        let call = app.read_now(|view| Ok(view.get::<TaxCalls>(&order)?)).unwrap().value.unwrap();
+        let result = Ok(app.stripe().unwrap().record_tax(order, &call).await.unwrap());
+        shop.harness.run(ReportTaxCall {
+            fence: Fence { queue: QUEUE.into(), epoch: 1 },
+            order,
+            number,
+            failures: 0,
+            result,
+        });
+    }
+    let report = stripe.report().await;
+    let reversal =
+        report["transactions"].as_array().unwrap().iter().find(|it| it["original"].is_string()).unwrap();
+    assert_eq!(each(&reversal["items"], "/amount_tax"), json!([-602, 0, -499]));
 }

@@ -92,6 +92,9 @@ impl Execute for EditOrder {
             due: Money::new(draft.order.due().max(0), draft.order.currency),
         })));
         payment::settle_lower_total(ctx, &mut draft, removed)?;
+        if !self.add.is_empty() {
+            order::size::check(&draft.order)?;
+        }
         complete_if_done(ctx, &mut draft);
         Ok(order::Outcome::of(draft.save(ctx)?))
     }

@@ -186,6 +186,7 @@ impl Execute for PlaceOrder {
             ctx.tx.put::<Carts>(&cart_id, &cart.placed_as(id, ctx.now))?;
         }
         crate::ledger::record(ctx, &mut order, 0);
+        order::size::check(&order)?;
         store(ctx, id, &order)?;
         transactions::placed(ctx, id, &order, tax_question.is_some())?;
         if let Some(choice) = by_gift_card {
