@@ -151,3 +151,13 @@ async fn a_preview_of_customers_has_names_and_quotes_and_is_in_their_section() {
         assert!(page(&harness, list).await.contains("class=\"button\" href=\"/console/imports"), "{list}");
     }
 }
+
+#[tokio::test]
+async fn a_customers_group_is_imported_and_an_empty_cell_keeps_it() {
+    let harness = shop(10).await;
+    let file = "Email,Customer Group\nada@example.com,Key Accounts\nbob@example.com,a/b";
+    import(&harness, file, "customers", 1, [1, 0, 0, 1]).await;
+    import(&harness, "email,customer_group\nada@example.com,", "customers", 2, [0, 0, 1, 0]).await;
+    assert_eq!(get(&harness, "customers/ada@example.com").await["terms"]["group"], "key-accounts");
+    import(&harness, "email,customer_group\nada@example.com,trade", "customers", 3, [0, 1, 0, 0]).await;
+}

@@ -3,6 +3,7 @@
 //! An empty cell keeps the shop's value. No message repeats a cell, because staff who may not see customers can read the job.
 
 use serde_json::{Value, json};
+use shop::catalog::Slug;
 use shop::ids::CustomerId;
 use shop::rejection::Rejection;
 use shop::user::{
@@ -28,6 +29,7 @@ const BY_SMS: Column = &["Accepts SMS Marketing"];
 const NOTE: Column = &["Note"];
 const TAGS: Column = &["Tags"];
 const TAX_EXEMPT: Column = &["Tax Exempt"];
+const GROUP: Column = &["Customer Group", "customer_group"];
 const COMPANY: Column = &["Default Address Company", "Company"];
 const LINE1: Column = &["Default Address Address1", "Address1"];
 const LINE2: Column = &["Default Address Address2", "Address2"];
@@ -36,7 +38,7 @@ const REGION: Column = &["Default Address Province Code", "Province Code"];
 const COUNTRY: Column = &["Default Address Country Code", "Country Code"];
 const ZIP: Column = &["Default Address Zip", "Zip"];
 const ADDRESS_PHONE: Column = &["Default Address Phone"];
-pub(super) const COLUMNS: [Column; 17] = [
+pub(super) const COLUMNS: [Column; 18] = [
     EMAIL,
     FIRST_NAME,
     LAST_NAME,
@@ -46,6 +48,7 @@ pub(super) const COLUMNS: [Column; 17] = [
     NOTE,
     TAGS,
     TAX_EXEMPT,
+    GROUP,
     COMPANY,
     LINE1,
     LINE2,
@@ -233,6 +236,14 @@ impl Reader<'_> {
             value.into_iter().for_each(|value| patch[member] = value.into());
         }
         self.value(COMPANY).into_iter().for_each(|company| patch["details"] = json!({"company": company}));
+        match self.value(GROUP).map(|name| name.to_lowercase().replace(' ', "-").parse::<Slug>()) {
+            Some(Ok(group)) => patch["terms"] = json!({"group": group}),
+            Some(Err(_)) => {
+                let detail = detail!("expected a group's name, such as wholesale");
+                self.notes.fail(self.row.line, self.file.name(GROUP), detail);
+            }
+            None => {}
+        }
         patch
     }
 
