@@ -69,7 +69,7 @@ def set_up() -> None:
     transfer = {"id": "transfer", "kind": "prepayment", "title": "Έμβασμα", "account": {"holder": "Τσάι", "iban": "DE89370400440532013000"}}
     admin("PATCH", "settings", {"store_name": "Τσάι", "country": "DE", "time_zone": "UTC", "manual_payments": True, "offline_methods": [transfer]})
     admin("PATCH", "storefront", {"languages": ["de", "sv", "fr", "pl"], "identity": {"address": seller, "vat_id": "DE123456788", "email": "shop@example.com"}})
-    admin("PATCH", "storefront", {"forms": {"contact": True}})
+    admin("PATCH", "storefront", {"forms": {"contact": True, "business_account": True}})
     admin("PUT", "tax", {"home": "DE", "prices_include_tax": True})
     price = {"amount": 123_450, "currency": "EUR"}
     admin("PUT", "shipping", {"methods": [{"name": "post", "title": "Ταχυδρομείο", "zone": ["DE", "AT"], "price": price, "max_days": 3}]})
@@ -111,6 +111,7 @@ class Shopper(Visitor):
         """Returns the path of the order's page."""
         page = self.page
         for path in ["", "/collections", "/collections/all", "/search?q=0", "/0", "/cart", "/withdrawal", "/forms/contact",
+                     "/cart/quick-order",
                      "/blogs/1", "/blogs/1/1", "/products/1"]:
             self.open(f"/{self.tag}{path}")
         page.get_by_role("button", name=self.texts["product.add"]).first.click()

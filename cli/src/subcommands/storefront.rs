@@ -84,6 +84,9 @@ pub struct Set {
     /// Offer the contact form, which writes to --email
     #[arg(long, value_name = "on|off", value_parser = BoolishValueParser::new(), hide_possible_values = true)]
     contact: Option<bool>,
+    /// Let customers apply for a business account
+    #[arg(long, value_name = "on|off", value_parser = BoolishValueParser::new(), hide_possible_values = true)]
+    business_account: Option<bool>,
     /// Phone number that shoppers can call
     #[arg(long, value_name = "NUMBER")]
     phone: Option<String>,
@@ -182,6 +185,7 @@ impl Set {
         patch.set(&["forms", "back_in_stock"], self.back_in_stock);
         patch.set(&["forms", "checkout_reminder"], self.checkout_reminder);
         patch.set(&["forms", "contact"], self.contact);
+        patch.set(&["forms", "business_account"], self.business_account);
         patch.set(&["announcement"], self.announcement);
         patch.set(&["languages"], items(self.languages));
         patch.set(&["currencies"], items(self.currencies));
@@ -254,6 +258,7 @@ fn tables(view: &StorefrontView) -> Vec<Table> {
         ("back in stock", switch(view.forms.back_in_stock)),
         ("checkout reminder", switch(view.forms.checkout_reminder)),
         ("contact form", switch(view.forms.contact)),
+        ("business account", switch(view.forms.business_account)),
         ("order emails", list(view.order_emails.clone())),
         ("home sections", Cell::of(view.home.len())),
         ("main menu", menu(&view.menus.main)),

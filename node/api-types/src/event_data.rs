@@ -44,7 +44,11 @@ fn user(event: &shop::user::Event) -> Value {
     use shop::user::Event;
 
     match event {
-        Event::CustomerCreated { customer } | Event::CustomerErased { customer } => {
+        Event::CustomerCreated { customer }
+        | Event::CustomerErased { customer }
+        | Event::ApplicationSubmitted { customer }
+        | Event::ApplicationApproved { customer }
+        | Event::ApplicationDeclined { customer } => {
             json!({"customer_id": customer})
         }
         Event::CustomerUpdated { customer, revision } => {

@@ -161,6 +161,9 @@ pub enum NoticeKind {
     BackInStock,
     CheckoutReminder,
     ContactMessage,
+    BusinessApplication,
+    BusinessApproved,
+    BusinessDeclined,
 }
 
 impl NoticeKind {
@@ -170,6 +173,9 @@ impl NoticeKind {
             Content::BackInStock { .. } => Self::BackInStock,
             Content::CheckoutReminder { .. } => Self::CheckoutReminder,
             Content::ContactMessage { .. } => Self::ContactMessage,
+            Content::BusinessApplication(_) => Self::BusinessApplication,
+            Content::BusinessApproved(_) => Self::BusinessApproved,
+            Content::BusinessDeclined(_) => Self::BusinessDeclined,
         }
     }
 }

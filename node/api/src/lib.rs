@@ -4,6 +4,7 @@
 //! renders the response.
 
 mod adapter;
+mod applications;
 mod audit;
 mod backups;
 mod books;
@@ -90,6 +91,7 @@ fn table() -> Api {
     audit::routes(&mut api);
     sql::routes(&mut api);
     views::routes(&mut api);
+    applications::routes(&mut api);
     withdrawals::routes(&mut api);
     subscribers::routes(&mut api);
     waiting_room::routes(&mut api);

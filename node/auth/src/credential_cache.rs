@@ -123,9 +123,12 @@ fn concerns_credentials(event: &Event) -> bool {
     use user::Event as User;
     match event {
         Event::User(event) => match event {
-            User::CustomerCreated { .. } | User::CustomerUpdated { .. } | User::CustomerErased { .. } => {
-                false
-            }
+            User::CustomerCreated { .. }
+            | User::CustomerUpdated { .. }
+            | User::CustomerErased { .. }
+            | User::ApplicationSubmitted { .. }
+            | User::ApplicationApproved { .. }
+            | User::ApplicationDeclined { .. } => false,
             User::ClientCreated { .. }
             | User::ClientRevoked { .. }
             | User::ApiKeyCreated { .. }

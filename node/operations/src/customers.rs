@@ -13,14 +13,15 @@ use shopnode_api_types::passkey::{
     PasskeySignInInput, PasskeyView,
 };
 use shopnode_api_types::user::{
-    ChangeEmailInput, CustomerExport, CustomerInput, CustomerPatch, CustomerView, CustomersQuery, Erasure,
-    ExportQuery, GuestView, GuestsQuery, NewEmailInput, NewEmailView, PrivacyExport, PrivacyRequest,
+    ApplicationInput, ApplicationView, ApplicationsQuery, ApproveApplicationInput, ChangeEmailInput,
+    CustomerExport, CustomerInput, CustomerPatch, CustomerView, CustomersQuery, DeclineApplicationInput,
+    Erasure, ExportQuery, GuestView, GuestsQuery, NewEmailInput, NewEmailView, PrivacyExport, PrivacyRequest,
     SessionView, SignInCodeInput, SignInCodeView, SignInInput, SignedInView, UndoEmailInput,
 };
 
 use crate::declare::operations;
 use crate::headers::INVOICES_KEPT_UNTIL;
-use crate::input::{Id, Json, Named, Patch, Query};
+use crate::input::{Id, Json, MaybeJson, Named, Patch, Query};
 use crate::policy::PASSKEY_BYTES;
 use crate::schema::{CountedList, List, MERGE_PATCH, PROBLEM};
 use crate::{Field, Media, Policy};
@@ -51,6 +52,29 @@ operations! { "customers":
     /// Creates a customer who can sign in to the shop.
     AddCustomer: POST "/admin/v1/customers", Policy::staff(CustomersWrite),
         (Json<CustomerPatch>) -> 201 "The customer": CustomerView;
+
+    /// Lists applications for a business account, oldest first.
+    ListBusinessApplications: GET "/admin/v1/business-applications", Policy::staff(CustomersRead),
+        (Query<ApplicationsQuery>) -> 200 "Applications": List<ApplicationView>;
+
+    /// Returns a customer's application for a business account.
+    GetBusinessApplication: GET "/admin/v1/customers/{id}/business-application", Policy::staff(CustomersRead),
+        (Named<CustomerId>) -> 200 "The application": ApplicationView;
+
+    /// Approves a pending application, and puts the customer into a group.
+    ///
+    /// The company and the VAT id are copied to the customer, and the phone number if they have none. It grants no tax
+    /// exemption.
+    ApproveBusinessApplication: POST "/admin/v1/customers/{id}/business-application/approve",
+        Policy::staff(CustomersWrite),
+        (Named<CustomerId>, Json<ApproveApplicationInput>) -> 204 "The application was approved";
+
+    /// Declines a pending application.
+    ///
+    /// The customer can apply again.
+    DeclineBusinessApplication: POST "/admin/v1/customers/{id}/business-application/decline",
+        Policy::staff(CustomersWrite),
+        (Named<CustomerId>, MaybeJson<DeclineApplicationInput>) -> 204 "The application was declined";
 
     /// Lists or searches buyers without an account.
     ///
@@ -135,6 +159,19 @@ operations! { "store":
         ()
         -> 204 "The personal data was erased" [INVOICES_KEPT_UNTIL],
            409 "An order has not been shipped yet": Problem as PROBLEM;
+
+    /// Returns the customer's application for a business account.
+    GetMyBusinessApplication: GET "/store/v1/me/business-application", Policy::account(),
+        () -> 200 "The application": ApplicationView, 404 "The customer has not applied": Problem as PROBLEM;
+
+    /// Applies for a business account.
+    ///
+    /// Requires the storefront's setting `forms.business_account`. A pending application cannot be changed, and sending
+    /// it again has no effect.
+    SubmitBusinessApplication: POST "/store/v1/me/business-application", Policy::account(),
+        (Json<ApplicationInput>)
+        -> 204 "The application was submitted",
+           409 "The setting is off, or another application is pending or approved": Problem as PROBLEM;
 
     /// Lists the customer's addresses in one page, the default address first.
     ListMyAddresses: GET "/store/v1/me/addresses", Policy::account(),

@@ -66,6 +66,8 @@ prefixes! {
     UNPROVEN_CUSTOMERS = 0x3b;
     EMAIL_CHANGES = 0x3c;
     EMAIL_CHANGES_BY_CUSTOMER = 0x3d;
+    APPLICATIONS = 0x3e;
+    APPLICATIONS_BY_STATUS = 0x3f;
     // catalog
     PRODUCTS = 0x40;
     PRODUCTS_BY_SLUG = 0x41;

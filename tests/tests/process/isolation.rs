@@ -116,6 +116,8 @@ const ROUTES: &[(&str, &str, Who, &str)] = &[
     ("POST", "/store/v1/me/email/code", Who::Customer, "{}"),
     ("PUT", "/store/v1/me/email", Who::Customer, "{}"),
     ("POST", "/store/v1/email/undo", Who::Public, ""),
+    ("GET", "/store/v1/me/business-application", Who::Customer, ""),
+    ("POST", "/store/v1/me/business-application", Who::Customer, "{}"),
     ("GET", "/store/v1/me/addresses", Who::Customer, ""),
     ("POST", "/store/v1/me/addresses", Who::Customer, "{}"),
     ("PUT", "/store/v1/me/addresses/{position}", Who::Customer, "{}"),

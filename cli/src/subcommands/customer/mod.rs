@@ -1,5 +1,6 @@
 //! `shopctl customer`: lists, shows, changes, exports and erases customers.
 
+mod application;
 mod set;
 mod view;
 
@@ -67,6 +68,8 @@ pub enum Customer {
         fields: set::Fields,
     },
     Set(set::Set),
+    #[command(subcommand)]
+    Application(application::Application),
     /// Import customers from Shopify's export, with their marketing consent
     ///
     /// No email is sent. This cannot be undone.
@@ -152,6 +155,7 @@ impl Customer {
                 let answer = context.client.get(&op::GetAnyCustomer.at([&id]), &()).await?;
                 context.output.answer(&answer.body, view::one)
             }
+            Self::Application(application) => application.run(context).await,
             Self::Set(verb) => verb.run(context).await,
             Self::Import(verb) => verb.run(context, ContentKind::Customers).await,
             Self::Guests { search } => {

@@ -7,7 +7,7 @@ use shop::order::Recipient;
 use shop::{Private, Timestamp};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{CustomerView, SessionView};
+use super::{ApplicationView, CustomerView, SessionView};
 use crate::invoice::InvoiceView;
 use crate::meta::MetaPurchaseExport;
 use crate::oauth::GrantedAppView;
@@ -31,6 +31,7 @@ pub struct ExportQuery {
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct CustomerExport {
     pub customer: CustomerView,
+    pub business_application: Option<ApplicationView>,
     /// One page of the customer's orders.
     pub orders: Page<OrderView>,
     /// The returns of those orders.

@@ -1,6 +1,7 @@
 //! Customers, their sessions, and API clients in the HTTP API.
 
 mod address;
+mod application;
 mod buyer;
 mod client;
 mod customer;
@@ -11,6 +12,7 @@ mod postal_code;
 mod session;
 
 pub use address::*;
+pub use application::*;
 pub use buyer::*;
 pub use client::*;
 pub use customer::*;

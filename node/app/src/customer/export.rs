@@ -45,6 +45,7 @@ fn export_of(
     };
     Ok(CustomerExport {
         customer: CustomerView::for_staff(id, found),
+        business_application: super::applications::view_of(view, id)?,
         returns: returns_of_all(view, &orders.data)?,
         invoices: invoices_of(view, &orders.data)?,
         meta_purchases: purchases_of(view, &orders.data)?,

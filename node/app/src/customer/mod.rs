@@ -2,6 +2,7 @@
 
 pub mod account;
 pub mod addresses;
+pub mod applications;
 pub mod apps;
 pub mod buyers;
 pub mod email;

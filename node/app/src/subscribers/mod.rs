@@ -112,7 +112,11 @@ fn notice_view(view: &View<'_>, (id, notice): Entry) -> Result<NoticeView, Fault
             (Some(AwaitedItem { product_id: product, variant_id: variant, sku }), None, None)
         }
         Content::ContactMessage { name, message } => (None, Some(name), Some(message)),
-        Content::Confirmation(_) | Content::CheckoutReminder { .. } => (None, None, None),
+        Content::Confirmation(_)
+        | Content::CheckoutReminder { .. }
+        | Content::BusinessApplication(_)
+        | Content::BusinessApproved(_)
+        | Content::BusinessDeclined(_) => (None, None, None),
     };
     let (email, language, created_at) = (notice.email, notice.language, id.created_at());
     Ok(NoticeView { id, kind, email, language, status, reason, created_at, expires_at, item, name, message })

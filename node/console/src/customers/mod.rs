@@ -1,5 +1,6 @@
 //! Customers, guests, and privacy requests.
 
+pub mod applications;
 mod list;
 mod privacy;
 mod record;
@@ -15,6 +16,10 @@ pub fn routes(routes: Routes) -> Routes {
     routes
         .get(LIST, list::customers, op::ListCustomers)
         .post("/console/customers/views", list::change_views, op::SaveCustomersView)
+        .get(applications::LIST, applications::list, op::ListBusinessApplications)
+        .get("/console/applications/{id}", applications::show, op::GetBusinessApplication)
+        .post("/console/applications/{id}/approve", applications::approve, op::ApproveBusinessApplication)
+        .post("/console/applications/{id}/decline", applications::decline, op::DeclineBusinessApplication)
         .get("/console/customers/guests", list::guests, op::ListGuests)
         .get("/console/customers/guest", record::guest, op::ListGuests)
         .get("/console/customers/new", record::blank, op::AddCustomer)

@@ -36,6 +36,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
     let count = |view| part(&page, Scope::OrdersRead, orders::count(&page, view));
     let withdrawals = part(&page, Scope::OrdersRead, crate::withdrawals::waiting(&page));
     let (
+        has_applications,
         withdrawals,
         to_ship,
         unpaid,
@@ -48,6 +49,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         checklist,
         sample,
     ) = tokio::join!(
+        part(&page, Scope::CustomersRead, crate::customers::applications::any_pending(&page)),
         withdrawals,
         count("to_ship"),
         count("unpaid"),
@@ -72,7 +74,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         "to_ship": to_ship?, "unpaid": unpaid?, "payment_problems": payment_problems?, "low_stock": low_stock?,
         "sales": sales?, "newest": newest?, "findings": findings?.map(crate::system::keyed_findings), "checklist": checklist?, "sample": sample?.flatten().map(|sample| sample.path),
         "returns": returns?, "has_sandbox": page.call.app.providers().sandbox,
-        "withdrawals": withdrawals?, "restored_at": restored_at,
+        "withdrawals": withdrawals?, "restored_at": restored_at, "has_applications": has_applications?,
         "can_skip": page.call.app.health.active_version() >= COUNTRY_SINCE,
         "omits_tests": crate::reports::omits_tests(&page),
     });

@@ -37,10 +37,10 @@ pub(super) fn items(lines: &[Taxable]) -> Vec<Item> {
 
 impl Item {
     fn of(lines: &[Taxable], positions: &[usize]) -> Self {
-        let mut digits = vec![0; lines.len().div_ceil(4)];
+        let mut digits = vec![0_u32; lines.len().div_ceil(4)];
         let mut sum = Taxable { amount: 0, quantity: 0, ..lines[positions[0]].clone() };
         for at in positions {
-            digits[at / 4] |= 1 << (at % 4);
+            digits[*at / 4] |= 1 << (*at % 4);
             sum.amount += lines[*at].amount;
             sum.quantity += lines[*at].quantity;
         }
@@ -63,7 +63,7 @@ pub(super) fn has_line(reference: &str, at: usize) -> bool {
             .nth(at / 4)
             .and_then(|digit| digit.to_digit(16))
             .is_some_and(|bits| bits >> (at % 4) & 1 == 1),
-        None => reference.parse() == Ok(at),
+        None => reference.parse::<usize>() == Ok(at),
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod addresses;
 mod apps;
+mod business;
 mod details;
 mod email;
 mod erase;
@@ -20,7 +21,7 @@ use shopnode_gateway::{Call, Policy, Problem, Routes, get, post};
 use super::form::Form;
 use crate::language::entry_page;
 use crate::response::{page, see_other};
-use crate::storefront::{with_cart_units, with_units};
+use crate::storefront::{QUICK_ORDER, with_cart_units, with_units};
 
 pub use passkeys::{PASSKEY_NAME, Renamed};
 pub use sessions::{Device, devices};
@@ -28,9 +29,11 @@ pub use sessions::{Device, devices};
 /// The pages that `/account` lists: the path, and the name of the title in the section `[account]` of the texts.
 const PAGES: &[(&str, &str)] = &[
     ("/account/orders", "orders"),
+    (QUICK_ORDER, "quick_order"),
     ("/account/details", "details"),
     ("/account/email", "email"),
     ("/account/addresses", "addresses"),
+    (business::PATH, "business"),
     ("/account/passkeys", "passkeys"),
     ("/account/sessions", "sessions"),
     ("/account/apps", "apps"),
@@ -46,6 +49,7 @@ pub fn routes(routes: Routes) -> Routes {
     );
     let routes = orders::routes(routes);
     let routes = details::routes(routes);
+    let routes = business::routes(routes);
     let routes = email::routes(routes);
     let routes = addresses::routes(routes);
     let routes = passkeys::routes(routes);
@@ -58,13 +62,20 @@ pub fn routes(routes: Routes) -> Routes {
 #[derive(Serialize)]
 struct Account {
     email: String,
-    pages: &'static [(&'static str, &'static str)],
+    pages: Vec<(&'static str, &'static str)>,
 }
 
 async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
     let (id, _) = current_session(&call)?;
     let (_, personal) = load_customer(&call, id).await?;
-    let response = entry_page(&call, &uri, "account.html", &Account { email: personal.email, pages: PAGES })?;
+    let has_business = business::Business::read(&call).await?.is_some();
+    let mut pages = PAGES.to_vec();
+    pages.retain(|(path, _)| match *path {
+        business::PATH => has_business,
+        QUICK_ORDER => personal.terms.group.is_some(),
+        _ => true,
+    });
+    let response = entry_page(&call, &uri, "account.html", &Account { email: personal.email, pages })?;
     with_cart_units(&call, response).await
 }
 

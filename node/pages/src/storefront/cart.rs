@@ -153,6 +153,7 @@ struct CartPage {
     /// Products for an empty cart.
     related: Vec<Card>,
     unpaid_order: Option<UnpaidOrder>,
+    links_quick_order: bool,
 }
 
 pub async fn show(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {
@@ -206,6 +207,7 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
         is_blocked: cart.as_ref().is_some_and(OwnCart::is_blocked),
         problem,
         related,
+        links_quick_order: visit.group().is_some(),
         unpaid_order: cart.as_ref().and_then(|cart| cart.unpaid_order(visit)),
     };
     // Third-party scripts can read this page, so it must not have the order's token.
@@ -382,7 +384,7 @@ pub fn quantity(typed: &str) -> Option<u32> {
 }
 
 /// Returns the name of the text for a change that the shop has refused.
-fn refusal(problem: Problem) -> Result<&'static str, Problem> {
+pub fn refusal(problem: Problem) -> Result<&'static str, Problem> {
     let is_at = |field: &str| problem.errors().iter().any(|error| error.pointer.contains(field));
     let has_many_cards =
         problem.errors().iter().any(|error| error.detail == shop::order::too_many_gift_cards());

@@ -27,6 +27,7 @@ mod order;
 mod payment;
 mod product;
 mod quantities;
+mod quick_order;
 mod release;
 mod returns;
 mod reuse;
@@ -39,9 +40,10 @@ mod visit;
 mod wholesale;
 mod withdrawal;
 
-use shopnode_gateway::{Methods, Policy, Routes, get, post};
+use shopnode_gateway::{Media, Methods, Policy, Routes, get, post};
 
 pub use cart::{with_cart_units, with_units};
+pub use quick_order::PATH as QUICK_ORDER;
 pub use visit::{AccountFrame, order_link};
 
 pub fn routes(routes: Routes) -> Routes {
@@ -84,6 +86,11 @@ fn translated(routes: Routes) -> Routes {
         ("/cart", get(cart::show), personal),
         ("/cart/add", post(cart::add), personal),
         ("/cart/change", post(cart::change), personal),
+        (
+            QUICK_ORDER,
+            get(quick_order::show).post(quick_order::fill),
+            personal.reads(Media::Form, Some(quick_order::FORM_BYTES)),
+        ),
         ("/cart/order", get(cart::to_unpaid_order), personal),
         (tags::purchase::PATH, get(tags::purchase::show), personal),
         ("/cart/{items}", get(cart_links::permalink), personal),

@@ -506,6 +506,7 @@ pub fn order_link(
 /// change what a sign-in does.
 #[derive(Debug, Serialize)]
 pub struct AccountFrame {
+    root: String,
     class: String,
     head: String,
     header: String,
@@ -523,6 +524,7 @@ impl AccountFrame {
         let services = app.read_now(|view| Ok(tags::active(app, view)?))?.value;
         let banner = services.map(|services| tags::banner(&frame, &services, false)).transpose()?;
         Ok(Some(AccountFrame {
+            root: frame.root.clone(),
             class: part("parts/class.html")?,
             head: part("parts/assets.html")?,
             header: part("parts/header.html")?,

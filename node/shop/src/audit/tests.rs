@@ -232,6 +232,8 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::CUSTOMERS_BY_EMAIL,
         tables::CUSTOMERS_BY_OWNER,
         tables::CUSTOMERS_BY_PHONE,
+        tables::APPLICATIONS,
+        tables::APPLICATIONS_BY_STATUS,
         tables::SIGN_IN_CODES,
         tables::SIGN_IN_CODES_BY_ADDRESS,
         tables::ACCOUNT_MAILS,

@@ -20,7 +20,7 @@ pub struct FormCount {
 }
 storage::versioned!(FormCount, 1);
 
-pub(super) struct Limits {
+pub(crate) struct Limits {
     pub shop_per_hour: u32,
     pub mailbox_per_day: usize,
     /// Of the notices that have not expired.
@@ -29,14 +29,22 @@ pub(super) struct Limits {
 
 impl Limits {
     pub fn charge_shop(&self, ctx: &mut Ctx<'_, '_>, content: &Content) -> Result<(), Halt> {
+        if Self::count(ctx, content, self.shop_per_hour)? {
+            return Ok(());
+        }
+        let detail = "this form was sent too often in this shop: try again in an hour";
+        Err(Rejection::new(Code::LimitReached, detail).into())
+    }
+
+    /// Counts a notice of this kind, and returns `false` instead if the hour has had enough.
+    pub fn count(ctx: &mut Ctx<'_, '_>, content: &Content, per_hour: u32) -> Result<bool, Halt> {
         let key = content.kind().to_owned();
         let current = ctx.tx.get::<FormCounts>(&key)?.filter(|it| ctx.now.since(it.since) < HOUR_MILLIS);
         let FormCount { since, count } = current.unwrap_or(FormCount { since: ctx.now, count: 0 });
-        if count >= self.shop_per_hour {
-            let detail = "this form was sent too often in this shop: try again in an hour";
-            return Err(Rejection::new(Code::LimitReached, detail).into());
+        if count < per_hour {
+            ctx.tx.put::<FormCounts>(&key, &FormCount { since, count: count + 1 })?;
         }
-        Ok(ctx.tx.put::<FormCounts>(&key, &FormCount { since, count: count + 1 })?)
+        Ok(count < per_hour)
     }
 
     /// `earlier` are the notices of the mailbox.

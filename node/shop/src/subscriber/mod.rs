@@ -18,11 +18,12 @@ pub use commands::*;
 pub use customers::decision;
 pub(crate) use customers::{align_customer, edit_customer};
 pub use event::Event;
+pub(crate) use limits::Limits;
 pub use limits::{FormCount, FormCounts};
 pub use model::{Consent, EmailKey, Forms, Source, Status, Subscriber, Subscribers, SubscribersByEmail};
 pub use notice::{Content, Notice, NoticeQueues, Notices, NoticesByEmail, State, StockWaitlist};
-pub(crate) use record::erase;
 pub use record::store_notice;
+pub(crate) use record::{add_notice, erase};
 pub(crate) use reminder::schedule_reminder;
 
 const HOUR_MILLIS: u64 = 3_600_000;

@@ -30,6 +30,8 @@ pub struct Forms {
     pub checkout_reminder: bool,
     /// The contact form. It needs `identity.email`, which gets the messages.
     pub contact: bool,
+    /// Signed-in customers can apply for a business account. `identity.email` is told of each application.
+    pub business_account: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Consent, DAY_MILLIS};
-use crate::ids::{CartId, NoticeId, ProductId, VariantId};
+use crate::ids::{CartId, CustomerId, NoticeId, ProductId, VariantId};
 use crate::tables::Present;
 use crate::{Private, Timestamp, table};
 
@@ -56,6 +56,10 @@ pub enum Content {
         name: Private<String>,
         message: Private<String>,
     },
+    /// Tells the merchant of this customer's application.
+    BusinessApplication(CustomerId),
+    BusinessApproved(CustomerId),
+    BusinessDeclined(CustomerId),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,12 +77,15 @@ impl Content {
             Self::BackInStock { .. } => "back_in_stock",
             Self::CheckoutReminder { .. } => "checkout_reminder",
             Self::ContactMessage { .. } => "contact_message",
+            Self::BusinessApplication(_) => "business_application",
+            Self::BusinessApproved(_) => "business_approved",
+            Self::BusinessDeclined(_) => "business_declined",
         }
     }
 }
 
 impl State {
-    pub(super) fn due(next_at: Timestamp) -> Self {
+    pub(crate) fn due(next_at: Timestamp) -> Self {
         Self::Pending { next_at, tries: 0 }
     }
 
@@ -97,13 +104,14 @@ impl Notice {
             (_, Some(ended_at)) => (ended_at, 30),
             (Content::BackInStock { .. }, None) => (id.created_at(), 180),
             (Content::CheckoutReminder { left_at, .. }, None) => (*left_at, 2),
-            (Content::ContactMessage { .. }, None) => (id.created_at(), 30),
+            (_, None) => (id.created_at(), 30),
         };
         start.plus_millis(days * DAY_MILLIS)
     }
 
     pub(super) fn queue_keys(&self, id: NoticeId) -> impl Iterator<Item = (u8, Timestamp, NoticeId)> {
-        let is_prompt = matches!(self.content, Content::Confirmation(_) | Content::ContactMessage { .. });
+        let is_prompt =
+            !matches!(self.content, Content::BackInStock { .. } | Content::CheckoutReminder { .. });
         let due = match self.state {
             State::Pending { next_at, .. } => Some((if is_prompt { PROMPT } else { BULK }, next_at, id)),
             _ => None,

@@ -158,8 +158,12 @@ fn is_back(
 pub fn still_applies(read: &dyn ReadBytes, notice: &Notice, now: Timestamp) -> Result<bool, Fault> {
     let settings = storefront(read)?.settings;
     match notice.content {
-        Content::Confirmation(_) | Content::ContactMessage { .. } => Ok(true),
         Content::BackInStock { product, variant } => is_back(read, &settings, (product, variant), now),
+        Content::Confirmation(_)
+        | Content::ContactMessage { .. }
+        | Content::BusinessApplication(_)
+        | Content::BusinessApproved(_)
+        | Content::BusinessDeclined(_) => Ok(true),
         Content::CheckoutReminder { cart, left_at } => Ok(settings.forms.checkout_reminder
             && settings.access == Access::Open
             && reminder::is_abandoned(read, cart, notice.email.reveal(), left_at)?),

@@ -10,15 +10,16 @@ use crate::ids::NoticeId;
 use crate::tables::Present;
 use crate::{Ctx, Private};
 
-pub(super) fn add_notice(
+pub(crate) fn add_notice(
     ctx: &mut Ctx<'_, '_>,
     email: &Private<String>,
     language: &str,
     content: Content,
     state: State,
-) -> Result<(), Fault> {
+) -> Result<NoticeId, Fault> {
     let notice = Notice { email: email.clone(), language: language.to_owned(), content, state };
-    store_notice(ctx.tx, NoticeId::fresh(&mut ctx.ids), Some(&notice))
+    let id = NoticeId::fresh(&mut ctx.ids);
+    store_notice(ctx.tx, id, Some(&notice)).map(|()| id)
 }
 
 /// Stores a notice, or deletes it. An unconfirmed subscriber goes with their last confirmation email.
@@ -70,7 +71,10 @@ pub(super) fn unsubscribe(ctx: &mut Ctx<'_, '_>, email: &EmailKey) -> Result<boo
     for (id, notice) in &notices {
         let is_kept = match notice.content {
             Content::Confirmation(_) => false,
-            Content::ContactMessage { .. } => true,
+            Content::ContactMessage { .. }
+            | Content::BusinessApplication(_)
+            | Content::BusinessApproved(_)
+            | Content::BusinessDeclined(_) => true,
             Content::BackInStock { .. } | Content::CheckoutReminder { .. } => {
                 notice.state.ended_at().is_some()
             }

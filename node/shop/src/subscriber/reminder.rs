@@ -36,7 +36,7 @@ pub(crate) fn schedule_reminder(ctx: &mut Ctx<'_, '_>, cart: CartId, email: &str
     }
     let (content, due_at) =
         (Content::CheckoutReminder { cart, left_at: ctx.now }, ctx.now.plus_millis(DELAY_MILLIS));
-    add_notice(ctx, &found.email, &found.consent.language, content, State::due(due_at))
+    add_notice(ctx, &found.email, &found.consent.language, content, State::due(due_at)).map(drop)
 }
 
 /// Returns whether the cart is still open under this address, which has placed no order since `left_at`.

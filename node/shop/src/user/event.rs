@@ -15,6 +15,9 @@ pub enum Event {
     ClientRevoked { client: ClientId },
     ApiKeyCreated { key: ApiKeyId, client: Option<ClientId> },
     ApiKeyRevoked { key: ApiKeyId, client: Option<ClientId> },
+    ApplicationSubmitted { customer: CustomerId },
+    ApplicationApproved { customer: CustomerId },
+    ApplicationDeclined { customer: CustomerId },
 }
 
 impl Describe for Event {
@@ -27,15 +30,21 @@ impl Describe for Event {
             Self::ClientRevoked { .. } => "client.revoked",
             Self::ApiKeyCreated { .. } => "api_key.created",
             Self::ApiKeyRevoked { .. } => "api_key.revoked",
+            Self::ApplicationSubmitted { .. } => "business_application.submitted",
+            Self::ApplicationApproved { .. } => "business_application.approved",
+            Self::ApplicationDeclined { .. } => "business_application.declined",
         };
         format!("shopnode.{what}.v1")
     }
 
     fn topic(&self) -> &str {
         match self {
-            Self::CustomerCreated { .. } | Self::CustomerUpdated { .. } | Self::CustomerErased { .. } => {
-                "customers"
-            }
+            Self::CustomerCreated { .. }
+            | Self::CustomerUpdated { .. }
+            | Self::CustomerErased { .. }
+            | Self::ApplicationSubmitted { .. }
+            | Self::ApplicationApproved { .. }
+            | Self::ApplicationDeclined { .. } => "customers",
             Self::ClientCreated { .. }
             | Self::ClientRevoked { .. }
             | Self::ApiKeyCreated { .. }
@@ -47,7 +56,10 @@ impl Describe for Event {
         match self {
             Self::CustomerCreated { customer }
             | Self::CustomerUpdated { customer, .. }
-            | Self::CustomerErased { customer } => customer.to_string(),
+            | Self::CustomerErased { customer }
+            | Self::ApplicationSubmitted { customer }
+            | Self::ApplicationApproved { customer }
+            | Self::ApplicationDeclined { customer } => customer.to_string(),
             Self::ClientCreated { client } | Self::ClientRevoked { client } => client.to_string(),
             Self::ApiKeyCreated { key, .. } | Self::ApiKeyRevoked { key, .. } => key.to_string(),
         }

@@ -5,6 +5,7 @@
 
 mod account_mail;
 mod address;
+pub mod application;
 mod by_phone;
 mod client;
 pub(crate) mod commands;

@@ -100,6 +100,8 @@ fn every_table_s_value_has_golden_bytes() {
         user::Customers,
         user::CustomersByEmail,
         user::CustomersByPhone,
+        user::application::Applications,
+        user::application::ApplicationsByStatus,
         user::CustomersByOwner,
         user::SigningKeys,
         user::SignInCodes,

@@ -8,6 +8,7 @@
 
 #![allow(clippy::expect_used, clippy::panic, reason = "all of this is a test: that is how it fails")]
 
+mod application;
 mod audit;
 mod broker;
 mod cart;

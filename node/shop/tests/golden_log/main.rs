@@ -9,6 +9,7 @@
 #![allow(clippy::expect_used, clippy::panic, reason = "all of this is a test: that is how it fails")]
 
 mod answers;
+mod applications;
 mod apps;
 mod articles;
 mod audit;
@@ -155,6 +156,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_languages", languages::play),
     ("from7_ledger", ledger::play),
     ("from7_payments", payments::play),
+    ("from7_applications", applications::play),
     ("from7_phone_customers", phone_customers::play),
     ("from7_past_orders", past_orders::play),
     ("from7_webhooks", webhooks::play),

@@ -21,7 +21,13 @@ pub fn play() -> Vec<Entry> {
     for to in [8, 9, 10] {
         player.ok(RaiseActiveVersion { to, program: "0.4.0".into() });
     }
-    let forms = Forms { newsletter: true, back_in_stock: true, checkout_reminder: true, contact: true };
+    let forms = Forms {
+        newsletter: true,
+        back_in_stock: true,
+        checkout_reminder: true,
+        contact: true,
+        ..Forms::default()
+    };
     let settings = Box::new(StorefrontSettings { forms, ..StorefrontSettings::default() });
     player.ok(UpdateStorefront { if_revision: None, settings, password: None });
     let (email, language) = (|name: &str| Private(format!("{name}@example.com")), || "en".to_owned());

@@ -43,6 +43,7 @@ async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
     for path in paths.split(' ') {
         seen.push(browser.get(path).await);
     }
+    seen.push(browser.post("/cart/quick-order", &[("items", "NONE 1")]).await);
     let article = json!({"title": "Harvest", "body": "Text.", "image": shop.tea["images"][0], "author": "Ada", "tags": ["Tea"]});
     shop.write_article("bare", json!({"title": "Bare"})).await;
     shop.write_article("harvest", article).await;

@@ -24,7 +24,7 @@ async fn switch_on(shop: &Shop) {
     shop.admin("PATCH /admin/v1/storefront", json!({"forms": forms})).await;
 }
 
-async fn open() -> Shop {
+pub(super) async fn open() -> Shop {
     let shop = Shop::with(|config| {
         config.mail.smtp_url = MAIL_SERVER.parse().ok();
         config.rate_limit.enabled = false;
@@ -49,7 +49,7 @@ fn release(shop: &Shop) {
 }
 
 /// Does what the worker would do in so many hours, and returns the emails.
-fn deliver(shop: &Shop, hours: u64) -> Vec<Mail> {
+pub(super) fn deliver(shop: &Shop, hours: u64) -> Vec<Mail> {
     release(shop);
     let app = &shop.harness.app;
     let (now, links) =
@@ -61,7 +61,7 @@ fn deliver(shop: &Shop, hours: u64) -> Vec<Mail> {
 }
 
 #[track_caller]
-fn only(mut mails: Vec<Mail>) -> Mail {
+pub(super) fn only(mut mails: Vec<Mail>) -> Mail {
     assert_eq!(mails.len(), 1);
     mails.remove(0)
 }
@@ -70,7 +70,7 @@ fn link(mail: &Mail) -> String {
     between(&mail.content.text, BASE, "\n").to_owned()
 }
 
-async fn get(shop: &Shop, path: &str) -> Value {
+pub(super) async fn get(shop: &Shop, path: &str) -> Value {
     shop.harness.admin(&format!("GET /admin/v1/{path}"), &[], "").await.expect(200)
 }
 

@@ -43,6 +43,7 @@ impl Execute for EraseCustomer {
             for (id, change) in changes_of(&*ctx.tx, self.id)? {
                 remove_change(ctx.tx, id, &change)?;
             }
+            crate::user::application::erase(ctx.tx, self.id)?;
             gift_card_details::erase(ctx.tx, self.id)?;
             customer.erased_at = Some(ctx.now);
             customer.updated_at = ctx.now;

@@ -5,6 +5,7 @@ mod change_email;
 mod create_api_key;
 mod create_client;
 mod create_customer;
+mod decide_application;
 mod end_sessions;
 mod erase_customer;
 mod erase_mentions;
@@ -19,6 +20,7 @@ mod revoke_api_key;
 mod revoke_client;
 mod sign_in;
 mod sign_in_with_account;
+mod submit_application;
 mod trim_accounts;
 mod undo_email_change;
 mod unlink_account;
@@ -49,6 +51,9 @@ crate::commands! {
     "sign_in_with_account" => sign_in_with_account::SignInWithAccount { adds_data: true, audited: false, restore: Discard, since: 8 },
     "remove_signing_key" => remove_signing_key::RemoveSigningKey { adds_data: false, audited: true, restore: Repeat, since: 8 },
     "erase_mentions" => erase_mentions::EraseMentions { adds_data: false, audited: true, restore: Repeat, erases: true, since: 10 },
+    "submit_application" => submit_application::SubmitApplication { adds_data: true, audited: false, restore: Discard, since: 10 },
+    "approve_application" => decide_application::ApproveApplication { adds_data: false, audited: true, restore: Compare, since: 10 },
+    "decline_application" => decide_application::DeclineApplication { adds_data: false, audited: true, restore: Discard, since: 10 },
 }
 
 pub use end_sessions::WhichSessions;

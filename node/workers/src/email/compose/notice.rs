@@ -10,6 +10,7 @@ use shop::ids::{CartId, NoticeId};
 use shop::inventory::queries::is_orderable;
 use shop::settings::Hidden;
 use shop::subscriber::{Content, EmailKey, Notice, Status, queries};
+use shop::user::application::Applications;
 use shopnode_auth::{LinkAction, SubscriptionLinks};
 use shopnode_integrations::email::templates::{Rendered, harmless, one_line};
 use shopnode_integrations::email::{Headers, Mail, message_id};
@@ -51,7 +52,8 @@ pub fn draft(
     }
     let (mut common, kind, email) =
         (Common::read(view, themes)?, notice.content.kind(), notice.email.reveal());
-    let is_for_merchant = matches!(notice.content, Content::ContactMessage { .. });
+    let is_for_merchant =
+        matches!(notice.content, Content::ContactMessage { .. } | Content::BusinessApplication(_));
     let frame = common.frame(view, (!is_for_merchant).then_some(notice.language.as_str()), base)?;
     let words = Words { theme: &common.theme, frame: &frame, number: 0 };
     let say = |part: &str| words.say(&format!("{kind}_{part}"), &[("email", email)]);
@@ -92,6 +94,18 @@ pub fn draft(
                 return Ok(None);
             }
             page.button = button(links.url(&format!("{base}{}", frame.root), LinkAction::RestoreCart, &id));
+        }
+        Content::BusinessApplication(customer) => {
+            let Some(application) = view.get::<Applications>(customer)? else { return Ok(None) };
+            let business = application.business.into_inner();
+            let stated = [&business.vat_id, &business.phone, &business.message].into_iter().flatten();
+            let lines = stated.flat_map(|text| text.lines()).map(one_line).collect();
+            page.place = Some(Block { heading: harmless(&business.company), lines });
+        }
+        Content::BusinessApproved(_) => page.button = button(format!("{base}/account/business")),
+        Content::BusinessDeclined(customer) => {
+            let reason = view.get::<Applications>(customer)?.and_then(|found| found.decision?.reason);
+            page.paragraphs.extend(reason.iter().flat_map(|reason| reason.reveal().lines()).map(one_line));
         }
         Content::ContactMessage { name, message } => {
             let heading = harmless(name.reveal());
