@@ -19,6 +19,8 @@ pub struct Viewer {
     pub hidden: Hidden,
     /// The customer's group, unless something is hidden from it.
     pub group: Option<Slug>,
+    /// Whether the caller is a signed-in customer from whom something is hidden.
+    pub lacks_access: bool,
     /// Whether the caller sees anything else than a guest.
     pub is_personal: bool,
     /// Whether the shop names wholesale groups.
@@ -42,8 +44,16 @@ impl Viewer {
         let settings = settings(read)?;
         let hidden = if is_trusted { Hidden::Nothing } else { settings.hidden_from(group.as_ref()) };
         let group = group.filter(|_| hidden == Hidden::Nothing);
-        let is_personal = group.is_some() || hidden != settings.hidden_from_public;
-        Ok(Viewer { hidden, group, is_personal, is_wholesale: !settings.wholesale_groups.is_empty() })
+        // Pages tell a customer without access so, instead of asking them to sign in.
+        let lacks_access = id.is_some() && hidden != Hidden::Nothing;
+        let is_personal = group.is_some() || lacks_access || hidden != settings.hidden_from_public;
+        Ok(Viewer {
+            hidden,
+            group,
+            lacks_access,
+            is_personal,
+            is_wholesale: !settings.wholesale_groups.is_empty(),
+        })
     }
 
     /// # Errors

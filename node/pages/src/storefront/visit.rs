@@ -67,6 +67,7 @@ pub struct Shown {
     pub rules: Arc<Rules>,
     /// The visitor, if they are a customer in a group. `frame.hidden` says what others cannot see.
     pub member: Option<Box<Member>>,
+    lacks_access: bool,
     /// The third-party services, if there are any and this node loads them.
     pub services: Option<Services>,
     /// What the page tells them.
@@ -138,6 +139,9 @@ pub struct Head {
     /// Defined only while the draft of the design is previewed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_draft: bool,
+    /// Defined only for a signed-in customer from whom prices or products are hidden.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_access: bool,
 }
 
 impl FromRequestParts<App> for Visit {
@@ -159,9 +163,7 @@ impl FromRequestParts<App> for Visit {
             && wholesale::needed(&visit.path)
                 .is_some_and(|needed| needed == Hidden::Prices || needed == visit.frame.hidden);
         if is_refused {
-            let is_signed_in = parts.extensions.get().and_then(Principal::customer).is_some();
-            return Err(wholesale::refusal(&visit, parts.method.is_safe().then_some(uri), is_signed_in)
-                .into_response());
+            return Err(wholesale::refusal(&visit, parts.method.is_safe().then_some(uri)).into_response());
         }
         Ok(visit)
     }
@@ -176,6 +178,7 @@ impl Visit {
             None => Viewer::of(app, principal)?,
         };
         let mut visit = Visit::read(app, &request.uri, &request.headers, viewer.hidden)?;
+        Arc::make_mut(&mut visit.0).lacks_access = viewer.lacks_access;
         if let Prices::Own(member) = prices(app, principal, &viewer).await? {
             Arc::make_mut(&mut visit.0).member = Some(member);
         }
@@ -245,6 +248,7 @@ impl Visit {
                 services: tags::active(app, view)?,
                 report: None,
                 member: None,
+                lacks_access: false,
                 now,
                 path: if has_prefix { path } else { uri.path() }.to_owned(),
                 hides_catalogue: false,
@@ -325,6 +329,7 @@ impl Visit {
         Head {
             preview: self.previews_theme.then_some(self.theme.number),
             is_draft: self.draft.is_some(),
+            lacks_access: self.lacks_access,
             ..head(&self.frame, path)
         }
     }

@@ -13,7 +13,7 @@ use shopnode_theme::format::Escaped;
 
 use super::content::ContentPage;
 use super::sections::body_only;
-use super::visit::{Visit, failed};
+use super::visit::{Head, Visit, failed};
 
 const PROMPT: &str = "parts/members_only.html";
 
@@ -36,17 +36,18 @@ pub fn needed(path: &str) -> Option<Hidden> {
 }
 
 /// Responds instead of a hidden page. It reads no product, so it is the same for one that does not exist.
-pub fn refusal(visit: &Visit, wanted: Option<&Uri>, is_signed_in: bool) -> Result<Response, Problem> {
+pub fn refusal(visit: &Visit, wanted: Option<&Uri>) -> Result<Response, Problem> {
     let (title, mut head) = (visit.text("members", "title"), visit.head(wanted.map_or("/", |_| &visit.path)));
     head.title = Some(title.clone());
     let next = wanted.and_then(Uri::path_and_query).map_or(head.path.as_str(), |target| target.as_str());
-    let body = prompt(visit, next, is_signed_in)?;
+    let body = prompt(visit, next)?;
     let page = ContentPage { head, title, body, sections: body_only(visit)? };
     visit.personal(StatusCode::FORBIDDEN, "pages/page.html", &page)
 }
 
-fn prompt(visit: &Visit, next: &str, is_signed_in: bool) -> Result<String, Problem> {
-    let page = serde_json::json!({"head": {"path": next}, "is_signed_in": is_signed_in});
+fn prompt(visit: &Visit, next: &str) -> Result<String, Problem> {
+    let head = Head { path: next.to_owned(), ..visit.head("/") };
+    let page = serde_json::json!({"head": head});
     Theme::built_in().render(PROMPT, &visit.frame, &page).map_err(|error| failed(&error))
 }
 
@@ -66,7 +67,7 @@ pub fn complete(visit: &Visit, template: &str, text: &mut String) -> Result<(), 
     }
     let start = text.find("<main").or_else(|| text.find("<body"));
     if let Some(at) = start.and_then(|start| Some(start + text[start..].find('>')? + 1)) {
-        let prompt = prompt(visit, &visit.frame.link(&visit.path), false)?;
+        let prompt = prompt(visit, &visit.frame.link(&visit.path))?;
         text.insert_str(at, &format!("<div class=\"wide\">{prompt}</div>"));
     }
     Ok(())

@@ -180,6 +180,11 @@ async fn outsiders_learn_how_to_get_in_and_nothing_else() {
     let page = guest.page("/products/shirt").await;
     has(&page, &prompt);
     assert!(!page.contains('€') && !page.contains("Add to cart"), "{page}");
+    let refused = ask(&customer_in(&shop, "club").await, "GET /products/shirt", &[], "").await;
+    has(&refused.text, &["Your account does not have access.", prompt[1]]);
+    let careless = "{{ page.offer.price|money }}";
+    shop.harness.run(PublishTheme { number: Some(shop.push(&[("pages/product.html", careless)])) });
+    has(&guest.page("/products/shirt").await, &prompt);
     let older =
         "<body><main>{{ page.offer.price|money if page.offer else t.product.no_price }}</main></body>";
     shop.harness.run(PublishTheme { number: Some(shop.push(&[("pages/product.html", older)])) });
