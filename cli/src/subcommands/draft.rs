@@ -180,7 +180,15 @@ fn one(draft: &DraftView) -> Vec<Table> {
             line.unit_price.map_or_else(|| Cell::maybe(None::<&str>), Cell::money),
         ]);
     }
-    vec![details, lines]
+    let mut fields = None;
+    let of_lines = content.lines.iter().enumerate().map(|(at, line)| (at.to_string(), &line.fields));
+    for (owner, values) in of_lines.chain([("checkout".to_owned(), &content.checkout_fields)]) {
+        for (key, value) in &values.0 {
+            let row = vec![Cell::text(&owner), Cell::of(key), Cell::text(value.text().unwrap_or("yes"))];
+            fields.get_or_insert_with(|| Table::new(&["LINE", "FIELD", "VALUE"])).row(row);
+        }
+    }
+    [details, lines].into_iter().chain(fields).collect()
 }
 
 fn quote(quote: &QuoteView) -> Vec<Table> {

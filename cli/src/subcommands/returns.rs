@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use serde_json::{Value, json};
+use shop::catalog::{LineFieldValue, Slug};
 use shop::ids::{LocationId, OrderId, ReturnId};
 use shop::money::Money;
 use shop::order::DraftLine;
@@ -16,7 +17,7 @@ use shopnode_api_types::returns::{
 };
 use shopnode_operations::{self as op, Operation, Target};
 
-use super::order::parse_line;
+use super::order::{field_values, parse_field, parse_line};
 use super::payment::amount;
 use super::words::word;
 use crate::client::Payload;
@@ -140,6 +141,9 @@ pub struct Refund {
     /// Send these items instead, e.g. TEE-L=1. Any difference is refunded or requested
     #[arg(long, value_name = "SKU=UNITS", value_parser = parse_item, group = "giving")]
     exchange: Vec<DraftLine>,
+    /// Value of a line field for all new items, e.g. engraving=Ada. KEY alone checks a checkbox. Can be repeated
+    #[arg(long, requires = "exchange", value_name = "KEY[=TEXT]", value_parser = parse_field)]
+    field: Vec<(Slug, LineFieldValue)>,
     /// How the customer pays the difference: link (emailed, the default), paid or later
     #[arg(long, value_name = "HOW", value_parser = word::<DraftPayment>, requires = "exchange")]
     payment: Option<DraftPayment>,
@@ -305,8 +309,10 @@ impl Refund {
     }
 
     fn input(&self) -> Option<ReturnRefundInput> {
+        let lines =
+            self.exchange.iter().map(|line| DraftLine { fields: field_values(&self.field), ..line.clone() });
         let exchange =
-            ExchangeInput { lines: self.exchange.clone(), payment: self.payment, ..ExchangeInput::default() };
+            ExchangeInput { lines: lines.collect(), payment: self.payment, ..ExchangeInput::default() };
         (self.refund || self.gift_card || !self.exchange.is_empty()).then(|| ReturnRefundInput {
             to: if self.gift_card { RefundTarget::GiftCard } else { RefundTarget::Original },
             shipping: self.shipping,

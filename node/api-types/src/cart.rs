@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use shop::actor::Caller;
 use shop::cart::queries::Offer;
 use shop::cart::{AddItem, Cart, ChangeItem, CreateCart, Item, ReplaceItems, State};
-use shop::catalog::{Backorder, Quantities, Sku};
+use shop::catalog::{Backorder, FilledField, LineFieldValues, Quantities, Sku};
 use shop::ids::{CartId, CartItemId, ClientId, OrderId};
 use shop::money::{Currency, Money};
 use shop::order::quantities::{Buyer, Violation};
@@ -159,6 +159,9 @@ pub struct ItemView {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Recipient>)]
     pub recipient: Option<Private<Recipient>>,
+    /// What the buyer has entered for the line.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fields: Vec<FilledField>,
 }
 
 /// A change that the shopper should see before placing the order.
@@ -202,6 +205,9 @@ pub enum ItemProblemCode {
     QuantityNotMultiple,
     CustomerRequired,
     CustomerLimitExceeded,
+    /// The item's values do not suit its product's fields, or have no price in the cart's currency. An order with it is rejected
+    /// with `invalid_value`.
+    FieldsChanged,
 }
 
 impl CartView {
@@ -209,7 +215,12 @@ impl CartView {
     pub fn sellable(&self) -> Vec<LineInput> {
         let sellable = self.items.iter().filter(|item| item.sellable);
         sellable
-            .map(|item| LineInput { sku: item.sku.clone(), quantity: item.quantity, recipient: None })
+            .map(|item| LineInput {
+                sku: item.sku.clone(),
+                quantity: item.quantity,
+                recipient: None,
+                fields: LineFieldValues::of(&item.fields),
+            })
             .collect()
     }
 
@@ -303,14 +314,18 @@ impl ItemProblem {
 impl ItemView {
     fn of(item: &Item, offer: &Offer, currency: Currency, now: Timestamp) -> Self {
         let sku = offer.sku.as_ref();
-        let unit_price =
-            sku.and_then(|sku| public_price(sku, currency, now)).map(|price| Money::new(price, currency));
+        let unit_price = sku
+            .and_then(|sku| public_price(sku, currency, now))
+            .map(|price| Money::new(price + offer.filled.surcharge, currency));
         let subtotal = unit_price.and_then(|price| totals::subtotal(price.amount, item.quantity));
-        let problems = problems(item, offer, unit_price, currency, now);
+        let problems = problems(offer, unit_price, currency, now);
         let is_barred = |problem: &ItemProblem| {
             matches!(
                 problem.code,
-                ItemProblemCode::SoldOut | ItemProblemCode::NotReleased | ItemProblemCode::NotSoldAnyMore
+                ItemProblemCode::SoldOut
+                    | ItemProblemCode::NotReleased
+                    | ItemProblemCode::NotSoldAnyMore
+                    | ItemProblemCode::FieldsChanged
             )
         };
         Self {
@@ -328,17 +343,12 @@ impl ItemView {
                 .filter(|_| Some(now) < offer.pre_order_until),
             is_gift_card: sku.is_some_and(|sku| sku.is_gift_card),
             recipient: offer.recipient.clone(),
+            fields: offer.filled.fields.clone(),
         }
     }
 }
 
-fn problems(
-    item: &Item,
-    offer: &Offer,
-    price: Option<Money>,
-    currency: Currency,
-    now: Timestamp,
-) -> Vec<ItemProblem> {
+fn problems(offer: &Offer, price: Option<Money>, currency: Currency, now: Timestamp) -> Vec<ItemProblem> {
     let problem = |code, detail: String| ItemProblem {
         code,
         detail,
@@ -355,6 +365,11 @@ fn problems(
         let detail = "This item is not on sale yet. Remove it from the cart, or wait for its release.";
         return vec![problem(ItemProblemCode::NotReleased, detail.to_owned())];
     }
+    if let Some(error) = offer.filled.errors.first() {
+        let detail =
+            format!("This item cannot be ordered as it is: {}. Remove it, and add it again.", error.detail);
+        return vec![problem(ItemProblemCode::FieldsChanged, detail)];
+    }
     let mut problems = Vec::new();
     let has_no_end = offer.sku.as_ref().is_some_and(|sku| sku.backorder == Backorder::Allow);
     if !availability.orderable {
@@ -362,7 +377,7 @@ fn problems(
             ItemProblemCode::SoldOut,
             "This item is sold out. Remove it from the cart, or try again later.".to_owned(),
         ));
-    } else if !has_no_end && availability.units < i64::from(item.quantity) {
+    } else if !has_no_end && availability.units < i64::from(offer.units_in_cart) {
         let detail = format!("Only {} are left: reduce the quantity.", availability.units);
         let left = Some(availability.units);
         problems.push(ItemProblem { left, ..problem(ItemProblemCode::FewerLeft, detail) });

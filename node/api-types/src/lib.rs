@@ -29,6 +29,7 @@ pub mod inventory;
 pub mod invoice;
 pub mod job;
 pub mod language;
+pub mod line_field;
 mod list;
 pub mod media;
 mod merge_patch;

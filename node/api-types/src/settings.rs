@@ -1,7 +1,7 @@
 use jiff::tz::{TimeZone, TimeZoneDatabase};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use shop::catalog::Slug;
+use shop::catalog::{LineField, Slug};
 use shop::money::Currency;
 use shop::payment::ManualPayers;
 use shop::payment::offline::OfflineMethod;
@@ -12,6 +12,7 @@ use utoipa::ToSchema;
 
 use crate::catalog::check_synonyms;
 use crate::country::Country;
+use crate::line_field::{Owner, read_definitions};
 use crate::payment::read_offline_methods;
 use crate::{Checks, from_value, merge_patch};
 
@@ -102,6 +103,10 @@ pub struct SettingsInput {
     #[schema(max_items = 1000)]
     #[serde(default)]
     pub search_synonyms: Vec<String>,
+    /// What buyers fill in once for each order. Requires active version 10.
+    #[schema(max_items = 10)]
+    #[serde(default)]
+    pub checkout_fields: Vec<LineField>,
     /// The named methods of the provider `manual`, in the order in which shoppers see them. They are offered while
     /// `manual_payments` is true. Requires active version 9.
     #[schema(max_items = 20)]
@@ -131,6 +136,7 @@ impl SettingsInput {
             payment_instructions: settings.payment_instructions.clone(),
             time_zone: settings.time_zone.clone(),
             search_synonyms: settings.search_synonyms.clone(),
+            checkout_fields: settings.checkout_fields.clone(),
             offline_methods: settings.offline_methods.clone(),
             country: settings.country.clone(),
             weight_unit: settings.weight_unit,
@@ -186,6 +192,7 @@ impl SettingsInput {
             checks.fail("/time_zone", "the time zone must be an IANA name, such as `Europe/Berlin`");
         }
         check_synonyms(&self.search_synonyms, &mut checks);
+        read_definitions(&mut checks, "/checkout_fields", &mut self.checkout_fields, Owner::Checkout);
         let country = self.country.as_deref().map(Country::read).transpose();
         let country = country.map_err(|detail| checks.fail("/country", detail)).unwrap_or_default();
         checks.length("/skipped_setup_steps", self.skipped_setup_steps.len(), 0..=50, "items");
@@ -211,6 +218,7 @@ impl SettingsInput {
             payment_instructions: (!instructions.is_empty()).then(|| instructions.to_owned()),
             time_zone: zone.flatten().and_then(|zone| zone.iana_name().map(str::to_owned)),
             search_synonyms: self.search_synonyms,
+            checkout_fields: self.checkout_fields,
             offline_methods: self.offline_methods,
             country: country.map(|country| country.code.to_owned()),
             weight_unit: self.weight_unit.filter(|unit| *unit != WeightUnit::G),
@@ -278,6 +286,8 @@ pub struct SettingsView {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub search_synonyms: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checkout_fields: Vec<LineField>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub offline_methods: Vec<OfflineMethod>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub country: Option<String>,
@@ -311,6 +321,7 @@ impl From<&Settings> for SettingsView {
             payment_instructions: settings.payment_instructions.clone(),
             time_zone: settings.time_zone.clone(),
             search_synonyms: settings.search_synonyms.clone(),
+            checkout_fields: settings.checkout_fields.clone(),
             offline_methods: settings.offline_methods.clone(),
             country: settings.country.clone(),
             weight_unit: settings.weight_unit,

@@ -11,6 +11,7 @@ mod home;
 mod imports;
 mod invoices;
 mod kit;
+mod line_fields;
 mod order_changes;
 mod orders;
 mod products;
@@ -39,6 +40,7 @@ pub fn routes(routes: Routes) -> Routes {
         imports::routes,
         invoices::routes,
         kit::routes,
+        line_fields::routes,
         order_changes::routes,
         orders::routes,
         products::routes,

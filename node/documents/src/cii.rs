@@ -3,6 +3,7 @@
 
 use shop::Money;
 use shop::calendar::Date;
+use shop::catalog::FilledField;
 use shop::invoice::{Buyer, Invoice, Kind, Line, Note, NumberKind, PaymentMeans, Seller};
 use shop::pricing::Percent;
 use shop::user::Address;
@@ -153,6 +154,7 @@ impl Cii<'_> {
             note(if invoice.is_test { wording.get("test") } else { "" }),
             note(wording.reason().unwrap_or_default()),
             side_by_side.collect(),
+            note(&FilledField::join(&self.buyer.checkout_fields)),
             note(invoice.seller.footer.as_deref().unwrap_or_default()),
             coded("REG", &wording.company()),
             invoice.notes.iter().map(|national| coded(subject(*national), wording.note(*national))).collect(),
@@ -191,8 +193,11 @@ impl Cii<'_> {
         });
         let sum =
             ram("SpecifiedTradeSettlementLineMonetarySummation", [self.amount("LineTotalAmount", amount)]);
+        // BT-127. A line has at most one note.
+        let note =
+            ram("IncludedNote", [text("Content", &FilledField::join(invoice.line_fields(number - 1)))]);
         let parts = [
-            ram("AssociatedDocumentLineDocument", [text("LineID", &number.to_string())]),
+            ram("AssociatedDocumentLineDocument", [text("LineID", &number.to_string()), note]),
             ram("SpecifiedTradeProduct", product),
             ram(
                 "SpecifiedLineTradeAgreement",

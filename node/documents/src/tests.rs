@@ -82,6 +82,8 @@ fn invoice() -> Invoice {
             address: Some(home.clone()),
             shipping_address: Some(home),
             purchase_order: None,
+            checkout_fields: Vec::new(),
+            line_fields: Default::default(),
         })),
         keep_until: Date { year: 2036, month: 12, day: 31 },
         destination: Some("DE".into()),
@@ -129,6 +131,8 @@ fn untaxed(reasons: &[Option<TaxReason>]) -> Invoice {
         address: Some(address("Ελένη Παπαδοπούλου", "Ερμού 15", "105 63", "Αθήνα", "GR")),
         shipping_address: None,
         purchase_order: None,
+        checkout_fields: Vec::new(),
+        line_fields: Default::default(),
     };
     invoice
 }

@@ -5,6 +5,7 @@ use shop::past_order::PastOrder;
 use shop::user::Scope::{CustomersWrite, OrdersPlace, OrdersRead, OrdersWrite, PaymentsWrite};
 use shopnode_api_types::Empty;
 use shopnode_api_types::email::ResendInput;
+use shopnode_api_types::line_field::FieldCorrection;
 use shopnode_api_types::order::{
     CancelInput, ContactPatch, EditInput, EditPreview, FulfilmentInput, LedgerEntryView, NoteInput, NoteView,
     OrderAdjustmentInput, OrderAdjustmentPreview, OrderPatch, OrderView, OrdersQuery, OwnOrdersQuery,
@@ -93,6 +94,13 @@ operations! { "orders":
     /// From active version 10, a new email address ends the order's link and its `order_token`.
     CorrectOrderContact: PATCH "/admin/v1/orders/{id}/contact", Policy::only(OrdersWrite).conditional(),
         (Named<OrderId>, Patch<ContactPatch>) -> 204 "The order was corrected";
+
+    /// Corrects the values of a line's fields, or of the checkout fields.
+    ///
+    /// Amounts and issued invoices do not change. To add or remove a field with a surcharge, edit the order instead. Requires
+    /// active version 10.
+    CorrectOrderFields: PATCH "/admin/v1/orders/{id}/fields", Policy::only(OrdersWrite).conditional(),
+        (Named<OrderId>, Patch<FieldCorrection>) -> 204 "The order was corrected";
 
     /// Adds, corrects or removes the tracking of a shipment.
     ///

@@ -77,6 +77,10 @@ impl Form {
         Some(self.text(name)).filter(|value| !value.is_empty())
     }
 
+    pub fn pairs(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.values.iter().map(|(name, value)| (name.as_str(), value.as_str()))
+    }
+
     /// Returns whether the browser sent a field: a box was checked, or a button with this name was pressed.
     pub fn has(&self, name: &str) -> bool {
         self.values.contains_key(name)

@@ -193,7 +193,9 @@ fn product(number: u64) -> Tried<Content> {
 }
 
 fn order(skus: [u64; 3], customer: CustomerId) -> Tried<PlaceOrder> {
-    let line = |number| Ok(LineRequest { sku: sku(number)?, quantity: 2, recipient: None });
+    let line = |number| {
+        Ok(LineRequest { sku: sku(number)?, quantity: 2, recipient: None, fields: Default::default() })
+    };
     let lines = skus.into_iter().map(line).collect::<Tried<_>>()?;
     let address = Address {
         name: "Ada Lovelace".into(),
@@ -213,6 +215,7 @@ fn order(skus: [u64; 3], customer: CustomerId) -> Tried<PlaceOrder> {
         customer: Some(customer),
         personal: Private(Personal {
             recipients: Default::default(),
+            fields: None,
             email: "ada@example.com".into(),
             shipping_address: Some(address),
             billing_address: None,

@@ -19,6 +19,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         sku,
         quantity: at % 4 + 1,
         base_price: i64::from(999 + at * 37),
+        surcharge: 0,
         details: &details,
         is_gift_card: false,
         categories: &[],

@@ -15,7 +15,7 @@ async fn upgraded() -> Harness {
     harness
 }
 
-async fn open(harness: &Harness, path: &str) -> String {
+pub async fn open(harness: &Harness, path: &str) -> String {
     let page = harness.admin(&format!("GET {path}"), &[], "").await;
     assert_eq!(page.status, 200, "{path}: {}", page.text);
     page.text
@@ -41,13 +41,13 @@ fn attribute(tag: &str, name: &str) -> Option<String> {
 }
 
 /// Sends the inputs of a form, and returns where it leads. Typed values replace all inputs with their name.
-async fn send(harness: &Harness, page: &str, name: &str, typed: &[(&str, &str)]) -> String {
+pub async fn send(harness: &Harness, page: &str, name: &str, typed: &[(&str, &str)]) -> String {
     let sent = submit(harness, page, name, typed).await;
     assert_eq!(sent.status, 303, "{}", sent.text);
     sent.header("location").to_owned()
 }
 
-async fn submit(harness: &Harness, page: &str, name: &str, typed: &[(&str, &str)]) -> TestResponse {
+pub async fn submit(harness: &Harness, page: &str, name: &str, typed: &[(&str, &str)]) -> TestResponse {
     let id = Some(format!("form-{name}"));
     let form = page.split("<form").find(|form| attribute(form, "id") == id).expect("the page has the form");
     let pair = |name: &str, value: &str| format!("{}={}", encoded(name), encoded(value));

@@ -37,6 +37,7 @@ static BUILT_IN_THEME: LazyLock<Arc<Theme>> = LazyLock::new(|| {
             declarations: Declarations::default(),
             files_without_design: BTreeSet::new(),
             own_sections: BTreeSet::new(),
+            files_without_fields: Vec::new(),
         }
     }))
 });
@@ -55,6 +56,22 @@ pub struct Theme {
     pub(crate) files_without_design: BTreeSet<&'static str>,
     /// The kinds for which the theme has a file of its own.
     own_sections: BTreeSet<String>,
+    /// The theme's own pages on which shoppers cannot fill in line fields or checkout fields.
+    pub files_without_fields: Vec<&'static str>,
+}
+
+fn files_without_fields(own: &BTreeMap<String, Vec<u8>>) -> Vec<&'static str> {
+    // A page may leave them to one of the theme's parts.
+    let is_used = |page: &str, value: &str| {
+        let mut files = own.iter().filter(|(path, _)| *path == page || path.starts_with("parts/"));
+        files.any(|(_, bytes)| String::from_utf8_lossy(bytes).contains(value))
+    };
+    let pages = [("pages/product.html", "page.line_fields"), ("pages/checkout.html", "page.checkout_fields")];
+    pages
+        .into_iter()
+        .filter(|(page, value)| own.contains_key(*page) && !is_used(page, value))
+        .map(|(page, _)| page)
+        .collect()
 }
 
 impl Theme {
@@ -80,6 +97,7 @@ impl Theme {
         let (mut templates, mut assets) = (BTreeMap::new(), BTreeMap::new());
         let (mut locales, mut declared) = (Locales::default(), Vec::new());
         let files_without_design = warnings::files_without_design(|path| own.get(path).map(Vec::as_slice));
+        let files_without_fields = files_without_fields(&own);
         let kind_of = |path: &String| Some(path.strip_prefix("sections/")?.rsplit_once('.')?.0.to_owned());
         let own_sections = BTreeSet::from_iter(own.keys().filter_map(kind_of));
         for (path, bytes) in built_in.chain(own.into_iter().map(|(path, bytes)| (path, Cow::Owned(bytes)))) {
@@ -125,6 +143,7 @@ impl Theme {
             declarations,
             files_without_design,
             own_sections,
+            files_without_fields,
             version: hash.finalize().iter().take(6).map(|byte| format!("{byte:02x}")).collect(),
         })
     }

@@ -16,13 +16,19 @@ use tracing::subscriber::DefaultGuard;
 
 /// An order of one unit of `TEA-1`, paid by card at the sandbox.
 pub fn order_by_card() -> PlaceOrder {
-    let line = LineRequest { sku: "TEA-1".parse().unwrap(), quantity: 1, recipient: None };
+    let line = LineRequest {
+        sku: "TEA-1".parse().unwrap(),
+        quantity: 1,
+        recipient: None,
+        fields: Default::default(),
+    };
     PlaceOrder {
         wanted: Wanted::Lines { currency: Currency::EUR, lines: vec![line] },
         owner: None,
         customer: None,
         personal: Private(Personal {
             recipients: Default::default(),
+            fields: None,
             email: "ada@example.com".into(),
             shipping_address: None,
             billing_address: None,
@@ -74,13 +80,19 @@ pub fn order_of_sample(phone: Option<&str>) -> PlaceOrder {
         company: None,
         district: None,
     };
-    let line = LineRequest { sku: "sample-1".parse().unwrap(), quantity: 1, recipient: None };
+    let line = LineRequest {
+        sku: "sample-1".parse().unwrap(),
+        quantity: 1,
+        recipient: None,
+        fields: Default::default(),
+    };
     PlaceOrder {
         wanted: Wanted::Lines { currency: Currency::EUR, lines: vec![line] },
         owner: None,
         customer: None,
         personal: Private(Personal {
             recipients: Default::default(),
+            fields: None,
             email: "ada@example.com".into(),
             shipping_address: Some(address),
             billing_address: None,

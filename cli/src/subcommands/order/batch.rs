@@ -102,7 +102,14 @@ impl Pack {
             for number in &list.skipped {
                 slips.row(vec![Cell::number(number), Cell::text("nothing to pack"), Cell::text("")]);
             }
-            vec![picks, slips]
+            let fields = list.slips.iter().flat_map(|slip| {
+                let items = slip
+                    .items
+                    .iter()
+                    .map(|item| (format!("{}: {} × {}", slip.number, item.quantity, item.sku), &item.fields));
+                items.chain([(slip.number.to_string(), &slip.checkout_fields)])
+            });
+            [picks, slips].into_iter().chain(super::fields::table("ORDER", fields)).collect()
         })
     }
 }

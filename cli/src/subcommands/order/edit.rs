@@ -1,5 +1,6 @@
 //! `shopctl order edit` and `shopctl order price`.
 
+use shop::catalog::{LineFieldValue, Slug};
 use shop::ids::OrderId;
 use shop::money::Money;
 use shopnode_api_types::Reference;
@@ -9,7 +10,7 @@ use shopnode_api_types::order::{
 use shopnode_operations::{self as op, Operation};
 
 use super::ship::parse_line;
-use super::{Confirm, view, with_open_refunds};
+use super::{Confirm, field_values, parse_field, view, with_open_refunds};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -27,6 +28,9 @@ pub struct Edit {
     /// Item to add, e.g. TEA-1 or TEA-1=3. Can be repeated
     #[arg(long, group = "change", value_name = "SKU[=UNITS]", value_parser = parse_item)]
     add: Vec<LineInput>,
+    /// Value of a line field for all added items, e.g. engraving=Ada. KEY alone checks a checkbox. Can be repeated
+    #[arg(long, requires = "add", value_name = "KEY[=TEXT]", value_parser = parse_field)]
+    field: Vec<(Slug, LineFieldValue)>,
     /// Units to remove, e.g. 0=2: the line number from `order get`, and the quantity. Can be repeated
     #[arg(long, group = "change", value_name = "LINE=UNITS", value_parser = parse_line)]
     remove: Vec<FulfilmentLineInput>,
@@ -38,8 +42,9 @@ pub struct Edit {
 }
 
 impl Edit {
-    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+    pub async fn run(mut self, context: &Context) -> Result<(), Failure> {
         let id = self.id.to_string();
+        self.add.iter_mut().for_each(|line| line.fields = field_values(&self.field));
         let body = Payload::json(&EditInput { add: self.add, remove: self.remove, ..EditInput::default() })?;
         if self.dry_run {
             let answer = context.client.change(&op::PreviewOrderEdit.at([&id]), body).await?;
@@ -91,6 +96,7 @@ fn parse_item(text: &str) -> Result<LineInput, String> {
         sku: sku.parse().map_err(|_| wrong())?,
         quantity: units.parse().map_err(|_| wrong())?,
         recipient: None,
+        fields: Default::default(),
     })
 }
 

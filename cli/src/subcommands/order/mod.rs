@@ -4,6 +4,7 @@ mod adjust;
 mod batch;
 mod correct;
 mod edit;
+mod fields;
 mod filters;
 mod ledger;
 mod notes;
@@ -31,6 +32,7 @@ use shopnode_api_types::payment::{AttemptView, RefundView};
 use shopnode_files::import::ContentKind;
 use shopnode_operations::{self as op, Operation};
 
+pub use self::fields::{field_values, parse_field};
 pub use self::filters::OrderFilters;
 pub use self::ship::parse_line;
 pub use self::view::address_line;
@@ -118,6 +120,7 @@ pub enum Order {
     ShipMany(batch::ShipMany),
     Pack(batch::Pack),
     Correct(correct::Correct),
+    CorrectFields(fields::CorrectFields),
     Track(correct::Track),
     /// Set the buyer's purchase order number, which later invoices show
     Set {
@@ -196,6 +199,7 @@ impl Order {
             Self::Refund(verb) => verb.run(context).await,
             Self::Adjust(verb) => verb.run(context).await,
             Self::Edit(verb) => verb.run(context).await,
+            Self::CorrectFields(verb) => verb.run(context).await,
             Self::Set { id, purchase_order } => {
                 let body = Payload::json(&json!({"details": {"purchase_order": purchase_order}}))?;
                 let answer = context.client.change_if(&op::PatchOrder.at([&id]), body, None).await?;

@@ -59,6 +59,7 @@ pub fn one(order: &OrderView) -> Vec<Table> {
         ("changed", Cell::time(order.updated_at)),
     ]);
     let mut tables = vec![details, lines(&order.lines)];
+    tables.extend(super::fields::of_order(order));
     tables.extend(order.pricing.iter().map(|pricing| breakdown(pricing, order.currency)));
     tables.push(pre_orders(&order.lines));
     tables.push(adjustments(order));

@@ -6,6 +6,7 @@ mod create;
 mod filters;
 mod image;
 mod import;
+mod line_field;
 mod quantities;
 mod set;
 mod view;
@@ -30,6 +31,7 @@ pub enum Product {
     Create(Box<create::Create>),
     Set(Box<set::Set>),
     Quantities(quantities::Quantities),
+    LineField(line_field::SetLineField),
     Variant(create::Variant),
     Change(Box<change::Change>),
     Reprice(change::Reprice),
@@ -58,6 +60,7 @@ impl Product {
             Self::Variant(verb) => verb.run(context).await,
             Self::Change(verb) => verb.run(context).await,
             Self::Reprice(verb) => verb.run(context).await,
+            Self::LineField(verb) => verb.run(context).await,
             Self::Set(verb) => verb.run(context).await,
             Self::CopyImages(verb) => verb.run(context).await,
             Self::List { filters, counting } => {

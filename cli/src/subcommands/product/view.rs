@@ -71,6 +71,7 @@ pub fn one(product: &ProductView) -> Vec<Table> {
         .into_iter()
         .chain(super::quantities::tables(product))
         .chain([fields, downloads].into_iter().filter(|table| !table.is_empty()))
+        .chain(super::line_field::table(product))
         .collect()
 }
 

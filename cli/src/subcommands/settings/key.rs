@@ -22,7 +22,8 @@ pub const KEYS: &[Key] = &[
     Key { name: "manual_payment_groups", kind: Kind::List(&[';', '\n', ',']) },
     Key { name: "manual_payment_days", kind: Kind::Number },
     Key { name: "payment_instructions", kind: Kind::Text },
-    Key { name: "offline_methods", kind: Kind::Objects },
+    Key { name: "offline_methods", kind: Kind::Objects("id") },
+    Key { name: "checkout_fields", kind: Kind::Objects("key") },
     Key { name: "hidden_from_public", kind: Kind::Word },
     Key { name: "wholesale_groups", kind: Kind::List(&[';', '\n', ',']) },
     Key { name: "cart_days", kind: Kind::Number },
@@ -47,8 +48,8 @@ enum Kind {
     Truth,
     /// With the characters that separate its items.
     List(&'static [char]),
-    /// A list of JSON objects, each with an `id`.
-    Objects,
+    /// A list of JSON objects, with the member that identifies each.
+    Objects(&'static str),
 }
 
 impl Key {
@@ -67,8 +68,9 @@ impl Key {
         })
     }
 
-    pub fn has_objects(self) -> bool {
-        matches!(self.kind, Kind::Objects)
+    /// Returns the member that identifies the objects of a list.
+    pub fn identifier(self) -> Option<&'static str> {
+        if let Kind::Objects(member) = self.kind { Some(member) } else { None }
     }
 
     /// Returns the JSON of a value. The shop checks its range.
@@ -84,8 +86,8 @@ impl Key {
             Kind::List(separators) => {
                 text.split(separators).map(str::trim).filter(|item| !item.is_empty()).collect()
             }
-            Kind::Objects if text.is_empty() => json!([]),
-            Kind::Objects => match serde_json::from_str::<Value>(text) {
+            Kind::Objects(_) if text.is_empty() => json!([]),
+            Kind::Objects(_) => match serde_json::from_str::<Value>(text) {
                 Ok(object @ Value::Object(_)) => json!([object]),
                 Ok(list @ Value::Array(_)) => list,
                 Ok(_) => return Err("expected a JSON object, or an array of objects".to_owned()),
@@ -137,10 +139,12 @@ impl Assignment {
             _ => (name, Operator::Set),
         };
         let key = Key::parse(name)?;
-        if operator == Operator::Remove && key.has_objects() {
-            return Ok(Assignment { key, operator, value: json!([{"id": text.trim()}]) });
+        if operator == Operator::Remove
+            && let Some(member) = key.identifier()
+        {
+            return Ok(Assignment { key, operator, value: json!([{member: text.trim()}]) });
         }
-        if operator != Operator::Set && !matches!(key.kind, Kind::List(_) | Kind::Objects) {
+        if operator != Operator::Set && !matches!(key.kind, Kind::List(_) | Kind::Objects(_)) {
             return Err(format!("{0} is not a list: use {0}=VALUE", key.name));
         }
         Ok(Assignment { key, operator, value: key.read(text.trim())? })

@@ -95,7 +95,7 @@ fn patch(assignments: Vec<Assignment>, current: &Value) -> Result<Map<String, Va
         let value = match operator {
             Operator::Set if patch.contains_key(name) => return Err(format!("{name} is given twice")),
             Operator::Set => value,
-            _ if key.has_objects() => change_objects(name, before, operator, &value)?,
+            _ if key.identifier().is_some() => change_objects(key, before, operator, &value)?,
             Operator::Add => {
                 for item in items {
                     if !list.contains(&item) {
@@ -117,16 +117,17 @@ fn patch(assignments: Vec<Assignment>, current: &Value) -> Result<Map<String, Va
     Ok(patch)
 }
 
-/// Adds, replaces or removes the objects of a list by their `id`.
-fn change_objects(name: &str, before: &Value, operator: Operator, objects: &Value) -> Result<Value, String> {
+/// Adds, replaces or removes the objects of a list by their identifier.
+fn change_objects(key: Key, before: &Value, operator: Operator, objects: &Value) -> Result<Value, String> {
+    let (name, member) = (key.name, key.identifier().unwrap_or_default());
     let mut list = before.as_array().cloned().unwrap_or_default();
     for object in objects.as_array().into_iter().flatten() {
-        let id = &object["id"];
-        match (list.iter().position(|known| known["id"] == *id), operator) {
+        let id = &object[member];
+        match (list.iter().position(|known| known[member] == *id), operator) {
             (Some(position), Operator::Remove) => _ = list.remove(position),
             (None, Operator::Remove) => {
                 return Err(format!(
-                    "{name} has no item with the id {id}: see `shopctl settings show {name}`"
+                    "{name} has no item with the {member} {id}: see `shopctl settings show {name}`"
                 ));
             }
             (Some(position), _) => list[position] = object.clone(),

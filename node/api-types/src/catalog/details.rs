@@ -12,6 +12,7 @@ use shop::input::{country, refused};
 
 use super::description::{clean_description, is_too_tangled};
 use super::{ProductInput, colour, is_image_url, quantity_rules, read_html};
+use crate::line_field::{Owner, read_definitions};
 use crate::pricing::{check_amounts, check_price_rules};
 use crate::private_file::check_downloads;
 use crate::{Checks, item, member, merge_patch};
@@ -28,6 +29,8 @@ pub fn read_product_details(mut details: ProductDetails, checks: &mut Checks) ->
     checks.metadata("/details/metadata", &details.metadata);
     super::check_field_sizes(&details, checks);
     read_safety(checks, &mut details.safety);
+    let owner = if details.is_gift_card { Owner::GiftCard } else { Owner::Product };
+    read_definitions(checks, "/details/line_fields", &mut details.line_fields, owner);
     let (translations, warnings) = (&mut details.translations, details.safety.warnings.as_deref());
     read_translations(checks, "/details/translations", translations, warnings, |checks, at, typed| {
         let description = clean_description(typed);

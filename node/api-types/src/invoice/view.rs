@@ -1,6 +1,7 @@
 //! The API's form of an invoice or a credit note.
 
 use serde::{Deserialize, Serialize};
+use shop::catalog::FilledField;
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{
     Buyer, Company, ExchangeRate, Invoice, Kind, Line, LineKind, LocalNumber, Note, Reference, Seller,
@@ -111,6 +112,9 @@ pub struct InvoiceBuyerView {
     /// The buyer's purchase order number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub purchase_order: Option<String>,
+    /// What the buyer has entered into the checkout fields.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checkout_fields: Vec<FilledField>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -119,6 +123,9 @@ pub struct InvoiceLineView {
     pub sku: Option<String>,
     pub title: String,
     pub options: String,
+    /// What the buyer has entered for the line.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fields: Vec<FilledField>,
     /// 0 for shipping, for goodwill, and where only the price of an item changes.
     pub quantity: u32,
     /// The price of a unit before discounts.
@@ -158,11 +165,12 @@ impl From<&Seller> for InvoiceSellerView {
 impl InvoiceView {
     pub fn of(id: InvoiceId, invoice: &Invoice) -> Self {
         let money = |amount| Money::new(amount, invoice.currency);
-        let line = |line: &Line| InvoiceLineView {
+        let line = |(at, line): (usize, &Line)| InvoiceLineView {
             kind: line.kind,
             sku: line.sku.as_ref().map(ToString::to_string),
             title: line.title.clone(),
             options: line.options.clone(),
+            fields: invoice.line_fields(at).to_vec(),
             quantity: line.quantity,
             unit_price: line.unit_price.map(money),
             discount: money(line.discount),
@@ -180,9 +188,25 @@ impl InvoiceView {
             InvoiceTaxGroupView { reason: group.reason, net: money(group.net), taxes: taxes.collect() }
         };
         let buyer = invoice.buyer.as_ref().map(|buyer| {
-            let Buyer { email, company, vat_id, address, shipping_address, purchase_order } =
-                buyer.reveal().clone();
-            Private(InvoiceBuyerView { email, company, vat_id, address, shipping_address, purchase_order })
+            let Buyer {
+                email,
+                company,
+                vat_id,
+                address,
+                shipping_address,
+                purchase_order,
+                checkout_fields,
+                ..
+            } = buyer.reveal().clone();
+            Private(InvoiceBuyerView {
+                email,
+                company,
+                vat_id,
+                address,
+                shipping_address,
+                purchase_order,
+                checkout_fields,
+            })
         });
         let reference =
             |other: &Reference| InvoiceReferenceView { id: other.id, number: other.number.clone() };
@@ -206,7 +230,7 @@ impl InvoiceView {
             buyer,
             keep_until: invoice.keep_until.to_string(),
             prices_include_tax: invoice.prices_include_tax,
-            lines: invoice.lines.iter().map(line).collect(),
+            lines: invoice.lines.iter().enumerate().map(line).collect(),
             tax_groups: invoice.groups.iter().map(group).collect(),
             net: money(invoice.net()),
             tax: money(invoice.tax()),

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use shop::Detail;
-use shop::catalog::Sku;
+use shop::catalog::{FilledField, Sku};
 use shop::ids::OrderId;
 use shop::order::Tracking;
 use shop::private::Private;
@@ -96,6 +96,9 @@ pub struct PackingSlip {
     /// The customer's own note.
     #[schema(value_type = Option<String>)]
     pub note: Option<Private<String>>,
+    /// What the buyer has entered into the checkout fields.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checkout_fields: Vec<FilledField>,
     /// The unshipped goods, or else those of the latest shipment.
     pub items: Vec<PackedItem>,
 }
@@ -105,6 +108,9 @@ pub struct PackedItem {
     pub sku: Sku,
     pub title: String,
     pub options: Option<String>,
+    /// What the buyer has entered. Only on packing slips.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fields: Vec<FilledField>,
     /// The URL of an image. Null without the scope `catalog:read`.
     pub image: Option<String>,
     pub quantity: u32,

@@ -1,13 +1,15 @@
 //! Draft orders and payment links.
 
 use serde::{Deserialize, Serialize};
-use shop::catalog::Slug;
+use shop::catalog::{LineFieldValues, Slug};
 use shop::detail;
 use shop::ids::{CustomerId, DraftId};
 use shop::input::line;
 use shop::money::{Currency, Money};
 use shop::order::drafts::{DraftContent, DraftOrder};
-use shop::order::{Agreement, DraftDiscount, DraftLine, MAX_LINES, MAX_QUANTITY, Personal, Settlement};
+use shop::order::{
+    Agreement, DraftDiscount, DraftLine, MAX_LINES, MAX_QUANTITY, OrderFields, Personal, Settlement,
+};
 use shop::private::Private;
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
@@ -15,6 +17,7 @@ use shop::user::{Address, BuyerDetails};
 use utoipa::{IntoParams, ToSchema};
 
 use super::OrderView;
+use crate::line_field::read_values;
 use crate::payment::gift_card::read_recipient;
 use crate::pricing::read_checkout;
 use crate::user::{read_address, read_buyer_details, read_email, read_phone};
@@ -45,6 +48,9 @@ pub struct DraftInput {
     pub email: Option<Private<String>>,
     #[schema(value_type = Option<String>, max_length = 32)]
     pub phone: Option<Private<String>>,
+    /// The values of the shop's `checkout_fields`. A draft may leave out required ones.
+    #[serde(default, skip_serializing_if = "LineFieldValues::is_empty")]
+    pub checkout_fields: LineFieldValues,
     #[schema(value_type = Option<Address>)]
     pub shipping_address: Option<Private<Address>>,
     #[schema(value_type = Option<Address>)]
@@ -66,8 +72,10 @@ impl DraftInput {
         for at in 0..lines.len().min(MAX_LINES) {
             let pointer = item("/lines", at);
             read_line(&mut checks, &pointer, &mut lines[at], currency);
-            let DraftLine { sku, recipient, .. } = &lines[at];
-            let is_same = |earlier: &DraftLine| earlier.sku == *sku && earlier.recipient == *recipient;
+            let DraftLine { sku, recipient, fields, .. } = &lines[at];
+            let is_same = |earlier: &DraftLine| {
+                earlier.sku == *sku && earlier.recipient == *recipient && earlier.fields == *fields
+            };
             if sku.is_some() && lines[..at].iter().any(is_same) {
                 checks.fail(
                     format!("{pointer}/sku"),
@@ -93,6 +101,7 @@ impl DraftInput {
             billing_address.as_ref().or(shipping_address.as_ref()).map(|address| address.country.as_str());
         let personal = Personal {
             recipients: Default::default(),
+            fields: OrderFields::entered(read_values(self.checkout_fields)),
             email: self
                 .email
                 .map(|typed| read_email(&mut checks, "/email", typed.reveal()))
@@ -130,6 +139,7 @@ impl DraftInput {
             customer_id: customer,
             email: Some(personal.email).filter(|email| !email.is_empty()).map(Private),
             phone: personal.phone.map(Private),
+            checkout_fields: personal.fields.map(|fields| fields.entered).unwrap_or_default(),
             shipping_address: personal.shipping_address.map(Private),
             billing_address: personal.billing_address.map(Private),
             details: Private(personal.details),
@@ -147,6 +157,7 @@ fn read_line(checks: &mut Checks, pointer: &str, typed: &mut DraftLine, currency
     }
     check_amount(checks, &at("unit_price"), typed.unit_price, currency);
     typed.recipient = read_recipient(checks, pointer, typed.recipient.take());
+    typed.fields = read_values(std::mem::take(&mut typed.fields));
     if typed.sku.is_some() {
         let given = [
             ("title", typed.title.is_some()),

@@ -1,16 +1,19 @@
 use serde::{Deserialize, Serialize};
-use shop::catalog::{Sku, Slug};
+use shop::catalog::{LineFieldValues, Sku, Slug};
 use shop::codes::Code;
 use shop::detail;
 use shop::ids::{CartId, ClientId, CustomerId};
 use shop::money::{Currency, Money};
-use shop::order::{LineRequest, MAX_LINES, MAX_QUANTITY, Personal, PlaceOrder, Recipient, Wanted};
+use shop::order::{
+    LineRequest, MAX_LINES, MAX_QUANTITY, OrderFields, Personal, PlaceOrder, Recipient, Wanted,
+};
 use shop::payment::Choice;
 use shop::private::Private;
 use shop::rejection::Rejection;
 use shop::user::{Address, BuyerDetails};
 use utoipa::ToSchema;
 
+use crate::line_field::read_values;
 use crate::payment::gift_card::read_recipient;
 use crate::payment::{PaymentInput, Providers};
 use crate::pricing::read_checkout;
@@ -60,6 +63,9 @@ pub struct LineInput {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Recipient>)]
     pub recipient: Option<Private<Recipient>>,
+    /// The values of the product's `details.line_fields`. Lines with different values stay apart.
+    #[serde(default, skip_serializing_if = "LineFieldValues::is_empty")]
+    pub fields: LineFieldValues,
 }
 
 impl LineInput {
@@ -78,7 +84,7 @@ impl LineInput {
             );
         }
         let recipient = read_recipient(checks, pointer, self.recipient);
-        LineRequest { sku: self.sku, quantity: self.quantity, recipient }
+        LineRequest { sku: self.sku, quantity: self.quantity, recipient, fields: read_values(self.fields) }
     }
 }
 
@@ -119,6 +125,9 @@ pub struct PlaceOrderInput {
     #[schema(value_type = Option<String>, max_length = 32)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub phone: Option<Private<String>>,
+    /// The values of the shop's `checkout_fields`.
+    #[serde(default, skip_serializing_if = "LineFieldValues::is_empty")]
+    pub checkout_fields: LineFieldValues,
     #[schema(value_type = BuyerDetails)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub details: Private<BuyerDetails>,
@@ -140,6 +149,7 @@ impl PlaceOrderInput {
             codes: self.codes,
             shipping_method: self.shipping_method,
             phone: self.phone,
+            checkout_fields: self.checkout_fields,
             details: self.details,
             is_pickup: false,
         };
@@ -181,6 +191,9 @@ pub struct PlaceCartInput {
     #[schema(value_type = Option<String>, max_length = 32)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub phone: Option<Private<String>>,
+    /// The values of the shop's `checkout_fields`.
+    #[serde(default, skip_serializing_if = "LineFieldValues::is_empty")]
+    pub checkout_fields: LineFieldValues,
     #[schema(value_type = BuyerDetails)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub details: Private<BuyerDetails>,
@@ -207,6 +220,7 @@ impl PlaceCartInput {
             codes: self.codes,
             shipping_method: self.shipping_method,
             phone: self.phone,
+            checkout_fields: self.checkout_fields,
             details: self.details,
             is_pickup: self.is_pickup,
         };
@@ -225,6 +239,7 @@ struct Buyer {
     codes: Vec<String>,
     shipping_method: Option<Slug>,
     phone: Option<Private<String>>,
+    checkout_fields: LineFieldValues,
     details: Private<BuyerDetails>,
     is_pickup: bool,
 }
@@ -257,6 +272,7 @@ impl Buyer {
             checkout,
             personal: Private(Personal {
                 recipients: Default::default(),
+                fields: OrderFields::entered(read_values(self.checkout_fields)),
                 email,
                 shipping_address,
                 billing_address,

@@ -1,5 +1,5 @@
 use serde::{Deserialize, Serialize};
-use shop::catalog::Sku;
+use shop::catalog::{FilledField, Sku};
 use shop::ids::{CartId, ClientId, CustomerId, FulfilmentId, OrderId, ProductId, ReturnId, VariantId};
 use shop::ledger::Reason;
 use shop::money::{Currency, Money};
@@ -118,6 +118,9 @@ pub struct OrderView {
     #[schema(value_type = BuyerDetails)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub details: Private<BuyerDetails>,
+    /// What the buyer has entered into the checkout fields.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checkout_fields: Vec<FilledField>,
     #[schema(value_type = InternalDetails)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub internal: Private<InternalDetails>,
@@ -176,6 +179,7 @@ impl OrderView {
             phone: personal.and_then(|personal| personal.phone.clone()).map(Private),
             details: Private(personal.map(|personal| personal.details.clone()).unwrap_or_default()),
             internal: Private::default(),
+            checkout_fields: order.checkout_fields().to_vec(),
             payment_attempt: order.latest_attempt().and_then(|(position, _)| attempts.get(position).cloned()),
             payment_attempts: attempts,
             refunds: RefundView::all(id, order),
@@ -245,6 +249,9 @@ pub struct LineView {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Recipient>)]
     pub recipient: Option<Private<Recipient>>,
+    /// What the buyer has entered for the line.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fields: Vec<FilledField>,
 }
 
 impl LineView {
@@ -270,6 +277,7 @@ impl LineView {
             is_gift_card: line.is_gift_card(),
             gift_card_ids: line.issued_cards().to_vec(),
             recipient: order.recipient(position).cloned().map(Private),
+            fields: order.line_fields(position).to_vec(),
         }
     }
 }

@@ -1,5 +1,5 @@
 use serde::{Deserialize, Serialize};
-use shop::catalog::Slug;
+use shop::catalog::{LineFieldValues, Slug};
 use shop::ids::CustomerId;
 use shop::money::{Currency, Money};
 use shop::order::{Personal, PlaceOrder, Wanted};
@@ -50,6 +50,9 @@ pub struct QuoteInput {
     pub phone: Option<Private<String>>,
     /// Ignored.
     pub expected_total: Option<Money>,
+    /// Ignored.
+    #[serde(default, skip_serializing_if = "LineFieldValues::is_empty")]
+    pub checkout_fields: LineFieldValues,
     /// Ignored.
     pub payment: Option<PaymentInput>,
 }
@@ -154,6 +157,7 @@ impl QuoteInput {
         let vat_id = vat_id.or(of_details);
         let personal = Personal {
             recipients: Default::default(),
+            fields: None,
             email: self
                 .email
                 .map(|typed| read_email(&mut checks, "/email", typed.reveal()))
@@ -216,6 +220,7 @@ impl CartQuery {
             email: None,
             vat_id: None,
             details: Private::default(),
+            checkout_fields: LineFieldValues::default(),
             phone: None,
             expected_total: None,
             payment: None,

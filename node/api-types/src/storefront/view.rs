@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use shop::catalog::LineField;
 use shop::money::Currency;
 use shop::settings::Hidden;
+use shop::settings::Settings;
 use shop::storefront::{
     Access, GuaranteeNotice, Identity, ImageFit, ImageRatio, Menus, Section, Storefront, StorefrontSettings,
     WithdrawalFunction,
@@ -113,6 +115,9 @@ pub struct PublicStorefrontView {
     pub announcement: Option<String>,
     pub home: Vec<Section>,
     pub menus: Menus,
+    /// What buyers fill in once for each order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checkout_fields: Vec<LineField>,
     /// Translations of these texts, keyed by language and by the original text.
     pub translations: BTreeMap<String, BTreeMap<String, String>>,
     pub withdrawal_function: WithdrawalFunction,
@@ -124,7 +129,7 @@ pub struct PublicStorefrontView {
 }
 
 impl PublicStorefrontView {
-    pub fn of(name: String, mut settings: StorefrontSettings, hidden: Hidden) -> Self {
+    pub fn of(shop: Settings, mut settings: StorefrontSettings, hidden: Hidden) -> Self {
         if hidden == Hidden::Products {
             settings.menus = settings.menus.without_catalogue();
             // Any text of a section, and so its translation, may name a product.
@@ -145,7 +150,8 @@ impl PublicStorefrontView {
             ..
         } = settings;
         Self {
-            name,
+            name: shop.store_name,
+            checkout_fields: shop.checkout_fields,
             hidden,
             languages,
             currencies,

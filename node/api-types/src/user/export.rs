@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use shop::catalog::LineFieldValues;
 use shop::order::Recipient;
 use shop::{Private, Timestamp};
 use utoipa::{IntoParams, ToSchema};
@@ -101,6 +102,9 @@ pub struct PrivacyExport {
     #[serde(default)]
     #[schema(value_type = Vec<BTreeMap<String, String>>)]
     pub checkouts: Vec<Private<BTreeMap<String, String>>>,
+    /// The values of line fields for each item in the person's carts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cart_fields: Vec<LineFieldValues>,
     /// The withdrawals from `guest_orders`, and others that were declared with this address.
     #[serde(default)]
     pub withdrawals: Vec<WithdrawalView>,

@@ -2,8 +2,9 @@
 
 use http::StatusCode;
 use shop::order::ResendEmail;
+use shopnode_api_types::from_value;
 use shopnode_api_types::order::OrderView;
-use shopnode_app::orders::corrections::correct_contact;
+use shopnode_app::orders::corrections::{correct_contact, correct_fields};
 use shopnode_app::orders::order_of;
 use shopnode_operations as op;
 
@@ -12,6 +13,9 @@ use crate::adapter::Api;
 pub fn routes(api: &mut Api) {
     api.add(op::CorrectOrderContact, async |call, (id, body)| {
         Ok(correct_contact(&call, id, body.value, body.fingerprint).await?.no_content())
+    });
+    api.add(op::CorrectOrderFields, async |call, (id, body)| {
+        Ok(correct_fields(&call, id, from_value(body.value)?, body.fingerprint).await?.no_content())
     });
     api.add(op::SetTracking, async |call, (id, body)| {
         let done = call.execute(body.value.command(id)?, body.fingerprint).await?;

@@ -33,7 +33,7 @@ pub fn routes(api: &mut Api) {
         call.catch_up().await?;
         let hidden = call.viewer()?.hidden;
         let seen = call.app.read_now(|view| {
-            Ok(PublicStorefrontView::of(settings(view)?.store_name, storefront(view)?.settings, hidden))
+            Ok(PublicStorefrontView::of(settings(view)?, storefront(view)?.settings, hidden))
         });
         seen?.answer_public(&call, STOREFRONT)
     });

@@ -90,8 +90,8 @@ async fn gifts(call: &Call, email: &str, orders: &[OrderId]) -> Result<Vec<Gift>
     });
     all.extend(in_drafts.await?);
     let address = email.to_owned();
-    let in_carts = search_table::<CartRecipients, _>(call, move |_, id, recipients| {
-        let recipients = recipients.0.into_iter().map(|(_, recipient)| recipient).collect();
+    let in_carts = search_table::<CartRecipients, _>(call, move |_, id, inputs| {
+        let recipients = inputs.recipients.into_iter().map(|(_, recipient)| recipient).collect();
         Ok(gift(&address, Mention::CartRecipient(id), recipients))
     });
     all.extend(in_carts.await?);

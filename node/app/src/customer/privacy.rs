@@ -1,7 +1,7 @@
 //! Answers a privacy request for an email address, whether or not it has an account.
 
 use shop::calendar::Date;
-use shop::cart::{self, CheckoutState, EraseCarts};
+use shop::cart::{self, CheckoutState, EraseCarts, ItemInputs};
 use shop::ids::{CustomerId, OrderId};
 use shop::order::{self, DeleteDraft, EraseOrders, Order, Status, drafts};
 use shop::payment::gift_card_details;
@@ -127,10 +127,11 @@ async fn export(
         let drafts = drafts::of_person(view, &ids, address)?.into_iter();
         let drafts =
             drafts.map(|(id, draft)| own_data::draft(draft_view(&asking, view, id, draft))).collect();
-        let mut checkouts = Vec::new();
+        let (mut checkouts, mut cart_fields) = (Vec::new(), Vec::new());
         for id in cart::queries::of_person(view, &ids, address)? {
             let fields = CheckoutState::of(view, id)?.input.into_inner().fields;
             checkouts.extend((!fields.is_empty()).then_some(Private(fields)));
+            cart_fields.extend(ItemInputs::of(view, id)?.fields.into_values());
         }
         let guest_invoices = invoices_of(view, &orders)?;
         let guest_returns = returns_of_all(view, &orders)?;
@@ -144,6 +145,7 @@ async fn export(
             guest_invoices,
             drafts,
             checkouts,
+            cart_fields,
             withdrawals,
             notes,
             gift_card_recipients: mentions.recipients,

@@ -137,6 +137,8 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
             address: Some(address.clone()),
             shipping_address: Some(address),
             purchase_order: None,
+            checkout_fields: Vec::new(),
+            line_fields: Default::default(),
         })),
         seller,
         currency: settings(view)?.currency,

@@ -1,10 +1,11 @@
-//! Corrects the addresses of an order.
+//! Corrects the addresses and the fields of an order.
 
 use serde_json::Value;
 use shop::Code;
 use shop::ids::OrderId;
 use shop::order::queries;
 use shop::user::Scope;
+use shopnode_api_types::line_field::FieldCorrection;
 use shopnode_api_types::order::ContactPatch;
 use shopnode_gateway::{Call, CommandResult, Problem, expected_revision, recent_staff};
 
@@ -30,6 +31,21 @@ pub async fn correct_contact(
     }
     command.if_revision = expected.revision(command.if_revision);
     call.execute(command, fingerprint).await
+}
+
+/// Corrects what the buyer has entered into fields. The request must have `If-Match`.
+///
+/// # Errors
+/// `not_found`, `invalid_value`, `precondition_failed`, `conflict` if the amounts would differ, and as [`Call::execute`].
+pub async fn correct_fields(
+    call: &Call,
+    id: OrderId,
+    correction: FieldCorrection,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let expected = expected_revision(&call.headers)?;
+    let current = call.read_records(|view| queries::get(view, id)?.ok_or_else(order_not_found)).await?;
+    call.execute(correction.command(id, Some(expected.revision(current.value.revision))), fingerprint).await
 }
 
 /// The new address gets the cards, so this requires what resending a card does.

@@ -80,6 +80,14 @@ impl Writer<'_> {
             ),
             None => say!(self, "One unit costs {price}.", "Ein Stück kostet {price}."),
         });
+        if priced.surcharge > 0 {
+            let amount = self.money(priced.surcharge);
+            sentences.push(say!(
+                self,
+                "This includes {amount} for personalisation.",
+                "Darin sind {amount} für die Personalisierung enthalten."
+            ));
+        }
         if quantity > 1 {
             sentences.push(say!(
                 self,

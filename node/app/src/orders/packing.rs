@@ -62,11 +62,12 @@ pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<P
             let missing = || Problem::new(Code::NotFound, format!("there is no order {id}"));
             let order = queries::get(view, id)?.ok_or_else(missing)?;
             let mut items = Vec::new();
-            for (line, quantity) in to_pack(view, &order)? {
+            for (position, line, quantity) in to_pack(view, &order)? {
                 let item = PackedItem {
                     sku: line.current_sku(view)?,
                     title: line.title.clone(),
                     options: (!line.options.is_empty()).then(|| line.options.clone()),
+                    fields: order.line_fields(position).to_vec(),
                     image: if sees_images { image_of(view, line)? } else { None },
                     quantity,
                 };
@@ -76,11 +77,14 @@ pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<P
                             .get(from.location)
                             .filter(|_| sees_stock)
                             .map(|at| at.name.clone()),
-                        item: PackedItem { quantity: 0, ..item.clone() },
+                        item: PackedItem { quantity: 0, fields: Vec::new(), ..item.clone() },
                         orders: Vec::new(),
                     });
                     pick.item.quantity += from.outstanding();
-                    pick.orders.push((order.number, from.outstanding()));
+                    match pick.orders.last_mut() {
+                        Some((number, units)) if *number == order.number => *units += from.outstanding(),
+                        _ => pick.orders.push((order.number, from.outstanding())),
+                    }
                 }
                 items.push(item);
             }
@@ -96,7 +100,7 @@ pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<P
 }
 
 /// Returns the goods that are left to ship. Once all have shipped, it returns those of the latest shipment.
-fn to_pack<'a>(view: &View<'_>, order: &'a Order) -> Result<Vec<(&'a Line, u32)>, Fault> {
+fn to_pack<'a>(view: &View<'_>, order: &'a Order) -> Result<Vec<(u16, &'a Line, u32)>, Fault> {
     if !matches!(order.status, Status::Open | Status::Completed)
         || order.cancel_wanted
         || order.has_refunded_goods_left()
@@ -109,8 +113,9 @@ fn to_pack<'a>(view: &View<'_>, order: &'a Order) -> Result<Vec<(&'a Line, u32)>
     let latest =
         order.fulfilments.iter().rfind(|parcel| deliveries.of_fulfilment(parcel) != Delivery::Nothing);
     let latest = latest.filter(|_| is_shipped);
-    let units = goods.map(|(at, line)| (line, latest.map_or(line.outstanding(), |parcel| parcel.units(at))));
-    Ok(units.filter(|(_, units)| *units > 0).collect())
+    let units =
+        goods.map(|(at, line)| (at, line, latest.map_or(line.outstanding(), |parcel| parcel.units(at))));
+    Ok(units.filter(|(.., units)| *units > 0).collect())
 }
 
 fn slip(order_id: OrderId, order: &Order, items: Vec<PackedItem>) -> PackingSlip {
@@ -125,6 +130,7 @@ fn slip(order_id: OrderId, order: &Order, items: Vec<PackedItem>) -> PackingSlip
         method: charge.map(|charge| charge.title.clone().unwrap_or_else(|| charge.method.to_string())),
         is_pickup: charge.is_some_and(|charge| charge.is_pickup),
         note: personal.and_then(|personal| personal.details.note.clone()).map(Private),
+        checkout_fields: order.checkout_fields().to_vec(),
         items,
     }
 }

@@ -50,8 +50,8 @@ pub fn sample(view: &View<'_>, currency: Currency) -> Result<Option<Sample>, Fau
         if has_currency(&variant.prices, currency) && is_in_stock(view, variant)? {
             let (sku, title, needs_shipping) =
                 (variant.sku.clone(), product.title.clone(), variant.details.needs_shipping);
-            // A comma separates the items of a cart link.
-            let path = if sku.as_str().contains(',') {
+            // A comma separates the items of a cart link, which also cannot fill in fields.
+            let path = if sku.as_str().contains(',') || !product.details.line_fields.is_empty() {
                 format!("/products/{}", encoded(product.slug.as_str()))
             } else {
                 format!("/cart/{}:1", encoded(sku.as_str()))
@@ -242,6 +242,8 @@ impl<'a> Purchase<'a> {
             // The checkout asks the tax provider, which this quote has not.
             Code::TaxUnavailable => true,
             Code::NoDelivery => skips(SetupStep::Shipping),
+            // A shopper would fill in the fields.
+            Code::InvalidValue => obstacle.errors.iter().any(|at| at.pointer.contains("/fields/")),
             // A buyer would choose another quantity, or sign in.
             code => shop::order::quantities::Violation::CODES.contains(&code),
         });

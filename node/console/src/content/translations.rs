@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::response::Response;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
+use shop::catalog::LineField;
 use shop::storefront::{StorefrontSettings, article_listings};
 use shop::user::Scope;
 use shopnode_api_types::member;
@@ -58,6 +59,9 @@ fn originals(page: &Page, settings: &StorefrontSettings) -> Result<Vec<(&'static
     let discounts = rules.automatic.iter().filter_map(|promotion| promotion.title.as_ref());
     let discounts = discounts.filter(|_| page.may(Scope::CatalogWrite));
     all.extend(shipping.chain(payment).chain(discounts).map(|text| ("checkout", text)));
+    all.extend(
+        page.settings.checkout_fields.iter().flat_map(LineField::texts).map(|text| ("checkout", text)),
+    );
     let articles = page.call.app.read_now(|view| Ok(article_listings(view, None)?))?.value;
     let tags =
         articles.iter().flat_map(|(_, listing)| &listing.tags).filter(|_| page.may(Scope::CatalogRead));

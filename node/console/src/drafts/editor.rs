@@ -127,7 +127,11 @@ fn typed(form: &Form, stored: &DraftInput) -> Result<DraftInput, Problem> {
 }
 
 fn add(draft: &mut DraftInput, sku: Sku) {
-    match draft.lines.iter_mut().find(|line| line.sku.as_ref() == Some(&sku)) {
+    match draft
+        .lines
+        .iter_mut()
+        .find(|line| line.sku.as_ref() == Some(&sku) && line.fields.0.values().all(|value| value.is_empty()))
+    {
         Some(line) => line.quantity = line.quantity.saturating_add(1),
         None => draft.lines.push(DraftLine {
             sku: Some(sku),
@@ -136,6 +140,7 @@ fn add(draft: &mut DraftInput, sku: Sku) {
             title: None,
             needs_shipping: None,
             recipient: None,
+            fields: Default::default(),
             tax_category: None,
         }),
     }
@@ -216,7 +221,7 @@ pub async fn screen(page: &Page, id: Option<DraftId>, form: Option<&Form>) -> Re
         "id": id, "draft": draft, "revision": revision, "items": items, "customer": customer,
         "unpriced": prices.as_ref().err().map(reasons), "prices": prices.as_ref().ok(),
         "products": matches(products), "customers": matches(customers),
-        "tax_categories": tax_categories(page)?,
+        "tax_categories": tax_categories(page)?, "checkout_fields": page.settings.checkout_fields,
         "currencies": shop.currencies, "home": shop.identity.address.map(|address| address.country),
     });
     Ok(page.show("drafts/draft.html", content))

@@ -1,7 +1,7 @@
 //! The products of a draft's lines, and the search for more.
 
 use serde::Serialize;
-use shop::catalog::{self, Sku, Status};
+use shop::catalog::{self, LineField, Sku, Status};
 use shop::inventory::queries::availability;
 use shop::order::DraftLine;
 use shop::user::Scope;
@@ -29,6 +29,7 @@ pub struct Item {
     /// `None` if more can be sold than is in stock.
     available: Option<i64>,
     has_quantity_rules: bool,
+    line_fields: Vec<LineField>,
 }
 
 /// Returns the product of each line that has one.
@@ -100,13 +101,15 @@ async fn load(page: &Page, skus: Vec<Option<Sku>>, currency: Currency) -> Result
 
 fn item(view: &View<'_>, sku: Sku, currency: Currency, sees_stock: bool) -> Result<Option<Item>, Fault> {
     let Some(record) = catalog::sku(view, &sku)? else { return Ok(None) };
-    let image = catalog::product(view, record.product)?.and_then(|product| {
+    let product = catalog::product(view, record.product)?;
+    let image = product.as_ref().and_then(|product| {
         let own = product.details.image_variants.iter().find(|(_, skus)| skus.contains(&sku));
         own.map(|(url, _)| url).or(product.images.first()).cloned()
     });
     let is_limited = record.details.tracks_stock && record.backorder == catalog::Backorder::Refuse;
     let stock = if sees_stock && is_limited { availability(view, &sku)? } else { None };
     let (price, available) = (record.price_in(currency), stock.map(|stock| stock.units));
+    let line_fields = product.map(|product| product.details.line_fields).unwrap_or_default();
     Ok(Some(Item {
         sku,
         has_quantity_rules: record.has_quantity_rules(),
@@ -115,5 +118,6 @@ fn item(view: &View<'_>, sku: Sku, currency: Currency, sees_stock: bool) -> Resu
         image,
         price,
         available,
+        line_fields,
     }))
 }

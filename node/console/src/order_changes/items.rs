@@ -3,7 +3,7 @@
 use axum::response::Response;
 use serde::Serialize;
 use serde_json::json;
-use shop::catalog::{self, Product, Sku, Variant};
+use shop::catalog::{self, LineField, Product, Sku, Variant};
 use shop::ids::{OrderId, ProductId};
 use shop::inventory::queries::availability;
 use shop::order::{EditOrder, Line, MAX_LINES, Order};
@@ -19,6 +19,7 @@ use storage::{Fault, View};
 
 use super::{confirmed, image, quantity, read_order, review, summary};
 use crate::kit::{Form, Page, Screen, done, keyed};
+use crate::line_fields::added_values;
 
 /// The most variants in the results of a search, and in the choice of a swap.
 const MAX_OFFERS: usize = 40;
@@ -32,6 +33,7 @@ pub struct Offer {
     image: Option<String>,
     price: Money,
     is_orderable: bool,
+    line_fields: Vec<LineField>,
 }
 
 pub async fn show(page: Page, PathId(id): PathId<OrderId>) -> Result<Screen, Problem> {
@@ -130,13 +132,20 @@ fn input(form: &Form, order: &Order) -> Result<EditInput, Problem> {
         }
         if wanted > kept {
             let own = form.call.app.read_now(|view| Ok(line.current_sku(view)?))?.value;
-            input.add.push(LineInput { sku: swap.unwrap_or(own), quantity: wanted - kept, recipient: None });
+            input.add.push(LineInput {
+                sku: swap.unwrap_or(own),
+                quantity: wanted - kept,
+                recipient: None,
+                fields: order.line_values(position),
+            });
         }
     }
+    let document = form.json()?;
     for sku in chosen(form) {
         let quantity = units(format!("new/={}", sku.as_str().replace('~', "~0").replace('/', "~1")), 1)?;
         if quantity > 0 {
-            input.add.push(LineInput { sku, quantity, recipient: None });
+            let fields = added_values(&document, &sku)?;
+            input.add.push(LineInput { sku, quantity, recipient: None, fields });
         }
     }
     Ok(input)
@@ -160,6 +169,7 @@ impl Shelf<'_, '_> {
             image: product.images.first().cloned(),
             price: Money::new(price, self.currency),
             is_orderable: stock.orderable,
+            line_fields: product.details.line_fields.clone(),
         }))
     }
 

@@ -22,6 +22,7 @@ use shopnode_gateway::{Call, PathId, PathIds, Problem};
 use storage::{Fault, Read, View};
 
 use crate::kit::{Form, Page, Screen, done, with_keyed};
+use crate::line_fields::can_correct;
 
 fn get(view: &View<'_>, id: OrderId) -> Result<Order, Problem> {
     queries::get(view, id)?.ok_or_else(|| Problem::new(Code::NotFound, "no order has this id"))
@@ -89,6 +90,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
                 })),
                 "expected_on": shop::catalog::release::expected_on(view, line, now)?,
                 "is_goods": deliveries.of_line(position) != Delivery::Nothing,
+                "fields_url": can_correct(view, &order, position, line)?.then(|| format!("/console/orders/{id}/fields?line={position}")),
                 "image": if sees_images { image_of(view, line)? } else { None },
             }));
         }

@@ -98,6 +98,7 @@ pub(super) fn read(
     put(&mut body, &["images"], json!(arranged(form, images)?));
     put(&mut body, &["options"], json!(names));
     put(&mut body, &["variants"], variants.into());
+    crate::line_fields::add_keys(&mut body, "/details/line_fields")?;
     let mut input: ProductInput = from_value(body)?;
     input.details.image_texts.retain(|url, _| input.images.contains(url));
     // The form names the variants of an image by the SKUs that it showed.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use axum::response::Response;
 use serde_json::{Value, json};
-use shop::catalog::{self, DeleteProduct, Product, Sku, Slug};
+use shop::catalog::{self, DeleteProduct, LineField, Product, Sku, Slug};
 use shop::ids::{ProductId, VariantId};
 use shop::inventory::queries::stock_of;
 use shop::pricing::tax::Tax;
@@ -22,6 +22,7 @@ use super::images::Uploads;
 use super::{MAX_SHOWN, choices, document, field_values, groups, put, window};
 use crate::history;
 use crate::kit::{Form, Page, Screen, done};
+use crate::line_fields::theme_lacks;
 use crate::stock::open_locations;
 
 pub async fn show_new(page: Page) -> Result<Screen, Problem> {
@@ -97,7 +98,11 @@ async fn around(
     });
     let (read, mut choices) = (read.await?.value, choices(page).await?);
     choices["private_files"] = json!(super::private_files::choices(page).await?);
-    Ok(page.show(template, content).and(read).and(choices).and(json!({"locations": locations})))
+    Ok(page
+        .show(template, content)
+        .and(read)
+        .and(choices)
+        .and(json!({"locations": locations, "theme_lacks_fields": theme_lacks(page, "pages/product.html")?})))
 }
 
 /// Returns the short texts that a translation can replace.
@@ -108,6 +113,7 @@ fn texts(product: &ProductView) -> Vec<String> {
     let mut known = BTreeSet::new();
     let texts = values
         .chain(product.details.image_texts.values())
+        .chain(product.details.line_fields.iter().flat_map(LineField::texts))
         .filter(|text| !text.is_empty() && known.insert(*text));
     texts.take(MAX_SHOWN).cloned().collect()
 }

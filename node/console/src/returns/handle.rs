@@ -17,6 +17,7 @@ use shopnode_app::stock::item_of;
 use shopnode_gateway::{PathId, Problem};
 
 use crate::kit::{Form, Page, Screen, done, keyed};
+use crate::line_fields::added_values;
 use crate::order_changes::items::{Shelf, chosen, search};
 use crate::order_changes::{image, quantity, read_order, review, summary};
 
@@ -161,7 +162,8 @@ impl Subject {
             wanted.push(json!({"line": line, "quantity": units, "reason": of("reason")}));
             received.push(json!({"line": line, "quantity": units, "restock": units.checked_sub(lost).ok_or_else(too_many)?}));
             if !of("swap").is_null() {
-                swaps.push(json!({"sku": of("swap"), "quantity": units, "unit_price": of("price")}));
+                let values = self.order.line_values(line);
+                swaps.push(json!({"sku": of("swap"), "quantity": units, "unit_price": of("price"), "fields": values}));
             }
         }
         if wanted.is_empty() {
@@ -197,7 +199,8 @@ impl Subject {
         for sku in form.map(chosen).unwrap_or_default() {
             let name = format!("new/={}", sku.as_str().replace('~', "~0").replace('/', "~1"));
             let units = fields["new"].get(sku.as_str()).map_or(Ok(1), |units| quantity(&name, units))?;
-            new_lines.extend((units > 0).then(|| json!({"sku": sku, "quantity": units})));
+            let values = added_values(fields, &sku)?;
+            new_lines.extend((units > 0).then(|| json!({"sku": sku, "quantity": units, "fields": values})));
         }
         let confirmed = form.map_or("", |form| form.text("_confirmed"));
         // The button's value has the amounts that it named: what goes back, and the total of an exchange.

@@ -1,5 +1,6 @@
 //! The lines of a document, their sums, and the notes below them.
 
+use shop::catalog::FilledField;
 use shop::invoice::{Kind, Line, TaxGroup};
 use shop::pricing::Percent;
 
@@ -53,13 +54,14 @@ impl Sheet<'_> {
         let mut head = [row(description, titles), vec![gap(4.0), self.rule(LEFT, INK)]].concat();
         head.iter_mut().for_each(|strip| strip.keeps = true);
         let mut table = head.clone();
-        for (line, figures) in invoice.lines.iter().zip(rows) {
+        for (at, (line, figures)) in invoice.lines.iter().zip(rows).enumerate() {
             let sku = line.sku.as_ref().map_or("", |sku| sku.as_str());
             let detail =
                 [line.options.as_str(), sku].into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>();
             let description = [
                 fonts.wrap(&wording.item(line), BODY, edge - LEFT),
                 fonts.wrap(&detail.join(" · "), DETAIL, edge - LEFT),
+                fonts.wrap(&FilledField::join(invoice.line_fields(at)), DETAIL, edge - LEFT),
             ];
             let strips = [
                 vec![gap(6.0)],
@@ -193,7 +195,9 @@ impl Sheet<'_> {
             None => reason,
         });
         let national = self.invoice.notes.iter().map(|note| self.wording.note(*note).to_owned());
-        let notes = Vec::from_iter(notes.chain(self.wording.local_tax()).chain(national));
+        let fields =
+            self.buyer().into_iter().flat_map(|buyer| &buyer.checkout_fields).map(FilledField::to_text);
+        let notes = Vec::from_iter(notes.chain(self.wording.local_tax()).chain(national).chain(fields));
         let notes = self.paragraph(&notes.join("\n"), BODY);
         if notes.is_empty() { notes } else { together([vec![gap(20.0)], notes].concat()) }
     }

@@ -1,6 +1,7 @@
 //! Orders, their lines and their payments, and gift cards.
 
 use serde::{Deserialize, Serialize};
+use shop::catalog::FilledField;
 use shop::ids::{GiftCardId, OrderId, PaymentId};
 use shop::order::{Line, Order, Orders};
 use shop::payment::gift_card::{GiftCard, GiftCards};
@@ -74,6 +75,7 @@ columns! {
     "note" [CustomersRead] => text(personal.and_then(|personal| personal.details.note.as_ref())),
     "purchase_order" [CustomersRead] => text(personal.and_then(|personal| personal.details.purchase_order.as_ref())),
     "ships_from" => plain(order.lines.iter().filter_map(|line| line.ships_from).max()),
+    "checkout_fields" [CustomersRead] => Cell::text(FilledField::join(order.checkout_fields())),
 }
 
 fn list(items: impl Iterator<Item = String>) -> Cell {
@@ -86,12 +88,15 @@ pub const ORDER_LINES: Sheet<OrderId> = Sheet {
     header: LINE,
     rows: |view, id, context| {
         let Some(order) = view.get::<Orders>(id)? else { return Ok(Vec::new()) };
-        Ok(order.lines.iter().map(|line| line_row(*id, &order, line, context)).collect())
+        Ok((0..)
+            .zip(&order.lines)
+            .map(|(position, line)| line_row(*id, &order, position, line, context))
+            .collect())
     },
 };
 
 columns! {
-    LINE, fn line_row(id: OrderId, order: &Order, line: &Line, context: &Context) {
+    LINE, fn line_row(id: OrderId, order: &Order, position: u16, line: &Line, context: &Context) {
         let amount = |minor| Cell::amount(minor, order.currency);
     }
     "order_number" => Cell::plain(order.number),
@@ -115,6 +120,7 @@ columns! {
     "customer_id" => plain(order.customer),
     "email" [CustomersRead] => text(order.personal.as_ref().map(|personal| &personal.reveal().email)),
     "ships_from" => plain(line.ships_from),
+    "fields" [CustomersRead] => Cell::text(FilledField::join(order.line_fields(position))),
 }
 
 /// The query of `GET /admin/v1/exports/payments`.

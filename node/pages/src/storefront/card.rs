@@ -47,7 +47,7 @@ struct Fields {
     release: Option<Release>,
     tags: Vec<String>,
     fields: BTreeMap<Slug, ShownField>,
-    /// Null if the shopper has something to choose: a variant, or the recipient of a gift card.
+    /// Null if the shopper has something to choose: a variant, line fields, or the recipient of a gift card.
     sku: Option<Sku>,
 }
 
@@ -102,6 +102,7 @@ impl Card {
             sku: variants
                 .first()
                 .filter(|_| variants.len() == 1 && !offered.product.details.is_gift_card)
+                .filter(|_| offered.product.details.line_fields.is_empty())
                 .map(|only| only.sku.clone()),
         };
         Ok(Card { fields: Prepared::of(&fields), image: fields.image.map(Arc::new) })

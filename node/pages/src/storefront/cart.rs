@@ -6,6 +6,7 @@ use http::{StatusCode, Uri};
 use serde::Serialize;
 use shop::cart::Cart;
 use shop::cart::unpaid::without_holds;
+use shop::catalog::{Filled, LineFieldValues};
 use shop::ids::{CartId, CartItemId, ProductId};
 use shop::inventory::queries::availability;
 use shop::order::{MAX_QUANTITY, Status};
@@ -23,6 +24,7 @@ use super::card::Card;
 use super::cart_links::with_linked_codes;
 use super::content::not_found;
 use super::free_shipping::FreeShipping;
+use super::line_fields;
 use super::offer::Offered;
 use super::product::{self, chosen_variant, published};
 use super::quantities::{self, ADJUSTED};
@@ -236,6 +238,7 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
     if own.is_none() {
         call.catch_up().await?;
     }
+    let fields = line_fields::values(&form);
     let found = call.app.read_now(|view| {
         let Some(product) = published(view, id)? else { return Ok(Err("unavailable")) };
         let offered = Offered::new(&visit, view, id, &product);
@@ -249,14 +252,18 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
             {
                 Err("sold_out")
             }
-            Some(variant) => Ok((variant.sku.clone(), variant_path(&offered, variant))),
+            Some(variant) => {
+                let filled = Filled::of(&product.details.line_fields, &fields, Some(visit.frame.currency));
+                let found = (variant.sku.clone(), variant_path(&offered, variant));
+                line_fields::problem(&filled, "line_fields").map_or(Ok(found), Err)
+            }
             None => Err("unavailable"),
         })
     });
     let quantity = form.optional("quantity").map_or(Some(1), quantity).filter(|quantity| *quantity > 0);
     let (mut item, url) = match (found?.value, quantity) {
         (Ok((sku, url)), Some(quantity)) => {
-            (LineInput { sku, quantity, recipient: Some(Private(product::recipient(&form))) }, url)
+            (LineInput { sku, quantity, recipient: Some(Private(product::recipient(&form))), fields }, url)
         }
         (found, _) => {
             return product::refused(&visit, &call, id, form, found.err().unwrap_or("quantity")).await;
@@ -365,6 +372,7 @@ pub fn lines(cart: &CartView) -> Vec<LineInput> {
             sku: item.sku.clone(),
             quantity: item.quantity,
             recipient: item.recipient.clone(),
+            fields: LineFieldValues::of(&item.fields),
         })
         .collect()
 }
@@ -389,6 +397,7 @@ pub fn refusal(problem: Problem) -> Result<&'static str, Problem> {
     let has_many_cards =
         problem.errors().iter().any(|error| error.detail == shop::order::too_many_gift_cards());
     match problem.code() {
+        Code::InvalidValue if is_at("/fields/") => Ok("fields_changed"),
         Code::InvalidValue if is_at("/recipient/email") => Ok("recipient_email"),
         Code::InvalidValue if is_at("/recipient") => Ok("recipient"),
         Code::InvalidValue if has_many_cards => Ok("many_gift_cards"),

@@ -7,7 +7,7 @@ use axum::response::Response;
 use http::Uri;
 use http::header::SET_COOKIE;
 use percent_encoding::percent_decode_str;
-use shop::cart::{self, MAX_ITEMS, Recipients};
+use shop::cart::{self, ItemInputs, MAX_ITEMS};
 use shop::catalog::Sku;
 use shop::pricing::promotion::MAX_CODES;
 use shop::storefront::redirect;
@@ -26,6 +26,7 @@ use storage::{Fault, Read, ReadBytes};
 
 use super::cart::{DAY_S, OwnCart, create, lines, quantity, remember};
 use super::content::not_found;
+use super::line_fields;
 use super::order::{Link, Opened};
 use super::quantities::{ADJUSTED, fit_all};
 use super::visit::Visit;
@@ -82,7 +83,12 @@ pub async fn permalink(
     let found = call.read(move |view| {
         let mut items = Vec::new();
         for (id, quantity) in named {
-            items.push(sku_of(view, &id)?.map(|sku| LineInput { sku, quantity, recipient: None }));
+            items.push(sku_of(view, &id)?.map(|sku| LineInput {
+                sku,
+                quantity,
+                recipient: None,
+                fields: Default::default(),
+            }));
         }
         Ok(items)
     });
@@ -138,13 +144,18 @@ pub async fn reorder(visit: Visit, call: Call, link: Link, _: Form) -> Result<Re
         let recipient = opened.order.recipient(position).cloned().map(Private);
         if quantity > 0 {
             let sku = call.app.read_now(|view| Ok(line.current_sku(view)?))?.value;
-            items.push((!line.is_custom()).then_some(LineInput { sku, quantity, recipient }));
+            items.push((!line.is_custom()).then_some(LineInput {
+                sku,
+                quantity,
+                recipient,
+                fields: opened.order.line_values(position),
+            }));
         }
     }
     fill(&visit, &call, items, &opened.url(), "/cart").await
 }
 
-/// The link in a checkout reminder. It copies only the items: anybody can have typed the rest, or a gift card's recipient.
+/// The link in a checkout reminder. It copies only the items: anybody can have typed the rest, or an item's input.
 pub async fn restore(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {
     let token = parameter(&uri, "token").unwrap_or_default();
     let Some(id) = notice_of(&call.app, LinkAction::RestoreCart, &token) else {
@@ -157,16 +168,15 @@ pub async fn restore(visit: Visit, call: Call, uri: Uri) -> Result<Response, Pro
         else {
             return Ok(None);
         };
-        let recipients = Recipients::of(view, cart)?;
+        let inputs = ItemInputs::of(view, cart)?;
         let mut open = cart::queries::get(view, cart)?.filter(|cart| cart.state == cart::State::Open);
-        open.iter_mut().for_each(|cart| cart.items.retain(|item| recipients.get(item.id).is_none()));
+        open.iter_mut().for_each(|cart| cart.items.retain(|item| !inputs.has(item.id)));
         Ok(open)
     });
     let Some(left) = found.await?.value else { return Ok(see_other(&visit.frame.link("/cart"))) };
-    let items = left
-        .items
-        .into_iter()
-        .map(|it| Some(LineInput { sku: it.sku, quantity: it.quantity, recipient: None }));
+    let items = left.items.into_iter().map(|it| {
+        Some(LineInput { sku: it.sku, quantity: it.quantity, recipient: None, fields: Default::default() })
+    });
     let next = if left.currency == visit.frame.currency {
         "/cart".to_owned()
     } else {
@@ -186,6 +196,7 @@ async fn fill(
     next: &str,
 ) -> Result<Response, Problem> {
     let to = |path: &str| see_other(&visit.frame.link(path));
+    let wanted = line_fields::orderable(call, wanted).await?;
     if wanted.iter().all(Option::is_none) {
         return Ok(to("/cart?missing=1"));
     }
@@ -198,7 +209,10 @@ async fn fill(
     };
     let before = items.len();
     for item in wanted.iter().flatten() {
-        match items[..before].iter_mut().find(|own| own.sku == item.sku && own.recipient == item.recipient) {
+        match items[..before]
+            .iter_mut()
+            .find(|own| own.sku == item.sku && own.recipient == item.recipient && own.fields == item.fields)
+        {
             Some(own) => own.quantity = own.quantity.max(item.quantity),
             None => items.push(item.clone()),
         }

@@ -20,6 +20,7 @@ mod forms;
 mod free_shipping;
 mod guarantee;
 mod home;
+mod line_fields;
 mod list;
 mod matching;
 mod offer;

@@ -8,6 +8,7 @@ use http::StatusCode;
 use http::header::{HeaderValue, REFRESH};
 use serde::Serialize;
 use shop::actor::Caller;
+use shop::catalog::FilledField;
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::Invoice;
 use shop::order::{Deliveries, Order, Status, Tracking, queries};
@@ -27,10 +28,10 @@ use shopnode_theme::{PaymentDue, address};
 use super::cart::{self, OwnCart, remember};
 use super::content::not_found;
 use super::payment::{PaymentMethod, methods};
-use super::returns;
 use super::summary::{Bill, Line, pickup_place};
 use super::tags::purchase;
 use super::visit::{Head, Visit};
+use super::{line_fields, returns};
 use crate::form::Form;
 use crate::progress::progress;
 use crate::response::see_other;
@@ -140,6 +141,8 @@ struct OrderPage {
     pickup_place: Vec<String>,
     shipping_address: Vec<String>,
     billing_address: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    checkout_fields: Vec<FilledField>,
     /// The name of a text in `[problem]`.
     problem: Option<&'static str>,
 }
@@ -307,12 +310,17 @@ pub async fn cancel(visit: Visit, call: Call, link: Link, form: Form) -> Result<
     })?;
     let items =
         Vec::from_iter((0..).zip(&opened.order.lines).zip(skus.value).map(|((position, line), sku)| {
-            LineInput {
+            Some(LineInput {
                 sku,
                 quantity: line.quantity,
                 recipient: opened.order.recipient(position).cloned().map(shop::Private),
-            }
+                fields: opened.order.line_values(position),
+            })
         }));
+    let items = line_fields::orderable(&call, items).await?;
+    let to_cart =
+        if items.contains(&None) { see_other(&visit.frame.link("/cart?missing=1")) } else { to_cart };
+    let items = items.into_iter().flatten().collect();
     let created = cart::create(&call.follow_up()?, opened.order.currency, items).await?;
     remember(&visit, created.id, &created.cart, to_cart)
 }
@@ -363,12 +371,20 @@ impl Opened {
 
     /// Returns the lines that have some of these units, with what the form has chosen of each.
     pub async fn choices(&self, form: &Form, units: Vec<u32>) -> Result<Vec<Choice>, Problem> {
-        let (visit, lines, form) = (self.visit.clone(), self.order.lines.clone(), form.clone());
+        let (visit, order, form) = (self.visit.clone(), self.order.clone(), form.clone());
         let found = self.visit.app.read_local(move |view| {
             let mut choices = Vec::new();
-            for ((position, line), quantity) in (0..).zip(lines).zip(units).filter(|(_, units)| *units > 0) {
+            for ((position, line), quantity) in
+                (0..).zip(&order.lines).zip(units).filter(|(_, units)| *units > 0)
+            {
                 let sku = line.current_sku(view)?;
-                let shown = Line { title: line.title, options: line.options, quantity, ..Line::default() };
+                let shown = Line {
+                    title: line.title.clone(),
+                    options: line.options.clone(),
+                    fields: order.line_fields(position).to_vec(),
+                    quantity,
+                    ..Line::default()
+                };
                 let field = format!("units-{position}");
                 let chosen = if form.optional(&field).is_some() { form.parse(&field)? } else { 0 };
                 choices.push(Choice {
@@ -407,8 +423,18 @@ impl Opened {
                 let sku = line.current_sku(view)?;
                 let ships_from = shop::catalog::release::expected_on(view, line, reader.now)?
                     .filter(|_| line.outstanding() > 0);
-                Line { title, options, quantity, price, subtotal, ships_from, recipient, ..Line::default() }
-                    .described(&reader, view, &sku)
+                Line {
+                    title,
+                    options,
+                    quantity,
+                    price,
+                    subtotal,
+                    ships_from,
+                    recipient,
+                    fields: shown.line_fields(position).to_vec(),
+                    ..Line::default()
+                }
+                .described(&reader, view, &sku)
             };
             Ok((
                 (0..).zip(&shown.lines).map(line).collect::<Result<Vec<_>, _>>()?,
@@ -501,6 +527,12 @@ impl Opened {
             pickup_place: pickup_place(visit, order),
             shipping_address: written(personal.and_then(|personal| personal.shipping_address.as_ref()))
                 .unwrap_or_default(),
+            checkout_fields: Vec::from_iter(
+                order
+                    .checkout_fields()
+                    .iter()
+                    .map(|field| field.translated(|text| visit.frame.translate(text))),
+            ),
             billing_address: written(personal.and_then(|personal| personal.billing_address.as_ref()))
                 .unwrap_or_default(),
             problem,

@@ -19,6 +19,7 @@ use storage::{Fault, Read, View};
 use super::card::Card;
 use super::content::{not_found, summary};
 use super::fields::{ShownField, ShownFields};
+use super::line_fields::FieldInput;
 use super::list::ancestors;
 use super::offer::{Offer, Offered, Swatch};
 use super::quantities::{QuantityField, QuantityRules};
@@ -80,6 +81,9 @@ struct ProductPage {
     /// Only for a gift card: what the shopper has entered.
     #[serde(skip_serializing_if = "Option::is_none")]
     recipient: Option<Recipient>,
+    /// What the shopper can fill in. Absent if there is nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    line_fields: Vec<FieldInput>,
     /// The quantity in the form.
     quantity: u32,
     /// Present if a rule restricts the quantity of any variant.
@@ -179,11 +183,15 @@ pub async fn refused(
 ) -> Result<Response, Problem> {
     let (reader, typed) = (visit.clone(), recipient(&choice));
     let found = call.read(move |view| {
-        let read =
-            |product| ProductPage::read(&reader, view, &Offered::new(&reader, view, id, &product), &choice);
-        Ok(published(view, id)?.map(read).transpose()?)
+        let Some(product) = published(view, id)? else { return Ok(None) };
+        let offered = Offered::new(&reader, view, id, &product);
+        let (page, _) = ProductPage::read(&reader, view, &offered, &choice)?;
+        Ok(Some(ProductPage {
+            line_fields: FieldInput::of_product(&reader, &offered, Some(&choice)),
+            ..page
+        }))
     });
-    let Some((page, _)) = found.await?.value else { return not_found(visit).await };
+    let Some(page) = found.await?.value else { return not_found(visit).await };
     visit.personal(
         StatusCode::UNPROCESSABLE_ENTITY,
         TEMPLATE,
@@ -331,6 +339,7 @@ impl ProductPage {
             safety: Safety { warnings, ..product.details.safety.clone() },
             related: Card::row(visit, view, product.category.as_ref(), Some(offered.id), &mut shows)?,
             recipient: product.details.is_gift_card.then(Recipient::default),
+            line_fields: FieldInput::of_product(visit, offered, None),
             quantity: choice
                 .text("quantity")
                 .parse()

@@ -1,7 +1,10 @@
 //! Lines and totals, as the cart, the checkout and an order's page show them.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use serde::Serialize;
-use shop::catalog::{NetContent, Sku, Slug, product, sku};
+use shop::catalog::{FilledField, LineField, NetContent, Sku, Slug, product, sku};
 use shop::ids::ProductId;
 use shop::order::{Order, Recipient, Totals};
 use shop::payment::gift_card::payable;
@@ -47,6 +50,9 @@ pub struct Line {
     /// Only for a gift card. Its fields are null if the buyer gets it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipient: Option<Private<Recipient>>,
+    /// What the shopper has entered. Absent if there is nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fields: Vec<FilledField>,
 }
 
 /// What a line shows of a variant. Lines share it, because it takes the whole product to read it.
@@ -58,6 +64,8 @@ struct Description {
     image: Option<Prepared>,
     net_content: Option<NetContent>,
     own_prices: Vec<QuantityPrice>,
+    /// The translations of the labels and choices of its line fields, if it has any.
+    texts: Option<Arc<BTreeMap<String, String>>>,
 }
 
 impl Description {
@@ -68,6 +76,9 @@ impl Description {
         };
         let offered = Offered::new(visit, view, id, &product);
         let image = offered.image_of(variant).map(|url| offered.image(url)).transpose()?.flatten();
+        let fields = &product.details.line_fields;
+        let texts =
+            fields.iter().flat_map(LineField::texts).map(|text| (text.clone(), offered.translate(text)));
         Ok(Some(Description {
             title: offered.title().to_owned(),
             options: offered.options(variant),
@@ -75,6 +86,7 @@ impl Description {
             image: image.map(|image| Prepared::of(&image)),
             net_content: variant.details.net_content,
             own_prices: offered.own_prices(variant),
+            texts: (!fields.is_empty()).then(|| Arc::new(texts.collect())),
         }))
     }
 }
@@ -94,9 +106,16 @@ impl Line {
         if self.title == record.title && self.options == record.options || self.id.is_some() {
             (self.title, self.options) = (variant.title, variant.options);
         }
+        if let Some(texts) = &variant.texts {
+            for field in &mut self.fields {
+                *field = field.translated(|text| texts.get(text).map_or(text, String::as_str).to_owned());
+            }
+        }
         self.url = record.sellable.then_some(variant.url);
         self.image = variant.image;
-        let mut breaks = variant.own_prices.into_iter().skip(1).filter(|_| self.id.is_some());
+        // The prices of the breaks have no surcharges.
+        let mut breaks =
+            variant.own_prices.into_iter().skip(1).filter(|_| self.id.is_some() && self.fields.is_empty());
         self.next_break = breaks.find(|each| each.min_quantity > self.quantity);
         if visit.member.is_some() {
             // The cart notices changes of the public price, which a member may not be paying.
@@ -120,6 +139,7 @@ impl Line {
                 subtotal: item.subtotal.filter(|_| item.sellable),
                 problems: item.problems.clone(),
                 ships_from: item.ships_from,
+                fields: item.fields.clone(),
                 recipient: item.is_gift_card.then(|| item.recipient.clone().unwrap_or_default()),
                 ..Line::default()
             };

@@ -342,6 +342,9 @@ fn of_order(bytes: &[u8]) -> Result<Members, Fault> {
         if !is_default(&personal.internal) {
             members.insert("internal", storage::encode(&personal.internal)?);
         }
+        if let Some(fields) = &personal.fields {
+            members.insert("fields", storage::encode(fields)?);
+        }
         if !personal.recipients.is_empty() {
             members.insert("recipients", storage::encode(&personal.recipients)?);
         }

@@ -20,7 +20,8 @@ table!(
 );
 
 table!(
-    /// Carts by the SHA-256 of the email address in their checkout, for privacy requests.
+    /// Carts by the SHA-256 of the email address in their checkout, for privacy requests. A customer's carts with values of
+    /// line fields are also under the SHA-256 of the customer's id.
     CartsByEmail, CARTS_BY_EMAIL, ([u8; 32], CartId) => Present
 );
 
@@ -82,6 +83,10 @@ impl CheckoutState {
 
 pub(super) fn hash_of(email: &str) -> [u8; 32] {
     Sha256::digest(ascii_email(email)).into()
+}
+
+pub(super) fn hash_of_customer(customer: CustomerId) -> [u8; 32] {
+    Sha256::digest(customer.0).into()
 }
 
 /// Deletes a cart if the storefront keeps anything with it.

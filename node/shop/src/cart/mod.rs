@@ -5,9 +5,9 @@
 
 mod checkout;
 mod commands;
+mod item_inputs;
 mod model;
 pub mod queries;
-mod recipients;
 mod record;
 #[cfg(test)]
 mod tests;
@@ -22,8 +22,8 @@ use crate::ids::CartId;
 pub use checkout::{CartCheckouts, CartsByEmail, CheckoutInput, CheckoutState, CustomerCarts};
 pub(crate) use checkout::{erase, erase_of_customer};
 pub use commands::*;
+pub use item_inputs::{CartRecipients, ItemInputs};
 pub use model::{Cart, CartCustomers, CartPrices, Carts, Item, ItemPrices, MAX_ITEMS, State};
-pub use recipients::{CartRecipients, Recipients};
 
 /// The outcomes of the carts' commands. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

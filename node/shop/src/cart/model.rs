@@ -40,7 +40,7 @@ pub struct Cart {
     /// The client that created the cart; `None`: a guest, who has the cart's token.
     pub owner: Option<ClientId>,
     pub currency: Currency,
-    /// The items, one for each SKU and recipient, in the order in which they were added.
+    /// The items, one for each SKU and input, in the order in which they were added.
     pub items: Vec<Item>,
     pub state: State,
     /// Counts the changes from 1: the cart's entity tag.

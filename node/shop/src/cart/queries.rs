@@ -3,11 +3,11 @@
 use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::calendar::UtcOffsets;
-use crate::cart::checkout::hash_of;
+use crate::cart::checkout::{hash_of, hash_of_customer};
 use crate::cart::{
-    Cart, CartCustomers, CartPrices, Carts, CartsByEmail, CustomerCarts, Item, Recipients, State,
+    Cart, CartCustomers, CartPrices, Carts, CartsByEmail, CustomerCarts, Item, ItemInputs, State,
 };
-use crate::catalog::{SkuRecord, Skus, sku_history};
+use crate::catalog::{Filled, LineFields, SkuRecord, Skus, sku_history};
 use crate::ids::{CartId, CustomerId};
 use crate::inventory::queries::{Availability, availability};
 use crate::order::Recipient;
@@ -40,17 +40,19 @@ pub fn of_customer(read: &dyn ReadBytes, customer: CustomerId) -> Result<Option<
     read.get::<CustomerCarts>(&customer)
 }
 
-/// Returns the storefront's carts of these customers, and those whose checkout has this normalised email address.
+/// Returns the carts with personal data of these customers, and those whose checkout has this normalised email address.
 pub fn of_person(
     read: &dyn ReadBytes,
     customers: &[CustomerId],
     email: Option<&str>,
 ) -> Result<Vec<CartId>, Fault> {
     let mut carts = Vec::new();
-    if let Some(hash) = email.map(hash_of) {
+    for hash in email.map(hash_of).into_iter().chain(customers.iter().copied().map(hash_of_customer)) {
         for entry in read.scan(Span::<CartsByEmail>::prefix(&hash)).take(MAX_OF_EMAIL) {
             let ((_, cart), _) = entry?;
-            carts.push(cart);
+            if !carts.contains(&cart) {
+                carts.push(cart);
+            }
         }
     }
     for customer in customers {
@@ -71,20 +73,31 @@ pub struct Offer {
     /// The unit price when the item was put into the cart, if it is known.
     pub price_then: Option<i64>,
     pub recipient: Option<Private<Recipient>>,
+    /// The values of its line fields, checked against today's definitions.
+    pub filled: Filled,
+    /// The units of all items with this SKU.
+    pub units_in_cart: u32,
 }
 
 /// Returns the current offers for a cart's items, in the order of the items.
 pub fn offers(read: &dyn ReadBytes, id: CartId, cart: &Cart) -> Result<Vec<Offer>, Fault> {
     let then = read.get::<CartPrices>(&id)?.unwrap_or_default();
-    let recipients = Recipients::of(read, id)?;
+    let (inputs, mut definitions) = (ItemInputs::of(read, id)?, LineFields::default());
     let offer = |item: &Item| {
         let sku = read.get::<Skus>(&item.sku)?;
         let pre_order_until = match sku.as_ref().and_then(|sku| sku.terms.ships_from) {
             Some(date) => Some(UtcOffsets::read(read)?.start_of(date)),
             None => None,
         };
+        let fields = match &sku {
+            Some(record) => definitions.of(read, record)?,
+            None => &[],
+        };
+        let same = cart.items.iter().filter(|other| other.sku == item.sku);
         Ok(Offer {
-            recipient: recipients.get(item.id).cloned(),
+            recipient: inputs.recipient(item.id).cloned(),
+            filled: Filled::of(fields, inputs.values(item.id), Some(cart.currency)),
+            units_in_cart: same.map(|other| other.quantity).sum(),
             sku,
             pre_order_until,
             availability: availability(read, &item.sku)?,

@@ -4,9 +4,9 @@ use storage::{Fault, Read};
 
 use crate::actor::Caller;
 use crate::cart::{
-    self, Cart, CartCustomers, CartPrices, Carts, CheckoutState, Item, ItemPrices, Recipients, State,
+    self, Cart, CartCustomers, CartPrices, Carts, CheckoutState, Item, ItemInputs, ItemPrices, State,
 };
-use crate::catalog::{Skus, release};
+use crate::catalog::{LineFields, SkuRecord, Skus, release};
 use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::ids::CartId;
@@ -53,11 +53,11 @@ pub(super) fn save(ctx: &mut Ctx<'_, '_>, id: CartId, mut cart: Cart) -> Result<
 pub(super) fn delete(ctx: &mut Ctx<'_, '_>, id: CartId) -> Result<(), Fault> {
     ctx.tx.delete::<Carts>(&id)?;
     ctx.tx.delete::<CartPrices>(&id)?;
+    ItemInputs::default().store(ctx, id)?;
     // Below that version no cart has a customer, and a command may change fewer keys.
     if ctx.active_version >= CUSTOMER_CARTS_SINCE {
         ctx.tx.delete::<CartCustomers>(&id)?;
     }
-    Recipients::default().store(ctx, id)?;
     CheckoutState::default().store(ctx, id)
 }
 
@@ -68,11 +68,16 @@ pub(super) fn remember_prices(ctx: &mut Ctx<'_, '_>, id: CartId, cart: &Cart) ->
     }
     let before = ctx.tx.get::<CartPrices>(&id)?.unwrap_or_default();
     let mut now = ItemPrices::default();
+    let (inputs, mut definitions) = (ItemInputs::of(&*ctx.tx, id)?, LineFields::default());
     for item in &cart.items {
         let known = before.prices.iter().find(|(known, _)| *known == item.id).map(|(_, price)| *price);
-        let price = match known {
-            Some(price) => Some(price),
-            None => ctx.tx.get::<Skus>(&item.sku)?.and_then(|sku| public_price(&sku, cart.currency, ctx.now)),
+        let price = if known.is_none()
+            && let Some(sku) = ctx.tx.get::<Skus>(&item.sku)?
+        {
+            let filled = definitions.fill(&*ctx.tx, &sku, inputs.values(item.id), Some(cart.currency))?;
+            public_price(&sku, cart.currency, ctx.now).map(|price| price + filled.surcharge)
+        } else {
+            known
         };
         now.prices.extend(price.map(|price| (item.id, price)));
     }
@@ -83,7 +88,7 @@ pub(super) fn remember_prices(ctx: &mut Ctx<'_, '_>, id: CartId, cart: &Cart) ->
 }
 
 /// Rejects an item that is not on sale. Its stock is checked when the order is placed.
-pub(super) fn check_item(ctx: &Ctx<'_, '_>, line: &LineRequest, pointer: &str) -> Result<(), Halt> {
+pub(super) fn check_item(ctx: &Ctx<'_, '_>, line: &LineRequest, pointer: &str) -> Result<SkuRecord, Halt> {
     check_quantity(line.quantity, pointer)?;
     let Some(record) = ctx.tx.get::<Skus>(&line.sku)?.filter(|record| record.sellable) else {
         let detail = format!("{} is not for sale", line.sku);
@@ -100,7 +105,7 @@ pub(super) fn check_item(ctx: &Ctx<'_, '_>, line: &LineRequest, pointer: &str) -
     if line.recipient.is_some() && !record.is_gift_card {
         return Err(gift_cards::needless_recipient(pointer).into());
     }
-    Ok(())
+    Ok(record)
 }
 
 /// Rejects items with more gift cards than an order can have.

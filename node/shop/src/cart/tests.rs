@@ -13,7 +13,7 @@ use crate::order::{LineRequest, Wanted};
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 pub(super) fn line(name: &str, quantity: u32) -> LineRequest {
-    LineRequest { sku: sku(name), quantity, recipient: None }
+    LineRequest { sku: sku(name), quantity, recipient: None, fields: Default::default() }
 }
 
 fn cart(outcome: crate::Outcome) -> (CartId, Cart) {

@@ -11,6 +11,7 @@ mod event;
 mod field;
 mod image;
 mod line_field;
+mod line_field_value;
 mod outcome;
 mod private_file;
 mod product;
@@ -37,7 +38,8 @@ pub use field::{
     FieldValues, Fields, MAX_FIELDS, field, fields,
 };
 pub use image::{ImageSize, ImageSizes, ImageType, image_in, image_size, image_url};
-pub use line_field::{LineField, LineFieldType};
+pub use line_field::{Filled, LineField, LineFieldCause, LineFieldError, LineFieldType, LineFields};
+pub use line_field_value::{FilledField, LineFieldValue, LineFieldValues};
 pub use outcome::{Change, Outcome, Upserted};
 pub use private_file::{
     FILE_PIECE_BYTES, FileUpload, FileUploads, MAX_PRIVATE_FILE_BYTES, PrivateFile, PrivateFiles,

@@ -152,6 +152,7 @@ impl Product {
                 available_from: self.details.available_from,
                 ships_from: self.details.ships_from,
                 has_line_fields: !self.details.line_fields.is_empty(),
+                surcharge: 0,
             },
         }
     }

@@ -172,6 +172,9 @@ pub struct SaleTerms {
     pub ships_from: Option<Date>,
     /// The definitions are too large to copy for each variant.
     pub has_line_fields: bool,
+    /// What the fields of one line add to its unit price. Only the copy by which that line is priced has it.
+    #[serde(skip)]
+    pub surcharge: i64,
 }
 
 impl SkuRecord {

@@ -17,7 +17,7 @@ mod whole;
 pub use country::{country, is_city};
 pub use saved_text::{NotText, meant, saved_text};
 pub use sku::{correct_skus, names_skus, sku};
-pub use text::{code, line, lines, visible};
+pub use text::{code, is_line_end, line, lines, visible};
 pub use whole::{NOT_WHOLE, optional_whole, whole};
 
 use crate::{Detail, detail};

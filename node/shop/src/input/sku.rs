@@ -138,7 +138,12 @@ mod tests {
     fn a_command_gets_the_skus_that_are_meant() {
         let harness = harness(&["TEA-1"]);
         let cart = |sku: &str| {
-            let items = vec![LineRequest { sku: sku.parse().unwrap(), quantity: 1, recipient: None }];
+            let items = vec![LineRequest {
+                sku: sku.parse().unwrap(),
+                quantity: 1,
+                recipient: None,
+                fields: Default::default(),
+            }];
             Command::from(CreateCart { owner: None, currency: Currency::EUR, items })
         };
         for (typed, meant) in [("tea-1", "TEA-1"), ("TEA-1", "TEA-1"), ("tea-2", "tea-2")] {

@@ -61,7 +61,7 @@ fn joined<'a>(parts: impl Iterator<Item = &'a str>) -> String {
     parts.map(line).filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ")
 }
 
-fn is_line_end(c: char) -> bool {
+pub fn is_line_end(c: char) -> bool {
     matches!(c, '\n' | '\r' | '\u{b}' | '\u{c}' | '\u{85}' | '\u{2028}' | '\u{2029}')
 }
 

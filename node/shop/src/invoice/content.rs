@@ -3,6 +3,7 @@
 use storage::{Fault, ReadBytes};
 
 use crate::calendar::{Date, UtcOffsets};
+use crate::catalog::LineFieldType;
 use crate::invoice::{Buyer, Kind, Line, LineKind, Note, PaymentMeans, Seller, Tax, TaxGroup};
 use crate::ledger::{Posting, Subject};
 use crate::order::{Deliveries, Delivery, Order, Personal};
@@ -24,7 +25,18 @@ pub(super) fn buyer(personal: &Personal) -> (Option<Private<Buyer>>, Option<Stri
     let destination = shipping_address.as_ref().or(address.as_ref()).map(|address| address.country.clone());
     let (company, vat_id) = (personal.details.company.clone(), personal.details.vat_id.clone());
     let (email, purchase_order) = (personal.email.clone(), personal.details.purchase_order.clone());
-    let buyer = Buyer { email, company, vat_id, address, shipping_address, purchase_order };
+    let mut checkout_fields = personal.checkout_fields().to_vec();
+    checkout_fields.retain(|field| field.kind != LineFieldType::PurchaseOrder);
+    let buyer = Buyer {
+        email,
+        company,
+        vat_id,
+        address,
+        shipping_address,
+        purchase_order,
+        checkout_fields,
+        line_fields: Default::default(),
+    };
     (Some(Private(buyer)), destination)
 }
 

@@ -1,5 +1,7 @@
 //! Issues the documents that bring what is invoiced of an order to what is billable.
 
+use std::collections::BTreeMap;
+
 use storage::{Fault, Read, ReadBytes};
 
 use crate::calendar::{Date, UtcOffsets};
@@ -134,7 +136,7 @@ impl Issuer<'_> {
         };
         let personal = order.personal.as_ref().map(|personal| personal.reveal());
         // A credit note goes to the buyer of its invoice, even if the order's address has changed since.
-        let (buyer, destination) = match (personal, last) {
+        let (mut buyer, destination) = match (personal, last) {
             (Some(personal), _) if kind == Kind::Invoice => content::buyer(personal),
             (_, Some(last)) => (last.buyer.clone(), last.destination.clone()),
             (_, None) => (None, None),
@@ -146,10 +148,21 @@ impl Issuer<'_> {
         let date = offsets.date(ctx.now);
         let groups = ledger::by_class(&postings, Subject::Goodwill);
         let has_details = ctx.active_version >= INVOICE_DETAILS_SINCE;
-        let lines = Vec::from_iter(postings.iter().flat_map(|posting| match has_details {
-            true => content::lines(order, (kind, ctx.now), posting, &invoiced.postings, &groups),
-            false => vec![content::line(order, posting, &groups)],
-        }));
+        let (mut lines, mut line_fields) = (Vec::new(), BTreeMap::new());
+        for posting in &postings {
+            if let Subject::Item(position) = posting.subject
+                && !order.line_fields(position).is_empty()
+            {
+                line_fields.insert(lines.len() as u16, order.line_fields(position).to_vec());
+            }
+            lines.extend(match has_details {
+                true => content::lines(order, (kind, ctx.now), posting, &invoiced.postings, &groups),
+                false => vec![content::line(order, posting, &groups)],
+            });
+        }
+        if let Some(buyer) = &mut buyer {
+            buyer.0.line_fields = line_fields;
+        }
         let mut invoice = Invoice {
             kind,
             number: Series::of(self.settings, kind, date, invoiced.is_test).take(ctx)?,

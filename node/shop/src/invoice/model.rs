@@ -1,10 +1,12 @@
 //! Invoices and credit notes. A record has everything that its document shows, and never changes.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use storage::Since;
 
 use crate::calendar::Date;
-use crate::catalog::Sku;
+use crate::catalog::{FilledField, Sku};
 use crate::ids::{InvoiceId, OrderId};
 use crate::invoice::{Company, ExchangeRate, LocalNumber, Note, NumberKind, Warning};
 use crate::ledger::Reason;
@@ -189,6 +191,11 @@ pub struct Buyer {
     pub shipping_address: Option<Address>,
     #[serde(with = "Since::<10>")]
     pub purchase_order: Option<String>,
+    #[serde(with = "Since::<10>")]
+    pub checkout_fields: Vec<FilledField>,
+    /// By the position of the document's line. They are here so that they are erased with the buyer.
+    #[serde(with = "Since::<10>")]
+    pub line_fields: BTreeMap<u16, Vec<FilledField>>,
 }
 
 /// What a line is for. Append-only.
@@ -254,6 +261,11 @@ impl TaxGroup {
 }
 
 impl Invoice {
+    pub fn line_fields(&self, position: usize) -> &[FilledField] {
+        let fields = self.buyer.as_ref().and_then(|buyer| buyer.reveal().line_fields.get(&(position as u16)));
+        fields.map_or(&[], Vec::as_slice)
+    }
+
     pub fn net(&self) -> i64 {
         self.groups.iter().map(|group| group.net).sum()
     }

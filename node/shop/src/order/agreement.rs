@@ -9,7 +9,7 @@ use storage::since::is_omitted;
 use storage::{Fault, Read, ReadBytes, Since};
 use utoipa::ToSchema;
 
-use crate::catalog::{Backorder, Sku, SkuRecord, Skus, Slug, VariantDetails};
+use crate::catalog::{Backorder, LineFieldValues, Sku, SkuRecord, Skus, Slug, VariantDetails};
 use crate::ids::{LocationId, ProductId, VariantId};
 use crate::inventory::Allocation;
 use crate::money::{Currency, Money};
@@ -45,7 +45,7 @@ pub struct DraftLine {
     pub sku: Option<Sku>,
     #[schema(minimum = 1, maximum = 10000, example = 2)]
     pub quantity: u32,
-    /// Replaces the product's price. It includes tax if the shop's prices do. Required for a custom line.
+    /// Replaces the product's price and surcharges. It includes tax if the shop's prices do. Required for a custom line.
     pub unit_price: Option<Money>,
     /// Only for a custom line, which requires it.
     #[schema(min_length = 1, max_length = 200)]
@@ -57,6 +57,8 @@ pub struct DraftLine {
     #[serde(default, with = "Since::<9>", skip_serializing_if = "is_omitted")]
     #[schema(value_type = Option<Recipient>)]
     pub recipient: Option<Private<Recipient>>,
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "is_omitted")]
+    pub fields: LineFieldValues,
 }
 
 /// A discount on all lines, with either `percent` or `amount`. It replaces all promotions.
@@ -76,6 +78,7 @@ impl Agreement {
             sku: line.sku.clone().unwrap_or_else(Sku::of_custom_line),
             quantity: line.quantity,
             recipient: line.recipient.clone(),
+            fields: line.fields.clone(),
         };
         self.lines.iter().map(request).collect()
     }

@@ -119,7 +119,7 @@ pub struct CancelOptions {
     pub restock: bool,
 }
 
-/// Staff have corrected an address, the email address or the phone number.
+/// Staff have corrected an address, the email address, the phone number, or the values of fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Corrected {
     pub order_id: OrderId,

@@ -15,6 +15,7 @@ mod delivery;
 pub mod drafts;
 mod edits;
 mod event;
+mod fields;
 #[cfg(test)]
 mod gift_card_tests;
 pub mod gift_cards;
@@ -53,6 +54,7 @@ pub use event::{
     Adjusted, CancelOptions, Corrected, Delivered, Edited, EmailResent, Event, GiftCardsChanged,
     OrderChanged, Placed, Shipped, TrackingChanged, UnitsCanceled,
 };
+pub use fields::OrderFields;
 pub use gift_cards::{MAX_GIFT_CARDS, Recipient, too_many_gift_cards};
 pub(crate) use guest_orders::unclaimed_under;
 pub use guest_orders::{GuestOrders, GuestOrdersIndexed, guest_orders_are_indexed, unclaimed};

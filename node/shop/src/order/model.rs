@@ -13,7 +13,7 @@ use crate::ids::{
 use crate::inventory::Allocation;
 use crate::ledger;
 use crate::money::{Currency, Money};
-use crate::order::Adjustment;
+use crate::order::{Adjustment, OrderFields};
 use crate::order::{Edit, Recipient, Totals};
 use crate::payment::{Attempt, Refund, RefundState, State};
 use crate::pricing::Breakdown;
@@ -235,9 +235,10 @@ pub struct Personal {
     pub internal: InternalDetails,
     /// Who gets the gift cards of a line, by its position. Placing the order sets it.
     pub recipients: BTreeMap<u16, Recipient>,
+    pub fields: Option<Box<OrderFields>>,
 }
 
-extended!(Personal: email shipping_address [billing_address: phone details]; internal since 9, recipients since 9);
+extended!(Personal: email shipping_address [billing_address: phone details]; internal since 9, recipients since 9, fields since 10);
 
 /// A line, as it was when it was ordered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

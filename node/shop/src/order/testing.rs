@@ -163,14 +163,19 @@ pub fn fence() -> Fence {
 
 /// Makes a guest's order of these SKUs and quantities, paid by a card in the sandbox.
 pub fn lines(wanted: &[(&str, u32)]) -> PlaceOrder {
-    let line =
-        |(name, quantity): &(&str, u32)| LineRequest { sku: sku(name), quantity: *quantity, recipient: None };
+    let line = |(name, quantity): &(&str, u32)| LineRequest {
+        sku: sku(name),
+        quantity: *quantity,
+        recipient: None,
+        fields: Default::default(),
+    };
     PlaceOrder {
         wanted: Wanted::Lines { currency: Currency::EUR, lines: wanted.iter().map(line).collect() },
         owner: None,
         customer: None,
         personal: Private(Personal {
             recipients: Default::default(),
+            fields: None,
             email: "ada@example.com".into(),
             shipping_address: None,
             billing_address: None,
@@ -188,7 +193,12 @@ pub fn lines(wanted: &[(&str, u32)]) -> PlaceOrder {
 pub fn edit(order: OrderId, add: &[(&str, u32)], remove: &[(u16, u32)]) -> order::EditOrder {
     let add = add
         .iter()
-        .map(|(name, quantity)| LineRequest { sku: sku(name), quantity: *quantity, recipient: None })
+        .map(|(name, quantity)| LineRequest {
+            sku: sku(name),
+            quantity: *quantity,
+            recipient: None,
+            fields: Default::default(),
+        })
         .collect();
     order::EditOrder { order, add, remove: remove.to_vec(), expected_total: None, if_revision: None }
 }

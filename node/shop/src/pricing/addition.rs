@@ -58,6 +58,7 @@ pub(crate) fn add_lines(
             sku: &line.sku,
             quantity: line.quantity,
             base_price,
+            surcharge: record.terms.surcharge,
             details: &record.details,
             is_gift_card: record.is_gift_card,
             categories,

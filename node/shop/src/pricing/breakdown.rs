@@ -1,6 +1,7 @@
 //! How a total was calculated. An order stores it unchanged, even if the rules change later.
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use super::arithmetic::half_up;
 use super::promotion::PromotionResult;
@@ -32,6 +33,9 @@ pub struct Breakdown {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct PricedLine {
     pub unit_price: i64,
+    /// The part of `unit_price` that is for the line's fields. Omitted if it is 0.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub surcharge: i64,
     /// The price list or sale that the unit price comes from. Null for the base price.
     pub price_list: Option<Slug>,
     pub subtotal: i64,
@@ -65,7 +69,10 @@ impl Breakdown {
         let is_plain = self.group.is_none()
             && self.promotions.is_empty()
             && self.shipping.is_none()
-            && self.lines.iter().all(|line| line.price_list.is_none() && line.tax_reason.is_none());
+            && self
+                .lines
+                .iter()
+                .all(|line| line.price_list.is_none() && line.tax_reason.is_none() && line.surcharge == 0);
         (!is_plain).then(|| Box::new(self))
     }
 }

@@ -10,7 +10,7 @@ use storage::{Fault, Read, ReadBytes};
 use super::promotion::{PromotionResult, PromotionStatus};
 use super::tax::TaxReason;
 use super::{Basket, Breakdown, DiscountShare, Priced, PricedLine, Rules, half_up, spread};
-use crate::catalog::{Sku, Skus, Slug};
+use crate::catalog::{LineFieldValues, LineFields, Sku, Skus, Slug};
 use crate::ledger::Subject;
 use crate::order::{Order, Totals, totals};
 
@@ -23,11 +23,14 @@ pub struct KeptPrice {
     /// The line before tax, without the shares of its discount.
     line: PricedLine,
     promotions: Vec<PromotionResult>,
-    /// What was paid for the old units, if both variants have the same list price.
+    /// What was paid for the old units, if both variants have the same list price and surcharge.
     paid: Option<Totals>,
     /// Set if the tax of the old units was corrected.
     exemption: Option<TaxReason>,
 }
+
+/// The SKU, the values and the quantity of a line.
+type NewLine<'a> = (&'a Sku, &'a LineFieldValues, &'a mut u32);
 
 /// Units that leave an order.
 #[derive(Debug, Clone, Copy)]
@@ -40,25 +43,25 @@ pub(crate) struct Replaced {
 
 impl KeptPrice {
     /// Matches new lines to replaced units, and returns their prices by position. Units of a line beyond its match become a
-    /// further line. `item` returns the SKU and the quantity of a line that has no price of its own.
+    /// further line. `item` describes a line that has no price of its own.
     pub(crate) fn find<L: Clone>(
         read: &dyn ReadBytes,
         rules: &Rules,
         order: &Order,
         mut replaced: Vec<Replaced>,
         lines: &mut Vec<L>,
-        item: fn(&mut L) -> Option<(&Sku, &mut u32)>,
+        item: fn(&mut L) -> Option<NewLine<'_>>,
     ) -> Result<BTreeMap<usize, Self>, Fault> {
         let mut kept = BTreeMap::new();
         let mut at = 0;
         while at < lines.len() && !has_switched(rules, order) {
             let mut rest = lines[at].clone();
-            if let Some((sku, quantity)) = item(&mut lines[at])
-                && let Some((units, price)) = Self::take(read, order, &mut replaced, sku, *quantity)?
+            if let Some((sku, values, quantity)) = item(&mut lines[at])
+                && let Some((units, price)) = Self::take(read, order, &mut replaced, sku, values, *quantity)?
             {
                 *quantity = units;
                 kept.insert(at, price);
-                if let Some((_, further)) = item(&mut rest)
+                if let Some((.., further)) = item(&mut rest)
                     && *further > units
                 {
                     *further -= units;
@@ -81,6 +84,7 @@ impl KeptPrice {
         order: &Order,
         replaced: &mut [Replaced],
         sku: &Sku,
+        values: &LineFieldValues,
         wanted: u32,
     ) -> Result<Option<(u32, Self)>, Fault> {
         let Some(record) = read.get::<Skus>(sku)? else { return Ok(None) };
@@ -93,24 +97,35 @@ impl KeptPrice {
             let old_list = read
                 .get::<Skus>(&sold.current_sku(read)?)?
                 .and_then(|it| Some(it.price_in(order.currency)?.amount));
-            let old_list = old_list.unwrap_or(sold.unit_price);
-            let (is_equal, is_reduced) =
-                (list == old_list, old.value.discount > 0 || sold.unit_price < old_list);
-            let unit_price = if is_equal {
-                sold.unit_price
-            } else {
-                half_up(list, sold.unit_price.min(old_list), old_list)
+            let old_surcharge = order.line_surcharge(old.line.into());
+            let old_price = sold.unit_price - old_surcharge;
+            let old_list = old_list.unwrap_or(old_price);
+            let (is_equal, is_reduced) = (list == old_list, old.value.discount > 0 || old_price < old_list);
+            // The same fields cost what they did, whatever their values are.
+            let surcharge = match order.line_values(old.line).0.keys().eq(values.0.keys()) {
+                true => old_surcharge,
+                false => LineFields::default().fill(read, &record, values, Some(order.currency))?.surcharge,
             };
+            let unit_price = surcharge
+                + if is_equal { old_price } else { half_up(list, old_price.min(old_list), old_list) };
             let applies = if is_equal { is_reduced || units == wanted } else { is_reduced && old_list > 0 };
             let Some(subtotal) = totals::subtotal(unit_price, units).filter(|_| applies) else { continue };
             let paid = old.take(units);
             let discount = half_up(subtotal, paid.discount.min(paid.subtotal).max(0), paid.subtotal);
             let (price_list, promotions) = sources(order, old.line, discount).unwrap_or_default();
             let total = subtotal - discount;
-            let line =
-                PricedLine { unit_price, price_list, subtotal, discount, total, ..PricedLine::default() };
+            let line = PricedLine {
+                unit_price,
+                surcharge,
+                price_list,
+                subtotal,
+                discount,
+                total,
+                ..PricedLine::default()
+            };
             let exemption = order.exemption(Subject::Item(old.line));
-            return Ok(Some((units, Self { line, promotions, exemption, paid: is_equal.then_some(paid) })));
+            let paid = (is_equal && surcharge == old_surcharge).then_some(paid);
+            return Ok(Some((units, Self { line, promotions, exemption, paid })));
         }
         Ok(None)
     }

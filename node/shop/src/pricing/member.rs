@@ -93,6 +93,7 @@ impl Member {
                 base_price,
                 details,
                 is_gift_card,
+                surcharge: 0,
                 categories: &[],
                 tags: &[],
             }],

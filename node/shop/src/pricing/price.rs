@@ -95,6 +95,8 @@ pub struct Item<'a> {
     pub sku: &'a Sku,
     pub quantity: u32,
     pub base_price: i64,
+    /// What the line's fields add to the price of a unit.
+    pub surcharge: i64,
     pub details: &'a VariantDetails,
     pub is_gift_card: bool,
     pub categories: &'a [Slug],
@@ -189,11 +191,18 @@ fn lines(basket: &Basket<'_>, place: Option<&Place<'_>>) -> Result<Vec<PricedLin
     }
     let line = |(position, item): (usize, &Item<'_>)| {
         let rule = unit_price::lowest(item, basket, place);
-        let unit_price = rule.map_or(item.base_price, |rule| rule.price.amount);
+        let unit_price = rule.map_or(item.base_price, |rule| rule.price.amount) + item.surcharge;
         let subtotal =
             totals::subtotal(unit_price, item.quantity).ok_or_else(|| totals::too_large(position))?;
         let price_list = rule.map(|rule| rule.list.clone());
-        Ok(PricedLine { unit_price, price_list, subtotal, total: subtotal, ..PricedLine::default() })
+        Ok(PricedLine {
+            unit_price,
+            surcharge: item.surcharge,
+            price_list,
+            subtotal,
+            total: subtotal,
+            ..PricedLine::default()
+        })
     };
     basket.items.iter().enumerate().map(line).collect()
 }

@@ -64,10 +64,11 @@ fn priced(lines: &[(i64, u32)], promotions: &[Promotion], flags: [bool; 4], plac
     let skus: [Sku; 5] = SKUS.map(|sku| sku.parse().unwrap());
     let details: [VariantDetails; 3] =
         from_value(json!([{}, {"tax_category": "zero"}, {"needs_shipping": false}])).unwrap();
-    let items = lines.iter().enumerate().map(|(at, (base_price, quantity))| Item {
+    let items = lines.iter().enumerate().map(|(at, (unit_price, quantity))| Item {
         sku: &skus[at],
         quantity: *quantity,
-        base_price: *base_price,
+        base_price: unit_price - surcharge(at, *unit_price),
+        surcharge: surcharge(at, *unit_price),
         details: &details[at % 3],
         is_gift_card: false,
         categories: &[],
@@ -88,6 +89,11 @@ fn priced(lines: &[(i64, u32)], promotions: &[Promotion], flags: [bool; 4], plac
     let candidates: Vec<_> =
         promotions.iter().map(|promotion| Candidate { promotion, barred: None }).collect();
     price(&basket, &rules, &candidates).unwrap()
+}
+
+/// Every other line has a third of its price in fields.
+fn surcharge(position: usize, unit_price: i64) -> i64 {
+    if position.is_multiple_of(2) { unit_price / 3 } else { 0 }
 }
 
 fn check_sums(Priced { totals, breakdown, .. }: &Priced) {
@@ -129,6 +135,9 @@ proptest! {
     ) {
         let first = priced(&lines, &promotions, flags, place);
         check_sums(&first);
+        for (at, (line, (unit_price, quantity))) in first.breakdown.lines.iter().zip(&lines).enumerate() {
+            assert_eq!((line.subtotal, line.surcharge), (unit_price * i64::from(*quantity), surcharge(at, *unit_price)));
+        }
         promotions.reverse();
         assert_eq!(priced(&lines, &promotions, flags, place), first);
     }

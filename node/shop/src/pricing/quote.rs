@@ -145,6 +145,7 @@ pub fn quote(
             sku: &line.sku,
             quantity: line.quantity,
             base_price,
+            surcharge: record.terms.surcharge,
             details: &record.details,
             is_gift_card: record.is_gift_card,
             categories,

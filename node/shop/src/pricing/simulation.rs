@@ -138,12 +138,13 @@ fn reprice(
         }
         details.push((sku, VariantDetails { price_rules: Vec::new(), ..today }));
     }
-    let items = order.lines.iter().zip(&details).map(|(line, (sku, details))| {
+    let items = order.lines.iter().zip(&details).enumerate().map(|(at, (line, (sku, details)))| {
         let (categories, tags) = labels.of(line.product);
         Item {
             sku,
             quantity: line.quantity,
-            base_price: line.unit_price,
+            base_price: line.unit_price - order.line_surcharge(at),
+            surcharge: order.line_surcharge(at),
             details,
             is_gift_card: line.is_gift_card(),
             categories,

@@ -10,7 +10,9 @@ use crate::ids::{OrderId, ReturnId};
 use crate::money::Money;
 use crate::order::drafts::DraftContent;
 use crate::order::record::{Draft, erased};
-use crate::order::{self, Agreement, DraftLine, Order, Personal, PlaceOrder, Settlement, Status};
+use crate::order::{
+    self, Agreement, DraftLine, Order, OrderFields, Personal, PlaceOrder, Settlement, Status,
+};
 use crate::outcome::Outcome;
 use crate::pricing::tax::{ExternalTax, VatCheck};
 use crate::pricing::{Checkout, KeptPrice, Replaced, Rules};
@@ -56,7 +58,9 @@ impl Exchange {
         );
         let mut lines = self.lines.clone();
         let kept = KeptPrice::find(read, rules, first, replaced, &mut lines, |line| match line {
-            DraftLine { sku: Some(sku), unit_price: None, quantity, .. } => Some((&*sku, quantity)),
+            DraftLine { sku: Some(sku), unit_price: None, quantity, fields, .. } => {
+                Some((&*sku, &*fields, quantity))
+            }
             _ => None,
         })?;
         let personal = first.personal.as_ref().ok_or_else(|| erased(first))?.reveal().clone();
@@ -81,6 +85,8 @@ impl Exchange {
                 details,
                 internal: InternalDetails::default(),
                 recipients: Default::default(),
+                fields: OrderFields { checkout: first.checkout_fields().to_vec(), ..OrderFields::default() }
+                    .boxed(),
                 ..personal
             }),
             checkout: Checkout {

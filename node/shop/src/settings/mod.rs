@@ -8,7 +8,7 @@ mod weight_unit;
 use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, ReadBytes, Since};
 
-use crate::catalog::Slug;
+use crate::catalog::{LineField, Slug};
 use crate::money::Currency;
 use crate::payment::ManualPayers;
 use crate::payment::offline::OfflineMethod;
@@ -92,6 +92,8 @@ pub struct Settings {
     pub hidden_from_public: Hidden,
     #[serde(with = "Since::<10>")]
     pub wholesale_groups: Vec<Slug>,
+    #[serde(with = "Since::<10>")]
+    pub checkout_fields: Vec<LineField>,
 }
 
 storage::versioned!(Settings, 1);
@@ -124,6 +126,7 @@ impl Default for Settings {
             country: None,
             weight_unit: None,
             skipped_setup_steps: Vec::new(),
+            checkout_fields: Vec::new(),
         }
     }
 }

@@ -16,7 +16,12 @@ const ITEM: CartItemId = CartItemId([2; 16]);
 const CALLER: Caller = Caller::Shopper(Some(ClientId([3; 16])));
 
 fn line() -> LineRequest {
-    LineRequest { sku: "TEA-1".parse().expect("a SKU"), quantity: 300, recipient: None }
+    LineRequest {
+        sku: "TEA-1".parse().expect("a SKU"),
+        quantity: 300,
+        recipient: None,
+        fields: Default::default(),
+    }
 }
 
 #[test]

@@ -63,6 +63,8 @@ fn credit_note() -> Invoice {
             address: Some(address("Ada")),
             shipping_address: Some(address("Charles")),
             purchase_order: None,
+            checkout_fields: Vec::new(),
+            line_fields: Default::default(),
         })),
         keep_until: Date { year: 2036, month: 12, day: 31 },
         destination: some("DE"),

@@ -1,15 +1,18 @@
 use shop::actor::Caller;
+use shop::cart::ItemInputs;
+use shop::catalog::LineFieldValues;
 use shop::ids::{
-    CartId, ClientId, CustomerId, FulfilmentId, LocationId, OrderId, PaymentId, ProductId, VariantId,
+    CartId, CartItemId, ClientId, CustomerId, FulfilmentId, LocationId, OrderId, PaymentId, ProductId,
+    VariantId,
 };
 use shop::inventory::Allocation;
 use shop::lease::Fence;
 use shop::order::notes::{Note, Notes, Receipt};
 use shop::order::{
-    CancelOptions, CancelOrder, CancelReason, CancelUnits, ClaimByPostalCode, ClaimOrder, Corrected,
-    DeliverFulfilment, Delivered, EmailResent, EraseOrders, Event, ExpireOrder, FulfilOrder, Fulfilment,
-    Hold, IndexGuestOrders, Line, LineRequest, Order, OrderChanged, Outcome, Personal, PlaceOrder, Placed,
-    Shipped, Status, Totals, Tracking, TrackingChanged, UnitsCanceled, Wanted,
+    CancelOptions, CancelOrder, CancelReason, CancelUnits, ClaimByPostalCode, ClaimOrder, CorrectFields,
+    Corrected, DeliverFulfilment, Delivered, EmailResent, EraseOrders, Event, ExpireOrder, FulfilOrder,
+    Fulfilment, Hold, IndexGuestOrders, Line, LineRequest, Order, OrderChanged, Outcome, Personal,
+    PlaceOrder, Placed, Shipped, Status, Totals, Tracking, TrackingChanged, UnitsCanceled, Wanted,
 };
 use shop::payment::{CaptureMode, Choice, Provider};
 use shop::user::Address;
@@ -36,6 +39,7 @@ fn personal() -> Private<Personal> {
     };
     Private(Personal {
         recipients: Default::default(),
+        fields: None,
         email: "ada@example.com".into(),
         shipping_address: Some(address),
         billing_address: None,
@@ -148,7 +152,12 @@ fn place(wanted: Wanted) -> PlaceOrder {
 
 #[test]
 fn orders() {
-    let lines = vec![LineRequest { sku: "TEA-1".parse().expect("a SKU"), quantity: 2, recipient: None }];
+    let lines = vec![LineRequest {
+        sku: "TEA-1".parse().expect("a SKU"),
+        quantity: 2,
+        recipient: None,
+        fields: Default::default(),
+    }];
     let told = || OrderChanged { order_id: ORDER, number: 1001 };
     let tell = |told| event(shop::Event::Order(told));
     let fulfilment_id = FulfilmentId::of(ORDER, 1);
@@ -209,7 +218,12 @@ fn orders() {
         tell(Event::UnitsCanceled(UnitsCanceled { order_id: ORDER, number: 1001, units: 3 })),
         command(shop::order::EditOrder {
             order: ORDER,
-            add: vec![LineRequest { sku: "TEA-1".parse().expect("a SKU"), quantity: 2, recipient: None }],
+            add: vec![LineRequest {
+                sku: "TEA-1".parse().expect("a SKU"),
+                quantity: 2,
+                recipient: None,
+                fields: Default::default(),
+            }],
             remove: vec![(0, 1)],
             expected_total: Some(open.total()),
             if_revision: Some(7),
@@ -247,6 +261,11 @@ fn orders() {
             &shop::Outcome::Order(Outcome::Draft { id: shop::ids::DraftId(sixteen(7)), revision: 2 }),
         ),
         value("DraftOrder", &draft()),
+        command(CorrectFields { order: ORDER, line: Some(1), values: field_values(), if_revision: Some(2) }),
+        value(
+            "ItemInputs",
+            &ItemInputs { fields: [(CartItemId(sixteen(5)), field_values())].into(), ..Default::default() },
+        ),
         value("OrderId", &ORDER),
         value("Order open", &open),
         value("Order pending", &order(Status::PendingPayment, Hold::Active { expires_at: AT })),
@@ -275,4 +294,8 @@ fn orders() {
         part("payment id", &PaymentId::of(ORDER, 3)),
     ];
     check("order", golden);
+}
+
+fn field_values() -> LineFieldValues {
+    serde_json::from_str(r#"{"name": "Ada", "wrap": true}"#).expect("values")
 }

@@ -219,7 +219,10 @@ fn payments() {
         value("GiftCard bought", &GiftCard { purchase: Some(purchase), ..card.clone() }),
         value(
             "Recipients",
-            &shop::cart::Recipients(vec![(shop::ids::CartItemId(sixteen(5)), Private(recipient))]),
+            &shop::cart::ItemInputs {
+                recipients: vec![(shop::ids::CartItemId(sixteen(5)), Private(recipient))],
+                ..Default::default()
+            },
         ),
         command(IssueGiftCards { fence: fence(), order: ORDER, if_revision: 3, cards: vec![sealed.clone()] }),
         command(ResendGiftCard { id: gift_card, sealed, to: Some(Private("a@example.com".into())) }),

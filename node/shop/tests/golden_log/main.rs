@@ -38,6 +38,7 @@ mod kept_errors;
 mod keys;
 mod languages;
 mod ledger;
+mod line_fields;
 mod manual_refunds;
 mod mentions;
 mod meta;
@@ -113,6 +114,7 @@ const LOGS: &[(&str, Script)] = &[
     ("log8_keys", keys::play),
     ("from7_customers", customers::play),
     ("from7_mentions", mentions::play),
+    ("from7_line_fields", line_fields::play),
     ("from7_design", design::play),
     ("from7_drafts", drafts::play),
     ("from7_invoices", invoices::play),

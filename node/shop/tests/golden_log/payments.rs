@@ -159,7 +159,12 @@ fn edit_and_refund(player: &mut Player) {
     player.ok(MarkPaid { order });
     let edit = |sku: &str, quantity, remove| EditOrder {
         order,
-        add: vec![LineRequest { sku: sku.parse().expect("a SKU"), quantity, recipient: None }],
+        add: vec![LineRequest {
+            sku: sku.parse().expect("a SKU"),
+            quantity,
+            recipient: None,
+            fields: Default::default(),
+        }],
         remove,
         expected_total: None,
         if_revision: None,

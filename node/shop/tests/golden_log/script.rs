@@ -108,7 +108,7 @@ impl Player {
 }
 
 pub fn line(sku: &str, quantity: u32) -> LineRequest {
-    LineRequest { sku: sku.parse().expect("a SKU"), quantity, recipient: None }
+    LineRequest { sku: sku.parse().expect("a SKU"), quantity, recipient: None, fields: Default::default() }
 }
 
 pub fn content(name: &str, amount: i64) -> Content {
@@ -169,6 +169,7 @@ pub fn order(wanted: Wanted, customer: Option<CustomerId>) -> PlaceOrder {
         customer,
         personal: Private(order::Personal {
             recipients: Default::default(),
+            fields: None,
             email: "ada@example.com".into(),
             shipping_address: Some(address),
             billing_address: None,

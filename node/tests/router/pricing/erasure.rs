@@ -86,7 +86,7 @@ fn names_grace(bytes: &[u8]) -> bool {
 }
 
 /// Returns the keys of the records in which Grace appears.
-fn stored_copies(shop: &Shop) -> BTreeSet<String> {
+pub(super) fn stored_copies(shop: &Shop) -> BTreeSet<String> {
     let (view, mut found) = (shop.harness.core.store().view().in_scope(STORE), BTreeSet::new());
     for record in view.scan_bytes(KeyRange { start: vec![0], end: None }, Direction::Forward) {
         let (key, value) = record.unwrap();
@@ -103,7 +103,7 @@ fn stored_copies(shop: &Shop) -> BTreeSet<String> {
 }
 
 /// Returns the API's routes whose response or file names Grace, for any of the records or emails.
-async fn served_copies(shop: &Shop, ids: &[String]) -> BTreeSet<String> {
+pub(super) async fn served_copies(shop: &Shop, ids: &[String]) -> BTreeSet<String> {
     let emails = each(&shop.get("/admin/v1/notifications").await["data"], "/cause_seq");
     let emails = Vec::from_iter(emails.as_array().unwrap().iter().map(Value::to_string));
     let (document, mut found) = (shop.get("/openapi.json").await, BTreeSet::new());

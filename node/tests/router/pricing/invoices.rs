@@ -11,7 +11,7 @@ use crate::pages::harness_with;
 
 const SETTINGS: &str = "PATCH /admin/v1/invoice-settings";
 
-async fn open(issue_on: &str) -> Shop {
+pub(super) async fn open(issue_on: &str) -> Shop {
     let shop = Shop::open(harness_with(|_| {}), "EUR", &[(1190, 3)]).await;
     shop.tax(json!({})).await;
     let settings = json!({"issue_on": issue_on, "invoice_prefix": "R/", "credit_note_prefix": "K", "separate_test_orders": false});

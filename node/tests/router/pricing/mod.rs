@@ -13,6 +13,7 @@ mod invoices;
 mod large_order;
 mod late_payments;
 mod limits;
+mod line_fields;
 mod messages;
 mod names;
 mod order_pages;

@@ -103,6 +103,14 @@ async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
     seen.extend([browser.get("/products/tea").await, browser.get("/cart").await]);
     super::releases::set_tea(shop, json!({"available_from": "2098-06-01T10:00:00Z"})).await;
     seen.extend([browser.get("/products/tea").await, browser.get("/collections/goods").await]);
+    super::releases::set_tea(shop, json!({"available_from": null})).await;
+    super::line_fields::label_tea(shop, 5).await;
+    let gate = json!({"key": "gate", "label": "Gate", "type": "textarea"});
+    shop.admin("PATCH /admin/v1/settings", json!({"checkout_fields": [gate]})).await;
+    let mut other = shop.browser();
+    seen.push(super::line_fields::add(&mut other, "Augusta", &[]).await);
+    super::line_fields::add(&mut other, "Ada", &[("check-wrap", "on")]).await;
+    seen.extend([other.get("/cart").await, other.get("/checkout").await]);
     shop.admin("PATCH /admin/v1/storefront", json!({"access": "password"})).await;
     seen.push(browser.post("/password", &[("password", "wrong")]).await);
     seen

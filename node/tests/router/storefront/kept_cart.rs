@@ -29,7 +29,7 @@ pub(super) async fn sign_in(browser: &mut Browser<'_>) {
 }
 
 /// Orders the cart, and returns the path of the order's page.
-async fn order(browser: &mut Browser<'_>, changes: &[(&str, &str)]) -> String {
+pub(super) async fn order(browser: &mut Browser<'_>, changes: &[(&str, &str)]) -> String {
     let page = browser.page("/checkout").await;
     let placed = browser.check_out("/checkout", &page, changes).await;
     assert_eq!(placed.status, 303, "{}", placed.text);

@@ -25,6 +25,7 @@ mod kept_cart;
 mod languages;
 mod large_order;
 mod limits;
+mod line_fields;
 mod menu;
 mod meta;
 mod pickup_address;

@@ -72,6 +72,8 @@ struct Facts<'a> {
     email_settings: &'a EmailSettings,
     /// The events of the command that caused the email; none once the feed has trimmed them.
     events: Vec<Event>,
+    /// The time of those events.
+    caused_at: Option<shop::Timestamp>,
     at: shop::Timestamp,
 }
 
@@ -170,6 +172,7 @@ pub fn draft(
         deliveries: Deliveries::of(view, &order)?,
         settings: &common.settings,
         email_settings: &common.email_settings,
+        caused_at: batch.as_ref().map(|(_, batch)| batch.at),
         events: batch.map(|(_, batch)| batch.events).unwrap_or_default(),
         at: notification.created_at,
     };

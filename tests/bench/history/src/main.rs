@@ -128,7 +128,7 @@ impl Log {
 fn purchase(random: &mut u64, skus: u64) -> Result<PlaceOrder> {
     let line = |third| {
         let sku = format!("BENCH-{}", third * (skus / 3) + mixed(random) % (skus / 3)).parse()?;
-        Ok(LineRequest { sku, quantity: 1, recipient: None })
+        Ok(LineRequest { sku, quantity: 1, recipient: None, fields: Default::default() })
     };
     let lines = (0..3).map(line).collect::<Result<_>>()?;
     let (name, house) = (words(random, 2, 100_000), mixed(random) % 200);
@@ -155,6 +155,7 @@ fn purchase(random: &mut u64, skus: u64) -> Result<PlaceOrder> {
             billing_address: None,
             phone: None,
             recipients: Default::default(),
+            fields: None,
             details: Default::default(),
             internal: Default::default(),
         }),

@@ -16,7 +16,7 @@ use super::kind::Kind;
 use super::{Seen, Typed};
 
 /// The members by which `@KEY` finds an item.
-const KEYS: [&str; 6] = ["id", "sku", "name", "slug", "currency", "location_id"];
+const KEYS: [&str; 7] = ["id", "sku", "name", "slug", "currency", "location_id", "key"];
 const MAX_STEPS: usize = 16;
 
 #[derive(Debug)]

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use shop::cart::unpaid::without_holds;
-use shop::catalog::{Slug, sku};
+use shop::catalog::{Filled, Slug, sku};
 use shop::order::quantities::Violation;
 use shop::payment::{Provider, gift_card};
 use shop::pricing::promotion::{MAX_CODES, PromotionStatus};
@@ -19,6 +19,7 @@ use super::delivery::{self, Delivery};
 use super::fields::{self, BILLING, MAIN};
 use crate::form::Form;
 use crate::storefront::cart::OwnCart;
+use crate::storefront::line_fields;
 use crate::storefront::payment::{PaymentMethod, methods};
 use crate::storefront::summary::{Bill, method_title, pickup_area};
 use crate::storefront::visit::Visit;
@@ -33,6 +34,8 @@ pub struct Draft {
     pub bill: Bill,
     pub shipping_methods: Vec<ShippingChoice>,
     pub payment_methods: Vec<PaymentMethod>,
+    /// The checkout fields, once the shopper has tried to order.
+    pub filled: Filled,
     /// The names of wrong fields, with the name of a text in `[wrong]`.
     pub errors: Vec<(String, &'static str)>,
     /// The name of a text in `[problem]`.
@@ -132,6 +135,7 @@ impl Draft {
             is_delivered,
             delivery,
             codes: question.codes,
+            filled: Filled::default(),
             quote,
             bill,
             errors,
@@ -208,6 +212,7 @@ impl Draft {
             codes: promotion_codes(&self.codes),
             shipping_method: chosen,
             is_pickup: self.delivery.is_pickup,
+            checkout_fields: line_fields::values(form),
             phone: None,
             details: Private(BuyerDetails {
                 vat_id: text("vat_id"),
@@ -222,12 +227,13 @@ impl Draft {
         self.errors.retain(|error| !errors.contains(error));
         errors.append(&mut self.errors);
         self.errors = errors;
+        self.filled = Filled::of(&visit.settings.checkout_fields, &input.checkout_fields, None);
         if let Err(problem) = shopnode_app::carts::check_order(&cart.call, cart.view.id, input.clone()) {
             self.refuse(&problem);
         }
         // The page has this field first.
         self.errors.sort_by_key(|(field, _)| field != "email");
-        self.problem = self.problem.or(match changed {
+        self.problem = self.problem.or(line_fields::problem(&self.filled, "fields")).or(match changed {
             _ if !self.errors.is_empty() => Some("fields"),
             Some(("cart", _)) => Some("cart_changed"),
             Some(_) => Some("total_changed"),
@@ -238,8 +244,11 @@ impl Draft {
 
     /// Shows why the shop has not placed the order.
     pub fn refuse(&mut self, problem: &Problem) {
+        let is_at = |part| problem.errors().iter().any(|error| error.pointer.contains(part));
         let (problem_text, field_text) = match problem.code() {
             shop::Code::TotalChanged => ("total_changed", None),
+            _ if is_at("/checkout_fields/") => ("fields_changed", None),
+            _ if is_at("/fields/") => ("cart_blocked", None),
             shop::Code::CartChanged | shop::Code::PreconditionFailed => ("cart_changed", None),
             shop::Code::OutOfStock | shop::Code::SkuNotSellable => ("cart_blocked", None),
             code if Violation::CODES.contains(&code) => ("cart_blocked", None),

@@ -13,6 +13,7 @@ use http::StatusCode;
 use http::header::{HeaderValue, IF_MATCH};
 use serde::Serialize;
 use shop::Code;
+use shop::catalog::LineFieldType;
 use shop::ids::OrderId;
 use shop::version::PURCHASE_ORDER_SINCE;
 use shopnode_api_types::cart::CartStatus;
@@ -29,6 +30,7 @@ use self::draft::{Code as EnteredCode, Draft, ShippingChoice};
 use self::fields::{AddressFields, Field};
 use super::cart::{OwnCart, UnpaidOrder, named, remember};
 use super::cart_links::with_codes;
+use super::line_fields::FieldInput;
 use super::order::with_token;
 use super::payment::PaymentMethod;
 use super::summary::{Bill, Line};
@@ -58,9 +60,12 @@ struct CheckoutPage<'a> {
     address: Prepared,
     billing: Prepared,
     vat_id: Prepared,
-    /// `None` below active version 10.
+    /// `None` below active version 10, and if a checkout field takes its place.
     purchase_order: Option<Prepared>,
     note: Prepared,
+    /// The shop's own fields, if it has any. They have their errors themselves.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    checkout_fields: Vec<FieldInput>,
     shipping_methods: &'a [ShippingChoice],
     shipping_error: Option<&'static str>,
     payment_methods: &'a [PaymentMethod],
@@ -261,10 +266,12 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
         address: AddressFields::of(visit, &draft, fields::MAIN)?,
         billing: AddressFields::of(visit, &draft, fields::BILLING)?,
         vat_id: Field::of(&draft, "vat_id", "off").prepared(visit)?,
-        purchase_order: (visit.app.health.active_version() >= PURCHASE_ORDER_SINCE)
-            .then(|| Field::of(&draft, "purchase_order", "off").prepared(visit))
-            .transpose()?,
+        purchase_order: (visit.app.health.active_version() >= PURCHASE_ORDER_SINCE
+            && visit.settings.checkout_fields.iter().all(|field| field.kind != LineFieldType::PurchaseOrder))
+        .then(|| Field::of(&draft, "purchase_order", "off").prepared(visit))
+        .transpose()?,
         note: Field::of(&draft, "note", "off").prepared(visit)?,
+        checkout_fields: FieldInput::of_checkout(visit, &draft.form, &draft.filled),
         shipping_methods: &draft.shipping_methods,
         shipping_error: error("shipping_method"),
         payment_methods: &draft.payment_methods,

@@ -11,6 +11,7 @@ use shopnode_gateway::{Call, Problem};
 use super::fields::{BILLING, MAIN};
 use crate::form::Form;
 use crate::storefront::cart::OwnCart;
+use crate::storefront::line_fields;
 
 const ADDRESS_FIELDS: [&str; 10] =
     ["name", "line1", "city", "country", "line2", "region", "postal_code", "phone", "company", "district"];
@@ -39,6 +40,9 @@ fn input(form: &Form) -> CheckoutInput {
             input.fields.insert(name, value.chars().take(most).collect());
         }
     }
+    for (name, value) in line_fields::inputs(form).filter(|(_, value)| !value.is_empty()) {
+        input.fields.insert(name.to_owned(), value.chars().take(MAX_NOTE_CHARS).collect());
+    }
     input
 }
 
@@ -64,7 +68,7 @@ pub async fn form(cart: &OwnCart) -> Result<Form, Problem> {
 }
 
 fn of_order(order: &Order) -> Form {
-    let mut form = Form::default();
+    let mut form = line_fields::form_of(order.checkout_fields());
     let Some(personal) = order.personal.clone().map(shop::Private::into_inner) else { return form };
     let addresses = personal.shipping_address.into_iter().chain(personal.billing_address);
     for (address, prefix) in addresses.zip([MAIN, BILLING]) {

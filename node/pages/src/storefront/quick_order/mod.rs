@@ -87,9 +87,10 @@ pub async fn fill(visit: Visit, call: Call, form: Form) -> Result<Response, Prob
         Err(waiting_room) => return Ok(waiting_room),
     };
     for (sku, quantity) in listed {
-        match items.iter_mut().find(|own| own.sku == sku && own.recipient.is_none()) {
+        match items.iter_mut().find(|own| own.sku == sku && own.recipient.is_none() && own.fields.is_empty())
+        {
             Some(own) => own.quantity = quantity,
-            None => items.push(LineInput { sku, quantity, recipient: None }),
+            None => items.push(LineInput { sku, quantity, recipient: None, fields: Default::default() }),
         }
     }
     items.retain(|item| item.quantity > 0);

@@ -2,7 +2,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::actor::Caller;
 use crate::cart::record::{check_gift_cards, check_item, check_quantity, load, save};
-use crate::cart::{Item, Recipients};
+use crate::cart::{Item, ItemInputs};
+use crate::catalog::LineFields;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -11,7 +12,7 @@ use crate::order::{LineRequest, max_lines};
 use crate::outcome::Outcome;
 use crate::rejection::{Halt, Rejection};
 
-/// Adds units of a SKU to a cart, on top of those that it has for the same recipient.
+/// Adds units of a SKU to a cart, on top of those that it has with the same input.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddItem {
     pub cart: CartId,
@@ -25,11 +26,9 @@ impl Execute for AddItem {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut cart = load(ctx, self.cart, self.caller, self.revision)?;
         let (sku, quantity) = (&self.item.sku, self.item.quantity);
-        check_item(ctx, &self.item, "")?;
-        let (mut recipients, recipient) =
-            (Recipients::of(&*ctx.tx, self.cart)?, self.item.recipient.as_ref());
-        let known =
-            cart.items.iter().position(|item| item.sku == *sku && recipients.get(item.id) == recipient);
+        let record = check_item(ctx, &self.item, "")?;
+        let mut inputs = ItemInputs::of(&*ctx.tx, self.cart)?;
+        let known = cart.items.iter().position(|item| inputs.is_same(item, &self.item));
         match known {
             Some(position) => {
                 let item = &mut cart.items[position];
@@ -41,10 +40,12 @@ impl Execute for AddItem {
                 return Err(Rejection::new(Code::LimitReached, detail).into());
             }
             None => {
+                LineFields::default().fill(&*ctx.tx, &record, &self.item.fields, None)?.check("/fields")?;
+                inputs.check_room(&self.item)?;
                 let id = CartItemId::fresh(&mut ctx.ids);
                 cart.items.push(Item { id, sku: sku.clone(), quantity });
-                recipients.0.extend(recipient.map(|recipient| (id, recipient.clone())));
-                recipients.store(ctx, self.cart)?;
+                inputs.add(id, &self.item);
+                inputs.store(ctx, self.cart)?;
             }
         }
         check_gift_cards(ctx, &cart.items, "/quantity")?;

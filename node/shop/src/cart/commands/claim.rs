@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::cart::record::{delete, save};
-use crate::cart::{CheckoutState, MAX_ITEMS, Recipients, ResumeCart, State, queries};
+use crate::cart::{CheckoutState, ItemInputs, MAX_ITEMS, ResumeCart, State, queries};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::{CartId, CustomerId};
@@ -56,20 +56,19 @@ impl ClaimCart {
             checkout.sealed_codes = kept.sealed_codes;
         }
         checkout.earlier_order = checkout.earlier_order.or(kept.earlier_order);
-        let (mut recipients, theirs) = (Recipients::of(&*ctx.tx, self.cart)?, Recipients::of(&*ctx.tx, id)?);
+        let (mut inputs, theirs) = (ItemInputs::of(&*ctx.tx, self.cart)?, ItemInputs::of(&*ctx.tx, id)?);
         for item in previous.items {
-            let recipient = theirs.get(item.id);
-            let same =
-                cart.items.iter().position(|own| own.sku == item.sku && recipients.get(own.id) == recipient);
+            let line = theirs.line(&item);
+            let same = cart.items.iter().position(|own| inputs.is_same(own, &line));
             if let Some(position) = same {
                 // Whoever chooses a product on two devices wants it once.
                 cart.items[position].quantity = cart.items[position].quantity.max(item.quantity);
-            } else if cart.items.len() < MAX_ITEMS {
-                recipients.0.extend(recipient.map(|recipient| (item.id, recipient.clone())));
+            } else if cart.items.len() < MAX_ITEMS && inputs.check_room(&line).is_ok() {
+                inputs.add(item.id, &line);
                 cart.items.push(item);
             }
         }
-        recipients.store(ctx, self.cart)?;
+        inputs.store(ctx, self.cart)?;
         save(ctx, self.cart, cart).map(drop)
     }
 }

@@ -18,13 +18,16 @@ pub struct CreateCart {
     /// The client that creates the cart; `None`: a guest.
     pub owner: Option<ClientId>,
     pub currency: Currency,
-    /// The items. Several lines with one SKU are added up.
+    /// The items. Several lines with one SKU and input are added up.
     pub items: Vec<LineRequest>,
 }
 
 impl Execute for CreateCart {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let id = CartId::fresh(&mut ctx.ids);
+        if let Actor::Customer(customer) = ctx.actor {
+            ctx.tx.insert::<CartCustomers>(&id, &customer)?;
+        }
         let cart = Cart {
             owner: self.owner,
             currency: self.currency,
@@ -36,9 +39,6 @@ impl Execute for CreateCart {
         };
         ctx.tx.insert::<Carts>(&id, &cart)?;
         remember_prices(ctx, id, &cart)?;
-        if let Actor::Customer(customer) = ctx.actor {
-            ctx.tx.insert::<CartCustomers>(&id, &customer)?;
-        }
         Ok(Outcome::Cart(cart::Outcome::Cart(id, cart)))
     }
 }

@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::actor::Caller;
-use crate::cart::Recipients;
+use crate::cart::ItemInputs;
 use crate::cart::record::{load, save};
 use crate::codes::Code;
 use crate::command::Execute;
@@ -29,9 +29,9 @@ impl Execute for RemoveItem {
             let detail = format!("there is no item {} in cart {}", self.item, self.cart);
             return Err(Rejection::new(Code::NotFound, detail).into());
         }
-        let mut recipients = Recipients::of(&*ctx.tx, self.cart)?;
-        recipients.0.retain(|(item, _)| *item != self.item);
-        recipients.store(ctx, self.cart)?;
+        let mut inputs = ItemInputs::of(&*ctx.tx, self.cart)?;
+        inputs.retain(|item| item != self.item);
+        inputs.store(ctx, self.cart)?;
         save(ctx, self.cart, cart)
     }
 }

@@ -2,7 +2,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::actor::Caller;
 use crate::cart::record::{check_gift_cards, check_item, check_quantity, load, save};
-use crate::cart::{Item, Recipients};
+use crate::cart::{Item, ItemInputs};
+use crate::catalog::LineFields;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -29,7 +30,7 @@ impl Execute for ReplaceItems {
     }
 }
 
-/// Returns the new items, and stores their recipients. Lines with one SKU and recipient are added up, and keep the id
+/// Returns the new items, and stores their inputs. Lines with one SKU and input are added up, and keep the id
 /// that they have in `before`.
 pub(super) fn items(
     ctx: &mut Ctx<'_, '_>,
@@ -41,24 +42,30 @@ pub(super) fn items(
         let detail = format!("a cart can have at most {} items", max_lines(ctx.active_version));
         return Err(Rejection::at(Code::InvalidValue, "/items", detail).into());
     }
-    let (known, mut recipients) = (Recipients::of(&*ctx.tx, cart)?, Recipients::default());
+    let (known, mut inputs) = (ItemInputs::of(&*ctx.tx, cart)?, ItemInputs::default());
     let mut items: Vec<Item> = Vec::with_capacity(wanted.len());
+    let mut definitions = LineFields::default();
     for (position, line) in wanted.iter().enumerate() {
         let pointer = format!("/items/{position}");
-        check_item(ctx, line, &pointer)?;
-        let is_same =
-            |item: &Item, of: &Recipients| item.sku == line.sku && of.get(item.id) == line.recipient.as_ref();
-        if let Some(item) = items.iter_mut().find(|item| is_same(item, &recipients)) {
+        let record = check_item(ctx, line, &pointer)?;
+        if let Some(item) = items.iter_mut().find(|item| inputs.is_same(item, line)) {
             item.quantity = item.quantity.saturating_add(line.quantity);
             check_quantity(item.quantity, &pointer)?;
             continue;
         }
-        let kept = before.iter().find(|item| is_same(item, &known)).map(|item| item.id);
+        let kept = before.iter().find(|item| known.is_same(item, line)).map(|item| item.id);
+        // An item stays although its fields have changed since, so that the shopper sees what they have entered.
+        if kept.is_none() {
+            definitions
+                .fill(&*ctx.tx, &record, &line.fields, None)?
+                .check(format_args!("{pointer}/fields"))?;
+        }
+        inputs.check_room(line)?;
         let id = kept.unwrap_or_else(|| CartItemId::fresh(&mut ctx.ids));
         items.push(Item { id, sku: line.sku.clone(), quantity: line.quantity });
-        recipients.0.extend(line.recipient.clone().map(|recipient| (id, recipient)));
+        inputs.add(id, line);
     }
     check_gift_cards(ctx, &items, "/items")?;
-    recipients.store(ctx, cart)?;
+    inputs.store(ctx, cart)?;
     Ok(items)
 }

@@ -2,7 +2,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cart::record::save;
 use crate::cart::unpaid::{is_unpaid, last_order};
-use crate::cart::{Carts, CheckoutState, Item, Recipients, State, queries};
+use crate::cart::{Carts, CheckoutState, Item, ItemInputs, State, queries};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::{CartId, CartItemId};
@@ -25,7 +25,7 @@ impl Execute for ResumeCart {
             return Ok(Outcome::Done);
         };
         let mut checkout = CheckoutState::of(&*ctx.tx, id)?;
-        let mut recipients = Recipients::of(&*ctx.tx, id)?;
+        let mut inputs = ItemInputs::of(&*ctx.tx, id)?;
         match (cart.state, is_unpaid(&order)) {
             (State::Placed { .. }, true) => {
                 cart.state = State::Open;
@@ -36,11 +36,10 @@ impl Execute for ResumeCart {
                         cart.items.push(Item { id, sku: line.sku.clone(), quantity: line.quantity });
                     }
                 }
-                for (item, line) in cart.items.iter_mut().zip(&order.lines) {
-                    item.sku = line.current_sku(&*ctx.tx)?;
-                }
-                for (line, item) in (0..=u16::MAX).zip(&cart.items) {
-                    recipients.0.extend(order.recipient(line).map(|found| (item.id, Private(found.clone()))));
+                for ((position, line), item) in (0..).zip(&order.lines).zip(&mut cart.items) {
+                    let line = order.line_request(&*ctx.tx, position, line)?;
+                    inputs.add(item.id, &line);
+                    item.sku = line.sku;
                 }
                 checkout.earlier_order = Some(order_id);
                 // The order has newer input.
@@ -48,20 +47,18 @@ impl Execute for ResumeCart {
             }
             (State::Open, false) => {
                 for (position, line) in (0..=u16::MAX).zip(&order.lines) {
-                    let sku = line.current_sku(&*ctx.tx)?;
-                    for item in cart.items.iter_mut().filter(|item| item.sku == sku) {
-                        if recipients.get(item.id).map(Private::reveal) == order.recipient(position) {
-                            item.quantity = item.quantity.saturating_sub(line.quantity);
-                        }
+                    let line = order.line_request(&*ctx.tx, position, line)?;
+                    for item in cart.items.iter_mut().filter(|item| inputs.is_same(item, &line)) {
+                        item.quantity = item.quantity.saturating_sub(line.quantity);
                     }
                 }
                 cart.items.retain(|item| item.quantity > 0);
-                recipients.0.retain(|(known, _)| cart.items.iter().any(|item| item.id == *known));
+                inputs.retain(|known| cart.items.iter().any(|item| item.id == known));
                 checkout = CheckoutState { customer: checkout.customer, ..CheckoutState::default() };
             }
             _ => return Ok(Outcome::Done),
         }
-        recipients.store(ctx, id)?;
+        inputs.store(ctx, id)?;
         checkout.store(ctx, id)?;
         if cart.items.is_empty() {
             // A checkout that is still open in another tab then leads to the order.

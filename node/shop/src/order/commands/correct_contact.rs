@@ -124,6 +124,7 @@ fn check_amounts(
             sku: &line.sku,
             quantity: line.quantity,
             base_price: line.unit_price,
+            surcharge: 0,
             details,
             is_gift_card: line.is_gift_card(),
             categories: &[],

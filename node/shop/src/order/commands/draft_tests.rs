@@ -26,6 +26,7 @@ fn euros(amount: i64) -> Option<Money> {
 fn content() -> DraftContent {
     let tea = DraftLine {
         recipient: None,
+        fields: Default::default(),
         sku: Some(sku("TEA-1")),
         quantity: 2,
         unit_price: euros(800),

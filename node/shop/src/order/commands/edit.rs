@@ -11,6 +11,7 @@ use crate::event::Event;
 use crate::ids::OrderId;
 use crate::inventory::{self, Claim, Demand, Held, Outstanding, Reason};
 use crate::money::Money;
+use crate::order::fields::FilledLines;
 use crate::order::lifecycle::complete_if_done;
 use crate::order::quantities::Buyer;
 use crate::order::record::Draft;
@@ -142,7 +143,7 @@ impl EditOrder {
         }
         let (mut added, replaced) = (self.add.clone(), self.replaced(before, occasion.active_version));
         let kept = KeptPrice::find(read, rules, before, replaced, &mut added, |line| {
-            Some((&line.sku, &mut line.quantity))
+            Some((&line.sku, &line.fields, &mut line.quantity))
         })?;
         let most = order::max_lines(occasion.active_version);
         if before.lines.len() + added.len() > most {
@@ -156,7 +157,13 @@ impl EditOrder {
             let detail = detail!("no item would be left: cancel the order instead");
             return Err(Rejection::at(Code::InvalidValue, "/remove", detail).into());
         }
-        let records = Self::records(&added, read, &order, &released, occasion.now)?;
+        let mut records = Self::records(&added, read, &order, &released, occasion.now)?;
+        let filled = FilledLines::read(read, &added, records.iter_mut().map(Some), |_| Some(order.currency))?;
+        if let Some(personal) = &mut order.personal {
+            filled
+                .store(&mut personal.0, before.lines.len())
+                .map_err(|refused| refused.of_lines_in("/add"))?;
+        }
         if !self.add.is_empty() {
             let wanted = Vec::from_iter(added.iter().zip(&records));
             self.check_limits(read, before, &wanted)?;
@@ -222,7 +229,7 @@ impl EditOrder {
     ) -> Result<Vec<SkuRecord>, Halt> {
         let released = inventory::current_rows(read, released)?;
         let mut records = Vec::with_capacity(added.len());
-        for (position, LineRequest { sku, quantity, recipient }) in added.iter().enumerate() {
+        for (position, LineRequest { sku, quantity, recipient, .. }) in added.iter().enumerate() {
             let refuse =
                 |code, detail: Detail| Err(Rejection::at(code, format!("/add/{position}"), detail).into());
             if !(1..=MAX_QUANTITY).contains(quantity) {

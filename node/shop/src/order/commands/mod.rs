@@ -8,6 +8,7 @@ mod cancel_with_options;
 mod claim;
 mod claim_by_postal_code;
 mod correct_contact;
+mod correct_fields;
 mod delete_draft;
 mod delete_note;
 mod deliver;
@@ -61,6 +62,7 @@ crate::commands! {
     "send_reminder" => send_reminder::SendReminder { adds_data: false, audited: true, restore: Discard, since: 10 },
     "adjust" => adjust::AdjustOrder { adds_data: false, audited: true, restore: Discard, since: 10 },
     "open_ledgers" => open_ledgers::OpenLedgers { adds_data: false, audited: false, restore: Discard, since: 10 },
+    "correct_fields" => correct_fields::CorrectFields { adds_data: true, audited: true, restore: Discard, since: 10 },
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use storage::{Read, ReadBytes, Since};
 
 use crate::cart::{self, Carts};
-use crate::catalog::{Backorder, Sku, SkuRecord, Skus, release};
+use crate::catalog::{Backorder, LineFieldValues, Sku, SkuRecord, Skus, release};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -14,6 +14,7 @@ use crate::ids::{CartId, ClientId, CustomerId, OrderId};
 use crate::inventory::{self, Claim, Demand, Held};
 use crate::metadata::{self, Holder};
 use crate::money::{Currency, Money};
+use crate::order::fields::FilledLines;
 use crate::order::guest_orders::list_new;
 use crate::order::quantities::Buyer;
 use crate::order::record::Draft;
@@ -36,8 +37,8 @@ use crate::{Detail, detail, guard};
 /// Places an order: prices it, reserves its stock and its promotions, gives it a number, opens its payment,
 /// closes its cart. It does all of this or nothing.
 ///
-/// Rejected with the first of these that applies: `cart_changed`, `customer_group_required`, an obstacle of its quote, `total_changed`,
-/// `sku_not_sellable`, `in_waiting_room`, `out_of_stock`, `amount_not_chargeable`, `gift_card_not_usable`, `limit_reached`.
+/// Rejected with the first of these that applies: `cart_changed`, `customer_group_required`, a wrong field, an obstacle of its quote,
+/// `total_changed`, `sku_not_sellable`, `in_waiting_room`, `out_of_stock`, `amount_not_chargeable`, `gift_card_not_usable`, `limit_reached`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlaceOrder {
     pub wanted: Wanted,
@@ -79,6 +80,8 @@ pub struct LineRequest {
     pub quantity: u32,
     #[serde(with = "Since::<9>")]
     pub recipient: Option<Private<Recipient>>,
+    #[serde(with = "Since::<10>")]
+    pub fields: LineFieldValues,
 }
 
 /// The ordered items, from the request or from a cart.
@@ -107,7 +110,10 @@ impl Execute for PlaceOrder {
             _ => None,
         };
 
-        let records = self.records(&*ctx.tx, &ordered)?;
+        let (records, filled) = self.records(&*ctx.tx, &ordered)?;
+        let mut personal = Personal { recipients: ordered.recipients(), ..self.personal.reveal().clone() };
+        filled.store(&mut personal, 0)?;
+        personal.fill_checkout(&settings.checkout_fields, &self.wanted)?;
         let (known, rules) = (ordered.known(&records), ctx.rules.get(&*ctx.tx)?);
         let agreed = self.agreed_rules(&rules);
         let applied = agreed.as_ref().unwrap_or(&*rules);
@@ -156,10 +162,7 @@ impl Execute for PlaceOrder {
             history: vec![ctx.first_seq()],
             created_at: ctx.now,
             updated_at: ctx.now,
-            personal: Some(Private(Personal {
-                recipients: ordered.recipients(),
-                ..self.personal.reveal().clone()
-            })),
+            personal: Some(Private(personal)),
         };
         customer_units::mark(&mut order, records.iter().flatten());
         release::drop_past_dates(&*ctx.tx, &mut order.lines, ctx.now)?;
@@ -182,7 +185,7 @@ impl Execute for PlaceOrder {
         }
         emit_placed(ctx, id, &order, certain);
         if let Some((cart_id, cart)) = ordered.cart {
-            cart::Recipients::default().store(ctx, cart_id)?;
+            cart::ItemInputs::default().store(ctx, cart_id)?;
             ctx.tx.put::<Carts>(&cart_id, &cart.placed_as(id, ctx.now))?;
         }
         crate::ledger::record(ctx, &mut order, 0);
@@ -203,7 +206,7 @@ impl PlaceOrder {
     /// Prices the order as it would be placed now, or says which lines cannot be sold. Stock is not looked at.
     pub fn quote(&self, read: &dyn ReadBytes, rules: &Rules, occasion: Occasion) -> Result<Priced, Halt> {
         let ordered = self.ordered(read, occasion.active_version)?;
-        let records = self.records(read, &ordered)?;
+        let (records, filled) = self.records(read, &ordered)?;
         check_sellable(&ordered, &records, occasion.now)?;
         check_gift_cards(&ordered, &records)?;
         let (known, shopper) = (ordered.known(&records), self.shopper(read, occasion)?);
@@ -217,6 +220,7 @@ impl PlaceOrder {
             &self.checkout,
         )?;
         priced.obstacles.extend(self.quantity_obstacles(read, &shopper, &known)?);
+        priced.obstacles.extend(filled.obstacles);
         Ok(priced)
     }
 
@@ -234,11 +238,22 @@ impl PlaceOrder {
         Ok(Buyer { replaced, ..Buyer::of(shopper) }.obstacles(read, lines)?)
     }
 
-    fn records(&self, read: &dyn ReadBytes, ordered: &Ordered) -> Result<Vec<Option<SkuRecord>>, Halt> {
-        match &self.wanted {
-            Wanted::Agreed(agreement) => Ok(agreement.records(read)?),
-            Wanted::Lines { .. } | Wanted::Cart { .. } => read_skus(read, &ordered.lines),
-        }
+    /// Returns the record by which each line is priced, and the checked values of its fields.
+    fn records(
+        &self,
+        read: &dyn ReadBytes,
+        ordered: &Ordered,
+    ) -> Result<(Vec<Option<SkuRecord>>, FilledLines), Halt> {
+        let (mut records, agreed) = match &self.wanted {
+            Wanted::Agreed(agreement) => (agreement.records(read)?, &agreement.lines[..]),
+            Wanted::Lines { .. } | Wanted::Cart { .. } => (read_skus(read, &ordered.lines)?, &[][..]),
+        };
+        let currency = |at: usize| {
+            agreed.get(at).is_none_or(|line| line.unit_price.is_none()).then_some(ordered.currency)
+        };
+        let filled =
+            FilledLines::read(read, &ordered.lines, records.iter_mut().map(Option::as_mut), currency)?;
+        Ok((records, filled))
     }
 
     fn agreed_rules(&self, rules: &Rules) -> Option<Rules> {
@@ -294,13 +309,8 @@ impl PlaceOrder {
             let detail = format!("cart {id} has revision {}, not {expected}", cart.revision);
             return Err(Rejection::new(Code::CartChanged, detail).into());
         }
-        let recipients = cart::Recipients::of(read, id)?;
-        let line = |item: &cart::Item| LineRequest {
-            sku: item.sku.clone(),
-            quantity: item.quantity,
-            recipient: recipients.get(item.id).cloned(),
-        };
-        let lines = cart.items.iter().map(line).collect();
+        let inputs = cart::ItemInputs::of(read, id)?;
+        let lines = cart.items.iter().map(|item| inputs.line(item)).collect();
         Ok(Ordered { currency: cart.currency, lines, cart: Some((id, cart)) })
     }
 

@@ -32,6 +32,7 @@ fn cart_of(desk: &mut Desk, wanted: &[(&str, u32)]) -> crate::ids::CartId {
         sku: sku(name),
         quantity: *quantity,
         recipient: None,
+        fields: Default::default(),
     });
     let command = CreateCart { owner: None, currency: Currency::EUR, items: items.collect() };
     match desk.harness.ok(command) {
@@ -49,7 +50,7 @@ fn guards_refuse_in_the_documented_order() {
         desk.write::<Skus>(&sku("POT-1"), &record);
     };
     let cart = cart_of(&mut desk, &[("TEA-1", 99), ("POT-1", 1)]);
-    let add = LineRequest { sku: sku("TEA-1"), quantity: 1, recipient: None };
+    let add = LineRequest { sku: sku("TEA-1"), quantity: 1, recipient: None, fields: Default::default() };
     desk.harness.ok(AddItem {
         cart,
         caller: crate::actor::Caller::Shopper(None),
@@ -86,7 +87,7 @@ fn what_has_no_price_or_is_not_known_cannot_be_sold() {
     let refused = desk.harness.refused(command.clone());
     assert_eq!((refused.code, pointers(&refused)), (Code::SkuNotSellable, vec!["/lines/1"]));
     let dollars = "USD".parse().unwrap();
-    let line = LineRequest { sku: sku("TEA-1"), quantity: 1, recipient: None };
+    let line = LineRequest { sku: sku("TEA-1"), quantity: 1, recipient: None, fields: Default::default() };
     command.wanted = Wanted::Lines { currency: dollars, lines: vec![line] };
     assert_eq!(desk.harness.refused(command).code, Code::SkuNotSellable);
 }

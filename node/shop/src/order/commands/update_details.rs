@@ -54,6 +54,7 @@ impl Execute for UpdateDetails {
             }
             before.clone_from(after);
             personal.internal.clone_from(internal);
+            personal.follow_purchase_order()?;
             draft.save(ctx)?;
         }
         Ok(Outcome::Done)

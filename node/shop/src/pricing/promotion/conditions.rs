@@ -30,7 +30,7 @@ pub(super) fn check<'a>(
 
     let is_reduced = |at: usize| {
         let usual = items[at].details.compare_at_in(basket.currency).unwrap_or(0).max(items[at].base_price);
-        priced[at].unit_price < usual
+        priced[at].unit_price - items[at].surcharge < usual
     };
     let is_left_out = |at: usize| {
         items[at].is_gift_card

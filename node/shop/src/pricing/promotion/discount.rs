@@ -81,7 +81,10 @@ impl Discount<'_> {
             |at: usize| self.amount.unwrap_or(0).saturating_mul(self.items[at].quantity.into());
         match self.promotion.kind {
             PromotionKind::ProductPrice => {
-                self.lines.for_each(|at| left[at] = left[at].min(for_all_units(at)))
+                // The fixed price is that of the plain product.
+                let fields = |at: usize| self.items[at].surcharge * i64::from(self.items[at].quantity);
+                self.lines
+                    .for_each(|at| left[at] = left[at].min(for_all_units(at).saturating_add(fields(at))))
             }
             PromotionKind::ProductAmount => {
                 self.lines.for_each(|at| left[at] -= left[at].min(for_all_units(at)))

@@ -2,7 +2,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use storage::Read;
 
-use crate::cart::{Carts, Recipients};
+use crate::cart::{Carts, ItemInputs};
 use crate::command::Execute;
 use crate::ids::{AccountMailId, CartId, DraftId, OrderId};
 use crate::order::Recipient;
@@ -98,10 +98,10 @@ impl EraseMentions {
 
     fn erase_in_cart(&self, ctx: &mut Ctx<'_, '_>, id: CartId) -> Result<(), Halt> {
         let Some(mut cart) = ctx.tx.get::<Carts>(&id)? else { return Ok(()) };
-        let mut recipients = Recipients::of(&*ctx.tx, id)?;
-        if recipients.0.iter().any(|(_, recipient)| self.names(recipient.reveal())) {
-            recipients.0.retain(|(_, recipient)| !self.names(recipient.reveal()));
-            recipients.store(ctx, id)?;
+        let mut inputs = ItemInputs::of(&*ctx.tx, id)?;
+        if inputs.recipients.iter().any(|(_, recipient)| self.names(recipient.reveal())) {
+            inputs.recipients.retain(|(_, recipient)| !self.names(recipient.reveal()));
+            inputs.store(ctx, id)?;
             cart.revision += 1;
             ctx.tx.put::<Carts>(&id, &cart)?;
         }

@@ -11,6 +11,7 @@ use shopnode_integrations::email::templates::harmless;
 use storage::Fault;
 
 use super::page::{Block, Page, Tracking};
+use super::parts::field_lines;
 use super::{Facts, money};
 
 const MAX_URL_BYTES: usize = 2_048;
@@ -238,6 +239,8 @@ impl Facts<'_> {
     }
 
     pub(super) fn with_order(&self, mut page: Page) -> Result<Page, Fault> {
+        page.paragraphs
+            .extend(field_lines(self.personal.checkout_fields(), &|text| self.frame.translate(text)));
         self.add_bill(&mut page, "list_items")?;
         page.place = self.place(self.deliveries.of_order());
         Ok(page)

@@ -1,18 +1,25 @@
 //! Keeps text that anybody can type from becoming a link in the shop's emails.
 
+use shop::catalog::{LineFieldType, LineFieldValue};
 use shop::order::Personal;
 use shop::user::Address;
 
 /// Returns the fields of an unpaid order as an email may show them.
 pub(super) fn fields_without_links(personal: &Personal) -> Personal {
     let mut shown = personal.clone();
-    let Personal { email, shipping_address, billing_address, details, .. } = &mut shown;
+    let Personal { email, shipping_address, billing_address, details, fields, .. } = &mut shown;
     let mut texts = Vec::from_iter([&mut details.note, &mut details.purchase_order].into_iter().flatten());
     for address in [shipping_address, billing_address].into_iter().flatten() {
         let Address { name, line1, line2, city, region, postal_code, country: _, phone, company, district } =
             address;
         texts.extend([name, line1, city]);
         texts.extend([line2, region, postal_code, phone, company, district].into_iter().flatten());
+    }
+    let fields = fields.iter_mut().flat_map(|all| all.lines.values_mut().flatten().chain(&mut all.checkout));
+    for field in fields.filter(|field| field.kind != LineFieldType::Choice) {
+        if let LineFieldValue::Text { text, .. } = &mut field.value {
+            texts.push(&mut text.0);
+        }
     }
     // The merchant can still write to an ordinary address.
     if email.contains(['/', ':', '?', '#']) || email.contains("www.") {

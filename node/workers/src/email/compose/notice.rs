@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use serde::Serialize;
-use shop::cart::{self, Recipients};
+use shop::cart::{self, ItemInputs};
 use shop::catalog::{Product, Products, Skus, Variant};
 use shop::ids::{CartId, NoticeId};
 use shop::inventory::queries::is_orderable;
@@ -148,16 +148,16 @@ impl Draft {
     }
 }
 
-/// Leaves out gift cards with a recipient, as the link does.
+/// Leaves out items with a recipient or with fields, as the link does.
 fn orderable_items(
     view: &View<'_>,
     frame: &Frame,
     cart: CartId,
     now: shop::Timestamp,
 ) -> Result<Vec<Item>, Fault> {
-    let (mut items, recipients) = (Vec::new(), Recipients::of(view, cart)?);
+    let (mut items, inputs) = (Vec::new(), ItemInputs::of(view, cart)?);
     for line in cart::queries::get(view, cart)?.into_iter().flat_map(|cart| cart.items) {
-        if recipients.get(line.id).is_none()
+        if !inputs.has(line.id)
             && is_orderable(view, &line.sku, now)?
             && let Some(sku) = view.get::<Skus>(&line.sku)?
             && let Some(product) = view.get::<Products>(&sku.product)?
@@ -177,6 +177,7 @@ fn item(frame: &Frame, product: &Product, variant: &Variant, quantity: u32) -> I
     };
     let options = variant.options.iter().filter(|_| product.variants.len() > 1).map(translate);
     Item {
+        fields: Vec::new(),
         title: harmless(translation.and_then(|it| it.title.as_ref()).unwrap_or(&product.title)),
         options: harmless(&Vec::from_iter(options).join(" / ")),
         sku: harmless(variant.sku.as_str()),

@@ -67,6 +67,9 @@ pub(super) struct Tracking {
 pub(super) struct Item {
     pub title: String,
     pub options: String,
+    /// The lines of what the buyer has entered, with its labels. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fields: Vec<String>,
     pub sku: String,
     pub image: Option<String>,
     pub quantity: u32,

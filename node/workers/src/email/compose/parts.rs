@@ -1,10 +1,13 @@
 //! The parts that several emails share: items, totals, the address and the logo.
 
-use shop::catalog::{image_in, product, release};
+use std::collections::BTreeMap;
+
+use shop::catalog::{FilledField, Sku, image_in, product, release};
 use shop::event::Event;
 use shop::inventory;
+use shop::ledger::Subject;
 use shop::order::{Delivery, Line};
-use shopnode_integrations::email::templates::harmless;
+use shopnode_integrations::email::templates::{harmless, one_line};
 use shopnode_theme::{Frame, address};
 use storage::Fault;
 
@@ -14,6 +17,12 @@ use super::page::{Block, Item, Logo, Page, Row};
 /// The box into which the logo is fitted, in CSS pixels.
 const LOGO_WIDTH: u32 = 240;
 const LOGO_HEIGHT: u32 = 44;
+
+/// Returns each line of the fields' labels and values.
+pub(super) fn field_lines(fields: &[FilledField], translate: &dyn Fn(&str) -> String) -> Vec<String> {
+    let translated = Vec::from_iter(fields.iter().map(|field| field.translated(translate)));
+    FilledField::join(&translated).lines().map(one_line).collect()
+}
 
 impl Facts<'_> {
     /// Returns so many units of each of the order's lines.
@@ -83,13 +92,14 @@ impl Facts<'_> {
     }
 
     fn list(&self, heading: &str, units: &[u32], is_priced: bool) -> Result<Option<Block<Item>>, Fault> {
-        let listed = self.order.lines.iter().zip(units).filter(|(_, units)| **units > 0);
-        let lines: Vec<Item> =
-            listed.map(|(line, units)| self.item(line, *units, is_priced)).collect::<Result<_, _>>()?;
+        let listed = (0..).zip(&self.order.lines).zip(units).filter(|(_, units)| **units > 0);
+        let lines: Vec<Item> = listed
+            .map(|((position, line), units)| self.item(position, line, *units, is_priced))
+            .collect::<Result<_, _>>()?;
         Ok((!lines.is_empty()).then(|| Block { heading: self.say(heading, &[]), lines }))
     }
 
-    fn item(&self, line: &Line, quantity: u32, is_priced: bool) -> Result<Item, Fault> {
+    fn item(&self, position: u16, line: &Line, quantity: u32, is_priced: bool) -> Result<Item, Fault> {
         let product = product(self.view, line.product)?;
         let sku = line.current_sku(self.view)?;
         let picture = product.as_ref().and_then(|product| picture(self.site.base, product, &sku));
@@ -99,11 +109,17 @@ impl Facts<'_> {
         let options = line.options.split(" / ").map(|value| {
             translation.and_then(|translation| translation.texts.get(value)).map_or(value, String::as_str)
         });
+        let translate = |text: &str| {
+            translation
+                .and_then(|it| it.texts.get(text).cloned())
+                .unwrap_or_else(|| self.frame.translate(text))
+        };
         Ok(Item {
             title: harmless(
                 translation.and_then(|translation| translation.title.as_ref()).unwrap_or(&line.title),
             ),
             options: harmless(&options.collect::<Vec<_>>().join(" / ")),
+            fields: field_lines(self.personal.line_fields(position), &translate),
             sku: harmless(&line.sku.to_string()),
             image: picture,
             quantity,
@@ -121,14 +137,28 @@ impl Facts<'_> {
         }));
         let skus = self.order.lines.iter().map(|line| line.current_sku(self.view));
         let skus = skus.collect::<Result<Vec<_>, _>>()?;
-        // Two lines may have the same SKU: the first one gets the units of both.
+        let mut left = BTreeMap::<&Sku, i64>::new();
         Ok(self.units(|position, line| {
-            let units: i64 = movements
-                .extract_if(.., |moved| moved.sku == line.sku || moved.sku == skus[usize::from(position)])
-                .map(|moved| -moved.change.committed)
-                .sum();
+            let (sku, later) = (&skus[usize::from(position)], &skus[usize::from(position) + 1..]);
+            let moved = movements.extract_if(.., |moved| moved.sku == line.sku || moved.sku == *sku);
+            let left = left.entry(sku).or_default();
+            *left -= moved.map(|moved| moved.change.committed).sum::<i64>();
+            // Lines with one SKU share its movements.
+            let units =
+                if later.contains(sku) { self.canceled_now(position, line).min(*left) } else { *left };
+            *left -= units;
             u32::try_from(units).unwrap_or(0)
         }))
+    }
+
+    /// Returns the units of a line that the command has taken out of the sale, or else all that are canceled.
+    fn canceled_now(&self, position: u16, line: &Line) -> i64 {
+        let entries = self.order.ledger.iter().filter(|entry| Some(entry.at) == self.caused_at);
+        let taken = entries.flat_map(|entry| &entry.postings).filter(|posting| posting.units < 0);
+        match taken.clone().next() {
+            Some(_) => taken.filter(|it| it.subject == Subject::Item(position)).map(|it| -it.units).sum(),
+            None => self.order.canceled_units(line).into(),
+        }
     }
 
     pub(super) fn place(&self, delivery: Delivery) -> Option<Block<String>> {

@@ -46,6 +46,7 @@ pub fn sample(
     let (kind, lead, list) = outline(event);
     let is_priced = list == "list_items";
     let item = Item {
+        fields: Vec::new(),
         title: frame.texts.get("sample", "product").to_owned(),
         options: String::new(),
         sku: "EXAMPLE-1".to_owned(),
