@@ -94,7 +94,14 @@ async fn a_list_is_one_command_and_sending_it_again_doubles_nothing() {
 async fn only_members_paste_and_their_rules_are_named() {
     let shop = super::subscribers::open().await;
     let rule = json!({"group": "trade", "min_quantity": 12, "max_quantity": 60, "step": 6});
-    for (sku, details) in [("CASE", json!({})), ("SOON", json!({"available_from": "2999-01-01T00:00:00Z"}))] {
+    for (sku, details) in [
+        ("CASE", json!({})),
+        (
+            "RING",
+            json!({"line_fields": [{"key": "name", "label": "Name", "type": "text", "required": true}]}),
+        ),
+        ("SOON", json!({"available_from": "2999-01-01T00:00:00Z"})),
+    ] {
         let variant = json!({"sku": sku, "prices": [euros(100)], "details": {"quantity_rules": [rule]}});
         shop.sell(json!({"title": sku, "details": details, "variants": [variant]})).await;
     }
@@ -113,6 +120,7 @@ async fn only_members_paste_and_their_rules_are_named() {
         ("CASE 6", "minimum quantity of this item is 12"),
         ("CASE 13", "multiples of 6"),
         ("CASE 60\nCASE 6", "at most 60"),
+        ("RING 12", "needs further details"),
         ("SOON 12", "not on sale yet"),
     ] {
         has(&ada.send(PATH, &[("items", text)]).await.text, &[cause]);

@@ -5,7 +5,7 @@ mod list;
 use axum::response::Response;
 use http::StatusCode;
 use serde::Serialize;
-use shop::catalog::{self, Quantities, Sku};
+use shop::catalog::{self, LineFields, Quantities, Sku};
 use shop::order::{MAX_QUANTITY, max_lines};
 use shopnode_api_types::order::LineInput;
 use shopnode_gateway::{Call, Problem};
@@ -163,8 +163,10 @@ fn obstacle(
     let Some(record) = catalog::sku(view, sku)? else { return Ok(Some(("unknown", 0))) };
     let Quantities { min, max, step } = Quantities::of(&record.details, visit.group());
     let max = max.unwrap_or(MAX_QUANTITY);
+    let blank = LineFields::default().fill(view, &record, &Default::default(), None)?;
     let rules = [
         (!record.is_on_sale(visit.app.clock.now()), "unreleased", 0),
+        (!blank.errors.is_empty(), "fields", 0),
         (units < min && min > step, "minimum", min),
         (units > max, "maximum", max),
         (!units.is_multiple_of(step), "step", step),
