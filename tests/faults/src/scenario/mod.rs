@@ -147,6 +147,9 @@ impl<P: Platform> Scenario<P> {
         self.set_prices(&admin).await?;
         self.issue_invoices().await?;
         self.trade.has_ledger.set(!self.is_old);
+        if !self.is_old {
+            self.trade.release_limited().await?;
+        }
         for machine in 1..nodes {
             self.add(machine).await?;
         }

@@ -24,9 +24,9 @@ pub const INCIDENTS: [(&str, u64); 14] = [
     ("edit", 3),
     ("exchange", 3),
     ("withdrawal", 3),
-    ("limited order", 8),
-    ("limited edit", 3),
-    ("limited exchange", 3),
+    ("limited order", 6),
+    ("limited edit", 2),
+    ("limited exchange", 2),
 ];
 /// What follows from some of them, and must also happen in a run.
 pub const CONSEQUENCES: [&str; 8] = [

@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::actions::euros;
-use super::{Acknowledged, Request, Trade, order, text};
+use super::{Request, Trade, order, text};
 
 pub const LIMIT: i64 = 3;
 /// The product's variants. Only edits add the last one.
@@ -14,47 +14,69 @@ pub const LIMITED: [&str; 3] = ["PRINT-S", "PRINT-L", "PRINT-XL"];
 const REQUESTS_PER_CUSTOMER: u64 = 60;
 
 impl Trade {
-    pub(super) async fn order_limited(&self) -> Result<()> {
+    /// Creates the product, and an unpaid order that no other action knows, so that a long blackout expires it.
+    pub async fn release_limited(&self) -> Result<()> {
         let variants = LIMITED.map(|sku| {
             json!({"sku": sku, "options": {"size": sku}, "prices": [euros(1_000)], "details": {"tracks_stock": false}})
         });
-        let product = json!({"title": "Print", "status": "published", "variants": variants, "details": {"max_per_customer": LIMIT}});
+        let details = json!({"max_per_customer": LIMIT});
+        let product =
+            json!({"title": "Print", "status": "published", "variants": variants, "details": details});
         self.create_once("print", "/admin/v1/products", product).await?;
-        // Earlier customers come back, to find what their expired orders have released.
+        let mut unpaid = order("forgetful", json!([{"sku": LIMITED[0], "quantity": 2}]), declined());
+        unpaid["customer_id"] = json!(self.customer("collector-0").await?);
+        self.create_once("forgetful", "/store/v1/orders", unpaid).await.map(drop)
+    }
+
+    pub(super) async fn order_limited(&self) -> Result<()> {
+        self.release_limited().await?;
+        // Earlier customers come back, for what their canceled and expired orders have released.
         let newest = self.history.borrow().names / REQUESTS_PER_CUSTOMER;
-        let name = format!("collector-{}", newest.saturating_sub(self.between(0, 1)));
-        let customer = self
-            .create_once(&name, "/store/v1/customers", json!({"email": format!("{name}@example.com")}))
-            .await?;
+        let number = if self.chance(60) { newest } else { self.between(0, newest) };
+        let customer = self.customer(&format!("collector-{number}")).await?;
         let place = || {
-            let lines = json!([{"sku": self.pick(&LIMITED[..2]), "quantity": self.between(1, 2)}]);
-            let payment = if self.chance(25) {
-                json!({"provider": "sandbox", "method": "card_declined"})
-            } else {
-                self.card()
-            };
-            let mut body = order(&self.name("buyer"), lines, payment);
-            body["customer_id"] = json!(customer);
-            self.post("limited order", "/store/v1/orders", body)
+            let payment = if self.chance(25) { declined() } else { self.card() };
+            self.place_limited(&customer, self.between(1, 2), payment)
         };
         let (first, second) = tokio::join!(biased; place(), place());
         first.and(second).map(drop)
     }
 
+    /// Has a customer at the limit swap one unit for two, and then for one.
     pub(super) async fn change_limited(&self, action: &'static str) -> Result<()> {
-        let is_limited = |write: &Acknowledged| write.request.action == "limited order";
-        let Some(placed) = self.recent(4, is_limited) else { return Ok(()) };
-        let (id, one_unit) = (text(&placed.response, "id"), json!([{"line": 0, "quantity": 1}]));
-        let wanted = |sku| json!([{"sku": sku, "quantity": self.between(1, 2)}]);
-        if action == "limited edit" {
-            self.change(action, id, "edits", json!({"add": wanted(LIMITED[2]), "remove": one_unit})).await?;
-        } else if self.reserve(id) {
+        self.release_limited().await?;
+        let customer = self.customer(&self.name("swapper")).await?;
+        let placed =
+            self.place_limited(&customer, LIMIT.unsigned_abs(), json!({"provider": "manual"})).await?;
+        let Some(placed) = placed.filter(|order| self.reserve(text(order, "id"))) else { return Ok(()) };
+        let (id, one_unit) = (text(&placed, "id"), json!([{"line": 0, "quantity": 1}]));
+        if action == "limited exchange" {
             self.change("shipment", id, "fulfilments", json!({})).await?;
-            let refund = json!({"exchange": {"lines": wanted(LIMITED[1]), "payment": "later"}});
-            let body = json!({"lines": one_unit, "receive": {"restock": true}, "refund": refund});
-            self.change(action, id, "returns", body).await?;
+        }
+        for units in [2, 1] {
+            let (verb, body) = if action == "limited edit" {
+                ("edits", json!({"add": [{"sku": LIMITED[2], "quantity": units}], "remove": one_unit}))
+            } else {
+                let exchange = json!({"lines": [{"sku": LIMITED[1], "quantity": units}], "payment": "later"});
+                (
+                    "returns",
+                    json!({"lines": one_unit, "receive": {"restock": true}, "refund": {"exchange": exchange}}),
+                )
+            };
+            self.change(action, id, verb, body).await?;
         }
         Ok(())
+    }
+
+    async fn place_limited(&self, customer: &str, units: u64, payment: Value) -> Result<Option<Value>> {
+        let lines = json!([{"sku": self.pick(&LIMITED[..2]), "quantity": units}]);
+        let mut body = order(&self.name("buyer"), lines, payment);
+        body["customer_id"] = json!(customer);
+        self.post("limited order", "/store/v1/orders", body).await
+    }
+
+    async fn customer(&self, name: &str) -> Result<String> {
+        self.create_once(name, "/store/v1/customers", json!({"email": format!("{name}@example.com")})).await
     }
 
     /// Returns the ID of a record. Clients that create it at the same time share an idempotency key.
@@ -67,4 +89,8 @@ impl Trade {
         self.history.borrow_mut().created.insert(name.to_owned(), id.clone());
         Ok(id)
     }
+}
+
+fn declined() -> Value {
+    json!({"provider": "sandbox", "method": "card_declined"})
 }
