@@ -12,6 +12,7 @@ use shopnode_gateway::testing::TestResponse;
 use shopnode_workers::email::testing::emails;
 
 use super::{Shop, between, has};
+use crate::product_forms::{open, send, submit};
 
 const FEED: &str = "/feeds/google.xml";
 
@@ -213,6 +214,33 @@ async fn a_day_that_has_begun_in_the_shop_makes_no_pre_order() {
         let placed = shop.admin("POST /store/v1/orders", order_of("TEA")).await;
         assert_eq!(placed["lines"][0]["ships_from"].is_string(), is_ahead);
     }
+}
+
+#[tokio::test]
+async fn the_console_takes_times_in_the_shops_zone_and_shows_pre_orders() {
+    let shop = Shop::open().await;
+    let harness = &shop.harness;
+    shop.admin("PATCH /admin/v1/settings", json!({"time_zone": "Europe/Berlin"})).await;
+    set_tea(&shop, json!({"ships_from": "2050-07-04"})).await;
+    let order = order(&shop, "TEA").await.replace("/admin/v1", "/console");
+    let typed = [
+        ("title", "Print"),
+        ("details/available_from", "2050-07-01T10:00"),
+        ("details/ships_from", "2050-08-01"),
+    ];
+    send(harness, &open(harness, "/console/products/new").await, "product", &typed).await;
+    has(&open(harness, "/admin/v1/products/print").await, &["2050-07-01T08:00:00", "2050-08-01"]);
+    set_tea(&shop, json!({"ships_from": "2050-08-01"})).await;
+    has(&open(harness, "/console/orders").await, &["Pre-order: 4 Jul 2050"]);
+    has(&open(harness, &order).await, &["Pre-order: 4 Jul 2050 · Now expected: 1 Aug 2050"]);
+
+    let (path, start) = ("/console/settings/waiting-room", ("starts_at", "2050-07-01T10:00"));
+    let page = open(harness, path).await;
+    assert_eq!(submit(harness, &page, "room", &[start]).await.status, 422);
+    send(harness, &page, "room", &[start, ("admitted_per_minute", "60"), ("random_order", "on")]).await;
+    has(&open(harness, "/admin/v1/guard/rules").await, &["2050-07-01T08:00:00", "\"random_order\":true"]);
+    send(harness, &open(harness, path).await, "room", &[start, ("admitted_per_minute", "")]).await;
+    has(&open(harness, path).await, &["The waiting room is off."]);
 }
 
 #[test]
