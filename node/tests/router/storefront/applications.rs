@@ -38,9 +38,9 @@ async fn a_business_applies_and_staff_approve_it() {
     let mut ada = Browser::signed_in(&shop.harness, ADA).await;
     assert_eq!(ada.open(PAGE).await.status, 404);
     assert_eq!(apply(&mut ada, json!({"company": "A"})).await, 409);
-    assert!(!ada.page("/account").await.contains(PAGE));
+    assert!(!ada.page("/account").await.contains("Business account"));
     switch_on(&shop).await;
-    has(&ada.page("/account").await, &[PAGE]);
+    has(&ada.page("/account").await, &["Business account"]);
     assert_eq!(apply(&mut Browser::new(&shop.harness), json!({"company": "A"})).await, 401);
     assert!((400..500).contains(&apply(&mut ada, json!({"company": "A", "group": "trade"})).await));
     let refused = ada.send(PAGE, &[("vat_id", "123"), ("message", "Kept")]).await;
@@ -72,7 +72,7 @@ async fn a_business_applies_and_staff_approve_it() {
     has(&staff.page(&path.replace("applications", "customers")).await, &["approved an application"]);
     assert_eq!(get(&shop, "business-applications").await["data"], json!([]));
     has(&ada.page(PAGE).await, &["is approved"]);
-    has(&ada.page("/account").await, &["/cart/quick-order"]);
+    has(&ada.page("/account").await, &["Quick order"]);
 
     shop.admin(&format!("PATCH /admin/v1/{CUSTOMER}"), json!({"terms": {"group": null}})).await;
     assert!(!ada.page(PAGE).await.contains("is approved"));

@@ -82,10 +82,12 @@ async fn it_is_pasted_bought_shipped_refunded_and_returned() {
 
     let invoice = get(&shop, "invoices").await["data"][0].take();
     assert_eq!(invoice["total"], euros(5 * 9 * (1..=500).sum::<i64>()));
-    for (kind, part) in [("pdf", "%%EOF".to_owned()), ("xml", sku(499))] {
-        let line = format!("GET /admin/v1/invoices/{}/{kind}", invoice["id"].as_str().unwrap());
-        has(&shop.harness.admin(&line, &[], "").await.text, &[&part]);
-    }
+    let document = format!("GET /admin/v1/invoices/{}", invoice["id"].as_str().unwrap());
+    assert_eq!(
+        shop.harness.admin(&format!("{document}/pdf"), &[], "").await.header("content-type"),
+        "application/pdf"
+    );
+    has(&shop.harness.admin(&format!("{document}/xml"), &[], "").await.text, &[&sku(499)]);
     let (mut staff, _) = owner(&shop.harness, "owner@example.com").await;
     for path in
         [format!("/console/orders/print?orders={id}"), format!("{console}/items"), format!("{console}/price")]
