@@ -7,6 +7,7 @@ use crate::Harness;
 
 async fn in_berlin() -> Harness {
     let harness = selling().await;
+    harness.core.active_version.store(shop::VERSIONS.most, std::sync::atomic::Ordering::Relaxed);
     let zone = r#"{"time_zone": "Europe/Berlin"}"#;
     harness.admin("PATCH /admin/v1/settings", &["if-match: *"], zone).await.expect(200);
     harness
