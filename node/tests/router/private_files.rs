@@ -78,13 +78,13 @@ async fn a_file_is_served_in_any_range_as_an_attachment() {
         let part =
             shop.admin(CONTENT, &[&format!("range: bytes={bytes}"), &format!("if-range: {tag}")], "").await;
         assert_eq!(part.header("content-range"), format!("bytes {bytes}/{end}"));
-        assert_eq!((part.status.as_u16(), part.text.as_str()), (206, &text[range]));
+        assert_eq!((part.status.as_u16(), &part.bytes[..]), (206, &text.as_bytes()[range]));
     }
     let after_end = format!("range: bytes={end}-");
     let beyond = shop.admin(CONTENT, &[&after_end], "").await;
     assert_eq!((beyond.status.as_u16(), beyond.header("content-range")), (416, &*format!("bytes */{end}")));
     let whole = shop.admin(CONTENT, &[&after_end, "if-range: \"older\"", "accept-encoding: gzip"], "").await;
-    assert!(whole.status == 200 && whole.text == text);
+    assert!(whole.status == 200 && whole.bytes == text);
     assert_eq!(shop.admin(CONTENT, &[&format!("if-none-match: {tag}")], "").await.status, 304);
 }
 
