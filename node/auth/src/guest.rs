@@ -15,7 +15,7 @@ pub const CART_TOKEN: HeaderName = HeaderName::from_static("shopnode-cart-token"
 /// Creates and verifies guests' tokens.
 #[derive(Debug, Clone)]
 pub struct GuestTokens {
-    orders: DerivedKey,
+    pub(crate) orders: DerivedKey,
     carts: DerivedKey,
 }
 

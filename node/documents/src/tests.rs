@@ -41,7 +41,12 @@ fn taxed(net: i64, taxes: &[(&str, &str, i64)]) -> TaxGroup {
         area: Area::default(),
         amount: *amount,
     };
-    TaxGroup { reason: Some(TaxReason::Destination), net, taxes: taxes.iter().map(tax).collect() }
+    TaxGroup {
+        reason: Some(TaxReason::Destination),
+        services: Default::default(),
+        net,
+        taxes: taxes.iter().map(tax).collect(),
+    }
 }
 
 /// Gross prices at two rates, 10% off, and shipping that is taxed as the goods are.
@@ -119,8 +124,15 @@ fn buyer(invoice: &mut Invoice) -> &mut Buyer {
 /// One line of 100.00 for each reason, to a business in Greece.
 fn untaxed(reasons: &[Option<TaxReason>]) -> Invoice {
     let mut invoice = Invoice { settled: Vec::new(), destination: Some("GR".into()), ..invoice() };
-    invoice.groups =
-        reasons.iter().map(|reason| TaxGroup { reason: *reason, net: 10_000, taxes: Vec::new() }).collect();
+    invoice.groups = reasons
+        .iter()
+        .map(|reason| TaxGroup {
+            reason: *reason,
+            services: Default::default(),
+            net: 10_000,
+            taxes: Vec::new(),
+        })
+        .collect();
     let line =
         |group| Line { unit_price: None, ..item("Чайник «Ёлка»", 3, [0, 0, 10_000, 0], group) };
     invoice.lines = (0..reasons.len() as u16).map(line).collect();

@@ -182,7 +182,11 @@ impl Sheets {
     }
 
     pub fn one_stop_shop(&self, out: impl Write, report: &OneStopShopReport) -> io::Result<()> {
-        let mut csv = self.begin(out, "kind quarter member_state rate_type percent currency taxable tax")?;
+        let mut csv = self.begin(
+            out,
+            "kind quarter member_state rate_type percent currency taxable tax \
+             goods_taxable goods_tax services_taxable services_tax",
+        )?;
         for (kind, rows) in [("supply", &report.supplies), ("correction", &report.corrections)] {
             for row in rows {
                 csv.row([
@@ -194,6 +198,10 @@ impl Sheets {
                     Cell::plain(row.currency),
                     self.amount(row.taxable, row.currency),
                     self.amount(row.tax, row.currency),
+                    self.amount(row.goods.taxable, row.currency),
+                    self.amount(row.goods.tax, row.currency),
+                    self.amount(row.services.taxable, row.currency),
+                    self.amount(row.services.tax, row.currency),
                 ])?;
             }
         }

@@ -304,6 +304,8 @@ pub struct Observed {
     pub refunds_complete: bool,
     /// When the authorization expires, if the message shows it.
     pub capture_before: Option<Timestamp>,
+    /// The country in which the card was issued, if the message shows it.
+    pub card_country: Option<String>,
     /// Whether the message says that the payment is in the provider's test mode.
     pub is_test: bool,
     /// When the provider created the payment, in seconds since 1970.

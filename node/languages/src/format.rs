@@ -50,6 +50,17 @@ impl Texts {
         self.say("format", "percent", &[("number", &percent.to_string().replace('.', self.decimal_point()))])
     }
 
+    /// Writes the size of a file in decimal units, such as `2.4 MB`.
+    pub fn file_size(&self, bytes: u64) -> String {
+        let tenths = bytes.saturating_add(50_000) / 100_000;
+        let (unit, size) = match tenths {
+            ..10 => ("kilobytes", bytes.div_ceil(1_000).to_string()),
+            10..100 => ("megabytes", format!("{}{}{}", tenths / 10, self.decimal_point(), tenths % 10)),
+            _ => ("megabytes", ((tenths + 5) / 10).to_string()),
+        };
+        self.say("downloads", unit, &[("size", &size)])
+    }
+
     /// Writes the day of a time, which is given as in RFC 3339: `31 January 2026`, `31.01.2026`.
     pub fn date(&self, time: &str) -> String {
         let mut parts = time.split(['-', 'T']);

@@ -16,6 +16,7 @@ mod catalog;
 mod cluster;
 mod customers;
 mod design;
+mod downloads;
 mod drafts;
 mod events;
 mod files;
@@ -46,7 +47,8 @@ pub use policy::{Access, Field, Media, Policy};
 
 pub use self::{
     access::*, articles::*, audit::*, backups::*, carts::*, catalog::*, cluster::*, customers::*, design::*,
-    drafts::*, events::*, files::*, gift_cards::*, guard::*, invoices::*, messages::*, oauth::*, orders::*,
-    payments::*, pricing::*, private_files::*, providers::*, reports::*, returns::*, staff::*, stock::*,
-    storefront::*, subscribers::*, system::*, telemetry::*, views::*, webhooks::*, withdrawals::*,
+    downloads::*, drafts::*, events::*, files::*, gift_cards::*, guard::*, invoices::*, messages::*,
+    oauth::*, orders::*, payments::*, pricing::*, private_files::*, providers::*, reports::*, returns::*,
+    staff::*, stock::*, storefront::*, subscribers::*, system::*, telemetry::*, views::*, webhooks::*,
+    withdrawals::*,
 };

@@ -149,6 +149,7 @@ codes! {
     CustomerGroupRequired, "customer_group_required", 403, "The shop sells only to approved business customers", "Sign in as a customer in one of the shop's `wholesale_groups`. API clients need the scope `catalog:read` or `orders:place`.";
     // Downloads.
     RangeNotSatisfiable, "range_not_satisfiable", 416, "The requested range begins after the end of the file", "Content-Range has the size of the file. If your copy has that size, the download is complete. Otherwise download it from the start.";
+    DownloadUnavailable, "download_unavailable", 403, "The file cannot be downloaded now", "The order's downloads give the reason in `access`: `shopctl order downloads ORDER`.";
 }
 
 impl Code {

@@ -156,6 +156,9 @@ pub const GUEST_HOLDS_SINCE: u32 = 10;
 pub const REFUNDED_GOODS_SINCE: u32 = 10;
 /// Stripe's test mode and the returns of test orders are test money, which no order mixes with real money.
 pub const TEST_MONEY_SINCE: u32 = 10;
+
+/// From this version on, an order records which lines are services, and the evidence of where their buyer lives.
+pub const SERVICE_LINES_SINCE: u32 = 10;
 /// A refund records which failed refunds it repeats, and staff can repeat one by transfer.
 pub const REPEATED_REFUNDS_SINCE: u32 = 10;
 /// A manual payment has the day on which it arrived, a due date and reminders.

@@ -55,6 +55,7 @@ pub fn mail(config: &Config, app: App) -> shopnode_workers::FindMail {
             console_base: app.http.console_base(),
             is_public,
             guests: guests.clone(),
+            downloads: Some(app.keys.guests.clone()),
             themes: Arc::clone(&themes),
         }))
     })

@@ -100,6 +100,8 @@ pub struct Mail {
     pub is_public: bool,
     /// Makes the links to orders' pages. `None`: the merchant's own storefront has those paths.
     pub guests: Option<GuestTokens>,
+    /// Signs the links to files.
+    pub downloads: Option<GuestTokens>,
     pub themes: Arc<Themes>,
 }
 

@@ -86,6 +86,8 @@ const ROUTES: &[(&str, &str, Who, &str)] = &[
     ("GET", "/store/v1/orders/{id}/return", Who::Public, ""),
     ("GET", "/store/v1/orders", Who::OwnList, ""),
     ("GET", "/store/v1/orders/{id}", Who::Owner, ""),
+    ("GET", "/store/v1/orders/{id}/downloads", Who::Owner, ""),
+    ("GET", "/store/v1/downloads/{token}/{name}", Who::Public, ""),
     ("GET", "/store/v1/orders/{id}/invoices", Who::Owner, ""),
     ("GET", "/store/v1/orders/{id}/invoices/{invoice_id}/pdf", Who::Owner, ""),
     ("POST", "/store/v1/orders/{id}/payment-attempts", Who::Owner, r#"{"provider": "manual"}"#),

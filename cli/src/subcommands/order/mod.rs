@@ -3,6 +3,7 @@
 mod adjust;
 mod batch;
 mod correct;
+mod downloads;
 mod edit;
 mod fields;
 mod filters;
@@ -111,6 +112,11 @@ pub enum Order {
         /// Order number or id
         id: Reference<OrderId>,
     },
+    /// Show whether the buyer can download the files of each line, or why not
+    Downloads {
+        /// Order number or id
+        id: Reference<OrderId>,
+    },
     /// Show each change of the sale by tax rate, and each movement of money
     Ledger {
         /// Order number or id
@@ -204,6 +210,10 @@ impl Order {
                 let body = Payload::json(&json!({"details": {"purchase_order": purchase_order}}))?;
                 let answer = context.client.change_if(&op::PatchOrder.at([&id]), body, None).await?;
                 context.ended(&answer, &format!("updated order {id}"))
+            }
+            Self::Downloads { id } => {
+                let answer = context.client.get(&op::ListOrderDownloads.at([&id]), &()).await?;
+                context.output.answer(&answer.body, downloads::lines)
             }
             Self::Ledger { id } => {
                 let answer = context.client.get(&op::GetOrderLedger.at([&id]), &()).await?;

@@ -62,6 +62,13 @@ pub fn one(order: &OrderView) -> Vec<Table> {
     tables.extend(super::fields::of_order(order));
     tables.extend(order.pricing.iter().map(|pricing| breakdown(pricing, order.currency)));
     tables.push(pre_orders(&order.lines));
+    tables.extend(order.location_evidence.as_ref().map(|evidence| {
+        Table::details([
+            ("withdrawal waived", Cell::maybe(order.withdrawal_waived_at.map(format_time))),
+            ("billing country", Cell::maybe(evidence.billing_country.as_ref())),
+            ("card country", Cell::maybe(evidence.card_country.as_ref())),
+        ])
+    }));
     tables.push(adjustments(order));
     tables.push(attempts(&order.payment_attempts));
     tables.push(refunds(&order.refunds));

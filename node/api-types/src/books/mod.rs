@@ -8,7 +8,7 @@ use shop::ids::{GiftCardId, OrderId, PaymentId, RefundId};
 use shop::{Currency, Timestamp};
 use utoipa::ToSchema;
 
-pub use one_stop_shop::{OneStopShopReport, OneStopShopRow, OneStopShopTotal, RateType};
+pub use one_stop_shop::{OneStopShopAmounts, OneStopShopReport, OneStopShopRow, OneStopShopTotal, RateType};
 pub use query::{BooksExportQuery, BooksFile, BooksQuery, OneStopShopQuery, Quarter, Separator};
 
 use crate::report::Period;

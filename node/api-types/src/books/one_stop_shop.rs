@@ -38,6 +38,19 @@ pub struct OneStopShopRow {
     /// Null if the tax table does not have this rate.
     pub rate_type: Option<RateType>,
     pub currency: Currency,
+    /// Of goods and services together, as is `tax`.
+    pub taxable: i64,
+    pub tax: i64,
+    /// The part for goods and their shipping. It includes all of an order from before active version 10.
+    #[serde(default)]
+    pub goods: OneStopShopAmounts,
+    /// The part for downloads and other items that need no shipping.
+    #[serde(default)]
+    pub services: OneStopShopAmounts,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OneStopShopAmounts {
     pub taxable: i64,
     pub tax: i64,
 }

@@ -121,6 +121,10 @@ pub struct PlaceOrderInput {
     /// One of the quote's `shipping_options`. Defaults to the cheapest delivery.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub shipping_method: Option<Slug>,
+    /// Whether the buyer has expressly agreed to get the order's downloads at once, and acknowledged losing the right of
+    /// withdrawal for them. Without it they are still delivered, and the right remains. Requires active version 10.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub waive_withdrawal: bool,
     /// The buyer's own phone number. SMS messages are sent to the phone number in the address instead.
     #[schema(value_type = Option<String>, max_length = 32)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
@@ -148,6 +152,7 @@ impl PlaceOrderInput {
             payment: self.payment,
             codes: self.codes,
             shipping_method: self.shipping_method,
+            waive_withdrawal: self.waive_withdrawal,
             phone: self.phone,
             checkout_fields: self.checkout_fields,
             details: self.details,
@@ -187,6 +192,10 @@ pub struct PlaceCartInput {
     /// One of the quote's `shipping_options`. Defaults to the cheapest delivery.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub shipping_method: Option<Slug>,
+    /// Whether the buyer has expressly agreed to get the order's downloads at once, and acknowledged losing the right of
+    /// withdrawal for them. Without it they are still delivered, and the right remains. Requires active version 10.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub waive_withdrawal: bool,
     /// The buyer's own phone number. SMS messages are sent to the phone number in the address instead.
     #[schema(value_type = Option<String>, max_length = 32)]
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
@@ -219,6 +228,7 @@ impl PlaceCartInput {
             payment: self.payment,
             codes: self.codes,
             shipping_method: self.shipping_method,
+            waive_withdrawal: self.waive_withdrawal,
             phone: self.phone,
             checkout_fields: self.checkout_fields,
             details: self.details,
@@ -238,6 +248,7 @@ struct Buyer {
     payment: Option<PaymentInput>,
     codes: Vec<String>,
     shipping_method: Option<Slug>,
+    waive_withdrawal: bool,
     phone: Option<Private<String>>,
     checkout_fields: LineFieldValues,
     details: Private<BuyerDetails>,
@@ -261,7 +272,8 @@ impl Buyer {
             billing_address.as_ref().or(shipping_address.as_ref()).map(|address| address.country.as_str());
         let phone = self.phone.map(|typed| read_phone(&mut checks, "/phone", typed.reveal(), country));
         let details = read_buyer_details(self.details.into_inner(), &mut checks);
-        let checkout = read_checkout(&mut checks, &self.codes, self.shipping_method);
+        let mut checkout = read_checkout(&mut checks, &self.codes, self.shipping_method);
+        checkout.waives_withdrawal = self.waive_withdrawal;
         checks.finish()?;
         let customer = placing.customer_for(self.customer_id)?;
         let payment = self.payment.map(|payment| placing.choice(payment, "/payment")).transpose()?;

@@ -4,8 +4,8 @@ use shop::ids::{CartId, ClientId, CustomerId, FulfilmentId, OrderId, ProductId, 
 use shop::ledger::Reason;
 use shop::money::{Currency, Money};
 use shop::order::{
-    CancelReason, Fulfilment, FulfilmentStatus, Hold, Line, Order, PaymentStatus, Recipient, ReturnStatus,
-    Status, Tracking,
+    CancelReason, Fulfilment, FulfilmentStatus, Hold, Line, LocationEvidence, Order, PaymentStatus,
+    Recipient, ReturnStatus, Status, Tracking,
 };
 use shop::pricing::Breakdown;
 use shop::private::Private;
@@ -66,6 +66,12 @@ pub struct OrderView {
     /// a more expensive delivery method. Omitted if it equals the total.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub withdrawal_value: Option<Money>,
+    /// When the buyer agreed to lose the right of withdrawal for the order's downloads. Omitted if they have not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub withdrawal_waived_at: Option<Timestamp>,
+    /// Omitted unless the order has downloads or other services.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location_evidence: Option<Box<LocationEvidence>>,
     /// What is left to pay after an edit has raised the total of a paid order. Omitted otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub balance_due: Option<Money>,
@@ -174,6 +180,8 @@ impl OrderView {
             withdrawal_value: surcharge
                 .filter(|extra| *extra > 0)
                 .map(|extra| money(order.totals.total - extra)),
+            withdrawal_waived_at: order.withdrawal_waived_at,
+            location_evidence: order.location_evidence.clone(),
             balance_due: order.balance_due(),
             pricing: order.pricing.clone(),
             phone: personal.and_then(|personal| personal.phone.clone()).map(Private),
@@ -243,6 +251,9 @@ pub struct LineView {
     /// Whether the line buys gift cards. `shipped` then counts the issued cards. Omitted if false.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub is_gift_card: bool,
+    /// Whether the line delivers only files. `shipped` then counts the paid units. Omitted if false.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub is_download: bool,
     /// The gift cards that were issued for the line.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gift_card_ids: Vec<shop::ids::GiftCardId>,
@@ -275,6 +286,7 @@ impl LineView {
             tax: money(line.tax),
             total: money(line.total),
             is_gift_card: line.is_gift_card(),
+            is_download: line.is_download(),
             gift_card_ids: line.issued_cards().to_vec(),
             recipient: order.recipient(position).cloned().map(Private),
             fields: order.line_fields(position).to_vec(),

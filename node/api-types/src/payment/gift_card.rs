@@ -254,8 +254,7 @@ fn is_test_code(code: &str) -> bool {
 
 /// Returns why a code cannot pay in a shop with these providers. Play money must not buy what real money buys.
 pub fn test_obstacle(code: &str, enabled: Providers) -> Option<&'static str> {
-    let is_test_mode = if enabled.stripe { enabled.has_test_key } else { enabled.sandbox };
-    (is_test_code(code) && !is_test_mode)
+    (is_test_code(code) && !enabled.is_test_mode())
         .then_some("this gift card is from a test order, and the shop is no longer in test mode")
 }
 

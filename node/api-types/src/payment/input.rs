@@ -23,6 +23,13 @@ pub struct Providers {
     pub has_test_key: bool,
 }
 
+impl Providers {
+    /// Returns whether the shop takes test payments instead of real ones.
+    pub const fn is_test_mode(self) -> bool {
+        if self.stripe { self.has_test_key } else { self.sandbox }
+    }
+}
+
 /// How a customer pays. A field in the body of `POST /store/v1/orders`, and the whole body of
 /// `POST /store/v1/orders/{id}/payment-attempts`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -3,6 +3,7 @@
 mod admin;
 mod changes;
 mod corrections;
+mod downloads;
 mod drafts;
 mod notes;
 mod return_page;
@@ -18,6 +19,7 @@ use crate::adapter::Api;
 pub fn routes(api: &mut Api) {
     store::routes(api);
     return_page::routes(api);
+    downloads::routes(api);
     drafts::routes(api);
     corrections::routes(api);
     notes::routes(api);

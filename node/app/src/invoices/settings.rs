@@ -92,7 +92,12 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
         area: rate.area.clone(),
         amount: rate.percent.of(NET),
     }));
-    let group = TaxGroup { reason: rate.map(|_| TaxReason::Destination), net: NET, taxes };
+    let group = TaxGroup {
+        reason: rate.map(|_| TaxReason::Destination),
+        net: NET,
+        taxes,
+        services: Default::default(),
+    };
     let prices_include_tax = table.as_ref().is_some_and(|table| table.prices_include_tax);
     let texts = shopnode_languages::texts_for(view, Some(&language))?;
     let line = Line {

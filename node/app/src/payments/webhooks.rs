@@ -141,9 +141,12 @@ async fn is_captured_soon(call: &Call, paid: Option<PaidSession>) -> Result<bool
     let is_open =
         |order: &Order| queries::attempt(order, id).is_some_and(|attempt| !attempt.state.is_final());
     wait_while(call, id.order(), &mut order, PAYMENT_EVENT_WITHIN, &is_open).await?;
-    Ok(queries::attempt(&order, id).is_some_and(|attempt| {
-        attempt.state == State::Captured && attempt.payment_object() == Some(paid.provider_id.as_str())
-    }))
+    // Events do not have the card's country.
+    let lacks_country = order.location_evidence.as_ref().is_some_and(|it| it.card_country.is_none());
+    Ok(!lacks_country
+        && queries::attempt(&order, id).is_some_and(|attempt| {
+            attempt.state == State::Captured && attempt.payment_object() == Some(paid.provider_id.as_str())
+        }))
 }
 
 /// Records the current state of a Checkout Session. After an error, the provider sends the event again.

@@ -108,8 +108,9 @@ impl Changes {
         if command.properties().erases {
             self.erasure.store(index, Ordering::Release);
         }
-        // With a mail server, pages link to customers' accounts.
+        // With a mail server, pages link to customers' accounts. A product's page has the sizes of its files.
         if let Command::Pricing(pricing::Command::SetTax(_) | pricing::Command::SetShipping(_))
+        | Command::Catalog(catalog::Command::CompleteUpload(_))
         | Command::Broker(broker::Command::SetMailServer(_)) = command
         {
             self.changed(STOREFRONT, index);

@@ -16,6 +16,7 @@ use shopnode_api_types::payment::OverdueView;
 use shopnode_api_types::payment::gift_card::GiftCardView;
 use shopnode_app::drafts::has_order_pages;
 use shopnode_app::names::{Place, resolve};
+use shopnode_app::orders::downloads::downloads_of;
 use shopnode_app::orders::history::{notes_of, read_email, timeline};
 use shopnode_app::orders::packing::image_of;
 use shopnode_gateway::{Call, PathId, PathIds, Problem};
@@ -75,14 +76,14 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
     let sees_images = page.may(Scope::CatalogRead);
     let (sees_cards, sends_email) = (page.may(Scope::PaymentsRead), page.call.app.sends_email());
     let has_order_pages = has_order_pages(&page.call)?;
-    let now = page.call.app.clock.now();
+    let (now, app) = (page.call.app.clock.now(), page.call.app.clone());
     let seen = page.call.read(move |view| {
         let order = get(view, id)?;
         let deliveries = Deliveries::of(view, &order)?;
         let mut lines = Vec::new();
         for (position, line) in (0..).zip(&order.lines) {
             lines.push(json!({
-                "left": if line.is_gift_card() { 0 } else { line.outstanding() },
+                "left": if line.needs_fulfilment() { line.outstanding() } else { 0 },
                 "gift": line.is_gift_card().then_some(json!({
                     "to_issue": line.outstanding(),
                     "to": order.gift_card_address(position),
@@ -105,8 +106,9 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "order": shown_order,
             "lines": lines,
             "is_active": is_active,
-            "can_cancel": is_active && (!order.any_goods_shipped() || (order.has_refunded_goods_left() && order.refundable() == 0)),
+            "can_cancel": is_active && (!order.is_partly_delivered() || (order.has_refunded_goods_left() && order.refundable() == 0)),
             "has_gift_cards_due": order.has_gift_cards_due(),
+            "downloads": downloads_of(&app, view, id, &order, None)?,
             "sends_email": sends_email,
             "captured": order.captured(),
             "due": if is_wanted(&order) { order.due() } else { 0 },

@@ -78,8 +78,11 @@ pub(super) fn charge(store: &Store, intent: &Intent, charge: &Charge, expand: bo
         "refunded": charge.captured > 0 && charge.refunded == charge.captured,
         "status": if charge.succeeded { "succeeded" } else { "failed" },
     });
-    if intent.manual_capture && charge.succeeded {
-        let card = json!({"capture_before": charge.created_s + AUTHORIZATION_S});
+    if charge.succeeded {
+        let mut card = json!({"country": "US"});
+        if intent.manual_capture {
+            card["capture_before"] = json!(charge.created_s + AUTHORIZATION_S);
+        }
         object["payment_method_details"] = json!({"type": "card", "card": card});
     }
     if expand {

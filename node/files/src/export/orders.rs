@@ -76,6 +76,9 @@ columns! {
     "purchase_order" [CustomersRead] => text(personal.and_then(|personal| personal.details.purchase_order.as_ref())),
     "ships_from" => plain(order.lines.iter().filter_map(|line| line.ships_from).max()),
     "checkout_fields" [CustomersRead] => Cell::text(FilledField::join(order.checkout_fields())),
+    "withdrawal_waived_at" => order.withdrawal_waived_at.map_or_else(Cell::default, |at| Cell::time(at, &context.zone)),
+    "evidence_billing_country" => text(order.location_evidence.as_ref().and_then(|it| it.billing_country.as_ref())),
+    "evidence_card_country" => text(order.location_evidence.as_ref().and_then(|it| it.card_country.as_ref())),
 }
 
 fn list(items: impl Iterator<Item = String>) -> Cell {

@@ -55,12 +55,14 @@ impl Reader {
     fn of_parts(method: &Method, uri: &Uri, headers: &HeaderMap) -> Option<Self> {
         let path = uri.path();
         let accepted = headers.get(ACCEPT).and_then(|value| value.to_str().ok())?;
-        (is_page(path) && accepted.contains("text/html")).then(|| Self {
-            wishes: Wishes::of(path, headers),
-            target: uri.path_and_query().map_or_else(|| path.to_owned(), ToString::to_string),
-            is_safe: method.is_safe(),
-            host: headers.get(HOST).cloned(),
-        })
+        // Buyers open the links to their files from emails.
+        ((is_page(path) || path.starts_with(shopnode_auth::DOWNLOADS)) && accepted.contains("text/html"))
+            .then(|| Self {
+                wishes: Wishes::of(path, headers),
+                target: uri.path_and_query().map_or_else(|| path.to_owned(), ToString::to_string),
+                is_safe: method.is_safe(),
+                host: headers.get(HOST).cloned(),
+            })
     }
 }
 

@@ -71,6 +71,7 @@ pub struct RateLimits {
     tax_lookup: Option<Keyed>,
     withdrawal: Option<Keyed>,
     form: Option<Keyed>,
+    download: Option<Keyed>,
 }
 
 /// Failed sign-ins of one account, or orders claimed by their postal code: ten, and then one a minute.
@@ -85,6 +86,9 @@ const TAX_LOOKUP: RateLimitClass = RateLimitClass { per_minute: 1, burst: 20 };
 const WITHDRAWAL: RateLimitClass = RateLimitClass { per_minute: 1, burst: 5 };
 /// Sign-ups, back-in-stock requests and contact messages from one address.
 const FORM: RateLimitClass = RateLimitClass { per_minute: 1, burst: 10 };
+
+/// Requests for one download link, from all addresses. iOS fetches media in many ranges.
+const DOWNLOAD: RateLimitClass = RateLimitClass { per_minute: 60, burst: 300 };
 
 impl RateLimits {
     pub fn new(config: &RateLimit) -> Self {
@@ -110,6 +114,7 @@ impl RateLimits {
             tax_lookup: keyed("tax_lookup", TAX_LOOKUP),
             withdrawal: keyed("withdrawal", WITHDRAWAL),
             form: keyed("form", FORM),
+            download: keyed("download", DOWNLOAD),
         }
     }
 
@@ -137,7 +142,7 @@ impl RateLimits {
     }
 
     /// Returns the limits by the numbers that nodes use for them in messages. Append only; never reorder.
-    fn numbered(&self) -> [Option<&Keyed>; 19] {
+    fn numbered(&self) -> [Option<&Keyed>; 20] {
         [
             &self.read,
             &self.write,
@@ -158,6 +163,7 @@ impl RateLimits {
             &self.tax_lookup,
             &self.withdrawal,
             &self.form,
+            &self.download,
         ]
         .map(Option::as_ref)
     }
@@ -241,6 +247,15 @@ impl RateLimits {
         self.withdrawal
             .as_ref()
             .map_or(Ok(()), |keyed| keyed.charge(address.into()).map(drop).map_err(refused))
+    }
+
+    /// Counts a request for a download link.
+    ///
+    /// # Errors
+    /// `rate_limited` after too many.
+    pub fn charge_download(&self, link: [u8; 16]) -> Result<(), Problem> {
+        let link = Caller::Client(ClientId(link));
+        self.download.as_ref().map_or(Ok(()), |keyed| keyed.charge(link).map(drop).map_err(refused))
     }
 
     /// Counts a form that leads to an email.

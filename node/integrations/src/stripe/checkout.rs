@@ -164,6 +164,7 @@ impl Session {
             refunds: Vec::new(),
             refunds_complete: true,
             capture_before: None,
+            card_country: None,
             is_test: self.livemode == Some(false),
             created_s: self.created,
             source,

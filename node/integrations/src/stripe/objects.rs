@@ -103,6 +103,7 @@ struct MethodDetails {
 #[derive(Debug, Deserialize)]
 struct CardDetails {
     capture_before: Option<u32>,
+    country: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -185,6 +186,7 @@ impl Intent {
         };
         let refunded_minor = minor(charge.as_ref().and_then(|charge| charge.amount_refunded).unwrap_or(0))?;
         let capture_before = charge.as_ref().and_then(Charge::capture_before);
+        let card_country = charge.as_ref().and_then(Charge::card_country);
         let (refunds, refunds_complete) = match charge.and_then(|charge| charge.refunds) {
             Some(list) => (refunds_of(list.data, &source)?, !list.has_more),
             None => (Vec::new(), never_charged),
@@ -201,6 +203,7 @@ impl Intent {
             refunds,
             refunds_complete,
             capture_before,
+            card_country,
             is_test: self.livemode == Some(false),
             created_s: self.created,
             source,
@@ -244,6 +247,11 @@ impl PaymentError {
 }
 
 impl Charge {
+    fn card_country(&self) -> Option<String> {
+        let code = self.payment_method_details.as_ref()?.card.as_ref()?.country.as_deref()?;
+        shop::input::country(code).map(str::to_owned)
+    }
+
     fn capture_before(&self) -> Option<Timestamp> {
         time(self.payment_method_details.as_ref()?.card.as_ref()?.capture_before?)
     }
@@ -273,6 +281,7 @@ impl Charge {
         let captured_minor = minor(self.captured())?;
         let refunded_minor = minor(self.amount_refunded.unwrap_or(0))?;
         let capture_before = self.capture_before();
+        let card_country = self.card_country();
         let (refunds, refunds_complete) = match self.refunds {
             Some(list) => (refunds_of(list.data, &source)?, !list.has_more),
             None => (Vec::new(), false),
@@ -289,6 +298,7 @@ impl Charge {
             refunds,
             refunds_complete,
             capture_before,
+            card_country,
             is_test: self.livemode == Some(false),
             created_s: self.created,
             source,

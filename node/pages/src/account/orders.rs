@@ -26,7 +26,7 @@ use crate::form::parameter;
 use crate::language::{entry_page, entry_texts};
 use crate::progress::progress;
 use crate::response::refused_page;
-use crate::storefront::order_link;
+use crate::storefront::{downloads, order_link};
 
 const LIST: &str = "/account/orders";
 const MAX_PAST_ORDERS: u16 = 100;
@@ -65,6 +65,7 @@ struct Row {
     has_return: bool,
     may_return: bool,
     may_reorder: bool,
+    downloads: Vec<downloads::Link>,
 }
 
 async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
@@ -106,13 +107,15 @@ async fn list(call: &Call, texts: Arc<Texts>, cursor: Option<Cursor>, form: Form
     let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
     let ids = Vec::from_iter(found.data.iter().map(|order| order.id));
     let link = order_link(&call.app, texts.language)?;
-    let now = call.app.clock.now();
+    let (now, app) = (call.app.clock.now(), call.app.clone());
     let seen = call.read(move |view| {
         let (days, mut rows) = (shop::returns::settings(view)?.settings.window_days, Vec::new());
         let settings = settings(view)?;
         for id in ids {
             let Some(order) = queries::get(view, id)? else { continue };
+            let lines = downloads::of_order(&app, &texts, view, id, &order)?;
             rows.push(Row {
+                downloads: lines.into_iter().flat_map(|line| line.files).collect(),
                 number: order.number,
                 url: link(id, order.link_generation),
                 created_at: order.created_at,

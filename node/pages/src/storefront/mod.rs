@@ -12,6 +12,7 @@ mod cart;
 mod cart_links;
 mod checkout;
 mod content;
+pub(crate) mod downloads;
 mod draft_preview;
 mod entrance;
 mod feed;

@@ -27,6 +27,7 @@ use shopnode_theme::{PaymentDue, address};
 
 use super::cart::{self, OwnCart, remember};
 use super::content::not_found;
+use super::downloads::{self, LineFiles};
 use super::payment::{PaymentMethod, methods};
 use super::summary::{Bill, Line, pickup_place};
 use super::tags::purchase;
@@ -124,6 +125,9 @@ struct OrderPage {
     /// How to make an offline payment.
     payment_due: Option<PaymentDue>,
     shipments: Vec<Shipment>,
+    /// Present if the order has files.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    downloads: Vec<LineFiles>,
     /// Invoices and credit notes, oldest first.
     documents: Vec<Document>,
     /// The day of the last withdrawal that the buyer is known to have declared.
@@ -440,9 +444,13 @@ impl Opened {
                 (0..).zip(&shown.lines).map(line).collect::<Result<Vec<_>, _>>()?,
                 Deliveries::of(view, &shown)?.of_order(),
                 shop::withdrawal::queries::of_order(view, id)?,
+                downloads::of_order(&reader.app, &reader.frame.texts, view, id, &shown)?,
             ))
         });
-        let (mut lines, delivery, withdrawals) = found.await?.value;
+        let (mut lines, delivery, withdrawals, mut downloads) = found.await?.value;
+        for files in &mut downloads {
+            files.title.clone_from(&lines[usize::from(files.position)].title);
+        }
         let zone = time_zone(visit.settings.time_zone.as_deref());
         let day = |time: Timestamp| {
             let time = jiff::Timestamp::from_millisecond(time.millis().cast_signed()).unwrap_or_default();
@@ -511,6 +519,7 @@ impl Opened {
             may_cancel: order.status == Status::PendingPayment,
             payment_due: PaymentDue::of(&visit.frame, &visit.settings, order),
             shipments,
+            downloads,
             documents,
             returns,
             may_return: requestable.iter().any(|units| *units > 0),

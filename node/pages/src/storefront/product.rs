@@ -18,6 +18,7 @@ use storage::{Fault, Read, View};
 
 use super::card::Card;
 use super::content::{not_found, summary};
+use super::downloads::{self, VariantFiles};
 use super::fields::{ShownField, ShownFields};
 use super::line_fields::FieldInput;
 use super::list::ancestors;
@@ -73,6 +74,12 @@ struct ProductPage {
     variants: Vec<VariantState>,
     tax: Option<&'static str>,
     shipping: Option<Shipping>,
+    /// Present if variants have files.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    downloads: Vec<VariantFiles>,
+    /// Present if files are all that the product delivers.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_download: bool,
     safety: Safety,
     /// Defined only before the release, and for a pre-order.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -303,6 +310,7 @@ impl ProductPage {
             let variant = product.variants.iter().find(|variant| variant.id == shown.id)?;
             Some(Report::of_product(offered, variant, offer.price))
         });
+        let downloads = downloads::of_product(offered)?;
         let fields = ShownFields::of_page(offered)?;
         let page = ProductPage {
             report,
@@ -336,6 +344,9 @@ impl ProductPage {
                 .filter(|_| needs_shipping && !visit.hides_prices())
                 .map(|shipping| if release.is_some() { shipping.without_days() } else { shipping }),
             release,
+
+            is_download: !needs_shipping && !downloads.is_empty(),
+            downloads,
             safety: Safety { warnings, ..product.details.safety.clone() },
             related: Card::row(visit, view, product.category.as_ref(), Some(offered.id), &mut shows)?,
             recipient: product.details.is_gift_card.then(Recipient::default),

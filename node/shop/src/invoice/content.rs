@@ -189,7 +189,7 @@ pub(super) fn group(order: &Order, seller: &Seller, sum: &Posting) -> TaxGroup {
         }
     };
     let taxes = sum.class.taxes.iter().zip(&sum.taxes).map(tax).collect();
-    TaxGroup { reason: sum.class.reason, net: sum.net, taxes }
+    TaxGroup { reason: sum.class.reason, net: sum.net, taxes, services: Default::default() }
 }
 
 /// Returns how much of an invoice is paid, by provider. The order's money pays for its other documents first.

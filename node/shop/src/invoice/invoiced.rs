@@ -28,6 +28,9 @@ pub struct Invoiced {
     pub refunds: u8,
     /// Invoices minus credit notes.
     pub postings: Vec<Posting>,
+    /// The part of them that the documents have recorded for services, by class.
+    #[serde(with = "storage::Since::<10>")]
+    pub services: Vec<Posting>,
 }
 
 storage::versioned!(Invoiced, 1);
@@ -42,6 +45,7 @@ impl Invoiced {
             whole_lines: 0,
             refunds: 0,
             postings: Vec::new(),
+            services: Vec::new(),
         }
     }
 }

@@ -245,6 +245,15 @@ impl Issuer<'_> {
             invoice.add_national(is_business, || content::supply(&*ctx.tx, order, changes))?;
         }
 
+        changes.iter().for_each(|posting| ledger::post(&mut invoiced.postings, posting, 1));
+        for change in ledger::difference(&invoiced.services, ledger::services(order, &invoiced.postings)) {
+            if let Some(at) = groups.iter().position(|group| group.class == change.class) {
+                ledger::post(&mut invoiced.services, &change, 1);
+                let Posting { net, taxes, .. } = change.times(kind.sign());
+                invoice.groups[at].services = (net, taxes);
+            }
+        }
+
         let id = InvoiceId::of(ctx.now, ctx.next_seq());
         ctx.tx.insert::<Invoices>(&id, &invoice)?;
         ctx.tx.insert::<InvoicesByNumber>(&invoice.number, &id)?;
@@ -252,7 +261,6 @@ impl Issuer<'_> {
             retention::list(ctx, id, &invoice)?;
         }
         invoiced.documents.push(id);
-        changes.iter().for_each(|posting| ledger::post(&mut invoiced.postings, posting, 1));
         let issued = Issued {
             invoice_id: id,
             order_id: self.id,

@@ -242,6 +242,9 @@ pub struct TaxGroup {
     pub net: i64,
     /// Empty if no tax is charged. Several where taxes apply side by side, as in Canada.
     pub taxes: Vec<Tax>,
+    /// The part of `net`, and of each tax, that is for services. The document does not show it.
+    #[serde(with = "storage::Since::<10>")]
+    pub services: (i64, Vec<i64>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -22,6 +22,7 @@ mod goodwill;
 mod money;
 mod posting;
 mod record;
+mod services;
 mod standing;
 #[cfg(test)]
 mod tests;
@@ -33,4 +34,5 @@ pub use entry::{Entry, Movement, Reason, balance, without_gift_cards};
 pub(crate) use goodwill::{spread_goodwill, within};
 pub use posting::{Class, Posting, Subject, by_class, difference, post, total};
 pub(crate) use record::record;
+pub use services::services;
 pub(crate) use standing::Standing;

@@ -26,6 +26,7 @@ impl Deliveries {
             order.personal.as_ref().is_none_or(|personal| personal.reveal().shipping_address.is_some());
         let of_line = |(position, line): (u16, &Line)| {
             let is_goods = !line.is_gift_card()
+                && !line.is_download()
                 && read
                     .get::<Skus>(&line.current_sku(read)?)?
                     .is_none_or(|record| record.details.needs_shipping);

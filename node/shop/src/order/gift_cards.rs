@@ -73,14 +73,14 @@ impl Order {
         (0..=u16::MAX).zip(&self.lines).filter(|(_, line)| line.is_gift_card())
     }
 
-    /// Returns whether anything other than gift cards has shipped.
+    /// Returns whether anything other than gift cards and downloads has shipped.
     pub fn any_goods_shipped(&self) -> bool {
-        self.lines.iter().any(|line| !line.is_gift_card() && line.shipped() > 0)
+        self.lines.iter().any(|line| line.needs_fulfilment() && line.shipped() > 0)
     }
 
-    /// Returns whether all that is left to deliver are gift cards.
+    /// Returns whether all that is left to deliver are gift cards and downloads.
     pub fn all_goods_shipped(&self) -> bool {
-        self.lines.iter().all(|line| line.is_gift_card() || line.outstanding() == 0)
+        self.lines.iter().all(|line| !line.needs_fulfilment() || line.outstanding() == 0)
     }
 
     /// Returns what the buyer has entered for a line of gift cards.

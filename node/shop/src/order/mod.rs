@@ -12,6 +12,7 @@ mod change_tests;
 mod commands;
 pub mod customer_units;
 mod delivery;
+pub mod downloads;
 pub mod drafts;
 mod edits;
 mod event;
@@ -59,9 +60,9 @@ pub use gift_cards::{MAX_GIFT_CARDS, Recipient, too_many_gift_cards};
 pub(crate) use guest_orders::unclaimed_under;
 pub use guest_orders::{GuestOrders, GuestOrdersIndexed, guest_orders_are_indexed, unclaimed};
 pub use model::{
-    CancelReason, Fulfilment, FulfilmentStatus, Hold, Line, MAX_FULFILMENTS, MAX_HISTORY, MAX_LINES,
-    MAX_QUANTITY, Order, Orders, OrdersByCustomer, OrdersByStatus, PaymentOrdinal, PaymentStatus, Personal,
-    ReturnStatus, Status, Tracking, max_lines, payment_id,
+    CancelReason, Fulfilment, FulfilmentStatus, Hold, Line, LocationEvidence, MAX_FULFILMENTS, MAX_HISTORY,
+    MAX_LINES, MAX_QUANTITY, Order, Orders, OrdersByCustomer, OrdersByStatus, PaymentOrdinal, PaymentStatus,
+    Personal, ReturnStatus, Status, Tracking, max_lines, payment_id,
 };
 pub use totals::Totals;
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use storage::Since;
 
-use crate::catalog::Sku;
+use crate::catalog::{Sku, Slug};
 use crate::extended::extended;
 use crate::ids::{
     CartId, ClientId, CustomerId, GiftCardId, OrderId, PaymentId, ProductId, ReturnId, VariantId,
@@ -214,15 +214,30 @@ pub struct Order {
     pub guest_holds: Vec<(VariantId, u32)>,
     /// The products that had a [limit per customer](super::customer_units) when they were ordered.
     pub limited_products: BTreeSet<ProductId>,
+    /// The number of lines that it had when it was last paid in full. Only orders that can have [files](super::downloads) set it.
+    pub paid_lines: u16,
+    /// When the buyer agreed to lose the right of withdrawal for its downloads.
+    pub withdrawal_waived_at: Option<Timestamp>,
+    /// Only an order with services has it. It outlasts an erasure, as the tax does.
+    pub location_evidence: Option<Box<LocationEvidence>>,
 }
 
 extended!(Order: number status revision owner customer [cart: pricing promotion_uses] currency lines totals
     hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal; cancel_reason since 9, edits since 9,
     returns since 9, exchange_of since 9, has_withdrawal since 10, adjustments since 10, ledger since 10,
     is_test_exchange since 10, link_generation since 10, is_claimed since 10, guest_holds since 10,
-    limited_products since 10);
+    limited_products since 10, paid_lines since 10, withdrawal_waived_at since 10, location_evidence since 10);
 
 storage::versioned!(Order, 1);
+
+/// What shows where the buyer of a service lives (Implementing Regulation (EU) 282/2011, Article 24f).
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct LocationEvidence {
+    /// The country of the billing address, or else of the shipping address, when the service was ordered.
+    pub billing_country: Option<String>,
+    /// The country in which the card was issued, if the payment provider has reported it.
+    pub card_country: Option<String>,
+}
 
 /// The customer's email address, and the addresses of the order.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -265,6 +280,12 @@ pub struct Line {
     /// For a pre-order, the date that the buyer was promised.
     #[serde(with = "Since::<10>")]
     pub ships_from: Option<crate::calendar::Date>,
+    /// Whether it needed no shipping, and so was taxed as a service. A gift card is neither goods nor a service.
+    #[serde(with = "Since::<10>")]
+    pub is_service: bool,
+    /// The keys of the variant's files.
+    #[serde(with = "Since::<10>")]
+    pub downloads: Vec<Slug>,
 }
 
 impl Line {

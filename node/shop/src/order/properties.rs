@@ -11,12 +11,13 @@ use storage::{MemoryEngine, Read, SledEngine, Span};
 
 use crate::actor::Caller;
 use crate::broker::Events;
-use crate::catalog::Sku;
+use crate::catalog::{Sku, Skus};
 use crate::event::Event;
 use crate::ids::{LocationId, OrderId, PaymentId, RefundId};
 use crate::inventory::{self, AdjustStock, CreateLocation, Levels, SetStock, Stock, TransferStock};
 use crate::invoice::IssueOn;
 use crate::money::{Currency, Money};
+use crate::order::downloads::Access;
 use crate::order::guest_holds::GuestHolds;
 use crate::order::testing::{
     Desk, card, edit, fence, hosted, lines, refund, refund_report, report, session, sku,
@@ -556,6 +557,29 @@ impl World {
     }
 }
 
+/// Checks that a line's files need money that the shop has kept, and that nothing but a refund takes them away.
+fn check_access(order: &Order, granted: &mut BTreeSet<(u64, u16)>) {
+    for (position, line) in (0..).zip(&order.lines).filter(|(_, line)| !line.downloads.is_empty()) {
+        let is_sold = matches!(order.status, Status::Open | Status::Completed)
+            && !order.cancel_wanted
+            && order.refunded_units(position) < order.priced_units(line);
+        if is_sold && order.is_paid() {
+            granted.insert((order.number, position));
+        }
+        let expected =
+            is_sold && granted.contains(&(order.number, position)) && order.captured() > order.refunding();
+        assert_eq!(
+            order.download_access(position) == Access::Granted,
+            expected,
+            "line {position} of {order:?}"
+        );
+        assert!(
+            !(expected && line.is_download()) || line.outstanding() == 0,
+            "a download waits to ship: {order:?}"
+        );
+    }
+}
+
 /// Checks that the documents of a paid order add up to its money, less what failed refunds still owe.
 fn check_invoices(order: &Order, documents: &[crate::invoice::Invoice]) {
     let invoiced: i64 = documents.iter().map(|it| it.total().amount * it.kind.sign()).sum();
@@ -804,6 +828,22 @@ fn check_failed_refunds(harness: &Harness, orders: &BTreeMap<OrderId, Order>) {
 
 proptest::proptest! {
     #![proptest_config(proptest::prelude::ProptestConfig { cases: 128, ..Default::default() })]
+
+    #[test]
+    fn whatever_happens_files_follow_the_money(actions in vec(action(), 1..60)) {
+        let (mut world, mut granted) = (World::new(VERSIONS.most), BTreeSet::new());
+        for (name, needs_shipping) in [("TEA-1", false), ("CUP-1", true)] {
+            let mut record = world.desk.harness.view().get::<Skus>(&sku(name)).expect("a read").expect("a SKU");
+            record.details.needs_shipping = needs_shipping;
+            record.details.downloads = vec!["guide".parse().expect("a key")];
+            world.desk.write::<Skus>(&sku(name), &record);
+        }
+        for action in &actions {
+            world.act(action);
+            world.check();
+            world.orders.iter().for_each(|id| check_access(&world.desk.order(*id), &mut granted));
+        }
+    }
 
     #[test]
     fn whatever_happens_stock_and_money_add_up(actions in vec(action(), 1..80), level in level()) {

@@ -80,6 +80,7 @@ impl Draft {
     /// change that breaks a rule about the order's money. Returns the order without personal data, for the
     /// response.
     pub(crate) fn save(mut self, ctx: &mut Ctx<'_, '_>) -> Result<(OrderId, Order), Halt> {
+        super::downloads::grant(ctx, &mut self)?;
         let ends_withdrawal = crate::withdrawal::settle(ctx, self.id, &mut self.order)?;
         guest_holds::release(ctx, &mut self.order)?;
         customer_units::count(ctx.tx, &self.share_before, &self.order)?;

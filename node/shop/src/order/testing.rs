@@ -234,6 +234,7 @@ pub fn report(payment: PaymentId, status: PaymentStatus, amount: i64) -> Report 
             .then(|| NextAction::Redirect { url: Private("https://bank.example/3ds".into()) }),
         failure: (status == PaymentStatus::Declined).then(|| "card_declined".into()),
         capture_before: None,
+        card_country: None,
         is_test: false,
     })
 }

@@ -49,6 +49,9 @@ pub struct PaymentReport {
     /// Whether the provider says that the payment is in its test mode.
     #[serde(with = "Since::<10>")]
     pub is_test: bool,
+    /// The country in which the card was issued.
+    #[serde(with = "Since::<10>")]
+    pub card_country: Option<String>,
 }
 
 /// The status of a provider's payment. Append-only.

@@ -26,6 +26,9 @@ pub struct Checkout {
     /// The buyer's ticket, while the waiting room allows one buyer for each.
     #[serde(default, with = "storage::Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
     pub ticket: Option<crate::guard::TicketId>,
+    /// Whether the buyer agrees to lose the right of withdrawal for downloads.
+    #[serde(default, with = "storage::Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub waives_withdrawal: bool,
 }
 
 /// Everything about a cart and its buyer that the price depends on.

@@ -95,6 +95,7 @@ impl Exchange {
                 shipping_method: method.map(|method| method.name.clone()),
                 vat_check: self.vat_check.clone(),
                 outside_tax: self.outside_tax.clone(),
+                waives_withdrawal: false,
             },
         };
         Ok(PlaceOrder { expected_total: self.expected_total, ..content.order() })

@@ -37,7 +37,7 @@ pub struct ReceivedLine {
 
 impl Receipt {
     /// `requested | approved → received`. `is_passing` is that of the event.
-    pub(super) fn apply(
+    pub(crate) fn apply(
         &self,
         ctx: &mut Ctx<'_, '_>,
         draft: &mut Draft,

@@ -22,7 +22,7 @@ impl Order {
 
     /// Returns whether the buyer keeps any goods after these units are refunded.
     pub(super) fn keeps_goods(&self, units: &[(u16, u32)]) -> bool {
-        let mut goods = (0..=u16::MAX).zip(&self.lines).filter(|(_, line)| !line.is_gift_card());
+        let mut goods = (0..=u16::MAX).zip(&self.lines).filter(|(_, line)| line.needs_fulfilment());
         goods.any(|(position, line)| {
             let now = units.iter().find(|(at, _)| *at == position).map_or(0, |(_, units)| *units);
             let owed = if self.has_withdrawal { self.units_of_failed_returns(position) } else { 0 };

@@ -31,7 +31,9 @@ pub(super) struct Units {
 pub fn period_seems_over(order: &Order, at: Timestamp) -> bool {
     let arrival =
         |parcel: &Fulfilment| parcel.delivered_at.unwrap_or(parcel.shipped_at.plus_millis(TRANSIT_MILLIS));
-    let last = order.fulfilments.iter().map(arrival).max();
+    // For downloads, the period begins with the contract (Article 9(2)(c)).
+    let ordered = order.lines.iter().any(Line::is_download).then_some(order.created_at);
+    let last = order.fulfilments.iter().map(arrival).max().or(ordered);
     order.all_shipped() && last.is_some_and(|last| at.since(last) > PERIOD_MILLIS)
 }
 
@@ -39,7 +41,10 @@ pub fn period_seems_over(order: &Order, at: Timestamp) -> bool {
 pub fn withdrawable(order: &Order) -> Vec<u32> {
     (0..)
         .zip(&order.lines)
-        .map(|(position, line)| line.outstanding() + order.returnable_units(position))
+        .map(|(position, line)| {
+            line.outstanding()
+                + if order.is_withdrawal_waived(position) { 0 } else { order.returnable_units(position) }
+        })
         .collect()
 }
 
@@ -134,10 +139,13 @@ pub(super) fn choose(
     }
     let adopts = is_whole && order.returns.iter().any(is_adoptable);
     Ok(if units.shipped.is_empty() && units.keeps.is_empty() && !adopts {
-        Err(Rejection::new(
-            Code::Conflict,
-            detail!("everything in the order is already canceled, refunded or withdrawn"),
-        ))
+        let is_waived = |at| order.is_withdrawal_waived(at) && order.returnable_units(at) > 0;
+        let detail = if (0..).take(order.lines.len()).any(is_waived) {
+            detail!("only delivered downloads are left, for which the right of withdrawal has ended")
+        } else {
+            detail!("everything in the order is already canceled, refunded or withdrawn")
+        };
+        Err(Rejection::new(Code::Conflict, detail))
     } else if !units.shipped.is_empty() && order.returns.len() >= MAX_RETURNS {
         Err(Rejection::new(Code::LimitReached, format!("an order can have at most {MAX_RETURNS} returns")))
     } else {
@@ -160,7 +168,14 @@ pub(super) fn take(
     if !units.shipped.is_empty() {
         let wanted = |&(line, quantity): &(u16, u32)| WantedLine { line, quantity, reason: None, note: None };
         let lines = Vec::from_iter(units.shipped.iter().map(wanted));
-        own.push(returns::open(ctx, &mut draft, &lines, Origin::Withdrawal, false)?);
+        // There is nothing to send back, so only the refund is left to do.
+        let are_downloads = lines.iter().all(|it| draft.order.lines[usize::from(it.line)].is_download());
+        let new = returns::open(ctx, &mut draft, &lines, Origin::Withdrawal, are_downloads)?;
+        if are_downloads {
+            returns::Receipt { lines: Vec::new(), restock: true, location: None }
+                .apply(ctx, &mut draft, new, true)?;
+        }
+        own.push(new);
     }
     for one in &own {
         let found = &mut draft.order.returns[one.position()];

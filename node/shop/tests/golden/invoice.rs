@@ -83,6 +83,7 @@ fn credit_note() -> Invoice {
             group: 0,
         }],
         groups: vec![TaxGroup {
+            services: Default::default(),
             reason: Some(TaxReason::Destination),
             net: 1000,
             taxes: vec![Tax { name: "VAT".into(), percent, area, amount: 190 }],
@@ -119,6 +120,7 @@ fn invoice() {
     };
     let class = Class { reason: Some(TaxReason::GiftCard), taxes: vec![1] };
     let ledger = Invoiced {
+        services: Vec::new(),
         documents: vec![id],
         replaced: 2,
         by_shipment: true,

@@ -110,6 +110,7 @@ fn payment_report(status: PaymentStatus) -> Report {
         next_action: Some(NextAction::ProviderLibrary),
         failure: Some("card_declined".into()),
         capture_before: None,
+        card_country: None,
         is_test: false,
     })
 }

@@ -86,6 +86,7 @@ fn pricing() {
     };
     let with_fee = ExternalTax { shipping_excess: 5, ..outside.clone() };
     let checkout = Checkout {
+        waives_withdrawal: false,
         codes: vec!["A".into()],
         ticket: None,
         shipping_method: example(name),

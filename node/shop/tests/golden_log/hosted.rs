@@ -86,6 +86,7 @@ fn report(payment: PaymentId, prefix: &str, status: PaymentStatus) -> PaymentRep
         next_action: None,
         failure: None,
         capture_before: None,
+        card_country: None,
         is_test: false,
     }
 }

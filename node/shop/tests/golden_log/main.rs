@@ -21,6 +21,7 @@ mod corrections;
 mod customers;
 mod design;
 mod discounts;
+mod downloads;
 mod drafts;
 mod failed_refunds;
 mod fields;
@@ -149,6 +150,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_copied_keys", copied_keys::play),
     ("from7_gift_cards", gift_cards::play),
     ("from7_bought_cards", bought_cards::play),
+    ("from7_downloads", downloads::play),
     ("from7_hosted", hosted::play),
     ("from7_failed_debit", hosted::play_failed_debit),
     ("from7_articles", articles::play),

@@ -98,6 +98,7 @@ pub(crate) fn hear(
         next_action: None,
         failure: (status == PaymentStatus::Declined).then(|| "card_declined".into()),
         capture_before: None,
+        card_country: None,
         is_test: false,
     });
     player.ok(Observe { fence: None, provider: Provider::Sandbox, source, report })
@@ -166,6 +167,7 @@ fn refuse_and_retry(player: &mut Player) {
         next_action: None,
         failure: None,
         capture_before: None,
+        card_country: None,
         is_test: false,
     });
     let heard =

@@ -348,6 +348,7 @@ pub fn pay(player: &mut Player, order: OrderId) {
         next_action: None,
         failure: None,
         capture_before: None,
+        card_country: None,
         is_test: false,
     });
     let provider = Provider::Sandbox;

@@ -12,7 +12,9 @@ use shop::invoice::Invoicing;
 use shop::pricing::tax::{TaxRate, TaxTable, vat_country};
 use shop::pricing::{Area, Percent};
 use shop::{Currency, Timestamp};
-use shopnode_api_types::books::{OneStopShopReport, OneStopShopRow, OneStopShopTotal, Quarter, RateType};
+use shopnode_api_types::books::{
+    OneStopShopAmounts, OneStopShopReport, OneStopShopRow, OneStopShopTotal, Quarter, RateType,
+};
 use shopnode_api_types::report::TaxFigures;
 
 use super::{OrderFacts, add, get, parse, replacements};
@@ -24,7 +26,7 @@ const NORTHERN_IRELAND: &str = "XI";
 
 /// A credit note corrects the quarter of the latest of its invoices that has the rate.
 const TAXES: &str = "
-    SELECT i.order_id, t.area, t.country, t.percent, t.currency, t.net, t.tax, i.id, sale.id, sale.date
+    SELECT i.order_id, t.area, t.country, t.percent, t.currency, t.net, t.tax, i.id, sale.id, sale.date, t.services_net, t.services_tax
     FROM invoices i CROSS JOIN invoice_taxes t ON t.invoice_id = i.id
     CROSS JOIN invoices sale ON sale.id = coalesce((
         SELECT max(u.invoice_id) FROM json_each(i.corrects) j
@@ -32,8 +34,8 @@ const TAXES: &str = "
     ), i.id)
     WHERE i.date BETWEEN ?1 AND ?2 AND NOT i.is_test AND t.percent > 0 AND t.country != ?3 AND t.reason IS NOT 'origin'";
 
-/// The taxable amount and the tax under each key.
-type Sums = BTreeMap<(Currency, Quarter, String, Reverse<i64>), (Percent, i64, i64)>;
+/// The taxable amount and the tax under each key: first of everything, then of services.
+type Sums = BTreeMap<(Currency, Quarter, String, Reverse<i64>), (Percent, [i64; 4])>;
 
 /// Returns the figures of a quarter.
 ///
@@ -63,9 +65,10 @@ pub fn one_stop_shop(
     let Some((table, home)) = table.zip(home) else { return Ok(report) };
     let (places, mut sums) = (Places { db, table, home }, Sums::new());
     let orders = OrderFacts { db, invoicing };
-    let mut count = |key: (Currency, Quarter, String), percent: Percent, taxable: i64, tax: i64| {
-        let sum = sums.entry((key.0, key.1, key.2, Reverse(percent.millionths()))).or_insert((percent, 0, 0));
-        add(&mut sum.1, taxable).and_then(|()| add(&mut sum.2, tax))
+    let mut count = |key: (Currency, Quarter, String), percent: Percent, amounts: [i64; 4]| {
+        let sum =
+            sums.entry((key.0, key.1, key.2, Reverse(percent.millionths()))).or_insert((percent, [0; 4]));
+        sum.1.iter_mut().zip(amounts).try_for_each(|(sum, amount)| add(sum, amount))
     };
 
     let tax_dates = replacements::tax_dates(db, &report.period)?;
@@ -79,16 +82,27 @@ pub fn one_stop_shop(
             let (own, sale, date): (InvoiceId, InvoiceId, String) = (get(row, 7)?, get(row, 8)?, row.get(9)?);
             let date = tax_dates.get(&own).or(tax_dates.get(&sale)).unwrap_or(&date);
             let key = (get(row, 4)?, Quarter::of(parse(date)?).min(quarter), state);
-            count(key, parse(&row.get::<_, f64>(3)?.to_string())?, row.get(5)?, row.get(6)?)?;
+            count(
+                key,
+                parse(&row.get::<_, f64>(3)?.to_string())?,
+                [row.get(5)?, row.get(6)?, row.get(10)?, row.get(11)?],
+            )?;
         }
     }
 
     let mut derived = BTreeSet::new();
-    sum::<0>(db, &report.period, Sold::Here, invoicing, Some("taxes"), |entry, _| {
-        let mut items = entry.items;
-        while !items.is_empty() {
-            let (key, values) = packed::take(&mut items).ok_or_else(damaged)?;
-            let (group, figures) = (tax_group(key).ok_or_else(damaged)?, TaxFigures::of(values));
+    sum::<0>(db, &report.period, Sold::Here, invoicing, Some("taxes, services"), |entry, _| {
+        let (mut items, mut services) = (entry.items, entry.further_items()?);
+        while !items.is_empty() || !services.is_empty() {
+            let (key, amounts) = if items.is_empty() {
+                let (key, [net, tax]) = packed::take(&mut services).ok_or_else(damaged)?;
+                (key, [0, 0, net, tax])
+            } else {
+                let (key, values) = packed::take(&mut items).ok_or_else(damaged)?;
+                let figures = TaxFigures::of(values);
+                (key, [figures.net, figures.tax, 0, 0])
+            };
+            let group = tax_group(key).ok_or_else(damaged)?;
             let Some((area, country)) = group.area.zip(group.country) else { continue };
             if group.percent.millionths() == 0 || country == home {
                 continue;
@@ -98,7 +112,7 @@ pub fn one_stop_shop(
                 && let Some(state) = places.member_state(&area, &country, order)?
             {
                 let of_sale = if entry.is_sale { quarter } else { Quarter::at(order.created_at(), zone) };
-                count((entry.currency()?, of_sale, state), group.percent, figures.net, figures.tax)?;
+                count((entry.currency()?, of_sale, state), group.percent, amounts)?;
                 derived.insert(order);
             }
         }
@@ -118,10 +132,17 @@ fn counts_by_documents(orders: &OrderFacts<'_>, order: OrderId) -> Result<bool, 
 
 fn list(sums: Sums, table: &TaxTable, report: &mut OneStopShopReport) -> Result<(), Error> {
     let mut balances = BTreeMap::<(Currency, String), [i64; 2]>::new();
-    for ((currency, quarter, member_state, _), (percent, taxable, tax)) in sums {
-        if (taxable, tax) == (0, 0) {
+    for ((currency, quarter, member_state, _), (percent, [taxable, tax, of_services, on_services])) in sums {
+        let goods = OneStopShopAmounts { taxable: taxable - of_services, tax: tax - on_services };
+        let services = match member_state.as_str() {
+            // It takes part only with goods.
+            NORTHERN_IRELAND => OneStopShopAmounts::default(),
+            _ => OneStopShopAmounts { taxable: of_services, tax: on_services },
+        };
+        if [goods, services] == [OneStopShopAmounts::default(); 2] {
             continue;
         }
+        let (taxable, tax) = (goods.taxable + services.taxable, goods.tax + services.tax);
         let (quarter, rate_type) = (quarter.to_string(), rate_type(table, &member_state, percent));
         let is_correction = quarter != report.quarter;
         add(
@@ -129,7 +150,17 @@ fn list(sums: Sums, table: &TaxTable, report: &mut OneStopShopReport) -> Result<
             tax,
         )?;
         let rows = if is_correction { &mut report.corrections } else { &mut report.supplies };
-        rows.push(OneStopShopRow { quarter, member_state, percent, rate_type, currency, taxable, tax });
+        rows.push(OneStopShopRow {
+            quarter,
+            member_state,
+            percent,
+            rate_type,
+            currency,
+            taxable,
+            tax,
+            goods,
+            services,
+        });
     }
     let mut totals = BTreeMap::new();
     for ((currency, _), [supplies, corrections]) in balances {

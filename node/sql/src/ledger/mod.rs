@@ -36,6 +36,8 @@ pub(crate) struct Entry<'a> {
     pub products: Vec<(Option<ProductId>, SalesFigures)>,
     /// The figures of each of the ledger's groups.
     pub taxes: Vec<TaxFigures>,
+    /// The position of a group, and how the net amount and the tax of its services change.
+    pub services: Vec<(usize, [i64; 2])>,
     /// The order's promotions, each with its discount.
     pub promotions: Vec<(&'a str, i64)>,
 }
@@ -69,7 +71,16 @@ impl<'a> Ledger<'a> {
                 _ if postings.is_empty() => continue,
                 _ => Kind::Refund,
             };
-            entries.push(Entry::of(order, kind, entry.at, &postings, &mut groups));
+            let mut entry = Entry::of(order, kind, entry.at, &postings, &mut groups);
+            if order.has_services() {
+                let [before, after] =
+                    [position, position + 1].map(|end| ledger::services(order, &goods(end)));
+                for change in ledger::difference(&before, after) {
+                    let taxes = groups.taxes_of(&change).into_iter();
+                    entry.services.extend(taxes.map(|(group, tax)| (group, [change.net, tax])));
+                }
+            }
+            entries.push(entry);
         }
         entries.iter_mut().for_each(|entry| entry.taxes.resize(groups.all.len(), TaxFigures::default()));
         Some(Ledger { groups: groups.all, entries })
@@ -122,6 +133,7 @@ impl<'a> Entry<'a> {
             products: products.collect(),
             taxes: taxes.into_iter().map(|(net, tax)| tax_figures(kind, net, tax)).collect(),
             promotions: discounts.by_promotion(),
+            services: Vec::new(),
         }
     }
 }

@@ -27,6 +27,7 @@ impl<'a> Ledger<'a> {
             products.into_iter().map(|(product, amounts)| (Some(product), amounts.figures(Kind::Sale, 0)));
         let entry = |kind, amounts: Amounts, shipping, products| Entry {
             at: order.created_at,
+            services: Vec::new(),
             figures: amounts.figures(kind, shipping),
             products,
             taxes: vec![tax_figures(kind, amounts.net, amounts.tax)],

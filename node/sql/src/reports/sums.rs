@@ -31,6 +31,11 @@ impl Entry<'_> {
         self.row.get("order_id")
     }
 
+    /// Returns the packed items of a second column that was asked for.
+    pub fn further_items(&self) -> Result<&[u8], Error> {
+        self.row.get_ref(3).ok().and_then(|value| value.as_blob().ok()).ok_or_else(damaged)
+    }
+
     pub fn currency(&self) -> Result<Currency, Error> {
         currency(*self.currency)
     }

@@ -48,6 +48,7 @@ table! {
         products BLOB = pack_products(entry),
         taxes BLOB = pack_taxes(entry, groups),
         promotions BLOB = pack_promotions(entry),
+        services BLOB = pack(entry.services.iter().map(|(group, amounts)| (tax_key(&groups[*group]), *amounts))),
         is_test INTEGER = order.is_test(),
     }
 }

@@ -16,7 +16,7 @@ use crate::reports::key;
 const MARCH: &str = "/admin/v1/reports/books?month=2025-03";
 
 impl Shop {
-    fn go_to(&self, day: &str) {
+    pub(super) fn go_to(&self, day: &str) {
         let at: Timestamp = format!("{day}T12:00:00Z").parse().unwrap();
         self.harness.core.behind_ms.store(self.harness.app.clock.now_ms() - at.millis(), Ordering::Relaxed);
     }
@@ -42,7 +42,7 @@ impl Shop {
         (order, payment)
     }
 
-    async fn file(&self, path: &str) -> Vec<String> {
+    pub(super) async fn file(&self, path: &str) -> Vec<String> {
         let file = self.harness.admin(&format!("GET /admin/v1/{path}"), &[], "").await;
         assert_eq!(file.status, 200, "{}", file.text);
         file.text.lines().skip(1).map(str::to_owned).collect()
@@ -63,7 +63,7 @@ fn figures(report: &Value) -> Value {
     totals
 }
 
-async fn open() -> Shop {
+pub(super) async fn open() -> Shop {
     let shop = Shop::with(&[(12_000, 2)]).await;
     shop.tax(json!({"one_stop_shop": true})).await;
     let address = json!({"name": "Tea GmbH", "line1": "Weg 1", "postal_code": "10115", "city": "Berlin", "country": "DE"});
@@ -171,13 +171,15 @@ async fn the_files_have_signed_rows_and_come_in_one_archive() {
 #[tokio::test]
 async fn the_one_stop_shop_counts_each_order_once_and_corrects_its_quarter() {
     let shop = two_months().await;
-    let expected =
-        ["supply,2025-Q1,AT,standard,20,EUR,200.00,40.00", "supply,2025-Q1,FR,standard,20,EUR,400.00,80.00"];
+    let expected = [
+        "supply,2025-Q1,AT,standard,20,EUR,200.00,40.00,200.00,40.00,0.00,0.00",
+        "supply,2025-Q1,FR,standard,20,EUR,400.00,80.00,400.00,80.00,0.00,0.00",
+    ];
     assert_eq!(shop.file("reports/one-stop-shop?quarter=2025-Q1&format=csv").await, expected);
     // The order to Austria has got its invoice in this quarter.
     let expected = [
-        "correction,2025-Q1,AT,standard,20,EUR,-100.00,-20.00",
-        "correction,2025-Q1,FR,standard,20,EUR,-200.00,-40.00",
+        "correction,2025-Q1,AT,standard,20,EUR,-100.00,-20.00,-100.00,-20.00,0.00,0.00",
+        "correction,2025-Q1,FR,standard,20,EUR,-200.00,-40.00,-200.00,-40.00,0.00,0.00",
     ];
     assert_eq!(shop.file("reports/one-stop-shop?quarter=2025-Q2&format=csv").await, expected);
     let report = shop.get("/admin/v1/reports/one-stop-shop?quarter=2025-Q2").await;
@@ -201,7 +203,10 @@ async fn a_replaced_invoice_stays_in_the_period_of_its_supply() {
     let quarter = "reports/one-stop-shop?quarter=2025-Q2&format=csv";
     assert_eq!(shop.file(quarter).await, [""; 0]);
     shop.step(&order, "refunds", one_unit()).await;
-    assert_eq!(shop.file(quarter).await, ["correction,2025-Q1,FR,standard,20,EUR,-100.00,-20.00"]);
+    assert_eq!(
+        shop.file(quarter).await,
+        ["correction,2025-Q1,FR,standard,20,EUR,-100.00,-20.00,-100.00,-20.00,0.00,0.00"]
+    );
 }
 
 #[tokio::test]
@@ -233,7 +238,7 @@ async fn without_invoices_the_books_have_the_money_and_lost_disputes() {
     let april = shop.file("exports/books?month=2025-04&file=payments").await;
     assert!(april[0].contains(",won_dispute,sandbox,card,du_1,1001,,EUR,240.00,"), "{april:?}");
     let supplies = shop.file("reports/one-stop-shop?quarter=2025-Q1&format=csv").await;
-    assert_eq!(supplies, ["supply,2025-Q1,XI,standard,20,EUR,200.00,40.00"]);
+    assert_eq!(supplies, ["supply,2025-Q1,XI,standard,20,EUR,200.00,40.00,200.00,40.00,0.00,0.00"]);
 }
 
 #[tokio::test]

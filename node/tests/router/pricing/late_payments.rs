@@ -42,6 +42,7 @@ async fn a_failed_debit_can_be_paid_again_until_the_order_expires() {
             next_action: None,
             failure: None,
             capture_before: None,
+            card_country: None,
             is_test: false,
         };
         let (provider, source) = (Provider::Sandbox, Source::Webhook);

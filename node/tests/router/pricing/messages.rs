@@ -64,7 +64,7 @@ impl Shop {
         }
     }
 
-    fn hear(&self, report: Report) {
+    pub(super) fn hear(&self, report: Report) {
         self.harness.run(Observe {
             fence: None,
             provider: Provider::Sandbox,
@@ -87,6 +87,7 @@ impl Shop {
             next_action: None,
             failure: None,
             capture_before: None,
+            card_country: None,
             is_test: false,
         }));
     }

@@ -5,6 +5,7 @@ mod books;
 mod collections;
 mod confirmation;
 mod discounts;
+mod downloads;
 mod email_spellings;
 mod erasure;
 mod gift_cards;

@@ -78,6 +78,15 @@ async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
         }
         seen.push(placed);
     }
+    let mut reader = shop.browser();
+    reader.post("/cart/add", &[("product", &shop.sell_e_book().await)]).await;
+    let checkout = reader.get("/checkout").await;
+    let hidden = checkout.json()["page"]["hidden"].as_array().unwrap().clone();
+    let form: String = hidden.iter().map(|pair| format!("name={} value={}", pair[0], pair[1])).collect();
+    let placed = reader.check_out("/checkout", &form, &[]).await;
+    let path = placed.header("location").trim_end_matches("/pay");
+    shop.receive_transfer(path).await;
+    seen.extend([reader.get("/products/guide").await, checkout, reader.get(path).await]);
     let link = json!({"title": "Read more", "url": "/policies/terms-of-service"});
     let home = ["hero", "collections", "products", "text", "promise"]
         .map(|kind| json!({"kind": kind, "title": "Title", "text": "Text.", "image": shop.tea["images"][0], "link": link}));

@@ -71,6 +71,7 @@ async fn a_real_payment_with_consent_is_queued_by_its_commit() {
             next_action: None,
             failure: None,
             capture_before: None,
+            card_country: None,
             is_test,
         });
         shop.harness.run(Observe {

@@ -14,6 +14,7 @@ mod console_host;
 mod continuity;
 mod delivery;
 mod design;
+mod downloads;
 mod drafts;
 mod examples;
 mod fields;

@@ -4,6 +4,7 @@
 //! it is now, so that a delayed email asks for no money that has arrived since.
 
 mod common;
+mod downloads;
 mod kinds;
 mod late_payments;
 mod letterhead;
@@ -29,6 +30,7 @@ use shop::event::{Batch, Event};
 use shop::ids::{OrderId, RefundId};
 use shop::order::{Deliveries, Order, Orders, Personal, Status};
 use shop::settings::Settings;
+use shopnode_auth::GuestTokens;
 use shopnode_documents::Document;
 use shopnode_integrations::email::templates::Rendered;
 use shopnode_integrations::email::{Mail, message_id};
@@ -53,6 +55,8 @@ pub struct Site<'a> {
     pub console: Option<&'a str>,
     /// Makes the token that opens the order's page, from its link generation. `None`: the node does not serve that page.
     pub token: Option<&'a dyn Fn(u32) -> String>,
+    /// Signs the links to files, which also work with a merchant's own storefront.
+    pub downloads: Option<&'a GuestTokens>,
 }
 
 /// An email, or why there is none to send.
@@ -94,14 +98,24 @@ pub struct Draft {
 impl Draft {
     /// Returns the email without its attachments.
     pub fn render(self, seq: u64, notification: &Notification, domain: &str) -> Result<Mail, &'static str> {
-        let Draft { to, theme, frame, page, .. } = self;
-        let render = |template| {
-            theme.render(template, &frame, &page).map_err(|error| {
+        let Draft { to, theme, frame, mut page, .. } = self;
+        let render = |template, page: &Page| {
+            theme.render(template, &frame, page).map_err(|error| {
                 tracing::error!(%error, "an email's template failed");
                 "the email's template failed"
             })
         };
-        let (text, html) = (render("emails/order.txt")?, render("emails/order.html")?);
+        let both = |page: &Page| {
+            Ok::<_, &'static str>((render("emails/order.txt", page)?, render("emails/order.html", page)?))
+        };
+        let (mut text, mut html) = both(&page)?;
+        // A theme's older templates do not show `downloads`, and the buyer has paid for them.
+        let token = page.downloads.first().and_then(|link| link.value.rsplit('/').nth(1));
+        if token.is_some_and(|token| !text.contains(token) || !html.contains(token)) {
+            page.paragraphs
+                .extend(page.downloads.drain(..).map(|link| format!("{}: {}", link.label, link.value)));
+            (text, html) = both(&page)?;
+        }
         Ok(Mail {
             to,
             message_id: message_id(&format!("{}.{seq}", notification.order), domain),
@@ -123,7 +137,12 @@ pub fn mail(view: &View<'_>, seq: u64, notification: &Notification, site: &Site<
 /// # Errors
 /// When the state cannot be read.
 pub fn for_staff(view: &View<'_>, seq: u64, notification: &Notification, themes: &Themes) -> Composed<Mail> {
-    mail(view, seq, notification, &Site { themes, domain: "", base: None, console: None, token: None })
+    mail(
+        view,
+        seq,
+        notification,
+        &Site { themes, domain: "", base: None, console: None, token: None, downloads: None },
+    )
 }
 
 pub fn draft(
@@ -203,7 +222,8 @@ pub fn draft(
     let Some(page) = facts.with_documents(page, &documents) else {
         return Ok(Err("the email no longer applies to the order"));
     };
-    let page = Page { kind: notification.kind.as_str(), ..page };
+    let mut page = Page { kind: notification.kind.as_str(), ..page };
+    facts.add_downloads(&mut page, notification.kind)?;
     Ok(Ok(Draft {
         to,
         theme: common.theme.clone(),

@@ -74,5 +74,7 @@ fn is_news(view: &View<'_>, id: PaymentId, events: &[Event]) -> Result<bool, Fau
         // The confirmation has announced the capture of an authorization.
         attempt.hosted.is_some() && attempt.capture == CaptureMode::Automatic
     };
-    Ok(is_awaited && !have_own_email(view, events, id.order())?)
+    // The confirmation of an unpaid order had no links to its files.
+    let brings_files = found.has_delivered_files() && !attempt.is_store_credit();
+    Ok((is_awaited || brings_files) && !have_own_email(view, events, id.order())?)
 }

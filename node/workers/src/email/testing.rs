@@ -11,9 +11,24 @@ use super::derive;
 
 /// Returns the emails that follow from all events so far, as they would be sent now.
 pub fn emails(view: &storage::View<'_>, now: shop::Timestamp) -> Vec<Rendered> {
+    linked_emails(view, now, None)
+}
+
+/// As [`emails`], with the links to files.
+pub fn linked_emails(
+    view: &storage::View<'_>,
+    now: shop::Timestamp,
+    downloads: Option<&shopnode_auth::GuestTokens>,
+) -> Vec<Rendered> {
     let items = derive::after(view, 0, now, shop::VERSIONS.most, usize::MAX).unwrap().0.items;
-    let site =
-        Site { themes: &Themes::default(), domain: "shop.example", base: None, console: None, token: None };
+    let site = Site {
+        themes: &Themes::default(),
+        domain: "shop.example",
+        base: downloads.map(|_| "https://shop.example"),
+        console: None,
+        token: None,
+        downloads,
+    };
     let compose = |item: &shop::email::Item| {
         let state = shop::email::State::Pending { next_at: now };
         let due = Notification { kind: item.kind, order: item.order, created_at: now, tries: 0, state };

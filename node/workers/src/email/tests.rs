@@ -104,6 +104,7 @@ impl Harness {
             next_action: None,
             failure: None,
             capture_before: None,
+            card_country: None,
             is_test: false,
         };
         self.hear(Report::Payment(paid)).await;
@@ -133,6 +134,7 @@ impl Harness {
             console_base: "https://shop.example".into(),
             is_public: true,
             guests: None,
+            downloads: None,
             themes: Arc::default(),
         };
         Notifications::new(Arc::new(move |_| Ok(Some(mail.clone()))), self.keys.clone())

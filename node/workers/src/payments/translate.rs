@@ -7,7 +7,9 @@ use shop::payment::{
     RefundStatus, Report, Source,
 };
 use shop::private::Private;
-use shop::version::{AUTHORIZATION_EXPIRY_SINCE, OUTSIDE_REFUNDS_SINCE, TEST_MONEY_SINCE};
+use shop::version::{
+    AUTHORIZATION_EXPIRY_SINCE, OUTSIDE_REFUNDS_SINCE, SERVICE_LINES_SINCE, TEST_MONEY_SINCE,
+};
 use shopnode_integrations::payment;
 
 /// The longest provider id that the domain stores, in bytes.
@@ -64,6 +66,7 @@ fn report(observed: &payment::Observed, active_version: u32) -> PaymentReport {
         capture_before: observed
             .capture_before
             .filter(|_| status == PaymentStatus::Authorized && active_version >= AUTHORIZATION_EXPIRY_SINCE),
+        card_country: observed.card_country.clone().filter(|_| active_version >= SERVICE_LINES_SINCE),
         is_test: observed.is_test && active_version >= TEST_MONEY_SINCE,
     }
 }

@@ -17,6 +17,7 @@ use shopnode_gateway::Problem;
 
 use super::delivery::{self, Delivery};
 use super::fields::{self, BILLING, MAIN};
+use super::waiver::{self, Waiver};
 use crate::form::Form;
 use crate::storefront::cart::OwnCart;
 use crate::storefront::line_fields;
@@ -29,6 +30,7 @@ pub struct Draft {
     pub currency: Currency,
     pub is_delivered: bool,
     pub delivery: Delivery,
+    pub waiver: Option<Waiver>,
     pub codes: Vec<Code>,
     pub quote: QuoteView,
     pub bill: Bill,
@@ -79,12 +81,14 @@ impl Draft {
     pub async fn read(visit: &Visit, cart: &OwnCart, form: Form) -> Result<Option<Draft>, Problem> {
         let currency = cart.view.currency;
         let form = fields::with_countries(visit, currency, form);
-        let is_delivered = cart.call.app.read_now(|view| {
+        let kinds = cart.call.app.read_now(|view| {
             let records =
                 cart.view.items.iter().map(|item| sku(view, &item.sku)).collect::<Result<Vec<_>, _>>()?;
-            Ok(records.iter().flatten().any(|record| record.details.needs_shipping))
+            let mut details = records.iter().flatten().filter(|it| !it.is_gift_card).map(|it| &it.details);
+            let has_download = details.clone().any(|it| !it.needs_shipping && !it.downloads.is_empty());
+            Ok((details.any(|it| it.needs_shipping), has_download))
         });
-        let is_delivered = is_delivered?.value;
+        let (is_delivered, has_download) = kinds?.value;
         let mut question = Question::read(visit, &form, cart)?;
         let call = cart.call.local();
         // Each round drops at least one of the question's few parts.
@@ -130,6 +134,7 @@ impl Draft {
         Ok(Some(Draft {
             payment_methods: methods(visit, &cart.call, Some(form.text("country")), bill.due)?,
             shipping_methods: shipping_methods.collect(),
+            waiver: has_download.then(|| Waiver::read(visit, &form, bill.total)),
             form: if has_wrong_code { form } else { form.with("code", "") },
             currency,
             is_delivered,
@@ -181,6 +186,9 @@ impl Draft {
         if payment.is_none() && self.bill.due.amount > 0 {
             errors.push(("payment".to_owned(), "payment"));
         }
+        if self.waiver.is_some_and(|waiver| waiver.is_missing) {
+            errors.push((waiver::FIELD.to_owned(), waiver::FIELD));
+        }
         let chosen =
             self.shipping_methods.iter().find(|method| method.is_chosen).map(|method| method.value.clone());
         if chosen.as_ref().is_some_and(|method| method.as_str() != form.text("shipping_method")) {
@@ -211,6 +219,7 @@ impl Draft {
             payment: (!payments.is_empty()).then(|| payments.remove(0)),
             codes: promotion_codes(&self.codes),
             shipping_method: chosen,
+            waive_withdrawal: self.waiver.is_some_and(|waiver| waiver.is_given),
             is_pickup: self.delivery.is_pickup,
             checkout_fields: line_fields::values(form),
             phone: None,

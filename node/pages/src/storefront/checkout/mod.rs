@@ -7,6 +7,7 @@ mod delivery;
 mod draft;
 mod fields;
 mod saved;
+mod waiver;
 
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
@@ -76,6 +77,9 @@ struct CheckoutPage<'a> {
     lines: Vec<Line>,
     bill: &'a Bill,
     is_estimate: bool,
+    /// Present if the cart has a download.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    waiver: Option<waiver::Waiver>,
     /// Why the order was not placed: the name of a text in `[problem]`.
     problem: Option<&'static str>,
     /// The names of the fields with an error, and of their texts in `[wrong]`.
@@ -282,6 +286,7 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
         lines,
         bill: &draft.bill,
         is_estimate: draft.quote.tax_is_estimate,
+        waiver: draft.waiver,
         problem: draft.problem,
         errors: &draft.errors,
     };

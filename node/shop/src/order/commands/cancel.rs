@@ -32,8 +32,14 @@ impl Execute for CancelOrder {
             let detail = format!("order {} is {}", self.order, status.as_str());
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
-        if draft.order.any_goods_shipped() {
-            let mut detail = format!("part of order {} has shipped", self.order);
+        if self.caller != Caller::Staff && draft.order.has_delivered_files() {
+            let detail =
+                format!("the files of order {} are delivered: ask the shop to cancel it", self.order);
+            return Err(Rejection::new(Code::Conflict, detail).into());
+        }
+        if draft.order.is_partly_delivered() {
+            let how = if draft.order.any_goods_shipped() { "has shipped" } else { "is a delivered download" };
+            let mut detail = format!("part of order {} {how}", self.order);
             if self.caller == Caller::Staff && ctx.active_version >= CANCEL_UNITS_SINCE {
                 detail.push_str(": use `\"rest\": true` to cancel the unshipped units ");
                 detail.push_str(&format!("(`shopctl order cancel {} --rest`)", self.order));

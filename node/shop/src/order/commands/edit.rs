@@ -172,6 +172,7 @@ impl EditOrder {
             let priced = pricing::add_lines(read, &rules, occasion, &mut order, &wanted)?;
             order.lines.extend(wanted.into_iter().zip(&priced).map(line));
             release::drop_past_dates(read, &mut order.lines[before.lines.len()..], occasion.now)?;
+            order.mark_services(before.lines.len(), records.iter(), occasion.active_version);
         }
         let mut edit =
             Edit { written_off: (-before.due()).max(0), ..Edit::of(before, occasion.now, &removed) };

@@ -41,7 +41,7 @@ impl FulfilOrder {
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
         let mut lines = if self.lines.is_empty() { all_left(&draft.order) } else { self.lines.clone() };
-        lines.retain(|(position, _)| !is_gift_card(&draft.order, *position));
+        lines.retain(|(position, _)| !is_automatic(&draft.order, *position));
         let rows = ship(&mut draft.order, &lines)?;
         let units = lines.iter().map(|(_, units)| u64::from(*units)).sum();
         inventory::fulfil(ctx, self.order, rows)?;
@@ -75,9 +75,13 @@ impl FulfilOrder {
             let detail = format!("all of order {} has shipped", self.order);
             return Err(Rejection::new(Code::Conflict, detail));
         }
-        if order.all_goods_shipped() || self.lines.iter().any(|(position, _)| is_gift_card(order, *position))
+        if order.all_goods_shipped() || self.lines.iter().any(|(position, _)| is_automatic(order, *position))
         {
-            let detail = "gift cards are not shipped: the shop emails them when the order is paid";
+            let detail = if order.lines.iter().any(Line::is_download) {
+                "downloads and gift cards are not shipped: the shop delivers them when the order is paid"
+            } else {
+                "gift cards are not shipped: the shop emails them when the order is paid"
+            };
             return Err(Rejection::new(Code::Conflict, detail));
         }
         if order.fulfilments.len() >= MAX_FULFILMENTS {
@@ -88,8 +92,8 @@ impl FulfilOrder {
     }
 }
 
-fn is_gift_card(order: &Order, position: u16) -> bool {
-    order.lines.get(usize::from(position)).is_some_and(Line::is_gift_card)
+fn is_automatic(order: &Order, position: u16) -> bool {
+    order.lines.get(usize::from(position)).is_some_and(|line| !line.needs_fulfilment())
 }
 
 /// Adds the carrier's link to tracking that has none.

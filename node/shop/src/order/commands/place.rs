@@ -154,6 +154,9 @@ impl Execute for PlaceOrder {
             adjustments: Vec::new(),
             ledger: Vec::new(),
             is_test_exchange: false,
+            paid_lines: 0,
+            withdrawal_waived_at: None,
+            location_evidence: None,
             cancel_wanted: false,
             cancel_reason: None,
             attempts: Vec::new(),
@@ -168,6 +171,10 @@ impl Execute for PlaceOrder {
         release::drop_past_dates(&*ctx.tx, &mut order.lines, ctx.now)?;
         if let Some(ticket) = &self.checkout.ticket {
             guard::use_ticket(ctx, ticket, guard::Buyer { customer: order.customer, cart: order.cart })?;
+        }
+        order.mark_services(0, records.iter().flatten(), ctx.active_version);
+        if self.checkout.waives_withdrawal && order.lines.iter().any(Line::is_download) {
+            order.withdrawal_waived_at = Some(ctx.now);
         }
         // The first order of an exchange has counted these uses.
         order.promotion_uses.retain(|(name, _)| !applied.kept.values().any(|kept| kept.has(name)));
@@ -197,6 +204,10 @@ impl Execute for PlaceOrder {
             gift_card::pay(ctx, &mut draft, &choice.method, "/payment/method")?;
             guest_holds::count(ctx, &settings, &mut draft.order)?;
             return Ok(order::Outcome::of(draft.save(ctx)?));
+        }
+        // A free order has no payment that would deliver its files.
+        if order::downloads::is_grant_due(&order) {
+            return Ok(order::Outcome::of(Draft::load(ctx, id)?.save(ctx)?));
         }
         Ok(order::Outcome::of((id, order.into_response())))
     }
@@ -374,6 +385,8 @@ pub(super) fn line(((wanted, record), priced): ((&LineRequest, &SkuRecord), &Pri
         tax: priced.tax,
         total: priced.total,
         allocations: Vec::new(),
+        is_service: false,
+        downloads: record.details.downloads.clone(),
         gift_cards: record.is_gift_card.then(Vec::new),
         ships_from: record.terms.ships_from,
     }

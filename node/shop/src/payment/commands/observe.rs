@@ -48,6 +48,15 @@ impl Execute for Observe {
     }
 }
 
+/// Keeps the country of the first card that pays for services. Returns whether it is new.
+fn learn_card_country(draft: &mut Draft, report: &PaymentReport) -> bool {
+    let pays = matches!(report.status, PaymentStatus::Authorized | PaymentStatus::Captured);
+    let evidence = draft.order.location_evidence.as_mut();
+    let Some(evidence) = evidence.filter(|known| pays && known.card_country.is_none()) else { return false };
+    evidence.card_country.clone_from(&report.card_country);
+    evidence.card_country.is_some()
+}
+
 /// Merges reports from one source into their orders.
 pub(super) struct Observer {
     pub provider: Provider,
@@ -132,6 +141,7 @@ impl Observer {
         let is_test = report.is_test
             && self.provider == Provider::Stripe
             && (draft.order.captured() == 0 || draft.order.is_test());
+        learn_card_country(&mut draft, report);
         let attempt = &mut draft.order.attempts[position];
         attempt.is_test |= is_test;
         let fails_late = attempt.is_clearing() && matches!(next, Some(State::Declined | State::Canceled));
@@ -171,11 +181,12 @@ impl Observer {
         position: usize,
         report: &PaymentReport,
     ) -> Result<Outcome, Halt> {
+        let learnt_country = learn_card_country(&mut draft, report);
         let attempt = &mut draft.order.attempts[position];
         let learnt_object = attempt.object.is_none();
         let learnt_expiry = attempt.capture_before.is_none() && report.capture_before.is_some();
         let waiting = !attempt.state.is_final() && attempt.sent.is_some() && self.source != Source::Webhook;
-        if !waiting && !learnt_object && !learnt_expiry {
+        if !waiting && !learnt_object && !learnt_expiry && !learnt_country {
             return Ok(Outcome::Payment(payment::Outcome::NothingNew));
         }
         attempt.object.get_or_insert_with(|| report.object.clone());
@@ -189,9 +200,9 @@ impl Observer {
                 }
             });
         }
-        if learnt_expiry {
+        if learnt_expiry || learnt_country {
             // A webhook does not have it, and may come before the response. Clients see it, so it is a new revision.
-            attempt.capture_before = report.capture_before;
+            attempt.capture_before = attempt.capture_before.or(report.capture_before);
             draft.save(ctx)?;
         } else {
             draft.save_quietly(ctx)?;

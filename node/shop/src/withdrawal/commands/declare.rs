@@ -77,8 +77,12 @@ impl Execute for DeclareWithdrawal {
         if let Some((order_id, order, _)) = found.filter(|_| new.matched().is_some()) {
             // Staff decide on whatever is not plain.
             let has_gift_cards = order.lines.iter().any(Line::is_gift_card);
-            let is_plain =
-                declared.items.is_none() && !has_gift_cards && !goods::period_seems_over(&order, ctx.now);
+            let may_be_waived = order.withdrawal_waived_at.is_some()
+                && order.lines.iter().any(|line| line.is_download() && line.ships_from.is_some());
+            let is_plain = declared.items.is_none()
+                && !has_gift_cards
+                && !may_be_waived
+                && !goods::period_seems_over(&order, ctx.now);
             match goods::choose(&*ctx.tx, order_id, &order, &declared.lines)? {
                 Ok(units) if is_plain => goods::take(ctx, id, new, order_id, units)?,
                 _ => _ = Draft::load(ctx, order_id)?.save(ctx)?,

@@ -108,7 +108,7 @@ impl Facts<'_> {
         let delivery = self.deliveries.of_fulfilment(fulfilment);
         let to_come = self.units(|position, line| {
             let fulfilled = so_far.iter().map(|earlier| earlier.units(position)).sum();
-            if line.is_gift_card() { 0 } else { self.order.priced_units(line).saturating_sub(fulfilled) }
+            if line.needs_fulfilment() { self.order.priced_units(line).saturating_sub(fulfilled) } else { 0 }
         });
         let (partly, share) = match (to_come.iter().all(|units| *units == 0), ordinal) {
             (false, _) => ("partly_", "part"),

@@ -15,6 +15,9 @@ pub(super) struct Page {
     pub paragraphs: Vec<String>,
     pub payment: Option<Payment>,
     pub tracking: Option<Tracking>,
+    /// The name and the URL of each file. Present only if there are any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub downloads: Vec<Row>,
     /// Its value is a URL.
     pub button: Option<Row>,
     pub lists: Vec<Block<Item>>,

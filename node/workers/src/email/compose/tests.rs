@@ -43,6 +43,7 @@ fn site(themes: &Themes) -> Site<'_> {
         base: Some("https://shop.example"),
         console: Some("https://shop.example"),
         token: Some(&token),
+        downloads: None,
     }
 }
 

@@ -1,0 +1,54 @@
+//! Orders buy e-books, which are delivered by the command that pays for them.
+
+use shop::actor::Caller;
+use shop::catalog::{CreateProduct, fixtures};
+use shop::cluster::RaiseActiveVersion;
+use shop::command::Dedupe;
+use shop::ids::PaymentId;
+use shop::order::{CancelOrder, FulfilOrder, testing};
+use shop::payment::{MarkPaid, Observe, PaymentStatus, Provider, Report, Source};
+
+use crate::Entry;
+use crate::script::{Player, content, fill, lines, order, placed, set_up};
+
+pub fn play() -> Vec<Entry> {
+    let mut player = Player::new();
+    set_up(&mut player);
+    fill(&mut player);
+    for to in 8..=10 {
+        player.ok(RaiseActiveVersion { to, program: format!("0.{to}.0") });
+    }
+    for command in fixtures::upload_file("guide") {
+        player.ok(command);
+    }
+    for (name, price, needs_shipping) in [("ebook", 600, false), ("sample", 0, false), ("book", 2_000, true)]
+    {
+        let mut content = content(name, price);
+        let details = &mut content.variants[0].details;
+        (details.needs_shipping, details.tracks_stock) = (needs_shipping, false);
+        details.downloads = vec!["guide".parse().unwrap()];
+        player.ok(CreateProduct { content });
+    }
+    for waives in [false, true] {
+        player.ok(order(lines(&[("sample-1", 1)]), None));
+        let mut place = order(lines(&[("ebook-1", 1), ("book-1", 1)]), None);
+        place.checkout.waives_withdrawal = waives;
+        let order = placed(player.play(place, Dedupe::Request));
+        for country in [None, Some("FR".to_owned())] {
+            let mut report = testing::report(PaymentId::of(order, 1), PaymentStatus::Captured, 2_600);
+            if let Report::Payment(report) = &mut report {
+                report.card_country = country;
+            }
+            player.ok(Observe { fence: None, provider: Provider::Sandbox, source: Source::Webhook, report });
+        }
+        let stored = shop::order::queries::get(&player.view(), order).unwrap().unwrap();
+        assert_eq!(stored.location_evidence.unwrap().card_country.as_deref(), Some("FR"));
+        player.refused(CancelOrder { order, caller: Caller::Staff }, "conflict");
+        player.ok(testing::edit(order, &[("ebook-1", 2)], &[]));
+        player.refused(FulfilOrder { order, lines: vec![(2, 1)], tracking: None }, "conflict");
+        player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        player.ok(MarkPaid { order });
+        player.ok(testing::refund(order, &[(0, 1)], &[]));
+    }
+    player.into_entries()
+}

@@ -1,0 +1,109 @@
+//! Buying an e-book, and withdrawing from it.
+
+use serde_json::{Value, json};
+use shop::storefront::PublishTheme;
+use shopnode_workers::email::testing::linked_emails;
+
+use super::{Browser, Shop, between, euros, has};
+
+const SHOWN: (&str, &str) = ("has_waiver", "true");
+const TICKED: (&str, &str) = ("waive_withdrawal", "true");
+
+impl Shop {
+    /// Returns the product's id.
+    pub(super) async fn sell_e_book(&self) -> String {
+        self.harness
+            .admin("PUT /admin/v1/files/guide?name=Guide.pdf", &["content-length: 4"], "text")
+            .await
+            .expect(200);
+        let details = json!({"needs_shipping": false, "tracks_stock": false, "downloads": ["guide"]});
+        let product = json!({"title": "Guide", "variants": [{"sku": "GUIDE", "prices": [euros(600)], "details": details}]});
+        self.sell(product).await["id"].as_str().unwrap().to_owned()
+    }
+
+    pub(super) async fn receive_transfer(&self, page: &str) -> Value {
+        self.admin(&format!("POST /admin/v1/orders/{}/mark-paid", between(page, "/orders/", "/")), json!({}))
+            .await
+    }
+
+    fn last_linked_email(&self) -> String {
+        let app = &self.harness.app;
+        let all = app.read_now(|view| Ok(linked_emails(view, app.clock.now(), Some(&app.keys.guests))));
+        all.unwrap().value.pop().unwrap().text
+    }
+}
+
+/// Returns the path of the order's page.
+async fn buy(browser: &mut Browser<'_>, product: &str, fields: &[(&str, &str)]) -> String {
+    browser.post("/cart/add", &[("product", product)]).await;
+    let page = browser.page("/checkout").await;
+    browser.check_out("/checkout", &page, fields).await.header("location").trim_end_matches("/pay").to_owned()
+}
+
+async fn withdraw(browser: &mut Browser<'_>, order: &str) -> Value {
+    let form = [("name", "Ada"), ("email", "ada@example.com"), ("extent", "whole")];
+    browser.post(&format!("{order}/withdrawal"), &form).await;
+    let mut all = browser.shop.harness.admin("GET /admin/v1/withdrawals", &[], "").await.expect(200);
+    let is_of_order = |it: &&mut Value| it["order_id"] == between(order, "/orders/", "/");
+    all["data"].as_array_mut().unwrap().iter_mut().find(is_of_order).unwrap().take()
+}
+
+#[tokio::test]
+async fn the_waiver_is_asked_for_and_confirmed_and_the_link_comes_with_the_money() {
+    let shop = Shop::open().await;
+    let (product, mut browser) = (shop.sell_e_book().await, shop.browser());
+    let page = browser.page("/products/guide").await;
+    assert!(page.contains("Download: PDF (1\u{a0}kB)") && !page.contains("Plus shipping"), "{page}");
+    browser.post("/cart/add", &[("product", &product)]).await;
+    let page = browser.page("/checkout").await;
+    has(
+        &page,
+        &["<h2>Billing address", "name=\"has_waiver\"", "name=\"waive_withdrawal\" value=\"true\" required>"],
+    );
+    has(&browser.check_out("/checkout", &page, &[SHOWN]).await.text, &["Tick this box"]);
+
+    let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
+    has(&shop.last_linked_email(), &["you declared: “I agree that delivery"]);
+    for text in [browser.page(&order).await, shop.last_linked_email()] {
+        assert!(text.contains("once we have received") && !text.contains("/downloads/"), "{text}");
+    }
+    shop.receive_transfer(&order).await;
+    let link =
+        format!("/store/v1/downloads/{}", between(&browser.page(&order).await, "/store/v1/downloads/", "\""));
+    has(&shop.last_linked_email(), &["received your payment", &link]);
+    shop.harness.run(PublishTheme {
+        number: Some(
+            shop.push(&[("emails/order.txt", "{% for text in page.paragraphs %}{{ text }}{% endfor %}")]),
+        ),
+    });
+    has(&shop.last_linked_email(), &[&link]);
+    shop.admin("PATCH /admin/v1/storefront", json!({"access": "password"})).await;
+    assert_eq!(shop.browser().page(&link).await, "text");
+}
+
+#[tokio::test]
+async fn a_withdrawal_respects_the_waiver() {
+    let shop = Shop::open().await;
+    let (product, mut browser) = (shop.sell_e_book().await, shop.browser());
+    for (fields, returns) in [(&[SHOWN, TICKED][..], 0), (&[][..], 1)] {
+        let order = buy(&mut browser, &product, fields).await;
+        shop.receive_transfer(&order).await;
+        let found = withdraw(&mut browser, &order).await;
+        assert_eq!(found["return_ids"].as_array().unwrap().len(), returns, "{found}");
+        assert_eq!(found["status"] == "needs_review", returns == 0);
+        assert!(!browser.page(&order).await.contains("send the items back"));
+    }
+
+    // The tea and its delivery are refunded, and the e-book stays.
+    browser.add_tea().await;
+    let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
+    shop.receive_transfer(&order).await;
+    let found = withdraw(&mut browser, &order).await;
+    assert_eq!((&found["cancel_refund"], &found["return_ids"]), (&euros(1_290), &json!([])));
+
+    // Until the delivery, the right remains.
+    let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
+    assert_eq!(withdraw(&mut browser, &order).await["to_cancel"][0]["quantity"], 1);
+    shop.receive_transfer(&order).await;
+    assert!(!browser.page(&order).await.contains("/downloads/"));
+}
