@@ -52,7 +52,7 @@ crate::commands! {
     "remove_signing_key" => remove_signing_key::RemoveSigningKey { adds_data: false, audited: true, restore: Repeat, since: 8 },
     "erase_mentions" => erase_mentions::EraseMentions { adds_data: false, audited: true, restore: Repeat, erases: true, since: 10 },
     "submit_application" => submit_application::SubmitApplication { adds_data: true, audited: false, restore: Discard, since: 10 },
-    "approve_application" => decide_application::ApproveApplication { adds_data: false, audited: true, restore: Compare, since: 10 },
+    "approve_application" => decide_application::ApproveApplication { adds_data: false, audited: true, restore: Discard, since: 10 },
     "decline_application" => decide_application::DeclineApplication { adds_data: false, audited: true, restore: Discard, since: 10 },
 }
 
