@@ -95,7 +95,14 @@ impl Set {
         let target = op::PatchProduct.at([&product.id]);
         let answer = context.client.change_if(&target, body, Some(product.revision)).await?;
         context.changed(&answer, |product: &ProductView| {
-            (format!("updated the product {}", product.slug), view::one(product))
+            let release = product
+                .details
+                .available_from
+                .map(|at| format!("; its release time is {}", context.client.zone().show(at)));
+            (
+                format!("updated the product {}{}", product.slug, release.unwrap_or_default()),
+                view::one(product),
+            )
         })
     }
 }

@@ -1,9 +1,8 @@
 //! A waiting room with a start, a draw, and one buyer for each ticket.
 
-use std::sync::atomic::Ordering;
-
 use serde_json::{Value, json};
 use shop::Timestamp;
+use shopnode_api_types::guard::WaitingRoomInput;
 
 use super::releases::{order_of, set_tea};
 use super::{Shop, has};
@@ -162,7 +161,7 @@ async fn an_older_client_leaves_the_new_settings_as_they_are() {
             "{kept}"
         );
     }
-    let older = crate::Harness::new();
-    older.core.active_version.store(9, Ordering::Relaxed);
-    assert_eq!(older.admin(ROOM, &[], &room.to_string()).await.verdict().1, "level_too_low");
+    // Older nodes cannot read the settings.
+    let command = serde_json::from_value::<WaitingRoomInput>(room).unwrap().command().unwrap();
+    assert!(shop::apply::not_to_be_proposed(&command.into(), 9).is_some());
 }
