@@ -65,10 +65,10 @@ def sell(sku: str, title: str, price: int, **details: object) -> None:
     admin("POST", "products", {"title": title, "status": "published", "variants": [variant]})
 
 
-def place(lines: dict[str, int], **changes: object) -> str:
+def place(items: dict[str, int], **changes: object) -> str:
     """Places an order that is paid, and returns its id."""
     body = {"currency": "EUR", "email": "ada@example.com", "shipping_address": BERLIN, "payment": {"provider": "manual"}, **changes}
-    body["lines"] = [{"sku": sku, "quantity": quantity} for sku, quantity in lines.items()]
+    body.setdefault("lines", [{"sku": sku, "quantity": quantity} for sku, quantity in items.items()])
     order = json.loads(send("POST", "/store/v1/orders", body))["id"]
     if "payment" not in changes:
         admin("POST", f"orders/{order}/mark-paid", {})
@@ -167,6 +167,13 @@ admin("POST", f"orders/{on_account}/invoices", {})
 check_french(on_account, "380", "138.80", "S", "M1", "due by")
 check_french(place({"COURSE": 1}, **BUSINESS), "380", "99.17", "AE", "S2")
 assert "PMT" not in check(place({"MUG": 1}, shipping_address=LYON), "380", "19.80", "S", "SIREN 303265045")
+
+# What the buyer has entered, also in a script that the font lacks.
+field = {"key": "text", "label": "Engraving", "type": "textarea"}
+admin("PATCH", "products/mug", {"details": {"line_fields": [{**field, "surcharge": [eur(500)]}]}})
+admin("PATCH", "settings", {"checkout_fields": [{**field, "label": "Gate"}]})
+engraved = place({}, lines=[{"sku": "MUG", "quantity": 1, "fields": {"text": "Ада\n愛"}}], checkout_fields={"text": "North"}, **cafe)
+check_french(engraved, "380", "24.80", "S", "B2", "Engraving: Ада", "[U+611B]", "Gate: North")
 
 for verapdf in VERAPDF:
     with tempfile.TemporaryDirectory() as directory:
