@@ -74,11 +74,11 @@ impl Facts<'_> {
 
     /// They are paragraphs, so that a theme's older copy of the template shows them too.
     fn add_pre_orders(&self, page: &mut Page) -> Result<(), Fault> {
-        for line in &self.order.lines {
+        for (position, line) in (0..).zip(&self.order.lines) {
             if let Some(date) = release::expected_on(self.view, line, self.at)?
                 && self.order.priced_units(line) > 0
             {
-                let text = self.words().pre_order(&self.item(line, 0, false)?.title, date);
+                let text = self.words().pre_order(&self.item(position, line, 0, false)?.title, date);
                 if !page.paragraphs.contains(&text) {
                     page.paragraphs.push(text);
                 }
