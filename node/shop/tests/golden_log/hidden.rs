@@ -3,6 +3,7 @@
 use shop::Actor;
 use shop::cluster::RaiseActiveVersion;
 use shop::inventory::SetStock;
+use shop::order::PlaceOrder;
 use shop::settings::{Hidden, Settings, UpdateSettings};
 use shop::user::{CreateCustomer, Outcome};
 
@@ -26,7 +27,7 @@ pub fn play() -> Vec<Entry> {
             other => panic!("no customer: {other:?}"),
         }
     });
-    let place = |customer| order(lines(&[("rooibos-1", 1)]), customer);
+    let place = |customer| PlaceOrder { payment: None, ..order(lines(&[("rooibos-1", 1)]), customer) };
     for hidden_from_public in [Hidden::Prices, Hidden::Products, Hidden::Nothing] {
         player.sender = Some((Actor::System, None));
         let wholesale_groups = vec!["trade".parse().expect("a slug")];

@@ -196,6 +196,9 @@ async fn outsiders_learn_how_to_get_in_and_nothing_else() {
         let known = guest.get(&format!("/products/{slug}")).await;
         assert_eq!((known.status, known.text), (missing.status, missing.text.replace("zzzzzz", slug)));
     }
+    for line in ["GET /store/v1/product-fields", "POST /store/v1/stock-notices", "GET /cart/SPICE9:1"] {
+        assert_eq!(ask(&guest, line, &[], "").await.status, 403, "{line}");
+    }
     has(&guest.page("/policies/terms-of-service").await, &["Be nice."]);
 }
 

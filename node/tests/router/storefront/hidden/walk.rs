@@ -259,7 +259,13 @@ async fn no_route_shows_a_hidden_product() {
 async fn the_walk_covers_every_route_and_finds_what_is_not_hidden() {
     let (guest, customer) = (walk("nothing", false, false).await, walk("nothing", true, false).await);
     let line = |(route, found): (&String, &Found)| {
-        format!("{} {route}", ["-", "product", "price"][customer[route].max(*found) as usize])
+        // The path of a built-in asset has the hash of its content.
+        let name = if route.starts_with("/assets/") && !route.contains('{') {
+            "/assets/{file}"
+        } else {
+            route.as_str()
+        };
+        format!("{} {name}", ["-", "product", "price"][customer[route].max(*found) as usize])
     };
     let found = BTreeSet::from_iter(guest.iter().filter(|(route, _)| is_public(route)).map(line));
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/router/storefront/hidden/routes.txt");
