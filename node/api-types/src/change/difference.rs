@@ -145,6 +145,7 @@ fn kind_of(table: u8) -> &'static str {
         tables::GIFT_CARDS | tables::GIFT_CARD_DETAILS => "gift_card",
         tables::LOCATIONS => "locations",
         tables::ARTICLES => "article",
+        tables::PRIVATE_FILES => "file",
         tables::JOBS => "job",
         tables::WEBHOOKS => "webhook",
         tables::THEMES | tables::LIVE_THEME | tables::LIVE_DESIGN => "theme",

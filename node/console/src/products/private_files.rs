@@ -86,7 +86,9 @@ async fn store(form: &Form) -> Result<String, Problem> {
     let file =
         form.files("file").next().ok_or_else(|| wrong("_file", detail!("choose the file to upload")))?;
     let body = futures::stream::iter([Ok(file.bytes.clone())]).boxed();
-    upload_whole(&form.call, input(form, &file.name, file.bytes.len() as u64)?, body).await?;
+    // Browsers escape quotation marks in the name of a form's file.
+    let name = file.name.replace("%22", "\"");
+    upload_whole(&form.call, input(form, &name, file.bytes.len() as u64)?, body).await?;
     Ok(done(LIST, "saved"))
 }
 
