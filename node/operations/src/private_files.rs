@@ -50,6 +50,8 @@ operations! { "catalog":
         (Json<UploadInput>) -> 201 "The upload": UploadView;
 
     /// Uploads one part of a file. Parts can be sent to any node, in any order, and again.
+    ///
+    /// The request needs `Content-Length`.
     PutFileUploadPart: PUT "/admin/v1/file-uploads/{id}/parts/{number}",
         Policy::only(CatalogWrite).reads(Media::Any, Some(FILE_PIECE_BYTES as usize)),
         (Id<UploadId>, Id<u32> = "The first part is 1", Unread<PrivateFileBytes> as BYTES = "`part_bytes` bytes, or the rest")

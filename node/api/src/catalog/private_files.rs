@@ -1,6 +1,7 @@
 //! Routes for private files and their uploads.
 
 use axum::extract::FromRequest;
+use futures::TryStreamExt;
 use http::StatusCode;
 use shopnode_api_types::private_file::UploadInput;
 use shopnode_app::catalog::images::upload_permit;
@@ -8,7 +9,7 @@ use shopnode_app::private_files::upload::{
     begin_upload, cancel_upload, complete_upload, store_part, upload_whole,
 };
 use shopnode_app::private_files::{delete_file, describe_file, find_file, list_files};
-use shopnode_gateway::{Raw, Upload, send_private_file};
+use shopnode_gateway::{Upload, send_private_file};
 use shopnode_operations as op;
 
 use crate::adapter::Api;
@@ -31,8 +32,12 @@ pub fn routes(api: &mut Api) {
     });
     api.add(op::PutFileUploadPart, async |call, (id, number, request)| {
         let _permit = upload_permit(&call).await?;
-        let Raw(part) = Raw::from_request(request, &call.app).await?;
-        Ok(store_part(&call, id, number, part).await?.no_content())
+        let (bytes, mut body) = Upload::from_request(request, &call.app).await?.into_stream()?;
+        let mut part = Vec::with_capacity(bytes as usize);
+        while let Some(chunk) = body.try_next().await? {
+            part.extend_from_slice(&chunk);
+        }
+        Ok(store_part(&call, id, number, part.into()).await?.no_content())
     });
     api.add(op::CompleteFileUpload, async |call, (id, body)| {
         complete_upload(&call, id, body.value.and_then(|body| body.checksum)).await?.answer()
