@@ -430,6 +430,24 @@ async fn who_does_not_read_does_not_keep_the_place_of_others() {
 }
 
 #[tokio::test]
+async fn a_download_may_pause_for_longer_than_an_idle_connection() {
+    let server = Server::start(|config| {
+        config.http.header_timeout_ms = 500;
+        config.http.idle_timeout_ms = 100;
+    })
+    .await;
+    server.harness.core.active_version.store(10, std::sync::atomic::Ordering::Relaxed);
+    let file = "0123456789".repeat(1_200_000);
+    server.harness.admin("PUT /admin/v1/files/film?name=film", &[], &file).await.expect(200);
+    let (mut stream, key) = (server.connect().await, &server.harness.admin);
+    let request =
+        format!("GET /admin/v1/files/film/content HTTP/1.1\r\n{CLOSE}Authorization: Bearer {key}\r\n\r\n");
+    stream.write_all(request.as_bytes()).await.unwrap();
+    tokio::time::sleep(Duration::from_secs(3)).await;
+    assert!(read_all(&mut stream).await.ends_with(&file));
+}
+
+#[tokio::test]
 async fn a_request_that_takes_long_is_not_cut() {
     let server = Server::start(|config| {
         config.http.header_timeout_ms = 100;

@@ -18,6 +18,12 @@ use tokio::time::Instant;
 /// The time that a connection gains for each byte that the client reads.
 const BYTE: Duration = Duration::from_millis(1);
 
+/// Marks a response that counts as being served until its end, so its client may pause as long as a request may take. The
+/// kernel buffers megabytes, and a slow client can need minutes before the node may write again. The handler limits the
+/// number of such responses.
+#[derive(Debug, Clone, Copy)]
+pub struct LongDownload;
+
 /// The time limits of a connection.
 #[derive(Debug, Clone, Copy)]
 pub struct IdleLimits {
@@ -44,12 +50,12 @@ impl IdleTimer {
         Serving(Arc::clone(self))
     }
 
-    /// Pauses the timer whenever a body of unknown length waits for its source.
-    pub fn streaming(self: &Arc<Self>, body: Body) -> Body {
+    /// Pauses the timer whenever a body of unknown length waits for its source, and during a [`LongDownload`].
+    pub fn streaming(self: &Arc<Self>, body: Body, is_long: bool) -> Body {
         if body.size_hint().exact().is_some() {
             return body;
         }
-        Body::new(Streaming { body, timer: Arc::clone(self), waiting: None })
+        Body::new(Streaming { body, timer: Arc::clone(self), waiting: None, is_long })
     }
 
     /// Keeps the connection open for at least `time` from now on.
@@ -89,6 +95,7 @@ struct Streaming {
     body: Body,
     timer: Arc<IdleTimer>,
     waiting: Option<Serving>,
+    is_long: bool,
 }
 
 impl HttpBody for Streaming {
@@ -99,9 +106,12 @@ impl HttpBody for Streaming {
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        let Self { body, timer, waiting } = self.get_mut();
+        let Self { body, timer, waiting, is_long } = self.get_mut();
         let frame = Pin::new(body).poll_frame(context);
-        *waiting = frame.is_pending().then(|| waiting.take().unwrap_or_else(|| timer.serving()));
+        *waiting = match frame {
+            Poll::Pending => waiting.take().or_else(|| Some(timer.serving())),
+            Poll::Ready(_) => is_long.then(|| timer.serving()),
+        };
         frame
     }
 

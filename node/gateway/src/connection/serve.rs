@@ -21,7 +21,7 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use super::head_guard::{HeadGuard, HeadLimits};
-use super::idle::{IdleLimits, IdleTimer};
+use super::idle::{IdleLimits, IdleTimer, LongDownload};
 use super::listener::{Channel, Listener, Protocol, Stream};
 use super::proxy_protocol;
 use super::repoll::repoll;
@@ -296,7 +296,8 @@ fn for_peer(
             let _serving = idle.serving();
             let mut response = pipeline.answer(request).await;
             keep_alive.end_if_crowded(version, &mut response);
-            Ok(response.map(|body| idle.streaming(body)))
+            let is_long = response.extensions().get::<LongDownload>().is_some();
+            Ok(response.map(|body| idle.streaming(body, is_long)))
         }) as Answer
     })
 }

@@ -22,6 +22,7 @@ use tokio_util::io::ReaderStream;
 use super::call::Call;
 use super::problem::Problem;
 use super::range::{ranged, refuse_beyond_end};
+use crate::connection::idle::LongDownload;
 
 /// The bytes that are read from a piece at once.
 const CHUNK_BYTES: usize = 64 << 10;
@@ -90,6 +91,7 @@ pub async fn send_private_file(call: &Call, file: PrivateFile) -> Result<Respons
         chunk
     });
     *response.body_mut() = Body::from_stream(body);
+    response.extensions_mut().insert(LongDownload);
     Ok(response)
 }
 
