@@ -12,7 +12,10 @@ use crate::pages::harness_with;
 impl Shop {
     /// Opens a shop whose cart has two e-books at 6.00, `S0`. Returns it with the product's path.
     async fn with_e_book() -> (Self, String) {
-        let mut shop = Shop::open(harness_with(|_| {}), "EUR", &[]).await;
+        // The default harness has a live Stripe. This one has only the sandbox.
+        let harness =
+            harness_with(|config| config.payments.stripe.base_url = "http://127.0.0.1:1".parse().unwrap());
+        let mut shop = Shop::open(harness, "EUR", &[]).await;
         shop.upload("guide", "first edition").await;
         let product = shop.add(600, 2, json!({"needs_shipping": false, "downloads": ["guide"]})).await;
         (shop, format!("/admin/v1/products/{}", id(&product)))
@@ -20,7 +23,7 @@ impl Shop {
 
     async fn upload(&self, key: &str, text: &str) {
         let (line, length) =
-            (format!("PUT /admin/v1/files/{key}?name={key}.pdf"), format!("content-length: {}", text.len()));
+            (format!("PUT /admin/v1/files/{key}?name={key}.txt"), format!("content-length: {}", text.len()));
         self.harness.admin(&line, &[&length], text).await.expect(200);
     }
 
@@ -234,13 +237,23 @@ async fn a_link_follows_the_catalog_and_opens_one_file() {
 
 #[tokio::test]
 async fn test_money_buys_nothing_once_the_shop_is_live() {
+    let mut shop = Shop::with(&[]).await;
+    shop.upload("guide", "text").await;
+    shop.add(600, 1, json!({"downloads": ["guide"]})).await;
+    assert_eq!(shop.access(&shop.paid_by_card().await).await, json!(["test_order"]));
+}
+
+#[tokio::test]
+async fn a_link_allows_many_ranges_and_no_more() {
     let (shop, _) = Shop::with_e_book().await;
-    let order = id(&shop.get(&shop.paid_by_card().await).await).parse().unwrap();
-    let found = shop.harness.app.read_now(|view| {
-        let order = shop::order::queries::get(view, order)?.unwrap();
-        Ok(shop::order::downloads::of_order(view, &order, order.created_at, false)?)
-    });
-    assert_eq!(json!(found.unwrap().value[0].access), "test_order");
+    let link = shop.links(&shop.paid_by_card().await).await.remove(0);
+    let mut served = 0;
+    // Staff have no limit for their address.
+    while served < 1_000 && shop.harness.admin(&link, &["range: bytes=0-1"], "").await.status == 206 {
+        served += 1;
+    }
+    assert!((300..1_000).contains(&served), "{served}");
+    assert_eq!(shop.fetch(&shop.links(&shop.paid_by_card().await).await[0]).await, "first edition");
 }
 
 #[tokio::test]

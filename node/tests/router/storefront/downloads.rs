@@ -78,7 +78,7 @@ async fn the_waiver_is_asked_for_and_confirmed_and_the_link_comes_with_the_money
     });
     has(&shop.last_linked_email(), &[&link]);
     shop.admin("PATCH /admin/v1/storefront", json!({"access": "password"})).await;
-    assert_eq!(shop.browser().page(&link).await, "text");
+    assert_eq!(shop.browser().get(&link).await.bytes, "text");
 }
 
 #[tokio::test]
