@@ -272,12 +272,13 @@ if (product && data) {
     return chosen.includes(-1) ? undefined : left[0];
   };
 
+  // On `change`, the button would move while it is pressed.
+  product.addEventListener("input", () => one("[data-problem]", product)?.replaceChildren());
   product.addEventListener("change", () => {
     const variant = show();
     const awaited = /** @type {HTMLSelectElement | undefined} */ (one("[data-restock] select"));
     if (awaited && variant?.in_stock === false) awaited.value = variant.id;
     one("[data-restock]")?.toggleAttribute("open", !!one('[data-stock="sold_out"]'));
-    one("[data-problem]", product)?.replaceChildren();
     const query = new URLSearchParams([...new URLSearchParams(location.search)].filter(([name]) => !name.startsWith("option")));
     query.set("variant", variant?.id ?? "");
     if (variant && !location.pathname.endsWith("/cart/add")) history.replaceState(null, "", `?${query}`);
