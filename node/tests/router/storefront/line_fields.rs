@@ -38,7 +38,7 @@ async fn a_refused_form_keeps_its_input() {
     label_tea(&shop, 5).await;
     has(
         &browser.page("/products/tea").await,
-        &["Gift wrap · +€2.00 each", "Maximum number of characters: 5"],
+        &["Gift wrap +€2.00 each", "Maximum number of characters: 5"],
     );
     let refused = add(&mut browser, "<Augusta>", &[("field-tin", "Blue"), ("check-wrap", "on")]).await;
     has(
@@ -124,6 +124,7 @@ async fn the_checkout_asks_for_the_shops_fields_and_keeps_them() {
         order(&mut browser, &[("field-po", "PO-8"), ("check-adult", "on"), ("payment", "stripe:checkout")])
             .await;
     has(&browser.page(&path).await, &["Reference: <bdi>PO-8</bdi>"]);
+    assert_eq!(items(&mut browser).await, 1);
     has(&browser.page("/checkout").await, &["value=\"PO-8\"", "required checked>"]);
 
     let warns = async || {
