@@ -13,8 +13,7 @@ impl Shop {
     /// Opens a shop whose cart has two e-books at 6.00, `S0`. Returns it with the product's path.
     async fn with_e_book() -> (Self, String) {
         // The default harness has a live Stripe. This one has only the sandbox.
-        let harness =
-            harness_with(|config| config.payments.stripe.base_url = "http://127.0.0.1:1".parse().unwrap());
+        let harness = harness_with(|config| config.payments.stripe.base_url = None);
         let mut shop = Shop::open(harness, "EUR", &[]).await;
         shop.upload("guide", "first edition").await;
         let product = shop.add(600, 2, json!({"needs_shipping": false, "downloads": ["guide"]})).await;
