@@ -61,9 +61,11 @@ async fn buy(dev: &Dev) -> Result<String> {
     orders::sell(&admin, "FILM", 1).await?;
     ctl(dev, &["product", "variant", "FILM", "--downloads", "film"])?;
     let order = orders::order("FILM", 1, "sandbox", "card_ok");
-    let id = text(&admin.post("/store/v1/orders", &order).await?.expect(201)?["id"])?;
+    let order = dev.guest().post("/store/v1/orders", &order).await?.expect(201)?;
+    let (id, token) = (text(&order["id"])?, text(&order["order_token"])?);
     orders::settled(&admin, &id, "open", "paid").await?;
-    let downloads = admin.get(&format!("/store/v1/orders/{id}/downloads")).await?.expect(200)?;
+    let request = dev.guest().request(Method::GET, &format!("/store/v1/orders/{id}/downloads"));
+    let downloads = api::answer(request.header("Shopnode-Order-Token", token)).await?.expect(200)?;
     Ok(Url::parse(&text(&downloads["data"][0]["files"][0]["url"])?)?.path().to_owned())
 }
 
