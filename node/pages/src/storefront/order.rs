@@ -478,6 +478,8 @@ impl Opened {
             Ok((returns::shown(visit, view, id, order, &lines)?, returns::requestable(visit, view, order)?))
         });
         let (returns, requestable) = seen?.value;
+        // The footer still has the withdrawal function.
+        let is_waived = (0..).take(order.lines.len()).all(|position| order.is_withdrawal_waived(position));
         // The link gives no right to an API client's order.
         let withdrawal_url =
             if order.owner.is_none() { self.url() } else { visit.frame.root.clone() } + "/withdrawal";
@@ -523,7 +525,8 @@ impl Opened {
             documents,
             returns,
             may_return: requestable.iter().any(|units| *units > 0),
-            withdrawal_url: Some(withdrawal_url).filter(|_| visit.frame.has_withdrawal && personal.is_some()),
+            withdrawal_url: Some(withdrawal_url)
+                .filter(|_| visit.frame.has_withdrawal && personal.is_some() && !is_waived),
             withdrawn_on: withdrawals
                 .iter()
                 .rfind(|(_, it)| it.is_from_buyer())

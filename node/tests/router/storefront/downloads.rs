@@ -88,6 +88,7 @@ async fn a_withdrawal_respects_the_waiver() {
     for (fields, returns) in [(&[SHOWN, TICKED][..], 0), (&[][..], 1)] {
         let order = buy(&mut browser, &product, fields).await;
         shop.receive_transfer(&order).await;
+        assert_eq!(browser.page(&order).await.contains(&format!("{order}/withdrawal")), returns == 1);
         let found = withdraw(&mut browser, &order).await;
         assert_eq!(found["return_ids"].as_array().unwrap().len(), returns, "{found}");
         assert_eq!(found["status"] == "needs_review", returns == 0);
