@@ -51,6 +51,9 @@ pub struct QuoteInput {
     /// Ignored.
     pub expected_total: Option<Money>,
     /// Ignored.
+    #[serde(default, skip_serializing_if = "shop::extended::is_default")]
+    pub waive_withdrawal: bool,
+    /// Ignored.
     #[serde(default, skip_serializing_if = "LineFieldValues::is_empty")]
     pub checkout_fields: LineFieldValues,
     /// Ignored.
@@ -223,6 +226,7 @@ impl CartQuery {
             checkout_fields: LineFieldValues::default(),
             phone: None,
             expected_total: None,
+            waive_withdrawal: false,
             payment: None,
         }
     }
