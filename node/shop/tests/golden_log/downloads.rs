@@ -6,7 +6,7 @@ use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
 use shop::ids::PaymentId;
 use shop::order::{CancelOrder, FulfilOrder, testing};
-use shop::payment::{MarkPaid, Observe, PaymentStatus, Provider, Report, Source};
+use shop::payment::{CaptureMode, Observe, OpenAttempt, PaymentStatus, Provider, Report, Source};
 
 use crate::Entry;
 use crate::script::{Player, content, fill, lines, order, placed, set_up};
@@ -47,7 +47,13 @@ pub fn play() -> Vec<Entry> {
         player.ok(testing::edit(order, &[("ebook-1", 2)], &[]));
         player.refused(FulfilOrder { order, lines: vec![(2, 1)], tracking: None }, "conflict");
         player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
-        player.ok(MarkPaid { order });
+        player.ok(OpenAttempt {
+            order,
+            caller: Caller::Staff,
+            choice: testing::card(CaptureMode::Automatic),
+        });
+        let report = testing::report(PaymentId::of(order, 2), PaymentStatus::Captured, 1_200);
+        player.ok(Observe { fence: None, provider: Provider::Sandbox, source: Source::Webhook, report });
         player.ok(testing::refund(order, &[(0, 1)], &[]));
     }
     player.into_entries()
