@@ -35,6 +35,9 @@ async fn a_list_is_read_as_people_paste_it() {
         ("tea,2\nred\u{2011}m; 3\rTEA\u{a0}4", "TEA=6 Red-M=3"),
         ("\u{feff}\"SKU\",\"Quantity\"\n\"A,B\",\"12.0\"\n\"PIPE 3/4\"\"\",1", "A,B=12 PIPE 3/4\"=1"),
         ("sep=;\nMenge;Name;Art.-Nr.;Preis\n12,00;\"a;b\";4711;3,50\n0;;TEA;8", "4711=12"),
+        ("SKU\tName\tQty\nBOX\tBox\t\n\tTeas\t\nTEA\tTea\t2\nGONE\tOld\t0", "TEA=2"),
+        ("BOX\t\nNUT M8;\nTEA 2;", "TEA=2"),
+        (&format!("TEA 2\n{}BOX 1", "TEA 0\n".repeat(600)), "TEA=2 BOX=1"),
         ("Qty SKU\n12 4711", "4711=12"),
         ("| SKU | Qty |\n|---|---|\n| TEA | 2 |", "TEA=2"),
         ("NUT M8 5\nBOLT 10 3\nBOLT;10\nA,B,2", "NUT M8=5 BOLT 10=3 BOLT=10 A,B=2"),
@@ -71,6 +74,9 @@ async fn a_doubtful_line_is_named_and_nothing_is_added() {
     }
     for (text, error) in [
         ("SKU,Qty\nTEA,1,000", "Line 2: TEA"),
+        ("SKU,Name,Qty\nBOX,Box,1\nTEA,2", "Line 3: TEA"),
+        ("BOX 1\nTEA 1.5;", "Line 2: TEA"),
+        (&"TEA 0\n".repeat(5_001), "Line 5001: TEA"),
         ("<b> 1", "Line 1: &lt;b&gt; 1"),
         (&"TEA 1\n".repeat(501), "Line 501: TEA"),
     ] {

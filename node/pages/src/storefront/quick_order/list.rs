@@ -42,7 +42,7 @@ impl<'a> Reader<'a> {
         Self { find, header: None }
     }
 
-    /// Returns `None` for an empty row or a header.
+    /// Returns `None` for an empty row, a header, or a row of an order form whose quantity is left empty.
     pub fn read(&mut self, line: &str) -> Result<Option<Entry>, Fault> {
         let visible = input::visible(line);
         let text = visible.trim_matches(is_separator);
@@ -54,21 +54,31 @@ impl<'a> Reader<'a> {
             self.header = Some(header).filter(|it| it.separator != ' ' || it.sku > 0);
             return Ok(None);
         }
-        match self.header {
-            Some(header) if line.contains(header.separator) => self.read_row(header, line),
-            Some(header) if header.sku > header.quantity => Ok(Err("unreadable")),
-            _ => self.read_text(text),
-        }
-        .map(Some)
+        let entry = match self.header {
+            Some(header) if line.contains(header.separator) => return self.read_row(header, line),
+            Some(header) if header.sku > header.quantity => Err("unreadable"),
+            _ => self.read_text(text)?,
+        };
+        let is_left_empty = entry == Err("quantity")
+            && line.ends_with(['\t', ';'])
+            && (self.find)(&unquoted(text))?.is_some();
+        Ok((!is_left_empty).then_some(entry))
     }
 
-    fn read_row(&self, header: Header, line: &str) -> Result<Entry, Fault> {
+    fn read_row(&self, header: Header, line: &str) -> Result<Option<Entry>, Fault> {
         let cells = cells(line, header.separator).unwrap_or_default();
         // A further cell can be the rest of a number, as in 1,000.
         let fits = cells.iter().skip(header.columns).all(String::is_empty);
-        let Some(sku) = cells.get(header.sku).filter(|_| fits) else { return Ok(Err("unreadable")) };
-        let Some(sku) = (self.find)(sku)? else { return Ok(Err("unknown")) };
-        Ok(quantity(cells.get(header.quantity).map_or("", String::as_str)).map(|units| (sku, units)))
+        let Some(sku) = cells.get(header.sku).filter(|_| fits) else { return Ok(Some(Err("unreadable"))) };
+        let units = match cells.get(header.quantity) {
+            Some(cell) if cell.is_empty() => return Ok(None),
+            Some(cell) => quantity(cell),
+            None => Err("quantity"),
+        };
+        Ok(match (self.find)(sku)? {
+            Some(sku) => Some(units.map(|units| (sku, units))),
+            None => (units != Ok(0)).then_some(Err("unknown")),
+        })
     }
 
     fn read_text(&self, line: &str) -> Result<Entry, Fault> {

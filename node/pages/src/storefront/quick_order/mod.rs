@@ -20,6 +20,8 @@ use crate::waiting_room::{Admitted, admit};
 pub const PATH: &str = "/cart/quick-order";
 /// Enough for 500 rows of a spreadsheet with further columns.
 pub const FORM_BYTES: usize = 256 * 1024;
+/// An order form also has the rows that are not ordered.
+const MAX_ROWS: usize = 5_000;
 const MAX_ERRORS: usize = 50;
 const MAX_QUOTED_CHARS: usize = 80;
 
@@ -90,6 +92,7 @@ pub async fn fill(visit: Visit, call: Call, form: Form) -> Result<Response, Prob
         match items.iter_mut().find(|own| own.sku == sku && own.recipient.is_none() && own.fields.is_empty())
         {
             Some(own) => own.quantity = quantity,
+            None if quantity == 0 => {}
             None => items.push(LineInput { sku, quantity, recipient: None, fields: Default::default() }),
         }
     }
@@ -108,7 +111,7 @@ pub async fn fill(visit: Visit, call: Call, form: Form) -> Result<Response, Prob
     page.render(&visit, StatusCode::UNPROCESSABLE_ENTITY)
 }
 
-/// The sum of each SKU's lines, or the lines to correct.
+/// The lines with 0 and then the sum of each SKU's other lines, or the lines to correct.
 type Listed = Result<Vec<(Sku, u32)>, Vec<LineError>>;
 
 fn read(visit: &Visit, view: &View<'_>, text: &str, most: usize) -> Result<Listed, Fault> {
@@ -128,11 +131,16 @@ fn read(visit: &Visit, view: &View<'_>, text: &str, most: usize) -> Result<Liste
     };
     let (mut reader, mut errors, mut entries) = (list::Reader::new(&find), Vec::new(), 0);
     let mut sums: Vec<(Sku, u32, usize)> = Vec::new();
+    let mut removed: Vec<(Sku, u32)> = Vec::new();
     for (at, row) in rows.iter().enumerate() {
+        if at >= MAX_ROWS && !row.trim().is_empty() {
+            return Ok(Err(vec![error(at, ("too_many", MAX_ROWS))]));
+        }
         let Some(entry) = reader.read(row)? else { continue };
         entries += 1;
         match entry {
-            _ if entries > most => return Ok(Err(vec![error(at, ("too_many", most))])),
+            Ok((sku, 0)) => removed.push((sku, 0)),
+            _ if entries - removed.len() > most => return Ok(Err(vec![error(at, ("too_many", most))])),
             Err(cause) => errors.push(error(at, (cause, 0))),
             Ok((sku, units)) => match sums.iter_mut().find(|(known, ..)| *known == sku) {
                 Some((_, sum, last)) => (*sum, *last) = (*sum + units, at),
@@ -140,14 +148,14 @@ fn read(visit: &Visit, view: &View<'_>, text: &str, most: usize) -> Result<Liste
             },
         }
     }
-    for (sku, units, at) in sums.iter().filter(|(_, units, _)| *units > 0) {
+    for (sku, units, at) in &sums {
         errors.extend(obstacle(visit, view, sku, *units)?.map(|cause| error(*at, cause)));
     }
     errors.extend((entries == 0).then(|| error(0, ("unreadable", 0))));
     errors.sort_by_key(|error| error.line);
     errors.truncate(MAX_ERRORS);
     Ok(if errors.is_empty() {
-        Ok(sums.into_iter().map(|(sku, units, _)| (sku, units)).collect())
+        Ok(removed.into_iter().chain(sums.into_iter().map(|(sku, units, _)| (sku, units))).collect())
     } else {
         Err(errors)
     })
