@@ -32,7 +32,7 @@ use super::structured::variant_path;
 use super::summary::{Bill, Line, assumed_country, tax_note};
 use super::tags::Report;
 use super::visit::{Dependencies, Head, Visit, YEAR_S};
-use super::wholesale::show_net;
+use super::wholesale::net_quote;
 use crate::form::{Form, parameter};
 use crate::response::{local_path, see_other};
 use crate::waiting_room::{Admitted, admit};
@@ -183,8 +183,11 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
         cart.view = cart.priced(visit).await?;
     }
     let free_shipping = cart.as_ref().and_then(|cart| FreeShipping::of(visit, &cart.view));
-    if let Some(cart) = &mut cart {
-        show_net(visit, &mut cart.view).await?;
+    if let Some(cart) = &mut cart
+        && let Some(quote) = &cart.view.quote
+        && let Some(net) = net_quote(visit, &cart.view, quote).await?
+    {
+        cart.view.show(Some(net));
     }
     let (reader, items) =
         (visit.clone(), cart.as_ref().map(|cart| cart.view.items.clone()).unwrap_or_default());

@@ -32,6 +32,7 @@ use super::payment::{PaymentMethod, methods};
 use super::summary::{Bill, Line, pickup_place};
 use super::tags::purchase;
 use super::visit::{Head, Visit};
+use super::wholesale::net_order;
 use super::{line_fields, returns};
 use crate::form::Form;
 use crate::progress::progress;
@@ -483,8 +484,9 @@ impl Opened {
         // The link gives no right to an API client's order.
         let withdrawal_url =
             if order.owner.is_none() { self.url() } else { visit.frame.root.clone() } + "/withdrawal";
+        let totals = net_order(order, &mut lines);
         lines.retain(|line| line.quantity > 0);
-        let mut bill = Bill::of(visit, order.totals, order.currency, order.pricing.as_deref());
+        let mut bill = Bill::of(visit, totals, order.currency, order.pricing.as_deref());
         for card in order.attempts.iter().filter(|attempt| attempt.provider == Provider::GiftCard) {
             bill.add_gift_card(visit.text("bill", "gift_card"), card.captured);
         }

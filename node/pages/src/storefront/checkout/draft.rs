@@ -24,6 +24,7 @@ use crate::storefront::line_fields;
 use crate::storefront::payment::{PaymentMethod, methods};
 use crate::storefront::summary::{Bill, method_title, pickup_area};
 use crate::storefront::visit::Visit;
+use crate::storefront::wholesale::net_quote;
 
 pub struct Draft {
     pub form: Form,
@@ -108,6 +109,7 @@ impl Draft {
                 _ => {}
             }
         };
+        let quote = net_quote(visit, &cart.view, &quote).await?.unwrap_or(quote);
         let mut bill = Bill::of_quote(visit, &quote);
         for (code, balance) in question.codes.iter().filter_map(|code| Some((code, code.balance?))) {
             bill.plan_gift_card(visit, code.label.clone(), balance);

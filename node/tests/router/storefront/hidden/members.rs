@@ -111,6 +111,19 @@ async fn a_member_who_buys_net_sees_what_the_checkout_charges() {
     change(&member, json!({"terms": {"tax_exemptions": [{"area": "DE"}]}})).await;
     let own = &ask(&member, API, &[], "").await.expect(200)["variants"][0]["customer_prices"][0];
     assert_eq!(*own, json!({"min_quantity": 1, "price": euros(49_900), "includes_tax": false}));
+
+    let method = json!({"name": "post", "zone": ["DE"], "price": euros(595)});
+    shop.harness
+        .admin("PUT /admin/v1/shipping", &[], &json!({"methods": [method]}).to_string())
+        .await
+        .expect(204);
+    let checkout = member.page("/checkout").await;
+    let placed = member.check_out("/checkout", &checkout, &[]).await;
+    for page in [checkout, member.page(placed.header("location").trim_end_matches("/pay")).await] {
+        has(&page, &["10 × €397.00", "€3,970.00", "€5.00", "€3,975.00"]);
+        assert!(["€4,724.30", "€5.95", "Less the tax"].iter().all(|gross| !page.contains(gross)), "{page}");
+    }
+    assert_eq!(shop.orders().await[0]["total"], euros(397_500));
 }
 
 #[tokio::test]
