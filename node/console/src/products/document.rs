@@ -143,7 +143,13 @@ fn option_values(names: &[String], variant: &Value) -> Vec<String> {
 fn name_price_rules(variant: &mut Value, at: usize) -> Result<(), Problem> {
     let rules = variant.pointer_mut("/details/price_rules").and_then(Value::as_array_mut);
     for (number, rule) in rules.into_iter().flatten().enumerate() {
-        let typed = rule["list"].as_str().unwrap_or("sale");
+        // A sale replaces the rules of its list, so lasting prices need another.
+        let is_break = rule["min_quantity"].as_u64().is_some_and(|least| least > 1);
+        let typed = rule["list"].as_str().or(rule["group"].as_str()).unwrap_or(if is_break {
+            "quantity"
+        } else {
+            "sale"
+        });
         let name = typed.parse::<Slug>().ok().or_else(|| Slug::derive(typed)).ok_or_else(|| {
             wrong(
                 &format!("variants/{at}/details/price_rules/{number}/list"),

@@ -9,6 +9,8 @@ use shop::storefront::PublishTheme;
 use shopnode_api_types::Cursor;
 
 use super::{address, ask, change, customer_in, hide, open, sell_spice};
+use crate::console_forms::owner;
+use crate::storefront::large_order::submit;
 use crate::storefront::{Browser, Shop, euros, has};
 
 const PAGE: &str = "GET /products/islandblend";
@@ -230,4 +232,24 @@ async fn closing_the_storefront_is_independent_of_hiding() {
     assert_eq!(ask(&guest, PAGE, &[], "").await.status, 403);
     shop.admin("PATCH /admin/v1/storefront", json!({"access": "open"})).await;
     assert_eq!(ask(&guest, PAGE, &[], "").await.status, 403);
+}
+
+#[tokio::test]
+async fn a_sale_keeps_the_group_prices_and_breaks_that_were_entered_without_a_name() {
+    let shop = open().await;
+    let product = sell_spice(&shop).await;
+    let [id, variant] = [&product["id"], &product["variants"][0]["id"]].map(|id| id.as_str().unwrap());
+    let (mut staff, _) = owner(&shop.harness, "owner@example.com").await;
+    let page = staff.page(&format!("/console/products/{id}/variants/{variant}")).await;
+    let names = [0, 1, 2, 3].map(|at| format!("variants/@{variant}/details/price_rules/{at}/list"));
+    let unit = format!("variants/@{variant}/details/net_content/unit");
+    let typed = Vec::from_iter(names.iter().map(|name| (name.as_str(), "")).chain([(unit.as_str(), "g")]));
+    let saved = submit(&mut staff, &page, "variant", &typed).await;
+    assert_eq!(saved.status, 303, "{}", saved.text);
+    let page =
+        staff.page(&format!("/console/products/change?sale=true&ids={id}")).await.replace("&amp;", "&");
+    assert!(!page.contains("End a sale"));
+    submit(&mut staff, &page, "sale", &[("sale/percent_off", "1")]).await;
+    has(&customer_in(&shop, "trade").await.page("/products/islandblend").await, &["€593.81", "€472.43"]);
+    has(&shop.browser().get("/store/v1/products/islandblend").await.text, &["72461", "69871"]);
 }
