@@ -53,6 +53,10 @@ pub(super) enum Kind {
     /// A country, a state or postal codes.
     Area,
     Areas,
+    /// The name of a customer group, in which capitals and spaces do not matter.
+    Group,
+    /// A `List` of them.
+    Groups,
 }
 
 const LOCAL_TIME: &str = "%Y-%m-%dT%H:%M";
@@ -65,13 +69,14 @@ impl Kind {
     pub fn are_same(self, one: &str, other: &str) -> bool {
         match self {
             Kind::Set | Kind::Areas => BTreeSet::from_iter(one.lines()) == BTreeSet::from_iter(other.lines()),
-            Kind::List | Kind::Lines => self.items(one).eq(self.items(other)),
+            Kind::List | Kind::Lines | Kind::Groups => self.items(one).eq(self.items(other)),
             _ => one.trim() == other.trim(),
         }
     }
 
     fn items(self, text: &str) -> impl Iterator<Item = &str> {
-        let separators: &[char] = if self == Kind::List { &[',', '\n'] } else { &['\n'] };
+        let separators: &[char] =
+            if matches!(self, Kind::List | Kind::Groups) { &[',', '\n'] } else { &['\n'] };
         text.split(separators).map(str::trim).filter(|item| !item.is_empty())
     }
 
@@ -84,13 +89,16 @@ impl Kind {
             let digits = text.replace(currency.as_str(), "").replace(symbol, "");
             minor_units(digits.trim(), currency, Some(sign))
         };
+        let group = |name: &str| name.trim().to_lowercase().replace(' ', "-");
         Ok(match self {
             Kind::String => text.into(),
             Kind::Bool => (!text.is_empty()).into(),
             Kind::List | Kind::Lines | Kind::Set => self.items(text).collect(),
+            Kind::Groups => self.items(text).map(group).collect(),
             Kind::Remove => Value::Null,
             Kind::Areas => text.lines().map(areas::read).collect::<Result<Vec<_>, _>>()?.into(),
             _ if text.is_empty() => Value::Null,
+            Kind::Group => group(text).into(),
             Kind::Area => areas::read(text)?.into(),
             Kind::Text | Kind::Secret => text.into(),
             Kind::Int => shopnode_files::import::units(text.trim_start_matches('+'), Some(sign))
@@ -126,7 +134,7 @@ impl Kind {
         match self {
             _ if value.is_null() => String::new(),
             Kind::Secret | Kind::Remove => String::new(),
-            Kind::Text | Kind::String | Kind::Int | Kind::Area => plain(value),
+            Kind::Text | Kind::String | Kind::Int | Kind::Area | Kind::Group => plain(value),
             Kind::Number | Kind::Decimal => local(plain(value)),
             Kind::Money(currency) | Kind::Minor(currency) => {
                 let amount = value.get("amount").unwrap_or(value).as_i64();
@@ -141,7 +149,7 @@ impl Kind {
                 let grams = value.as_u64().and_then(|grams| grams.try_into().ok());
                 grams.map(|grams| local(weight_text(grams, unit, Decimal::Point))).unwrap_or_default()
             }
-            Kind::List => items(", "),
+            Kind::List | Kind::Groups => items(", "),
             Kind::Lines | Kind::Set | Kind::Areas => items("\n"),
             Kind::Json => value.to_string(),
             Kind::Bool => if *value == true { "on" } else { "" }.to_owned(),
