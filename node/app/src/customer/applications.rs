@@ -1,10 +1,11 @@
 //! A customer applies for a business account, and staff decide.
 
-use shop::Code;
 use shop::ids::CustomerId;
+use shop::settings::{Hidden, settings};
 use shop::storefront::storefront;
 use shop::user::application::{ApplicationStatus, Applications, applicants};
 use shop::user::{ApproveApplication, DeclineApplication, SubmitApplication, customer};
+use shop::{Code, detail};
 use shopnode_api_types::user::{
     ApplicationInput, ApplicationView, ApplicationsQuery, ApproveApplicationInput, DeclineApplicationInput,
 };
@@ -44,13 +45,19 @@ pub async fn submit(
 }
 
 /// # Errors
-/// `not_found`, `conflict` unless it is pending, and as [`Call::execute`].
+/// `not_found`, `conflict` unless it is pending, `invalid_value` for a group that cannot order, and as [`Call::execute`].
 pub async fn approve(
     call: &Call,
     customer: CustomerId,
     input: ApproveApplicationInput,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
+    let settings = call.read_records(|view| Ok(settings(view)?)).await?.value;
+    if settings.hidden_from(Some(&input.group)) != Hidden::Nothing {
+        let detail =
+            detail!("this group cannot order: choose one of your wholesale groups, or add it to them first");
+        return Err(Problem::at(Code::InvalidValue, "/group", detail));
+    }
     let sends_email = call.app.customers_sign_in();
     call.execute(ApproveApplication { customer, group: input.group, sends_email }, fingerprint).await
 }

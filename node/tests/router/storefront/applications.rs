@@ -62,7 +62,9 @@ async fn a_business_applies_and_staff_approve_it() {
     has(&staff.page("/console").await, &["View applications"]);
     has(&staff.page("/console/applications").await, &[&path, "Café &lt;Ada&gt;"]);
     let page = staff.page(&path).await;
-    assert_eq!(submit(&mut staff, &page, "approve", &[("group", "trade")]).await.status, 303);
+    super::hidden::hide(&shop, "prices").await;
+    has(&submit(&mut staff, &page, "approve", &[("group", "retail")]).await.text, &["group cannot order"]);
+    assert_eq!(submit(&mut staff, &page, "approve", &[("group", "Trade")]).await.status, 303);
     has(&submit(&mut staff, &page, "decline", &[]).await.text, &["already been decided"]);
     let after = get(&shop, CUSTOMER).await;
     assert_eq!(after["terms"], json!({"group": "trade", "tax_exemptions": []}));
