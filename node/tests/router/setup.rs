@@ -205,3 +205,23 @@ async fn the_country_and_invoices_are_done_only_if_they_fit_the_seller() {
         assert!(found.contains(expected), "{found}");
     }
 }
+
+#[tokio::test]
+async fn a_wholesale_shop_needs_no_payment_method_for_guests() {
+    let harness = texan_shop().await;
+    stock(&harness).await;
+    let methods = [shopnode_api_types::merge_patch(transfer(), json!({"kind": "invoice"}))];
+    for (hidden, payers, expected) in [
+        ("nothing", "trade", "no way to pay"),
+        ("prices", "club", "no way to pay"),
+        ("prices", "trade", "done"),
+    ] {
+        let settings = json!({
+            "manual_payments": true, "manual_payments_for": "customers", "manual_payment_groups": [payers],
+            "offline_methods": methods, "hidden_from_public": hidden, "wholesale_groups": ["trade"],
+        });
+        patch(&harness, "settings", settings).await;
+        let found = step(&harness, "payments").await;
+        assert!(found.contains(expected), "{hidden} {payers}: {found}");
+    }
+}

@@ -9,11 +9,11 @@ use shop::ids::ProductId;
 use shop::inventory::queries::stock_of;
 use shop::order::PlaceOrder;
 use shop::pagination::MAX_LIMIT;
-use shop::payment::offline;
+use shop::payment::{ManualPayers, offline};
 use shop::pricing::tax::{TaxProvider, TaxReason};
 use shop::pricing::{Occasion, Priced, Rules};
 use shop::providers::health::stripe_health;
-use shop::settings::{Settings, SetupStep};
+use shop::settings::{Hidden, Settings, SetupStep};
 use shop::user::Address;
 use shop::{Actor, Code, Currency, Detail, Halt, Money, Rejection, detail};
 use shopnode_api_types::from_value;
@@ -231,7 +231,19 @@ impl<'a> Purchase<'a> {
 
     fn has_offline_method(&self, view: &View<'_>, total: Money) -> Result<bool, Fault> {
         let country = self.address.map(|address| address.country.as_str());
-        Ok(!offline::offered(view, self.settings, Actor::Guest, country, total)?.is_empty())
+        let (settings, groups) = (self.settings, &self.settings.manual_payment_groups);
+        // Where guests cannot order, it is enough that members can pay.
+        if settings.hidden_from_public != Hidden::Nothing
+            && settings.manual_payments
+            && matches!(settings.manual_payments_for, Some(ManualPayers::Customers))
+            && (groups.is_empty() || settings.wholesale_groups.iter().all(|group| groups.contains(group)))
+        {
+            return Ok(settings
+                .offline_methods
+                .iter()
+                .any(|method| method.obstacle(country, total).is_none()));
+        }
+        Ok(!offline::offered(view, settings, Actor::Guest, country, total)?.is_empty())
     }
 
     /// Returns whether the checkout would take the order. A shop that skips shipping may deliver only elsewhere.

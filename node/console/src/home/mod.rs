@@ -76,6 +76,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         "returns": returns?, "has_sandbox": page.call.app.providers().sandbox,
         "withdrawals": withdrawals?, "restored_at": restored_at, "has_applications": has_applications?,
         "can_skip": page.call.app.health.active_version() >= COUNTRY_SINCE,
+        "hidden_from_public": page.settings.hidden_from_public,
         "omits_tests": crate::reports::omits_tests(&page),
     });
     Ok(page.show("home/home.html", content))

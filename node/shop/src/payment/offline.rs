@@ -132,7 +132,7 @@ impl OfflineMethod {
     }
 
     /// Returns why an order cannot use this method.
-    fn obstacle(&self, country: Option<&str>, total: Money) -> Option<String> {
+    pub fn obstacle(&self, country: Option<&str>, total: Money) -> Option<String> {
         let is_served = self.countries.iter().any(|served| Some(served.as_str()) == country);
         if !self.countries.is_empty() && !is_served {
             return Some(format!("is offered only for addresses in {}", self.countries.join(", ")));
