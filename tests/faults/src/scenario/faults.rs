@@ -73,9 +73,10 @@ impl Fault {
             LeaderTransfer,
             Compaction,
             NodeAdded,
-            NodeRemoved,
-            ClockJump,
+            // Each seed gets two of these in turn. Before an upgrade, no limited order could expire.
             LongBlackout,
+            ClockJump,
+            NodeRemoved,
             Upgrade,
         ]
     };
