@@ -23,8 +23,15 @@ async fn import(harness: &Harness, cells: &[(&str, &str)]) -> Vec<Value> {
     let texts =
         Vec::from_iter(cells.iter().map(|(_, text)| format!("\"{}\"", text.replace('"', "\"\"")))).join(";");
     let file = format!("Handle;Title;SKU;Price;{names}\nbowl;Bowl;BOWL;9,90;{texts}\n");
-    let key = format!("idempotency-key: {}", shopnode_api_types::catalog::short_hash(&file));
-    let job = import_of(&file, harness, "", &key).await;
+    import_file(harness, &file).await
+}
+
+/// Returns the columns of the errors, which a dry run must find too.
+async fn import_file(harness: &Harness, file: &str) -> Vec<Value> {
+    let key = format!("idempotency-key: {}", shopnode_api_types::catalog::short_hash(file));
+    let dry_run = import_of(file, harness, "?dry_run=true", &format!("{key}-dry")).await;
+    let job = import_of(file, harness, "", &key).await;
+    assert_eq!(dry_run["errors"], job["errors"]);
     job["errors"].as_array().unwrap().iter().map(|error| error["column"].clone()).collect()
 }
 
@@ -84,6 +91,7 @@ async fn a_file_changes_only_the_rules_that_it_names() {
         ("Quantity Step", "5", "Min Quantity"),
         ("Max Quantity", "6", "Max Quantity"),
         ("Max Per Customer", "0", "Max Per Customer"),
+        ("Max Per Customer", "6", "Max Per Customer"),
         ("Group Quantity Rules", r#"[{"step": 2}]"#, "Group Quantity Rules"),
         ("Available From", "01/02/2099", "Available From"),
         ("Ships From", "30.02.2099", "Ships From"),

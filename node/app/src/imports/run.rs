@@ -7,20 +7,21 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::StreamExt;
+use shop::apply::not_to_be_proposed;
 use shop::catalog::{self, Change, Content, Outcome, PutField, Sku, Slug, UpsertProducts, VariantContent};
 use shop::ids::ProductId;
 use shop::inventory::SetStock;
 use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
 use shop::rejection::At;
 use shop::version::{EXTENDED_SINCE, STOREFRONT_SINCE};
-use shop::{Code, Command, Detail, Rejection, detail};
+use shop::{Code, Command, Detail, Halt, Rejection, detail};
 use shopnode_api_types::catalog::HasImages;
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::{Counted, Edits, Found, Inventory, Listed, Notes, Place, Places, Survey};
 use shopnode_gateway::Problem;
 use shopnode_gateway::state::spool::About;
-use storage::{BlobHash, View};
+use storage::{BlobHash, Fault, View};
 
 use super::fields::field_support;
 use super::images::copy_after;
@@ -396,11 +397,17 @@ impl Run {
 
     /// Counts the products that the import would change, and notes those that the shop would reject.
     async fn preview(&mut self, products: Vec<Content>) -> Result<(), Problem> {
-        let mut gave_up = std::mem::take(&mut self.gave_up);
+        let (mut gave_up, version) =
+            (std::mem::take(&mut self.gave_up), self.job.app.health.active_version());
         let seen = self.job.app.read_local(move |view| {
-            let (mut counts, mut taken) = ((0, 0, 0), Vec::new());
+            let (mut counts, mut taken, mut rejected) = ((0, 0, 0), Vec::new(), Vec::new());
             for content in &products {
                 let found = catalog::product_by_slug(view, &content.slug)?;
+                let before = found.as_ref().map(|(_, product)| product);
+                if let Some(rejection) = rejection_of(view, before, content, version)? {
+                    rejected.push((content.slug.clone(), rejection));
+                    continue;
+                }
                 let id = found.as_ref().map(|(id, _)| *id);
                 let others =
                     taken_skus(view, content, |holder| Some(holder) == id || gave_up.contains(&holder))?;
@@ -420,9 +427,12 @@ impl Run {
                     }
                 }
             }
-            Ok((counts, taken, gave_up))
+            Ok((counts, taken, rejected, gave_up))
         });
-        let ((created, updated, unchanged), taken, gave_up) = seen.await?.value;
+        let ((created, updated, unchanged), taken, rejected, gave_up) = seen.await?.value;
+        for (slug, rejection) in rejected {
+            self.refuse(slug, &rejection);
+        }
         self.gave_up = gave_up;
         self.progress.created += created;
         self.progress.updated += updated;
@@ -529,6 +539,23 @@ impl Run {
         // The job keeps no more errors than this.
         self.unreported.truncate(MAX_JOB_ERRORS);
         self.job.report(self.progress, std::mem::take(&mut self.unreported)).await
+    }
+}
+
+/// Returns why the shop would reject a product, whatever the other products are.
+fn rejection_of(
+    view: &View<'_>,
+    before: Option<&catalog::Product>,
+    content: &Content,
+    version: u32,
+) -> Result<Option<Rejection>, Fault> {
+    match catalog::check_product(view, before, content, "") {
+        Ok(()) => Ok(not_to_be_proposed(
+            &Command::from(UpsertProducts { products: vec![content.clone()] }),
+            version,
+        )),
+        Err(Halt::Rejected(rejection)) => Ok(Some(rejection)),
+        Err(Halt::Fault(fault)) => Err(fault),
     }
 }
 

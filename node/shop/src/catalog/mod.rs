@@ -53,6 +53,7 @@ pub use quantity_rule::{Quantities, QuantityRule};
 pub use queries::{
     Filter, categories, category, product, product_by_slug, product_id, products, published_ids, sku,
 };
+pub use save::check_product;
 pub(crate) use size::{SMALL_IMAGES, SMALL_VARIANTS, has_large_product};
 pub use sku::{Backorder, MAX_SKU_LEN, ParseSkuError, SaleTerms, Sku, SkuRecord, Skus};
 pub use slug::{MAX_SLUG_CHARS, ParseSlugError, Slug};

@@ -17,7 +17,7 @@ use crate::rejection::{Halt, Rejection};
 use crate::tables::Present;
 use crate::version::STOREFRONT_SINCE;
 use std::collections::{BTreeMap, BTreeSet};
-use storage::Read;
+use storage::{Read, ReadBytes};
 
 const MAX_CATEGORY_DEPTH: usize = 8;
 
@@ -30,9 +30,7 @@ pub fn save(
     content: &Content,
     pointer: &str,
 ) -> Result<Product, Halt> {
-    check_variants(content, pointer)?;
-    super::quantity_rule::check_limit(content, pointer)?;
-    check_downloads(&*ctx.tx, before, content, pointer)?;
+    check_product(&*ctx.tx, before, content, pointer)?;
     claim_slug(ctx, id, before, content, pointer)?;
     ensure_category(ctx, content, pointer)?;
     let product = build(ctx, before, content);
@@ -46,6 +44,18 @@ pub fn save(
     }));
     emit_price_changes(ctx, id, before, &product);
     Ok(product)
+}
+
+/// Makes the checks that do not depend on other products, so that a dry run can make them too.
+pub fn check_product(
+    read: &dyn ReadBytes,
+    before: Option<&Product>,
+    content: &Content,
+    pointer: &str,
+) -> Result<(), Halt> {
+    check_variants(content, pointer)?;
+    super::quantity_rule::check_limit(content, pointer)?;
+    check_downloads(read, before, content, pointer)
 }
 
 /// Removes a product with its SKUs and indexes.
