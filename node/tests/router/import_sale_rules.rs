@@ -105,3 +105,9 @@ async fn a_file_changes_only_the_rules_that_it_names() {
     expected.1["quantity_rules"][0]["step"] = json!(4);
     assert_eq!(bowl(&shop).await, expected);
 }
+
+#[tokio::test]
+async fn a_gift_card_cannot_become_a_pre_order() {
+    let file = "Handle,Title,SKU,Price,Gift Card,Shopnode Ships From\ncard,Card,CARD,10,true,2099-08-01\n";
+    assert_eq!(import_file(&in_berlin().await, file).await, ["Shopnode Ships From"]);
+}

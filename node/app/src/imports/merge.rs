@@ -53,7 +53,7 @@ pub fn products(
             merged.gone += known.variants.iter().filter(|known| !stays(&known.sku)).count() as u32;
         }
         found.drop_unused_swatches(known.as_ref(), &mut merged.notes);
-        if let Err(rejection) = found.check_quantity_rules() {
+        if let Err(rejection) = found.check_sale_rules() {
             merged.refused.push((found, rejection));
             continue;
         }

@@ -4,7 +4,7 @@ use shop::catalog::{ProductDetails, QuantityRule, VariantDetails};
 use shop::input::{self, code};
 use shop::{Detail, Rejection, detail};
 use shopnode_api_types::Checks;
-use shopnode_api_types::catalog::read_variant_details;
+use shopnode_api_types::catalog::{read_product_details, read_variant_details};
 
 use super::Found;
 use super::amount::{Decimal, units};
@@ -89,9 +89,15 @@ pub(super) fn has_general_rule(row: &Row<'_>) -> bool {
 }
 
 impl Found {
-    /// Checks that the file's quantities fit those that were kept for its missing columns.
-    pub fn check_quantity_rules(&self) -> Result<(), Rejection> {
-        let mut checks = Checks::new();
+    /// Checks that the file's rules fit each other, and the values that were kept for its missing columns.
+    pub fn check_sale_rules(&self) -> Result<(), Rejection> {
+        let (mut checks, product) = (Checks::new(), &self.content.details);
+        if product.is_gift_card {
+            let (ships_from, line_fields) = (product.ships_from, product.line_fields.clone());
+            let details =
+                ProductDetails { is_gift_card: true, ships_from, line_fields, ..ProductDetails::default() };
+            read_product_details(details, &mut checks);
+        }
         for (at, variant) in self.content.variants.iter().enumerate() {
             let quantity_rules = variant.details.quantity_rules.clone();
             if !quantity_rules.is_empty() {
