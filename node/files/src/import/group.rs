@@ -23,7 +23,7 @@ use super::places::Places;
 use super::rows::hashed;
 use super::sku::{read_sku, unique_sku};
 use super::stock::count;
-use super::{Counted, Found, Inventory, Origin, Part, details, matrixify, net_content, truth};
+use super::{Counted, Found, Inventory, Origin, Part, details, matrixify, net_content, sale_rules, truth};
 use crate::rule_sheet::Dates;
 
 /// In this shop's exports: an option that is really named `Title`, although it has the value `Default Title`.
@@ -45,6 +45,8 @@ pub(super) struct Group {
     published: String,
     status: String,
     gift_card: String,
+    /// The cells of [`sale_rules::OF_PRODUCT`].
+    sale_rules: [String; 4],
     options: Vec<String>,
     variants: Vec<VariantRow>,
     images: Vec<String>,
@@ -119,6 +121,7 @@ impl Group {
             published: text(Column::Published),
             status: text(Column::Status),
             gift_card: text(Column::GiftCard),
+            sale_rules: sale_rules::OF_PRODUCT.map(text),
             options,
             variants: Vec::new(),
             images: Vec::new(),
@@ -140,6 +143,9 @@ impl Group {
             return inventory::read(row, self.numbers.decimal, &mut self.levels, &mut self.notes);
         }
         matrixify::check_commands(row, &mut self.notes);
+        if self.notes.error_count == 0 {
+            sale_rules::check_same(row, &self.sale_rules, &mut self.notes);
+        }
         let image = row.text(Column::ImageSrc);
         // One image more than allowed is kept, so that the excess is reported.
         if !image.is_empty()
@@ -202,7 +208,8 @@ impl Group {
             let detail = "too many products have non-consecutive rows: sort the file by handle";
             self.notes.fail(self.line, self.columns.name(Column::Handle), detail);
         }
-        (self.description, self.variants, self.images, self.levels, self.own) = Default::default();
+        (self.description, self.variants, self.images, self.levels, self.own, self.sale_rules) =
+            Default::default();
     }
 
     /// Leaves the product out, because a row after it has no handle. It may belong to it, and the import
@@ -221,6 +228,7 @@ impl Group {
             translations.map(|texts| texts.description.as_ref().map_or(0, String::len) + 500).sum();
         let fields: usize = self.own.fields.iter().map(|cell| cell.text.len() + 200).sum();
         self.description.len()
+            + self.sale_rules.iter().map(String::len).sum::<usize>()
             + translated
             + fields
             + images
