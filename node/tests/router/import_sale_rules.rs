@@ -121,3 +121,12 @@ async fn a_later_row_can_only_repeat_the_rule_of_its_product() {
         assert_eq!(import_file(&shop, &file).await, vec!["Shopnode Max Per Customer"; errors], "{file}");
     }
 }
+
+#[tokio::test]
+async fn an_ambiguous_date_follows_the_other_dates() {
+    let shop = in_berlin().await;
+    for (other, expected) in [("3/25/2099 10:00", "2099-04-05"), ("25/3/2099", "2099-05-04")] {
+        assert_eq!(import(&shop, &[("Ships From", "4/5/2099"), ("Available From", other)]).await, [""; 0]);
+        assert_eq!(bowl(&shop).await.0["ships_from"], expected);
+    }
+}

@@ -63,7 +63,7 @@ impl<R: Read> Products<R> {
             rows: rows.transpose()?,
             notes: survey.converted.as_ref().map(|converted| converted.notes.clone()),
             numbers: Numbers { currency, decimal: survey.decimal },
-            dates: Dates::of(survey.date_order, zone, std::iter::empty()),
+            dates: Dates::of(survey.date_order, zone, survey.date_examples.iter().map(String::as_str)),
             current: None,
             parked: BTreeMap::new(),
             parked_bytes: 0,

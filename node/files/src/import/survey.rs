@@ -15,7 +15,7 @@ use super::handle::Clashes;
 use super::rows::{Next, Rows, hashed};
 use super::woocommerce::{Converted, Layout};
 use super::{list, systems};
-use crate::rule_sheet::DateOrder;
+use crate::rule_sheet::{DateOrder, Dates};
 use crate::spreadsheet::{Encoding, Spreadsheet, Unreadable, unreadable};
 
 /// How to read the file where it does not say so itself.
@@ -44,6 +44,8 @@ pub struct Survey {
     /// Products with non-consecutive rows: the number of runs of rows, by the key of the handle.
     pub(super) scattered: BTreeMap<u64, u32>,
     pub(super) date_order: Option<DateOrder>,
+    /// For each [`DateOrder`], a date of the file that proves it, or else an empty text.
+    pub(super) date_examples: [String; 2],
     pub(super) fields: Proposed,
     pub(super) clashes: Clashes,
     /// The hashes of the SKUs that several rows have.
@@ -111,6 +113,11 @@ impl Survey {
                 Next::Row { row, handle, begins } => {
                     if begins {
                         self.fields.add(&row);
+                        for date in [row.text(Column::AvailableFrom), row.text(Column::ShipsFrom)] {
+                            if let Some(order) = Dates::order_of(date) {
+                                date.clone_into(&mut self.date_examples[order as usize]);
+                            }
+                        }
                     }
                     runs.extend(begins.then(|| (handle.plain_key(), handle.key())));
                     skus.extend(Some(row.sku()).filter(|sku| !sku.is_empty()).map(hashed));

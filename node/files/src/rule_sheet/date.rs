@@ -48,10 +48,15 @@ impl Dates {
         zone: ShopZone,
         cells: impl Iterator<Item = &'a str>,
     ) -> Self {
-        let mut orders = cells.filter_map(|cell| shown_order(split(&input::code(cell)).0));
+        let mut orders = cells.filter_map(Self::order_of);
         // A file with both orders was saved by a program that misread half of its dates.
         let shown = orders.next().filter(|first| orders.all(|order| order == *first));
         Self { chosen, shown, zone, assumes_zone: false }
+    }
+
+    /// Returns the order that a cell proves.
+    pub(crate) fn order_of(cell: &str) -> Option<DateOrder> {
+        shown_order(split(&input::code(cell)).0)
     }
 
     pub(crate) fn read(&mut self, cell: &str) -> Result<Timestamp, String> {
