@@ -160,6 +160,9 @@ async fn start(
     });
     let surveyed = survey.await.map_err(io::Error::other).and_then(|survey| survey);
     let survey = surveyed.map_err(store_failed)?;
+    if !dry_run && survey.can_have_pre_orders() {
+        Box::pin(crate::invoices::settings::follow_time_zone(call)).await?;
+    }
     let currency = call.read(|view| Ok(settings(view)?.currency)).await?.value;
     let actor = call.principal.actor();
     let refuses_stock = !stock_scope::may_change_stock(call)?;

@@ -175,6 +175,10 @@ impl Survey {
         self.columns.is_list
     }
 
+    pub fn can_have_pre_orders(&self) -> bool {
+        self.columns.has(Column::ShipsFrom)
+    }
+
     pub fn is_from_woocommerce(&self) -> bool {
         self.converted.is_some()
     }
