@@ -116,6 +116,17 @@ async fn the_lines_of_a_variant_count_together() {
 }
 
 #[tokio::test]
+async fn a_rule_brings_the_quantity_field_unless_it_allows_only_one_unit() {
+    for (rules, has_field) in
+        [(json!([]), false), (json!([{"step": 6}]), true), (json!([{"max_quantity": 1}]), false)]
+    {
+        let shop = Shop::open().await;
+        shop.sell(cups(rules)).await;
+        assert_eq!(shop.browser().page("/products/cup").await.contains("id=\"quantity\""), has_field);
+    }
+}
+
+#[tokio::test]
 async fn pages_and_links_lead_to_valid_quantities() {
     let shop = Shop::open().await;
     let (cup, mut browser) = (sell_cups(&shop).await, shop.browser());
