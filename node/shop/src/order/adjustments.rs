@@ -103,6 +103,14 @@ impl Order {
         (self.value_after_exemption(position, kept, line.quantity - sold).total - reduced).clamp(0, left)
     }
 
+    /// Returns whether a price reduction has paid money back for a line, and nothing is left of its price.
+    pub(super) fn is_refunded_by_reduction(&self, position: u16) -> bool {
+        let mut reductions = self.adjustments.iter().filter(|it| it.reason == Reason::PriceReduction);
+        reductions.any(|it| it.of_line(position) > 0 && !it.refunds.is_empty())
+            && !has_failed_refund(self)
+            && self.reducible(position) == 0
+    }
+
     /// Rejects taking back units of a reduced line while a refund has failed. The units of that refund count as kept, so the
     /// reduction would be paid again.
     pub(crate) fn check_reduced(&self, position: u16) -> Result<(), Rejection> {

@@ -96,8 +96,9 @@ impl Order {
     pub fn download_access(&self, position: u16) -> Access {
         let Some(line) = self.lines.get(usize::from(position)) else { return Access::Canceled };
         let units = self.priced_units(line);
-        // A refund by amount names no line.
-        let keeps_nothing = self.totals.total > 0 && self.captured() > 0 && self.refundable() == 0;
+        // A refund by amount names no line. It cannot be for one that has no price.
+        let keeps_nothing =
+            line.unit_price > 0 && self.totals.total > 0 && self.captured() > 0 && self.refundable() == 0;
         if self.personal.is_none() {
             Access::Erased
         } else if units == 0
@@ -109,7 +110,10 @@ impl Order {
             Access::DisputeLost
         } else if position >= self.paid_lines {
             Access::Unpaid
-        } else if keeps_nothing || self.refunded_units(position) >= units {
+        } else if keeps_nothing
+            || self.refunded_units(position) >= units
+            || self.is_refunded_by_reduction(position)
+        {
             Access::Refunded
         } else if line.is_download() && line.shipped() == 0 {
             Access::Withdrawn

@@ -290,3 +290,25 @@ async fn the_one_stop_shop_lists_services_apart() {
         }
     }
 }
+
+#[tokio::test]
+async fn access_follows_the_money_of_its_own_line() {
+    let (mut shop, _) = Shop::with_e_book().await;
+    shop.add(2_000, 1, json!({})).await;
+    shop.add(0, 1, json!({"needs_shipping": false, "downloads": ["guide"]})).await;
+    let reduction = |amount| json!({"reason": "price_reduction", "line": 0, "amount": eur(amount)});
+    let order = shop.paid_by_card().await;
+    for (amount, access) in [(1_100, "granted"), (100, "refunded")] {
+        shop.act(&order, "adjustments", reduction(amount)).await;
+        assert_eq!(shop.access(&order).await, json!([access, "granted"]));
+    }
+    shop.act(&order, "fulfilments", json!({})).await;
+    shop.act(&order, "refunds", units(1, 1)).await;
+    assert_eq!(shop.access(&order).await, json!(["refunded", "granted"]));
+
+    // Before the payment, the same reduction is a gift.
+    let order = shop.placed(json!({})).await;
+    shop.act(&order, "adjustments", reduction(1_200)).await;
+    shop.act(&order, "mark-paid", json!({})).await;
+    assert_eq!(shop.access(&order).await, json!(["granted", "granted"]));
+}
