@@ -312,3 +312,14 @@ async fn access_follows_the_money_of_its_own_line() {
     shop.act(&order, "mark-paid", json!({})).await;
     assert_eq!(shop.access(&order).await, json!(["granted", "granted"]));
 }
+
+#[tokio::test]
+async fn a_download_that_a_cancellation_delivers_is_not_listed_as_canceled() {
+    let (mut shop, _) = Shop::with_e_book().await;
+    shop.add(2_000, 1, json!({})).await;
+    let order = shop.placed(json!({})).await;
+    shop.act(&order, "mark-paid", json!({"amount": eur(1_200)})).await;
+    shop.act(&order, "cancel", units(1, 1)).await;
+    let text = shop.emails().pop().unwrap().text;
+    assert_eq!(["(S0)", "(S1)"].map(|sku| text.matches(sku).count()), [1, 1], "{text}");
+}

@@ -131,7 +131,8 @@ impl Facts<'_> {
     pub(super) fn released(&self) -> Result<Vec<u32>, Fault> {
         let mut movements = Vec::from_iter(self.events.iter().filter_map(|event| match event {
             Event::Inventory(inventory::Event::Moved(moved)) if moved.order_id == Some(self.id) => {
-                Some(moved)
+                // A cancellation that leaves the order paid also delivers its downloads.
+                (moved.reason != inventory::Reason::Fulfilled).then_some(moved)
             }
             _ => None,
         }));
