@@ -410,7 +410,9 @@ impl Opened {
         let address = personal
             .and_then(|personal| personal.shipping_address.as_ref().or(personal.billing_address.as_ref()));
         let due = Money::new(self.order.due(), self.order.currency);
-        let offered = methods(&self.visit, &self.call, address.map(|address| address.country.as_str()), due)?;
+        let country = address.map(|address| address.country.as_str());
+        let is_download = self.order.lines.iter().all(shop::order::Line::is_download);
+        let offered = methods(&self.visit, &self.call, country, due, is_download)?;
         Ok(if self.order.owner.is_none() { offered } else { Vec::new() })
     }
 

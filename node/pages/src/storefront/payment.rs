@@ -19,12 +19,14 @@ pub struct PaymentMethod {
     pub input: PaymentInput,
 }
 
-/// Returns the methods with which this visitor can pay an amount, the provider's page first.
+/// Returns the methods with which this visitor can pay an amount, the provider's page first. Downloads alone have no
+/// parcel to pay for, and wait for the money with every method.
 pub fn methods(
     visit: &Visit,
     call: &Call,
     country: Option<&str>,
     amount: Money,
+    is_download: bool,
 ) -> Result<Vec<PaymentMethod>, Problem> {
     let method = |provider: Provider, name: &str, title, hint| PaymentMethod {
         value: format!("{}:{name}", provider.as_str()),
@@ -44,7 +46,8 @@ pub fn methods(
     let actor = call.principal.actor();
     let offered =
         call.app.read_now(|view| Ok(offline::offered(view, &visit.settings, actor, country, amount)?))?.value;
-    let offered = offered.into_iter().map(|offline| {
+    let offered = offered.into_iter().filter(|it| !is_download || it.kind != OfflineKind::CashOnDelivery);
+    let offered = offered.map(|offline| {
         let hint = match offline.kind {
             OfflineKind::Prepayment => "prepayment_hint",
             OfflineKind::Invoice => "invoice_hint",
@@ -54,7 +57,7 @@ pub fn methods(
             Provider::Manual,
             offline.id.as_str(),
             visit.frame.translate(&offline.title),
-            visit.text("payment", hint),
+            if is_download { visit.text("downloads", "unpaid") } else { visit.text("payment", hint) },
         )
     });
     Ok(hosted.into_iter().chain(offered).collect())

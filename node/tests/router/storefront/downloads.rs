@@ -108,3 +108,25 @@ async fn a_withdrawal_respects_the_waiver() {
     shop.receive_transfer(&order).await;
     assert!(!browser.page(&order).await.contains("/downloads/"));
 }
+
+#[tokio::test]
+async fn downloads_alone_promise_no_parcel() {
+    let shop = Shop::open().await;
+    let (product, mut browser) = (shop.sell_e_book().await, shop.browser());
+    has(&shop.browser().page("/de/products/guide").await, &["Inkl. MwSt.</p>"]);
+    let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
+    has(&browser.page(&order).await, &["to the account below.</p>"]);
+
+    let methods =
+        ["invoice", "cash_on_delivery"].map(|kind| json!({"id": &kind[..4], "kind": kind, "title": "Later"}));
+    shop.admin(
+        "PATCH /admin/v1/settings",
+        json!({"manual_payments_for": "everyone", "offline_methods": methods}),
+    )
+    .await;
+    browser.post("/cart/add", &[("product", &product)]).await;
+    let page = browser.page("/checkout").await;
+    assert!(page.contains("once we have received") && !page.contains("manual:cash"), "{page}");
+    browser.add_tea().await;
+    has(&browser.page("/checkout").await, &["manual:cash"]);
+}

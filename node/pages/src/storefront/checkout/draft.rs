@@ -134,7 +134,13 @@ impl Draft {
         }
         let has_wrong_code = errors.iter().any(|(field, _)| field == "code");
         Ok(Some(Draft {
-            payment_methods: methods(visit, &cart.call, Some(form.text("country")), bill.due)?,
+            payment_methods: methods(
+                visit,
+                &cart.call,
+                Some(form.text("country")),
+                bill.due,
+                has_download && !is_delivered,
+            )?,
             shipping_methods: shipping_methods.collect(),
             waiver: has_download.then(|| Waiver::read(visit, &form, bill.total)),
             form: if has_wrong_code { form } else { form.with("code", "") },
