@@ -38,6 +38,7 @@ static BUILT_IN_THEME: LazyLock<Arc<Theme>> = LazyLock::new(|| {
             files_without_design: BTreeSet::new(),
             own_sections: BTreeSet::new(),
             files_without_fields: Vec::new(),
+            lacks_waiver: false,
         }
     }))
 });
@@ -58,20 +59,19 @@ pub struct Theme {
     own_sections: BTreeSet<String>,
     /// The theme's own pages on which shoppers cannot fill in line fields or checkout fields.
     pub files_without_fields: Vec<&'static str>,
+    /// Whether the theme has its own checkout without the box for downloads.
+    pub lacks_waiver: bool,
+}
+
+/// Returns whether the theme has its own copy of a page, and neither that nor one of the theme's parts mentions `value`.
+fn lacks(own: &BTreeMap<String, Vec<u8>>, page: &str, value: &str) -> bool {
+    let mut files = own.iter().filter(|(path, _)| *path == page || path.starts_with("parts/"));
+    own.contains_key(page) && !files.any(|(_, bytes)| String::from_utf8_lossy(bytes).contains(value))
 }
 
 fn files_without_fields(own: &BTreeMap<String, Vec<u8>>) -> Vec<&'static str> {
-    // A page may leave them to one of the theme's parts.
-    let is_used = |page: &str, value: &str| {
-        let mut files = own.iter().filter(|(path, _)| *path == page || path.starts_with("parts/"));
-        files.any(|(_, bytes)| String::from_utf8_lossy(bytes).contains(value))
-    };
     let pages = [("pages/product.html", "page.line_fields"), ("pages/checkout.html", "page.checkout_fields")];
-    pages
-        .into_iter()
-        .filter(|(page, value)| own.contains_key(*page) && !is_used(page, value))
-        .map(|(page, _)| page)
-        .collect()
+    pages.into_iter().filter(|(page, value)| lacks(own, page, value)).map(|(page, _)| page).collect()
 }
 
 impl Theme {
@@ -98,6 +98,7 @@ impl Theme {
         let (mut locales, mut declared) = (Locales::default(), Vec::new());
         let files_without_design = warnings::files_without_design(|path| own.get(path).map(Vec::as_slice));
         let files_without_fields = files_without_fields(&own);
+        let lacks_waiver = lacks(&own, "pages/checkout.html", "waiver");
         let kind_of = |path: &String| Some(path.strip_prefix("sections/")?.rsplit_once('.')?.0.to_owned());
         let own_sections = BTreeSet::from_iter(own.keys().filter_map(kind_of));
         for (path, bytes) in built_in.chain(own.into_iter().map(|(path, bytes)| (path, Cow::Owned(bytes)))) {
@@ -144,6 +145,7 @@ impl Theme {
             files_without_design,
             own_sections,
             files_without_fields,
+            lacks_waiver,
             version: hash.finalize().iter().take(6).map(|byte| format!("{byte:02x}")).collect(),
         })
     }

@@ -98,6 +98,9 @@ async fn around(
     });
     let (read, mut choices) = (read.await?.value, choices(page).await?);
     choices["private_files"] = json!(super::private_files::choices(page).await?);
+    let app = &page.call.app;
+    choices["theme_lacks_waiver"] =
+        app.read_now(|view| Ok(app.themes.live(view)?))?.value.lacks_waiver.into();
     Ok(page
         .show(template, content)
         .and(read)

@@ -130,3 +130,13 @@ async fn downloads_alone_promise_no_parcel() {
     browser.add_tea().await;
     has(&browser.page("/checkout").await, &["manual:cash"]);
 }
+
+#[tokio::test]
+async fn the_console_warns_about_a_theme_without_the_waiver() {
+    let shop = Shop::open().await;
+    let line = format!("GET /console/products/{}", shop.sell_e_book().await);
+    let page = shop.harness.admin(&line, &[], "").await.text;
+    assert!(!page.contains("does not ask buyers") && !page.contains("If nothing is shipped"), "{page}");
+    shop.harness.run(PublishTheme { number: Some(shop.push(&[("pages/checkout.html", "Old")])) });
+    has(&shop.harness.admin(&line, &[], "").await.text, &["does not ask buyers"]);
+}
