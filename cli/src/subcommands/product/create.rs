@@ -131,6 +131,9 @@ pub struct Variant {
     /// Whether the variant is shipped. Use false for one that is only downloaded
     #[arg(long, value_name = "BOOL")]
     needs_shipping: Option<bool>,
+    /// Whether its stock is counted. With false, it never sells out
+    #[arg(long, value_name = "BOOL")]
+    tracks_stock: Option<bool>,
     /// Grams, or a weight with its unit, e.g. 0.5kg, 12oz or 1.5lb
     #[arg(long, value_parser = weight)]
     weight: Option<u32>,
@@ -160,6 +163,7 @@ impl Variant {
         patch.set(&["details", "barcode"], self.barcode);
         patch.set(&["details", "downloads"], items(self.downloads));
         patch.set(&["details", "needs_shipping"], self.needs_shipping);
+        patch.set(&["details", "tracks_stock"], self.tracks_stock);
         patch.set(&["details", "weight_grams"], self.weight);
         let body = Payload::json(&patch.finish()?)?;
         let target = op::PatchVariant.at([&product.id, &variant.id]);
