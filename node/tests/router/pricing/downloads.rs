@@ -13,7 +13,10 @@ impl Shop {
     /// Opens a shop whose cart has two e-books at 6.00, `S0`. Returns it with the product's path.
     async fn with_e_book() -> (Self, String) {
         // The default harness has a live Stripe. This one has only the sandbox.
-        let harness = harness_with(|config| config.payments.stripe.base_url = None);
+        let harness = harness_with(|config| {
+            config.payments.stripe.base_url = None;
+            config.rate_limit.enabled = true;
+        });
         let mut shop = Shop::open(harness, "EUR", &[]).await;
         shop.upload("guide", "first edition").await;
         let product = shop.add(600, 2, json!({"needs_shipping": false, "downloads": ["guide"]})).await;
@@ -228,6 +231,7 @@ async fn a_link_follows_the_catalog_and_opens_one_file() {
         assert_eq!(shop.fetch(&link.replace(token, wrong)).await, "not_found");
     }
 
+    shop.change(&patch, json!({"status": "archived"})).await;
     assert!(shop.harness.admin(&format!("DELETE {product}"), &["if-match: *"], "").await.status.is_success());
     assert_eq!(shop.harness.call(&other, &["range: bytes=7-"], "").await.text, "edition");
     assert!(shop.harness.admin("DELETE /admin/v1/files/guide", &[], "").await.status.is_success());
