@@ -44,11 +44,13 @@ pub(crate) fn drop_past_dates(read: &dyn ReadBytes, lines: &mut [Line], now: Tim
     Ok(())
 }
 
-/// Returns the day for which a pre-ordered line still waits. It moves with the product's date.
+/// Returns the day for which a pre-ordered line still waits. It moves with the product's date. For a line that has
+/// shipped, as a paid download has, it never moves beyond the promise: the date of a reprint must not take files away.
 pub fn expected_on(read: &dyn ReadBytes, line: &Line, now: Timestamp) -> Result<Option<Date>, Fault> {
     if line.ships_from.is_none() {
         return Ok(None);
     }
     let record = read.get::<Skus>(&line.current_sku(read)?)?.filter(|record| record.product == line.product);
-    pre_order(read, record.map_or(line.ships_from, |record| record.terms.ships_from), now)
+    let current = record.map_or(line.ships_from, |record| record.terms.ships_from);
+    pre_order(read, if line.outstanding() == 0 { current.min(line.ships_from) } else { current }, now)
 }

@@ -203,6 +203,18 @@ async fn changes_of_the_order_concern_only_their_lines() {
 }
 
 #[tokio::test]
+async fn a_later_date_does_not_delay_a_paid_download() {
+    let (shop, product) = Shop::with_e_book().await;
+    let patch = format!("PATCH {product}");
+    shop.change(&patch, json!({"details": {"ships_from": "2090-01-01"}})).await;
+    let order = shop.paid_by_card().await;
+    for (moved, expected) in [("2091-01-01", "2090-01-01"), ("2089-01-01", "2089-01-01")] {
+        shop.change(&patch, json!({"details": {"ships_from": moved}})).await;
+        assert_eq!(shop.get(&format!("{order}/downloads")).await["data"][0]["available_on"], expected);
+    }
+}
+
+#[tokio::test]
 async fn a_link_follows_the_catalog_and_opens_one_file() {
     let (shop, product) = Shop::with_e_book().await;
     let (earlier, patch) = (shop.paid_by_card().await, format!("PATCH {product}"));

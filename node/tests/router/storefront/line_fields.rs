@@ -36,10 +36,7 @@ async fn a_refused_form_keeps_its_input() {
     let mut browser = shop.browser();
     browser.page("/products/tea").await;
     label_tea(&shop, 5).await;
-    has(
-        &browser.page("/products/tea").await,
-        &["Gift wrap +€2.00 each", "Maximum number of characters: 5"],
-    );
+    has(&browser.page("/products/tea").await, &["Gift wrap +€2.00 each", "Maximum number of characters: 5"]);
     let refused = add(&mut browser, "<Augusta>", &[("field-tin", "Blue"), ("check-wrap", "on")]).await;
     has(
         &refused.text,
