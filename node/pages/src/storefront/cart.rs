@@ -21,6 +21,7 @@ use shopnode_gateway::cookies::{self, cookie, set_cookie, set_readable_cookie};
 use shopnode_gateway::{Call, Problem};
 
 use super::card::Card;
+use super::cart_edit::take_replaced;
 use super::cart_links::with_linked_codes;
 use super::content::not_found;
 use super::free_shipping::FreeShipping;
@@ -232,10 +233,11 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
     }
 }
 
-/// Adds the variant that the product's form names. With the field `checkout`, it skips the cart's page.
+/// Adds the variant that the product's form names. With the field `checkout`, it skips the cart's page. With `item`, it
+/// replaces that item.
 pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
     let Ok(id) = form.text("product").parse::<ProductId>() else { return not_found(&visit).await };
-    let cart = OwnCart::open(&call).await?;
+    let mut cart = OwnCart::open(&call).await?;
     let own = cart.as_ref().map(|cart| cart.view.id);
     // Finding a cart has done this already.
     if own.is_none() {
@@ -272,6 +274,7 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
             return product::refused(&visit, &call, id, form, found.err().unwrap_or("quantity")).await;
         }
     };
+    let replaced = cart.as_mut().and_then(|cart| take_replaced(&mut cart.view, &form, &mut item));
     match Box::pin(quantities::to_add(&call, cart.as_ref().map(|cart| &cart.view), &item.sku, item.quantity))
         .await?
     {
@@ -285,10 +288,14 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
         Err(waiting_room) => return Ok(waiting_room),
     };
     let added = match cart {
-        Some(cart) if cart.view.currency == visit.frame.currency => {
+        Some(cart) if cart.view.currency == visit.frame.currency && replaced.is_none() => {
             add_to_cart(&cart.call, cart.view.id, item, form.fingerprint()).await
         }
-        Some(cart) => create(&call, visit.frame.currency, [lines(&cart.view), vec![item]].concat()).await,
+        Some(cart) => {
+            let mut items = lines(&cart.view);
+            items.insert(replaced.unwrap_or(cart.view.items.len()), item);
+            create(&call, visit.frame.currency, items).await
+        }
         None => create(&call, visit.frame.currency, vec![item]).await,
     };
     let next = if is_adjusted {

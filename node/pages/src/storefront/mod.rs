@@ -9,6 +9,7 @@ mod assets;
 mod blog;
 mod card;
 mod cart;
+mod cart_edit;
 mod cart_links;
 mod checkout;
 mod content;
@@ -86,7 +87,7 @@ fn translated(routes: Routes) -> Routes {
         ("/legal-guarantee/qr.svg", get(guarantee::qr_code), public),
         ("/feeds/google.xml", get(feed::show), Policy::open().takes_any_query()),
         ("/cart", get(cart::show), personal),
-        ("/cart/add", post(cart::add), personal),
+        ("/cart/add", get(cart_edit::show).post(cart::add), personal),
         ("/cart/change", post(cart::change), personal),
         (
             QUICK_ORDER,

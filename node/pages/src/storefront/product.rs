@@ -8,7 +8,7 @@ use http::{StatusCode, Uri};
 use serde::Serialize;
 use shop::Money;
 use shop::catalog::{OldSlugs, Product, Safety, Sku, Slug, Status, Variant, product, product_by_slug};
-use shop::ids::{ProductId, VariantId};
+use shop::ids::{CartItemId, ProductId, VariantId};
 use shop::order::Recipient;
 use shopnode_api_types::catalog::{description_html, html_text};
 use shopnode_gateway::{Call, Problem, form_pairs};
@@ -91,6 +91,9 @@ struct ProductPage {
     /// What the shopper can fill in. Absent if there is nothing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     line_fields: Vec<FieldInput>,
+    /// Present if the form replaces this item of the cart.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cart_item: Option<CartItemId>,
     /// The quantity in the form.
     quantity: u32,
     /// Present if a rule restricts the quantity of any variant.
@@ -188,6 +191,17 @@ pub async fn refused(
     choice: Form,
     problem: &'static str,
 ) -> Result<Response, Problem> {
+    filled(visit, call, id, choice, Some(problem)).await
+}
+
+/// Shows the page with the shopper's input.
+pub async fn filled(
+    visit: &Visit,
+    call: &Call,
+    id: ProductId,
+    choice: Form,
+    problem: Option<&'static str>,
+) -> Result<Response, Problem> {
     let (reader, typed) = (visit.clone(), recipient(&choice));
     let found = call.read(move |view| {
         let Some(product) = published(view, id)? else { return Ok(None) };
@@ -195,14 +209,15 @@ pub async fn refused(
         let (page, _) = ProductPage::read(&reader, view, &offered, &choice)?;
         Ok(Some(ProductPage {
             line_fields: FieldInput::of_product(&reader, &offered, Some(&choice)),
+            cart_item: choice.text("item").parse().ok(),
             ..page
         }))
     });
     let Some(page) = found.await?.value else { return not_found(visit).await };
     visit.personal(
-        StatusCode::UNPROCESSABLE_ENTITY,
+        if problem.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK },
         TEMPLATE,
-        &ProductPage { problem: Some(problem), recipient: page.recipient.is_some().then_some(typed), ..page },
+        &ProductPage { problem, recipient: page.recipient.is_some().then_some(typed), ..page },
     )
 }
 
@@ -351,6 +366,7 @@ impl ProductPage {
             related: Card::row(visit, view, product.category.as_ref(), Some(offered.id), &mut shows)?,
             recipient: product.details.is_gift_card.then(Recipient::default),
             line_fields: FieldInput::of_product(visit, offered, None),
+            cart_item: None,
             quantity: choice
                 .text("quantity")
                 .parse()

@@ -5,7 +5,7 @@ use shop::storefront::PublishTheme;
 use shopnode_gateway::testing::TestResponse;
 
 use super::kept_cart::{order, shop_with_accounts, sign_in};
-use super::{Browser, Shop, euros, has};
+use super::{Browser, Shop, between, euros, has};
 
 pub(super) async fn label_tea(shop: &Shop, max_length: u32) {
     let fields = json!([
@@ -51,6 +51,43 @@ async fn a_refused_form_keeps_its_input() {
         &["Gift wrap</a>: This option is not available"],
     );
     assert_eq!(items(&mut browser).await, 0);
+}
+
+#[tokio::test]
+async fn a_typo_is_corrected_from_the_cart() {
+    let shop = Shop::open().await;
+    label_tea(&shop, 5).await;
+    let mut browser = shop.browser();
+    add(&mut browser, "Adda", &[("check-wrap", "on"), ("quantity", "3")]).await;
+    add(&mut browser, "Bo", &[]).await;
+    let cart = browser.page("/cart").await;
+    let id = between(&cart, "/cart/add?item=", "\"");
+    let (path, input) = (format!("/cart/add?item={id}"), format!("name=\"item\" value=\"{id}\""));
+    has(&browser.page(&path).await, &["value=\"Adda\"", " checked>", input.as_str(), "Save changes"]);
+    let mut stranger = shop.browser();
+    assert_eq!(stranger.get(&path).await.header("location"), "/cart");
+    let refused = add(&mut browser, "Augusta", &[("item", id)]).await;
+    has(&refused.text, &["This is too long", "autofocus>", input.as_str()]);
+    for _ in 0..2 {
+        add(&mut browser, "Ada", &[("item", id)]).await;
+        let cart = browser.page("/cart").await;
+        has(between(&cart, "<bdi>Ada</bdi>", "<bdi>Bo</bdi>"), &["€24.00"]);
+        assert_eq!(items(&mut browser).await, 2);
+    }
+}
+
+#[tokio::test]
+async fn staff_can_tell_lines_of_one_sku_apart() {
+    let shop = Shop::open().await;
+    label_tea(&shop, 5).await;
+    let mut browser = shop.browser();
+    add(&mut browser, "A&B", &[]).await;
+    add(&mut browser, "Bo", &[("check-wrap", "on")]).await;
+    let path = order(&mut browser, &[]).await;
+    let id = between(&path, "/orders/", "/");
+    let request = format!("GET /console/orders/{id}/adjust?reason=price_reduction");
+    let page = shop.harness.admin(&request, &[], "").await;
+    has(&page.text, &["Tea · A&amp;B · €8.00", "Tea · Bo · Gift wrap · €10.00"]);
 }
 
 #[tokio::test]

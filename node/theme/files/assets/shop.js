@@ -161,7 +161,7 @@ addEventListener("submit", async (event) => {
   if (form.ariaBusy) return event.preventDefault();
   form.ariaBusy = "true";
   const done = () => form.removeAttribute("aria-busy");
-  if (!form.matches("[data-product], [data-sku]")) {
+  if (!form.matches("[data-product], [data-sku]") || one("[name=item]", form)) {
     addEventListener("pagehide", done);
     return void setTimeout(done, PATIENCE);
   }
@@ -174,7 +174,8 @@ addEventListener("submit", async (event) => {
     if (!fresh) {
       showCart(page);
       document.dispatchEvent(new CustomEvent("shop:added", { detail: { sku, quantity: Number(body.get("quantity") || 1) } }));
-    } else if (!old) throw new Error("a card has no room for the reason");
+    } else if (old) old.scrollIntoView({ block: "center" });
+    else throw new Error("a card has no room for the reason");
   } catch {
     // The page that follows says what is wrong, or is the waiting room.
     form.submit();
