@@ -26,7 +26,7 @@ pub fn play() -> Vec<Entry> {
         let mut content = content(name, price);
         let details = &mut content.variants[0].details;
         (details.needs_shipping, details.tracks_stock) = (needs_shipping, false);
-        details.downloads = vec!["guide".parse().unwrap()];
+        details.downloads = vec!["guide".parse().expect("a key")];
         player.ok(CreateProduct { content });
     }
     for waives in [false, true] {
@@ -41,8 +41,8 @@ pub fn play() -> Vec<Entry> {
             }
             player.ok(Observe { fence: None, provider: Provider::Sandbox, source: Source::Webhook, report });
         }
-        let stored = shop::order::queries::get(&player.view(), order).unwrap().unwrap();
-        assert_eq!(stored.location_evidence.unwrap().card_country.as_deref(), Some("FR"));
+        let stored = shop::order::queries::get(&player.view(), order).expect("a read").expect("an order");
+        assert_eq!(stored.location_evidence.expect("evidence").card_country.as_deref(), Some("FR"));
         player.refused(CancelOrder { order, caller: Caller::Staff }, "conflict");
         player.ok(testing::edit(order, &[("ebook-1", 2)], &[]));
         player.refused(FulfilOrder { order, lines: vec![(2, 1)], tracking: None }, "conflict");
