@@ -28,6 +28,8 @@ const CSV: &str = "Title,URL handle,SKU,Barcode,Price,Inventory tracker,Inventor
 #[tokio::test]
 async fn a_dry_run_says_what_the_import_does_then() {
     let harness = selling().await;
+    // A SKU with a comma needs this version.
+    harness.core.active_version.store(shop::version::EXTENDED_SINCE, std::sync::atomic::Ordering::Relaxed);
     for (query, key, done) in
         [("?dry_run=true", "idempotency-key: a", "would be set"), ("", "idempotency-key: b", "was set")]
     {
