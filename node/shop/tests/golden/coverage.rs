@@ -121,6 +121,8 @@ fn every_table_s_value_has_golden_bytes() {
         catalog::OldSlugs,
         catalog::Fields,
         catalog::DeletedFields,
+        catalog::PrivateFiles,
+        catalog::FileUploads,
         catalog::sku_history::SkuHistories,
         catalog::ImageSizes,
         storefront::StorefrontTable,
