@@ -83,7 +83,7 @@ mod tests {
     #[test]
     fn a_line_is_its_number_and_units() {
         assert_eq!(parse_line("0=2"), Ok(FulfilmentLineInput { line: 0, quantity: 2 }));
-        for wrong in ["", "0", "=", "a=1", "0=-1", "256=1", "0=1=1"] {
+        for wrong in ["", "0", "=", "a=1", "0=-1", "65536=1", "0=1=1"] {
             assert!(parse_line(wrong).is_err(), "{wrong}");
         }
     }
