@@ -230,7 +230,9 @@ async fn every_dropped_value_is_named() {
         rows.concat()
     );
     let (shop, job) = shop_with(&file).await;
-    for words in ["without its files (rows 2 to 41)", "only the first brand", "external product"] {
+    for words in
+        ["without its files", "to its variants (rows 2 to 41)", "only the first brand", "external product"]
+    {
         says(&job["warnings"], words);
     }
     says(&job, "unused columns: Purchase note");
