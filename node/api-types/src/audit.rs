@@ -246,9 +246,11 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
             crate::catalog::CategoryView::of(slug, &category)
         }),
         tables::PRODUCT_FIELDS => of::<catalog::Fields, _>(key, bytes, |_, field| field.definition),
-        tables::PRIVATE_FILES => {
-            of::<catalog::PrivateFiles, _>(key, bytes, crate::private_file::PrivateFileView::of)
-        }
+        tables::PRIVATE_FILES => of::<catalog::PrivateFiles, _>(
+            key,
+            bytes,
+            |key, file| serde_json::json!({"key": key, "name": file.name, "bytes": file.bytes, "uploaded_at": file.updated_at}),
+        ),
         // The client's keys are records of their own.
         tables::CLIENTS => of::<user::Clients, _>(key, bytes, |id, client| {
             crate::user::ClientView::of(id, &client, &[], None)

@@ -201,6 +201,10 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
             }
         }),
         tables::CUSTOMERS => empty::<Customers>(bytes, |customer| customer.personal = None),
+        tables::PRIVATE_FILES => empty::<catalog::PrivateFiles>(bytes, |file| {
+            file.pieces.clear();
+            file.upload.0 = [0; 16];
+        }),
         tables::CLIENTS => empty::<Clients>(bytes, |client| client.secret_hash.clear()),
         tables::API_KEYS => empty::<ApiKeys>(bytes, |key| key.secret_sha256 = [0; 32]),
         tables::SIGNING_KEYS => empty::<SigningKeys>(bytes, |key| {
@@ -277,7 +281,6 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
         | tables::APPS
         | tables::CATEGORIES
         | tables::PRODUCT_FIELDS
-        | tables::PRIVATE_FILES
         | tables::LOCATIONS
         | tables::STOCK
         | tables::UNMATCHED
