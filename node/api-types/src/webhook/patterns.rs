@@ -27,6 +27,7 @@ pub const EVENT_TYPES: &[(&str, &str)] = &[
     ("invoice", "issued"),
     ("credit_note", "issued"),
     ("customer", "created updated erased"),
+    ("business_application", "submitted approved declined"),
     ("subscriber", "subscribed unsubscribed erased"),
     ("product", "created updated deleted"),
     ("price", "changed"),
