@@ -83,8 +83,10 @@ impl Harness {
     /// Places an order of two units of each product.
     async fn place(&self, products: &[&str], provider: Provider) -> OrderId {
         let mut order = order_of_sample(None);
-        let line =
-            |name| from_value(json!({"sku": format!("{name}-1"), "quantity": 2, "recipient": null})).unwrap();
+        let line = |name| {
+            from_value(json!({"sku": format!("{name}-1"), "quantity": 2, "recipient": null, "fields": {}}))
+                .unwrap()
+        };
         order.wanted = Wanted::Lines { currency: Currency::EUR, lines: products.iter().map(line).collect() };
         let method = if provider == Provider::GiftCard { "hash" } else { "" }.to_owned();
         order.payment = Some(Choice { provider, method, capture: None });
