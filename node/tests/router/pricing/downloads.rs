@@ -330,6 +330,21 @@ async fn access_follows_the_money_of_its_own_line() {
 }
 
 #[tokio::test]
+async fn canceling_all_goods_beside_a_download_refunds_the_shipping() {
+    let (mut shop, _) = Shop::with_e_book().await;
+    shop.add(2_000, 2, json!({})).await;
+    let post = json!({"name": "post", "zone": ["*"], "price": eur(490)});
+    shop.change("PUT /admin/v1/shipping", json!({"methods": [post]})).await;
+    let order = shop.placed(to("DE")).await;
+    shop.act(&order, "mark-paid", json!({})).await;
+    for _ in 0..2 {
+        shop.act(&order, "cancel", units(1, 1)).await;
+    }
+    assert_eq!(each(&shop.get(&order).await["refunds"], "/amount/amount"), json!([2_000, 2_490]));
+    assert_eq!(shop.access(&order).await, json!(["granted"]));
+}
+
+#[tokio::test]
 async fn a_download_that_a_cancellation_delivers_is_not_listed_as_canceled() {
     let (mut shop, _) = Shop::with_e_book().await;
     shop.add(2_000, 1, json!({})).await;

@@ -50,6 +50,7 @@ impl Execute for CancelUnits {
         })));
         let edit = Edit::of(&draft.order, ctx.now, &value);
         draft.order.cancel_delivery(&mut value);
+        value.shipping = value.shipping.max(draft.order.unused_shipping());
         payment::settle_lower_total(ctx, &mut draft, value)?;
         draft.order.record_cancellation(edit)?;
         complete_if_done(ctx, &mut draft);
@@ -83,6 +84,16 @@ impl Order {
         !self.any_shipped() && left.all(|units| units.1 == 0 || lines.contains(&units))
     }
 
+    /// Returns the paid shipping of an order whose goods are all canceled, and that only its downloads keep open.
+    fn unused_shipping(&self) -> i64 {
+        let has_no_parcel = self.all_goods_shipped() && !self.any_goods_shipped();
+        if has_no_parcel && self.is_partly_delivered() && self.due() <= 0 {
+            self.refundable_shipping()
+        } else {
+            0
+        }
+    }
+
     /// Returns the minor units that canceling these units would refund.
     pub fn refund_for_canceling(&self, lines: &[(u16, u32)]) -> i64 {
         if self.has_only(lines) {
@@ -90,7 +101,8 @@ impl Order {
         }
         let mut after = self.clone();
         let value = take_out(&mut after, lines).map_or(0, |(_, value)| value.total());
-        let value = value + if self.has_withdrawal { after.delivery_with(&[]) } else { 0 };
+        let withdrawn = if self.has_withdrawal { after.delivery_with(&[]) } else { 0 };
+        let value = value + withdrawn.max(after.unused_shipping());
         let mut payments = Refundable::of(self, OUTSIDE_REFUNDS_SINCE);
         payments.after_assigning(value - self.due().max(0)).min(self.refundable()).max(0)
     }
