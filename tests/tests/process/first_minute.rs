@@ -148,8 +148,8 @@ async fn a_newcomer_pastes_what_is_printed() -> Result<()> {
         products.iter().filter_map(|product| product["category"].as_str()).collect();
     assert!(products.len() >= 100, "a demo of {} products", products.len());
     assert!(categories.len() >= 5, "a demo of the categories {categories:?}");
-    // Four parents, the favourites and the sale.
-    assert_eq!(all(&dev.guest(), "/store/v1/categories").await?.len(), categories.len() + 6);
+    // Four parents, the favourites, the sale and the specials.
+    assert_eq!(all(&dev.guest(), "/store/v1/categories").await?.len(), categories.len() + 7);
     let customers = all(&admin, "/admin/v1/customers").await?;
     assert!(customers.len() >= 5 && customers.iter().all(|one| one["email"].is_string()), "{customers:#?}");
     let earlier = wait::until("the list of orders", Duration::from_secs(60), || async {
