@@ -213,6 +213,9 @@ async fn the_limit_follows_edits_exchanges_and_returns() {
         assert_eq!(left(&shop, &ada).await, expected, "{verb}");
     }
     assert_eq!(change("returns", exchange(3)).await.verdict().1, EXCEEDED);
+    // One unit comes back, so two need only the one that is left.
+    change("returns", exchange(2)).await.expect(201);
+    assert_eq!(left(&shop, &ada).await, 0);
 }
 
 #[tokio::test]
