@@ -70,23 +70,31 @@ pub async fn add_images(api: &Api) -> Result<()> {
     let products = stream::iter(things)
         .map(|(goods, thing)| add_products(api, goods, thing, &groups[goods.slug.as_str()]));
     products.buffer_unordered(MAX_CONCURRENT_PHOTOS).try_collect::<()>().await?;
-    for special in specials()? {
-        add_special(api, special).await?;
-    }
-    Ok(())
+    add_specials(api).await
 }
 
-async fn add_special(api: &Api, special: &'static Special) -> Result<()> {
-    let product = api.find(&format!("/store/v1/products/{}", special.content()?.slug)).await?;
-    let Some(product) = product.filter(|product| product["images"][0].is_null()) else { return Ok(()) };
-    let photo = &special.photo;
-    let (model, finish) =
-        (photo.model.parse().map_err(Error::msg)?, photo.finish.parse().map_err(Error::msg)?);
-    let look = Look { color: photo.rgb, finish, label: photo.label.each_ref().map(String::as_str), motif: 0 };
-    let images = draw(api, move || Photo::single(model, SPECIALS_BACKDROP), vec![vec![look]]).await?;
-    api.patch(&format!("/admin/v1/products/{}", text(&product, "/id")?), &json!({"images": images}))
-        .await
-        .map(drop)
+/// Draws each of the specials alone, and all of them together.
+async fn add_specials(api: &Api) -> Result<()> {
+    let (mut things, mut looks) = (Vec::<Thing>::new(), Vec::new());
+    for Special { photo, .. } in specials()? {
+        things.push(photo.model.parse().map_err(Error::msg)?);
+        let (finish, label) =
+            (photo.finish.parse().map_err(Error::msg)?, photo.label.each_ref().map(String::as_str));
+        looks.push(Look { color: photo.rgb, finish, label, motif: 0 });
+    }
+    let all = things.clone();
+    let group = draw(api, move || Photo::group(&all, HERO_WALL), vec![looks.clone()]).await?;
+    for ((special, thing), look) in specials()?.iter().zip(things).zip(looks) {
+        let product = api.find(&format!("/store/v1/products/{}", special.content()?.slug)).await?;
+        let Some(product) = product.filter(|product| product["images"][0].is_null()) else { continue };
+        let own = draw(api, move || Photo::single(thing, SPECIALS_BACKDROP), vec![vec![look]]).await?;
+        api.patch(
+            &format!("/admin/v1/products/{}", text(&product, "/id")?),
+            &json!({"images": [own[0], group[0]]}),
+        )
+        .await?;
+    }
+    Ok(())
 }
 
 /// Sets the image of the first section of a kind, and the shop's icon.
