@@ -31,7 +31,7 @@ fn peak_memory(pid: u32) -> Result<u64> {
 }
 
 /// Checks how far the memory of these processes rises during `work`.
-fn in_little_memory(what: &str, pids: &[u32], limit: u64, work: impl FnOnce() -> Result<()>) -> Result<()> {
+fn in_little_memory(what: &str, pids: &[u32], work: impl FnOnce() -> Result<()>) -> Result<()> {
     let mut before = Vec::new();
     for pid in pids {
         // Resets the peak to the current size: see proc(5).
@@ -42,7 +42,7 @@ fn in_little_memory(what: &str, pids: &[u32], limit: u64, work: impl FnOnce() ->
     for (pid, before) in pids.iter().zip(before) {
         let growth = peak_memory(*pid)?.saturating_sub(before);
         println!("{what}: process {pid} grew by {} MB", growth / 1_000_000);
-        ensure!(growth < limit, "{what}: a node grew by {growth} bytes");
+        ensure!(growth < MAX_GROWTH_BYTES, "{what}: a node grew by {growth} bytes");
     }
     Ok(())
 }
@@ -80,7 +80,7 @@ async fn a_large_download_is_resumed_on_a_node_that_missed_the_upload() -> Resul
     let link = buy(&dev).await?;
     dev.kill(2).await?;
     dev.admin().served("/admin/v1/locations", Some(&json!({"name": "After the election"}))).await?;
-    in_little_memory("upload", &dev.pids()[1..3], FILE_BYTES / 2, || {
+    in_little_memory("upload", &dev.pids()[1..3], || {
         ctl(&dev, &["file", "upload", &original.to_string_lossy(), "--replace"]).map(drop)
     })?;
 
@@ -90,7 +90,7 @@ async fn a_large_download_is_resumed_on_a_node_that_missed_the_upload() -> Resul
         curl.arg(format!("{}{link}", dev.file.nodes[place].http));
         curl
     };
-    in_little_memory("first part", &dev.pids()[1..2], MAX_GROWTH_BYTES, || {
+    in_little_memory("first part", &dev.pids()[1..2], || {
         let mut first = curl(&dev, 0).stdout(Stdio::piped()).spawn()?;
         let mut half = first.stdout.take().context("no output")?.take(FILE_BYTES / 2);
         let received = io::copy(&mut half, &mut File::create(&copy)?)?;
@@ -101,7 +101,7 @@ async fn a_large_download_is_resumed_on_a_node_that_missed_the_upload() -> Resul
     })?;
     dev.run(2).await?;
     dev.admin_at(2).served("/admin/v1/files", None).await?;
-    in_little_memory("rest", &dev.pids()[1..], MAX_GROWTH_BYTES, || {
+    in_little_memory("rest", &dev.pids()[1..], || {
         let rest = curl(&dev, 2)
             .args(["-C", "-", "-w", "%{http_code} %{size_download}", "-o"])
             .arg(&copy)
