@@ -94,7 +94,8 @@ fn available(
 ) -> Result<Option<AvailabilityView>, storage::Fault> {
     let read = |sku: Sku| {
         let Some(found) = queries::availability(view, &sku)? else { return Ok(None) };
-        let orderable = found.orderable && queries::is_orderable(view, &sku, now)?;
+        let orderable =
+            found.orderable && shop::catalog::sku(view, &sku)?.is_some_and(|record| record.is_on_sale(now));
         Ok::<_, storage::Fault>(Some(AvailabilityView { orderable, ..AvailabilityView::of(sku, found) }))
     };
     if let Some(found) = read(typed.clone())? {
