@@ -8,6 +8,7 @@
 //! `payment` opens an attempt → [`ctx::Ctx::emit`] → one [`event::Batch`], one [`outcome::Outcome`].
 
 pub mod actor;
+pub mod advice;
 pub mod apply;
 pub mod audit;
 pub mod broker;
