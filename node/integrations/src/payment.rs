@@ -9,14 +9,69 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use secrecy::SecretString;
+use shop::ids::PaymentId;
 use shop::payment::Dispute;
+use shop::user::Address;
 use shop::{Money, Private, Timestamp};
 
 /// The future of one call. It always ends within the provider's deadline.
 pub type Call<'a, T> = BoxFuture<'a, Result<T, CallError>>;
 
-/// A card processor. Every method sends one request and reports what the response proves.
-pub trait PaymentProvider: Send + Sync + 'static {
+/// A provider on whose own page, the session, the shopper pays. Every method reports what the response proves.
+///
+/// A connected provider has one id for a session and its payment, and declares [`shop::payment::Rules`]. A look-up of an
+/// id that it does not have fails with [`codes::NOT_FOUND`].
+pub trait HostedPayments: Send + Sync + 'static {
+    /// Creates a session.
+    fn create_session<'a>(&'a self, request: &'a CreateSession) -> Call<'a, ObservedSession>;
+    /// Returns the session as it is now.
+    fn retrieve_session<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedSession>;
+    /// Returns the payment as it is now, with its refunds.
+    fn retrieve<'a>(&'a self, request: &'a Retrieve) -> Call<'a, Observed>;
+    /// Captures approved or reserved money. If it is a part, the provider releases the rest.
+    fn capture<'a>(&'a self, request: &'a Capture) -> Call<'a, Observed>;
+    /// Refunds captured money.
+    fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund>;
+
+    /// Returns the attempt's session, or of several the one that has come furthest. A provider that cannot search finds
+    /// none. That is safe, because nobody has the URL of a session whose id was never committed.
+    fn find_session<'a>(&'a self, _request: &'a Find) -> Call<'a, Option<ObservedSession>> {
+        Box::pin(async { Ok(None) })
+    }
+
+    /// Expires a session. One that is no longer open, or that cannot be closed, is returned as it is.
+    fn expire_session<'a>(&'a self, request: &'a Cancel) -> Call<'a, ObservedSession> {
+        let Cancel { provider_id, traceparent, .. } = request.clone();
+        Box::pin(async move { self.retrieve_session(&Retrieve { provider_id, traceparent }).await })
+    }
+
+    /// Returns the disputes of a connected provider's captured payment.
+    fn disputes<'a>(&'a self, _request: &'a Retrieve) -> Call<'a, Vec<Dispute>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    /// Returns the payments that were paid, refunded or disputed since then, as far as a connected provider can list them.
+    fn changed_since(&self, _since: Timestamp) -> Call<'_, Vec<Hint>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    /// Returns the further calls of a card processor.
+    fn cards(&self) -> Option<&dyn PaymentProvider> {
+        None
+    }
+}
+
+/// Names a payment that may have changed at a connected provider.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Hint {
+    /// Our id. An unknown one causes no call.
+    Attempt(PaymentId),
+    /// The provider's id, from a source that is known to be the provider. It also finds payments that a restore has lost.
+    Reference(String),
+}
+
+/// A card processor. It also charges cards without a page, reserves money, and lists all that an account has.
+pub trait PaymentProvider: HostedPayments {
     /// Returns the name that orders carry in `payment.provider`.
     fn name(&self) -> &str;
     /// Creates the payment and confirms it: the provider charges the card, or reserves the money when capture
@@ -24,13 +79,9 @@ pub trait PaymentProvider: Send + Sync + 'static {
     fn authorize<'a>(&'a self, request: &'a Authorize) -> Call<'a, Observed>;
     /// Confirms a payment that was created and waits for its confirmation.
     fn confirm<'a>(&'a self, request: &'a Confirm) -> Call<'a, Observed>;
-    /// Captures reserved money, all or a part of it; the provider releases the rest.
-    fn capture<'a>(&'a self, request: &'a Capture) -> Call<'a, Observed>;
     /// Cancels a payment that was not captured. For a captured one, it fails with `NotDone` and the payment as
     /// it is.
     fn cancel<'a>(&'a self, request: &'a Cancel) -> Call<'a, Observed>;
-    /// Returns the payment as it is now, with its refunds.
-    fn retrieve<'a>(&'a self, request: &'a Retrieve) -> Call<'a, Observed>;
     /// Returns every payment that carries the attempt's id. It serves attempts whose response, and with it the
     /// provider's id, was lost.
     fn find<'a>(&'a self, request: &'a Find) -> Call<'a, Found>;
@@ -42,19 +93,8 @@ pub trait PaymentProvider: Send + Sync + 'static {
     fn list_disputes<'a>(&'a self, request: &'a ListSince) -> Call<'a, Listed<ObservedDispute>>;
     /// Returns the dispute as it is now.
     fn retrieve_dispute<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedDispute>;
-    /// Refunds captured money.
-    fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund>;
     /// Returns the refund as it is now.
     fn retrieve_refund<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedRefund>;
-    /// Creates a Checkout Session: a page of the provider on which the shopper pays.
-    fn create_session<'a>(&'a self, request: &'a CreateSession) -> Call<'a, ObservedSession>;
-    /// Expires a session. One that is no longer open is returned as it is.
-    fn expire_session<'a>(&'a self, request: &'a Cancel) -> Call<'a, ObservedSession>;
-    /// Returns the session as it is now.
-    fn retrieve_session<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedSession>;
-    /// Returns the attempt's session, or of several the one that has come furthest. `None` proves that the window has
-    /// none.
-    fn find_session<'a>(&'a self, request: &'a Find) -> Call<'a, Option<ObservedSession>>;
     /// Returns the secret with which the provider's library in the shopper's browser continues this payment.
     /// Only the paying shopper may have it. No command, state or log holds it, so it is fetched each time.
     fn client_secret<'a>(&'a self, request: &'a Retrieve) -> Call<'a, SecretString>;
@@ -186,7 +226,17 @@ pub struct CreateSession {
     pub return_url: Private<String>,
     /// Seconds since 1970.
     pub expires_at_s: i64,
+    pub purchase: Purchase,
     pub traceparent: Option<String>,
+}
+
+/// What a connected provider may need to know beyond the amount.
+#[derive(Debug, Clone, Default)]
+pub struct Purchase {
+    pub shop_name: String,
+    pub order_number: u64,
+    /// `None` if nothing is shipped, or if the connection may not see personal data.
+    pub shipping_address: Option<Private<Address>>,
 }
 
 /// A Checkout Session at the provider.
@@ -196,6 +246,12 @@ pub struct ObservedSession {
     /// An open session is `RequiresAction` and an expired one `Canceled`, each under the session's id. Otherwise this
     /// is the session's payment: `Processing` while it clears, and `Declined` only if it has failed for good.
     pub payment: Observed,
+}
+
+impl From<Observed> for ObservedSession {
+    fn from(payment: Observed) -> Self {
+        Self { session_id: payment.provider_id.clone(), payment }
+    }
 }
 
 /// Confirms this payment.
@@ -314,6 +370,42 @@ pub struct Observed {
 }
 
 impl Observed {
+    /// Returns a payment that is approved or captured in full, if at all. It shows no refunds.
+    pub fn new(
+        provider_id: String,
+        attempt_id: Option<String>,
+        status: PaymentStatus,
+        amount: Money,
+    ) -> Self {
+        let captured_minor = if status == PaymentStatus::Captured { amount.amount } else { 0 };
+        Self {
+            provider_id,
+            attempt_id,
+            order_id: None,
+            authorized_minor: if status == PaymentStatus::Authorized {
+                amount.amount
+            } else {
+                captured_minor
+            },
+            status,
+            amount,
+            captured_minor,
+            refunded_minor: 0,
+            refunds: Vec::new(),
+            refunds_complete: false,
+            capture_before: None,
+            card_country: None,
+            is_test: false,
+            created_s: 0,
+            source: Source::Poll,
+        }
+    }
+
+    /// Adds all refunds of the payment.
+    pub fn with_refunds(self, refunds: Vec<ObservedRefund>) -> Self {
+        Self { refunds, refunds_complete: true, ..self }
+    }
+
     /// Returns the refunds, oldest first. Each names this payment and its attempt, even one without metadata.
     pub fn refunds_in_order(&self) -> impl Iterator<Item = ObservedRefund> {
         self.refunds.iter().rev().map(|refund| ObservedRefund {
@@ -335,7 +427,7 @@ pub enum PaymentStatus {
     RequiresAction { next_action: NextAction },
     /// The bank has not answered yet.
     Processing,
-    /// The money is reserved.
+    /// The money is reserved, or the buyer has approved that the shop captures it.
     Authorized,
     /// The money is captured.
     Captured,
@@ -396,6 +488,28 @@ pub struct ObservedRefund {
     /// When the provider created the refund, in seconds since 1970.
     pub created_s: i64,
     pub source: Source,
+}
+
+impl ObservedRefund {
+    /// Returns a refund of the payment that the call has named.
+    pub fn new(
+        provider_refund_id: String,
+        refund_id: Option<String>,
+        status: RefundStatus,
+        amount: Money,
+    ) -> Self {
+        Self {
+            provider_refund_id,
+            provider_id: None,
+            refund_id,
+            attempt_id: None,
+            status,
+            lacks_funds: false,
+            amount,
+            created_s: 0,
+            source: Source::Poll,
+        }
+    }
 }
 
 /// The state of a refund. A refund that succeeded can still fail days later, when the bank returns the money.
@@ -498,6 +612,8 @@ pub mod codes {
     pub const INVALID_REQUEST: &str = "invalid_request";
     /// Not done: the provider does not accept our API key.
     pub const UNAUTHORIZED: &str = "unauthorized";
+    /// Not done: the provider has no object with this id, or has it no longer.
+    pub const NOT_FOUND: &str = "resource_missing";
     /// Unknown: no response within the deadline.
     pub const TIMEOUT: &str = "timeout";
     /// Unknown: the connection broke after the request went out.

@@ -12,7 +12,9 @@ use shopnode_base::terms::STORE;
 use shopnode_cluster::services::Core;
 use shopnode_fakes::sandbox::{self, Handle, Options};
 use shopnode_gateway::testing::TestResponse;
-use shopnode_integrations::payment::{Authorize, CaptureMode, IdempotencyKey, PaymentProvider};
+use shopnode_integrations::payment::{
+    Authorize, CaptureMode, HostedPayments, IdempotencyKey, PaymentProvider,
+};
 use shopnode_integrations::stripe::{Stripe, StripeConfig};
 use shopnode_workers::payments::{by_name, return_path, translate};
 use storage::Read;

@@ -56,7 +56,7 @@ impl PaymentInput {
         let on = match self.provider {
             Provider::Sandbox => enabled.sandbox,
             Provider::Stripe => enabled.stripe,
-            Provider::Manual | Provider::GiftCard => true,
+            Provider::Manual | Provider::GiftCard | Provider::Connected => true,
         };
         if !on {
             let detail = "this payment provider is not configured on this node";

@@ -12,7 +12,9 @@ use shopnode_api_types::providers::{StripeCheck, StripeInput, StripeView};
 use shopnode_gateway::{App, Call, CommandResult, Problem, ReadResult, expected_revision};
 use shopnode_integrations::configured;
 use shopnode_integrations::connections::{STRIPE_KEY, STRIPE_WEBHOOK_SECRET};
-use shopnode_integrations::payment::{CallError, CaptureMode, CreateSession, IdempotencyKey, Operation};
+use shopnode_integrations::payment::{
+    CallError, CaptureMode, CreateSession, IdempotencyKey, Operation, Purchase,
+};
 
 use super::{keyed, permit, require_every_scope, seal, stripe_webhook};
 
@@ -170,6 +172,7 @@ fn trial_session(call: &Call, settings: &Settings) -> Result<CreateSession, Prob
         language: None,
         return_url: Private(call.app.public_base.clone()),
         expires_at_s: i64::try_from(call.app.clock.now_ms() / 1_000 + 3_600).unwrap_or(i64::MAX),
+        purchase: Purchase::default(),
         traceparent: None,
     })
 }

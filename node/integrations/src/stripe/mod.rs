@@ -33,8 +33,8 @@ pub mod testing;
 use secrecy::{ExposeSecret, SecretString};
 
 use crate::payment::{
-    Authorize, Call, Cancel, Capture, Confirm, CreateSession, Find, Found, ListSince, Listed, Observed,
-    ObservedDispute, ObservedRefund, ObservedSession, PaymentProvider, Refund, Retrieve,
+    Authorize, Call, Cancel, Capture, Confirm, CreateSession, Find, Found, HostedPayments, ListSince, Listed,
+    Observed, ObservedDispute, ObservedRefund, ObservedSession, PaymentProvider, Refund, Retrieve,
 };
 
 pub(super) use config::is_loopback;
@@ -71,6 +71,40 @@ impl Stripe {
     }
 }
 
+impl HostedPayments for Stripe {
+    fn capture<'a>(&'a self, request: &'a Capture) -> Call<'a, Observed> {
+        Box::pin(payments::capture(&self.client, request))
+    }
+
+    fn retrieve<'a>(&'a self, request: &'a Retrieve) -> Call<'a, Observed> {
+        Box::pin(payments::retrieve(&self.client, request))
+    }
+
+    fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund> {
+        Box::pin(refunds::refund(&self.client, request))
+    }
+
+    fn create_session<'a>(&'a self, request: &'a CreateSession) -> Call<'a, ObservedSession> {
+        Box::pin(checkout::create(&self.client, request))
+    }
+
+    fn expire_session<'a>(&'a self, request: &'a Cancel) -> Call<'a, ObservedSession> {
+        Box::pin(checkout::expire(&self.client, request))
+    }
+
+    fn retrieve_session<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedSession> {
+        Box::pin(checkout::retrieve(&self.client, &request.provider_id, request.traceparent.as_deref()))
+    }
+
+    fn find_session<'a>(&'a self, request: &'a Find) -> Call<'a, Option<ObservedSession>> {
+        Box::pin(find::find_session(&self.client, request))
+    }
+
+    fn cards(&self) -> Option<&dyn PaymentProvider> {
+        Some(self)
+    }
+}
+
 impl PaymentProvider for Stripe {
     fn name(&self) -> &str {
         &self.name
@@ -84,16 +118,8 @@ impl PaymentProvider for Stripe {
         Box::pin(payments::confirm(&self.client, &self.browser, request))
     }
 
-    fn capture<'a>(&'a self, request: &'a Capture) -> Call<'a, Observed> {
-        Box::pin(payments::capture(&self.client, request))
-    }
-
     fn cancel<'a>(&'a self, request: &'a Cancel) -> Call<'a, Observed> {
         Box::pin(payments::cancel(&self.client, request))
-    }
-
-    fn retrieve<'a>(&'a self, request: &'a Retrieve) -> Call<'a, Observed> {
-        Box::pin(payments::retrieve(&self.client, request))
     }
 
     fn find<'a>(&'a self, request: &'a Find) -> Call<'a, Found> {
@@ -116,28 +142,8 @@ impl PaymentProvider for Stripe {
         Box::pin(disputes::retrieve(&self.client, request))
     }
 
-    fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund> {
-        Box::pin(refunds::refund(&self.client, request))
-    }
-
     fn retrieve_refund<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedRefund> {
         Box::pin(refunds::retrieve(&self.client, request))
-    }
-
-    fn create_session<'a>(&'a self, request: &'a CreateSession) -> Call<'a, ObservedSession> {
-        Box::pin(checkout::create(&self.client, request))
-    }
-
-    fn expire_session<'a>(&'a self, request: &'a Cancel) -> Call<'a, ObservedSession> {
-        Box::pin(checkout::expire(&self.client, request))
-    }
-
-    fn retrieve_session<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedSession> {
-        Box::pin(checkout::retrieve(&self.client, &request.provider_id, request.traceparent.as_deref()))
-    }
-
-    fn find_session<'a>(&'a self, request: &'a Find) -> Call<'a, Option<ObservedSession>> {
-        Box::pin(find::find_session(&self.client, request))
     }
 
     fn client_secret<'a>(&'a self, request: &'a Retrieve) -> Call<'a, SecretString> {

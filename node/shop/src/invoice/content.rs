@@ -215,7 +215,7 @@ pub(super) fn payment_means(order: &Order) -> PaymentMeans {
     let open = order.open_attempt().map(|(_, attempt)| attempt);
     let attempt = open.or_else(|| order.attempts.iter().rfind(|attempt| attempt.captured > 0));
     match attempt.map(|attempt| (attempt.provider, attempt.offline.as_deref())) {
-        Some((Provider::Sandbox | Provider::Stripe, _)) => PaymentMeans::Online,
+        Some((Provider::Sandbox | Provider::Stripe | Provider::Connected, _)) => PaymentMeans::Online,
         Some((_, Some(OfflineTerms { kind: OfflineKind::CashOnDelivery, .. }))) => PaymentMeans::Cash,
         Some((_, Some(OfflineTerms { account: Some(account), .. }))) => {
             PaymentMeans::Transfer(account.clone())

@@ -31,6 +31,7 @@ mod refundable;
 pub(crate) mod reminders;
 mod repetition;
 mod report;
+mod rules;
 pub(crate) mod settle;
 mod step;
 pub mod test_money;
@@ -68,6 +69,7 @@ pub(crate) use refundable::Refundable;
 pub(crate) use repetition::owed_after;
 pub use repetition::still_owed;
 pub use report::{PaymentReport, PaymentStatus, RefundReport, RefundStatus, Report, Source};
+pub use rules::{CurrencyRule, Rules};
 pub(crate) use settle::{
     ask_for_less, check_at_rest, check_invariants, drop_unsent, open, owed_for, refund_to,
     settle_lower_total, undo,

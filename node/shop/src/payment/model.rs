@@ -49,6 +49,8 @@ pub enum Provider {
     Manual,
     /// A gift card of this shop.
     GiftCard,
+    /// A provider that staff have connected, such as PayPal or an extension. The `method` is the connection's name.
+    Connected,
 }
 
 impl Provider {
@@ -59,6 +61,7 @@ impl Provider {
             Self::Stripe => "stripe",
             Self::Manual => "manual",
             Self::GiftCard => "gift_card",
+            Self::Connected => "connected",
         }
     }
 }

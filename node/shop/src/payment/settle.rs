@@ -287,7 +287,7 @@ pub(super) fn open_refund(
         _ if destination.is_some() => RefundState::Succeeded,
         Provider::Manual if ctx.active_version >= MANUAL_REFUNDS_SINCE => RefundState::Pending,
         Provider::Manual | Provider::GiftCard => RefundState::Succeeded,
-        Provider::Sandbox | Provider::Stripe => RefundState::Created,
+        Provider::Sandbox | Provider::Stripe | Provider::Connected => RefundState::Created,
     };
     let refund = Refund {
         payment,

@@ -1,7 +1,7 @@
 //! Tests the table in `failure.rs`, row by row, with a server that answers as Stripe does.
 
 use shop::payment::{PaymentStatus, Report};
-use shopnode_integrations::payment::{Observed, PaymentProvider, Retrieve, Source};
+use shopnode_integrations::payment::{HostedPayments, Observed, PaymentProvider, Retrieve, Source};
 use shopnode_integrations::stripe::testing::{authorize, http, server};
 
 use super::failure::Failure;

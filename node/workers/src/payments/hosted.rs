@@ -7,7 +7,7 @@ use shop::storefront::{Access, storefront};
 use shop::{Private, Timestamp, settings};
 use shopnode_auth::GuestTokens;
 use shopnode_integrations::payment::{
-    CallError, Cancel, CreateSession, IdempotencyKey, PaymentProvider, PaymentStatus, Retrieve,
+    CallError, Cancel, CreateSession, IdempotencyKey, PaymentProvider, PaymentStatus, Purchase, Retrieve,
 };
 use shopnode_languages::{Language, texts_of};
 use shopnode_telemetry::format_traceparent;
@@ -79,6 +79,7 @@ fn request(
         language: tag,
         return_url: Private(urls.of(view, call.payment.order(), order.link_generation, texts.language)?),
         expires_at_s: seconds(sent.session_expires_at()),
+        purchase: Purchase::default(),
         traceparent: None,
     };
     Ok(Some((request, sent.sent_at)))

@@ -5,8 +5,8 @@ use super::harness::{Harness, euro, key};
 use super::lookup::find;
 use super::webhooks::{Endpoint, now_s};
 use crate::payment::{
-    Cancel, Capture, CaptureMode, CreateSession, IdempotencyKey, NextAction, Observed, Operation,
-    PaymentProvider, PaymentStatus, Refund, Retrieve,
+    Cancel, Capture, CaptureMode, CreateSession, HostedPayments, IdempotencyKey, NextAction, Observed,
+    Operation, PaymentProvider, PaymentStatus, Purchase, Refund, Retrieve,
 };
 use crate::stripe::webhook::Notice;
 
@@ -22,6 +22,7 @@ fn request(attempt: &str) -> CreateSession {
         language: Some("de-AT".to_owned()),
         return_url: Private("http://127.0.0.1/orders/1?a=1&b=2".to_owned()),
         expires_at_s: now_s() + 3_600,
+        purchase: Purchase::default(),
         traceparent: None,
     }
 }

@@ -2,7 +2,8 @@ use std::time::Duration;
 
 use super::harness::{Harness, authorize, euro, key};
 use crate::payment::{
-    Authorize, CallError, Confirm, IdempotencyKey, Operation, PaymentProvider, PaymentStatus, Retrieve, codes,
+    Authorize, CallError, Confirm, HostedPayments, IdempotencyKey, Operation, PaymentProvider, PaymentStatus,
+    Retrieve, codes,
 };
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 use super::harness::{Harness, authorize, euro, key, reserve};
 use crate::payment::{
-    CallError, Cancel, Capture, NextAction, Operation, PaymentProvider, PaymentStatus, Retrieve, Source,
+    CallError, Cancel, Capture, HostedPayments, NextAction, Operation, PaymentProvider, PaymentStatus,
+    Retrieve, Source,
 };
 
 #[tokio::test]

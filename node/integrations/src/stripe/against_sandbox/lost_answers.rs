@@ -3,7 +3,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::harness::{Harness, KEY, authorize, key, reserve};
-use crate::payment::{Capture, Find, Operation, PaymentProvider, PaymentStatus, codes};
+use crate::payment::{Capture, Find, HostedPayments, Operation, PaymentProvider, PaymentStatus, codes};
 
 #[tokio::test]
 async fn an_answer_lost_after_charging_is_unknown_and_the_same_key_charges_no_more() {

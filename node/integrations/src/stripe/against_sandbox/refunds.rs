@@ -3,7 +3,9 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::harness::{Harness, authorize, euro};
-use crate::payment::{CallError, IdempotencyKey, Operation, PaymentProvider, Refund, RefundStatus, Retrieve};
+use crate::payment::{
+    CallError, HostedPayments, IdempotencyKey, Operation, PaymentProvider, Refund, RefundStatus, Retrieve,
+};
 
 #[tokio::test]
 async fn money_goes_back_once_and_never_more_than_was_taken() {

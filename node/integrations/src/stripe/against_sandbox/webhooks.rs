@@ -13,8 +13,8 @@ use tokio::net::TcpListener;
 
 use super::harness::{Harness, WEBHOOK_SECRET, authorize, key, reserve};
 use crate::payment::{
-    Authorize, Capture, IdempotencyKey, ListSince, Operation, PaymentProvider, PaymentStatus, Refund,
-    Retrieve, Source,
+    Authorize, Capture, HostedPayments, IdempotencyKey, ListSince, Operation, PaymentProvider, PaymentStatus,
+    Refund, Retrieve, Source,
 };
 use crate::stripe::webhook::{Event, Notice, SigningSecrets, receive};
 
