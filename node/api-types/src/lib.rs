@@ -28,6 +28,7 @@ pub mod guard;
 pub mod inventory;
 pub mod invoice;
 pub mod job;
+pub mod label;
 pub mod language;
 pub mod line_field;
 mod list;

@@ -206,6 +206,8 @@ id!(/// A fulfilment (shipment) of an order.
     FulfilmentId, "ful_");
 id!(/// A return of units of an order.
     ReturnId, "ret_");
+id!(/// A shipping label of an order.
+    LabelId, "lbl_");
 id!(/// A product.
     ProductId, "prd_");
 id!(/// A product variant, which has a SKU.
@@ -319,7 +321,7 @@ fresh!(
     GiftCardId,
     WebhookId
 );
-of_order!(PaymentId, RefundId, FulfilmentId, ReturnId);
+of_order!(PaymentId, RefundId, FulfilmentId, ReturnId, LabelId);
 
 impl OrderId {
     pub fn fresh(source: &mut IdSource) -> Self {

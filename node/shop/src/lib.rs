@@ -33,6 +33,7 @@ pub mod input;
 pub mod inventory;
 pub mod invoice;
 pub mod job;
+pub mod label;
 pub mod lease;
 pub mod ledger;
 pub mod meta;

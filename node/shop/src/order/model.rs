@@ -220,13 +220,16 @@ pub struct Order {
     pub withdrawal_waived_at: Option<Timestamp>,
     /// Only an order with services has it. It outlasts an erasure, as the tax does.
     pub location_evidence: Option<Box<LocationEvidence>>,
+    /// Oldest first.
+    pub labels: Vec<crate::label::Label>,
 }
 
 extended!(Order: number status revision owner customer [cart: pricing promotion_uses] currency lines totals
     hold cancel_wanted attempts refunds fulfilments history created_at updated_at personal; cancel_reason since 9, edits since 9,
     returns since 9, exchange_of since 9, has_withdrawal since 10, adjustments since 10, ledger since 10,
     is_test_exchange since 10, link_generation since 10, is_claimed since 10, guest_holds since 10,
-    limited_products since 10, paid_lines since 10, withdrawal_waived_at since 10, location_evidence since 10);
+    limited_products since 10, paid_lines since 10, withdrawal_waived_at since 10, location_evidence since 10,
+    labels since 10);
 
 storage::versioned!(Order, 1);
 

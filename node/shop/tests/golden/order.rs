@@ -129,6 +129,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
         paid_lines: 0,
         withdrawal_waived_at: None,
         location_evidence: None,
+        labels: Vec::new(),
         guest_holds: Vec::new(),
         limited_products: Default::default(),
         is_claimed: false,

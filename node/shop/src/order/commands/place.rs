@@ -162,6 +162,7 @@ impl Execute for PlaceOrder {
             attempts: Vec::new(),
             refunds: Vec::new(),
             fulfilments: Vec::new(),
+            labels: Vec::new(),
             history: vec![ctx.first_seq()],
             created_at: ctx.now,
             updated_at: ctx.now,

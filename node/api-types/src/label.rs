@@ -1,0 +1,152 @@
+//! Shipping labels in the HTTP API.
+
+use serde::{Deserialize, Serialize};
+use shop::catalog::Slug;
+use shop::ids::{FulfilmentId, LabelId, OrderId};
+use shop::label::{ParcelStatus, State};
+use shop::order::Tracking;
+use shop::{Detail, Private, Timestamp};
+use utoipa::{IntoParams, ToSchema};
+
+use crate::order::{FulfilmentLineInput, FulfilmentLineView, ShipmentError};
+use crate::{Cursor, Limit, Reference};
+
+/// The body of `POST /admin/v1/orders/{id}/labels`: one parcel.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct LabelInput {
+    /// The name of the carrier's connection. Defaults to that of the order's shipping method, or to the only one.
+    pub connection: Option<Slug>,
+    /// The code of the carrier's service. Defaults to that of the order's shipping method.
+    pub service: Option<String>,
+    /// The units in the parcel. Defaults to all unshipped goods.
+    pub lines: Option<Vec<FulfilmentLineInput>>,
+    /// Defaults to the weight of the units in the catalog.
+    #[schema(minimum = 1, maximum = 1000000)]
+    pub weight_grams: Option<u32>,
+    /// The street without the house number. It replaces the first line of the address, on this label only.
+    pub street: Option<String>,
+    /// Requires `street`. Omit it for a house without a number.
+    pub house_number: Option<String>,
+    /// Sends the parcel to the shipping address, although the buyer chose a pickup point.
+    pub ignore_pickup_point: bool,
+    /// Allows a carrier in test mode for an order that is not a test. The customer is told that it has shipped.
+    pub allow_test_label: bool,
+}
+
+/// The body of `POST /admin/v1/labels`.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LabelsInput {
+    #[schema(min_items = 1, max_items = 250)]
+    pub orders: Vec<OrderLabelInput>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OrderLabelInput {
+    /// The order's id or number.
+    #[schema(value_type = String, example = "1001")]
+    pub order: Reference<OrderId>,
+    #[serde(default)]
+    pub label: LabelInput,
+}
+
+/// What became of one order of a batch.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct LabelResult {
+    /// The order as the request named it.
+    pub order: String,
+    /// The requested label. The carrier may still refuse it.
+    pub label: Option<LabelView>,
+    pub error: Option<ShipmentError>,
+}
+
+/// The body of `POST /admin/v1/labels/{id}/cancel`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct CancelLabelInput {
+    /// Records the label as canceled without asking the carrier, which may still bill it.
+    pub force: bool,
+}
+
+/// A shipping label. `street`, `house_number` and `reason` are null after an erasure, and in responses to write requests.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LabelView {
+    /// Also the label's reference at the carrier.
+    pub id: LabelId,
+    pub order_id: OrderId,
+    pub order_number: u64,
+    pub state: State,
+    pub connection: Slug,
+    pub connection_title: String,
+    pub service: String,
+    /// Whether the carrier was in test mode, so that no parcel can be sent with it.
+    pub is_test: bool,
+    pub lines: Vec<FulfilmentLineView>,
+    pub weight_grams: u32,
+    pub to_pickup_point: bool,
+    #[schema(value_type = Option<String>)]
+    pub street: Option<Private<String>>,
+    #[schema(value_type = Option<String>)]
+    pub house_number: Option<Private<String>>,
+    /// The same for all labels of one bulk request.
+    pub batch: Option<String>,
+    /// The carrier's id of the label.
+    pub carrier_id: Option<String>,
+    pub tracking: Option<Tracking>,
+    pub parcel_status: Option<ParcelStatus>,
+    /// Null unless the units count as shipped.
+    pub fulfilment_id: Option<FulfilmentId>,
+    /// Whether the carrier has accepted the cancellation, and decides later.
+    pub is_cancel_queued: bool,
+    /// Why the label has failed or is not canceled, or what else to check.
+    #[schema(value_type = Option<String>)]
+    pub reason: Option<Private<Detail>>,
+    /// Why the last call to the carrier had no result. The shop tries again.
+    pub last_error: Option<String>,
+    pub created_at: Timestamp,
+    /// When `state` last changed.
+    pub changed_at: Timestamp,
+}
+
+/// The query of `GET /admin/v1/labels`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct LabelsQuery {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cursor: Option<Cursor>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub state: Option<State>,
+    /// Returns only the labels of this bulk request, by order number and in one page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub batch: Option<String>,
+    /// Returns only the labels of this order, oldest first and in one page. An id or a number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[param(value_type = Option<String>)]
+    #[schema(value_type = Option<String>)]
+    pub order: Option<Reference<OrderId>>,
+}
+
+/// The query of `GET /admin/v1/carrier-services`.
+#[derive(Debug, Clone, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct CarrierServicesQuery {
+    /// The name of the carrier's connection.
+    pub connection: String,
+    /// Returns only the services to this country.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub country: Option<String>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct CarrierServiceView {
+    pub code: String,
+    pub name: String,
+    /// Whether it delivers to a pickup point.
+    pub needs_point: bool,
+}
