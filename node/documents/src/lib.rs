@@ -5,6 +5,7 @@ mod first_writer;
 mod flow;
 mod font;
 mod french;
+mod join;
 mod layout;
 mod prices;
 mod taxes;
@@ -21,6 +22,7 @@ use shopnode_languages::Texts;
 use storage::{Fault, ReadBytes};
 
 pub use cii::Obstacle;
+pub use join::{Joined, NotJoined};
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {

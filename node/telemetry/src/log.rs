@@ -29,7 +29,7 @@ use super::target;
 ///
 /// openraft warns at each heartbeat about a node that is down, which is more than a gigabyte a day. The node
 /// logs that once. rustls warns about whatever a client sends.
-const QUIET: &str = "openraft=error,rustls=error,rlibphonenumber=warn,chunked_wal=warn,raft_log=warn,sled=warn,quinn=warn,h2=warn,hyper=warn,reqwest=warn,opentelemetry=warn";
+const QUIET: &str = "openraft=error,rustls=error,rlibphonenumber=warn,lopdf=off,chunked_wal=warn,raft_log=warn,sled=warn,quinn=warn,h2=warn,hyper=warn,reqwest=warn,opentelemetry=warn";
 
 /// Why logs and traces could not be installed.
 #[derive(Debug, thiserror::Error)]
