@@ -215,6 +215,7 @@ fn order(skus: [u64; 3], customer: CustomerId) -> Tried<PlaceOrder> {
         customer: Some(customer),
         personal: Private(Personal {
             recipients: Default::default(),
+            pickup_point: None,
             fields: None,
             email: "ada@example.com".into(),
             shipping_address: Some(address),

@@ -28,6 +28,7 @@ pub fn order_by_card() -> PlaceOrder {
         customer: None,
         personal: Private(Personal {
             recipients: Default::default(),
+            pickup_point: None,
             fields: None,
             email: "ada@example.com".into(),
             shipping_address: None,
@@ -92,6 +93,7 @@ pub fn order_of_sample(phone: Option<&str>) -> PlaceOrder {
         customer: None,
         personal: Private(Personal {
             recipients: Default::default(),
+            pickup_point: None,
             fields: None,
             email: "ada@example.com".into(),
             shipping_address: Some(address),

@@ -101,6 +101,7 @@ impl DraftInput {
             billing_address.as_ref().or(shipping_address.as_ref()).map(|address| address.country.as_str());
         let personal = Personal {
             recipients: Default::default(),
+            pickup_point: None,
             fields: OrderFields::entered(read_values(self.checkout_fields)),
             email: self
                 .email

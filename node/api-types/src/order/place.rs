@@ -284,6 +284,7 @@ impl Buyer {
             checkout,
             personal: Private(Personal {
                 recipients: Default::default(),
+                pickup_point: None,
                 fields: OrderFields::entered(read_values(self.checkout_fields)),
                 email,
                 shipping_address,

@@ -160,6 +160,7 @@ impl QuoteInput {
         let vat_id = vat_id.or(of_details);
         let personal = Personal {
             recipients: Default::default(),
+            pickup_point: None,
             fields: None,
             email: self
                 .email

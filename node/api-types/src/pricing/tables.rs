@@ -96,6 +96,12 @@ pub(super) fn check_shipping_table(table: &ShippingTable, checks: &mut Checks, p
         if table.methods[..at].iter().any(is_other_kind) {
             checks.fail(format!("{methods}/{at}/name"), "each pickup location needs a unique method name");
         }
+        let is_mixed =
+            |other: &ShippingMethod| other.name == method.name && other.needs_point() != method.needs_point();
+        if table.methods[..at].iter().any(is_mixed) {
+            let detail = detail!("delivery to a pickup point and home delivery need different method names");
+            checks.fail(format!("{methods}/{at}/name"), detail);
+        }
     }
     checks.length(&carriers, table.carriers.len(), 0..=MAX_LIST, "carriers");
     for (name, link) in table.carriers.iter().take(MAX_LIST) {
@@ -114,6 +120,9 @@ pub fn check_shipping_method(method: &ShippingMethod, checks: &mut Checks, point
     let at = |name| member(pointer, name);
     checks.optional_line(&at("title"), method.title.as_deref(), 1..=100);
     checks.optional_line(&at("pickup_address"), method.pickup_address.as_deref(), 1..=200);
+    if let Some(service) = &method.service {
+        checks.line(&member(&at("service"), "code"), &service.code, 1..=200);
+    }
     checks.length(&at("zone"), method.zone.len(), 0..=MAX_AREAS, "areas");
     checks.length(&at("tiers"), method.tiers.len(), 0..=MAX_LIST, "tiers");
     let tiers = method
@@ -146,6 +155,11 @@ pub fn check_shipping_method(method: &ShippingMethod, checks: &mut Checks, point
             "pickup_address",
             method.pickup_address.is_some() && method.pickup_at.is_none(),
             detail!("only a pickup method has an address: set its pickup location, or remove the address"),
+        ),
+        (
+            "service",
+            method.service.is_some() && method.pickup_at.is_some(),
+            detail!("no carrier delivers a pickup at your own location: remove the service"),
         ),
         (
             "basis",

@@ -22,6 +22,7 @@ pub(super) fn buyer(personal: &Personal) -> (Option<Private<Buyer>>, Option<Stri
         |address: &Option<Address>| address.clone().map(|address| Address { phone: None, ..address });
     let shipping_address = postal(&personal.shipping_address);
     let address = postal(&personal.billing_address).or_else(|| shipping_address.clone());
+    let shipping_address = personal.pickup_point.as_ref().map(|point| point.address()).or(shipping_address);
     let destination = shipping_address.as_ref().or(address.as_ref()).map(|address| address.country.clone());
     let (company, vat_id) = (personal.details.company.clone(), personal.details.vat_id.clone());
     let (email, purchase_order) = (personal.email.clone(), personal.details.purchase_order.clone());

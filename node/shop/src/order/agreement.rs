@@ -16,7 +16,7 @@ use crate::money::{Currency, Money};
 use crate::order::{Line, LineRequest, Recipient};
 use crate::pricing::promotion::{Promotion, PromotionKind, Selection};
 use crate::pricing::shipping::{ShippingBasis, ShippingMethod, ShippingTable};
-use crate::pricing::{KeptPrice, Percent, Rules};
+use crate::pricing::{Area, Checkout, KeptPrice, Percent, Rules};
 use crate::private::Private;
 use crate::user::Address;
 
@@ -100,7 +100,8 @@ impl Agreement {
     }
 
     /// Returns the shop's rules with the agreed discount and price of shipping.
-    pub(super) fn rules(&self, shop: &Rules, method: Option<&Slug>, destination: Option<&Address>) -> Rules {
+    pub(super) fn rules(&self, shop: &Rules, checkout: &Checkout, destination: Option<&Address>) -> Rules {
+        let method = checkout.shipping_method.as_ref();
         let mut rules = Rules { kept: self.kept.clone(), ..shop.clone() };
         if let Some(discount) = &self.discount {
             rules.automatic = Vec::from_iter(discount.promotion());
@@ -108,7 +109,10 @@ impl Agreement {
         if let Some(price) = self.shipping_price {
             let mut known = shop.shipping.iter().flat_map(|table| &table.methods);
             let known = known.find(|known| Some(&known.name) == method);
-            let methods = Vec::from_iter(at_flat_price(known, price, destination));
+            let in_zone = || shop.shipping.as_ref()?.service_for(method?, &Area::of(destination?));
+            let service = checkout.point_service.as_ref().or_else(in_zone).cloned();
+            let flat = at_flat_price(known, price, destination);
+            let methods = Vec::from_iter(flat.map(|flat| ShippingMethod { service, ..flat }));
             rules.shipping = Some(ShippingTable { methods, ..ShippingTable::default() });
         }
         rules
@@ -129,6 +133,7 @@ fn at_flat_price(
         title: known.and_then(|known| known.title.clone()),
         zone: Vec::from_iter(country),
         pickup_at,
+        service: None,
         pickup_address: known.and_then(|known| known.pickup_address.clone()),
         basis: ShippingBasis::Flat,
         price,

@@ -25,6 +25,7 @@ mod guest_orders;
 pub(crate) mod lifecycle;
 mod model;
 pub mod notes;
+mod pickup_point;
 pub(crate) mod position;
 #[cfg(test)]
 pub(crate) mod properties;
@@ -64,6 +65,7 @@ pub use model::{
     MAX_LINES, MAX_QUANTITY, Order, Orders, OrdersByCustomer, OrdersByStatus, PaymentOrdinal, PaymentStatus,
     Personal, ReturnStatus, Status, Tracking, max_lines, payment_id,
 };
+pub use pickup_point::PickupPoint;
 pub use totals::Totals;
 
 /// The outcomes of the orders' commands. Append-only.

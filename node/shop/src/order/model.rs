@@ -254,9 +254,12 @@ pub struct Personal {
     /// Who gets the gift cards of a line, by its position. Placing the order sets it.
     pub recipients: BTreeMap<u16, Recipient>,
     pub fields: Option<Box<OrderFields>>,
+    /// Where the parcel goes instead of `shipping_address`.
+    pub pickup_point: Option<Box<super::PickupPoint>>,
 }
 
-extended!(Personal: email shipping_address [billing_address: phone details]; internal since 9, recipients since 9, fields since 10);
+extended!(Personal: email shipping_address [billing_address: phone details]; internal since 9, recipients since 9, fields since 10,
+    pickup_point since 10);
 
 /// A line, as it was when it was ordered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -175,6 +175,7 @@ pub fn lines(wanted: &[(&str, u32)]) -> PlaceOrder {
         customer: None,
         personal: Private(Personal {
             recipients: Default::default(),
+            pickup_point: None,
             fields: None,
             email: "ada@example.com".into(),
             shipping_address: None,

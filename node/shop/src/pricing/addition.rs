@@ -4,7 +4,7 @@ use storage::{Fault, Read, ReadBytes};
 
 use super::promotion::{Candidate, Promotion, PromotionKind, PromotionStatus, Promotions};
 use super::quote::Labels;
-use super::{Area, Basket, Breakdown, Checkout, Item, Occasion, Priced, PricedLine, Rules, Shopper, price};
+use super::{Basket, Breakdown, Checkout, Item, Occasion, Priced, PricedLine, Rules, Shopper, price};
 use crate::catalog::SkuRecord;
 use crate::codes::Code;
 use crate::detail;
@@ -24,8 +24,7 @@ pub(crate) fn add_lines(
         return refuse("the order's addresses are erased, so no item can be added");
     };
     let mut stored = order.pricing.as_deref().cloned().unwrap_or_else(|| plain(&order.lines));
-    let [shipping, billing] =
-        [&personal.shipping_address, &personal.billing_address].map(|address| address.as_ref().map(Area::of));
+    let [shipping, billing] = personal.places();
     let methods = || rules.shipping.iter().flat_map(|table| &table.methods);
     let pickup = stored.shipping.as_ref().filter(|charge| charge.is_pickup).and_then(|charge| {
         methods().filter(|method| method.name == charge.method).find_map(|method| method.pickup_at.as_ref())

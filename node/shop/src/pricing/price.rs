@@ -29,6 +29,9 @@ pub struct Checkout {
     /// Whether the buyer agrees to lose the right of withdrawal for downloads.
     #[serde(default, with = "storage::Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
     pub waives_withdrawal: bool,
+    /// The service for which the node has looked up the order's pickup point.
+    #[serde(default, with = "storage::Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub point_service: Option<super::shipping::CarrierService>,
 }
 
 /// Everything about a cart and its buyer that the price depends on.

@@ -8,7 +8,7 @@ use storage::{Fault, Read, ReadBytes};
 
 use super::promotion::{Candidate, Promotion, by_code};
 use super::quote::Labels;
-use super::{Area, Basket, Checkout, Item, Priced, Rules, price};
+use super::{Basket, Checkout, Item, Priced, Rules, price};
 use crate::catalog::{Skus, VariantDetails};
 use crate::codes::Code;
 use crate::money::{Currency, Money};
@@ -156,8 +156,7 @@ fn reprice(
         .and_then(|customer| customer.personal)
         .map(|personal| personal.into_inner().terms)
         .unwrap_or_default();
-    let [destination, residence] =
-        [&personal.shipping_address, &personal.billing_address].map(|address| address.as_ref().map(Area::of));
+    let [destination, residence] = personal.places();
     let cheapest =
         Checkout { vat_check: placed.and_then(|placed| placed.vat_check.clone()), ..Checkout::default() };
     let shipping_method = placed.and_then(|placed| Some(placed.shipping.as_ref()?.method.clone()));

@@ -14,6 +14,7 @@ use crate::order::{
     self, Agreement, DraftLine, Order, OrderFields, Personal, PlaceOrder, Settlement, Status,
 };
 use crate::outcome::Outcome;
+use crate::pricing::shipping::ShippingMethod;
 use crate::pricing::tax::{ExternalTax, VatCheck};
 use crate::pricing::{Checkout, KeptPrice, Replaced, Rules};
 use crate::private::Private;
@@ -68,7 +69,15 @@ impl Exchange {
         let details = BuyerDetails { company, vat_id, language, purchase_order, ..BuyerDetails::default() };
         let charge = first.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
         let mut methods = rules.shipping.iter().flat_map(|table| &table.methods);
-        let method = charge.and_then(|charge| methods.find(|method| method.name == charge.method));
+        // The parcel goes to the same pickup point while the method has that service, and otherwise to the buyer's address.
+        let is_same = |method: &&ShippingMethod| {
+            charge.is_some_and(|charge| {
+                method.name == charge.method && (!method.needs_point() || method.service == charge.service)
+            })
+        };
+        let method = methods.find(is_same);
+        let point_service =
+            method.and_then(|method| method.service.clone()).filter(|service| service.needs_point);
         let content = DraftContent {
             agreement: Agreement {
                 currency: first.currency,
@@ -85,6 +94,7 @@ impl Exchange {
                 details,
                 internal: InternalDetails::default(),
                 recipients: Default::default(),
+                pickup_point: personal.pickup_point.filter(|_| point_service.is_some()),
                 fields: OrderFields { checkout: first.checkout_fields().to_vec(), ..OrderFields::default() }
                     .boxed(),
                 ..personal
@@ -92,6 +102,7 @@ impl Exchange {
             checkout: Checkout {
                 codes: Vec::new(),
                 ticket: None,
+                point_service,
                 shipping_method: method.map(|method| method.name.clone()),
                 vat_check: self.vat_check.clone(),
                 outside_tax: self.outside_tax.clone(),

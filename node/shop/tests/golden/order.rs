@@ -39,6 +39,7 @@ fn personal() -> Private<Personal> {
     };
     Private(Personal {
         recipients: Default::default(),
+        pickup_point: None,
         fields: None,
         email: "ada@example.com".into(),
         shipping_address: Some(address),

@@ -169,6 +169,7 @@ pub fn order(wanted: Wanted, customer: Option<CustomerId>) -> PlaceOrder {
         customer,
         personal: Private(order::Personal {
             recipients: Default::default(),
+            pickup_point: None,
             fields: None,
             email: "ada@example.com".into(),
             shipping_address: Some(address),

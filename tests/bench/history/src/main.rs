@@ -155,6 +155,7 @@ fn purchase(random: &mut u64, skus: u64) -> Result<PlaceOrder> {
             billing_address: None,
             phone: None,
             recipients: Default::default(),
+            pickup_point: None,
             fields: None,
             details: Default::default(),
             internal: Default::default(),

@@ -16,7 +16,6 @@ use crate::order::{self, Adjusted, Adjustment, Deliveries, Delivery, MAX_ADJUSTM
 use crate::outcome::Outcome;
 use crate::payment::settle::give_back_of_all;
 use crate::payment::{self, Provider, Purpose, RefundCause, RefundReason, Refundable};
-use crate::pricing::Area;
 use crate::pricing::tax::{Tax, TaxReason, VatCheck, VatResult};
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
@@ -279,19 +278,17 @@ impl ExemptionProof {
             Self::Export => return Ok(TaxReason::Export),
             Self::VatId { check, .. } => check,
         };
-        let (address, is_goods) = match delivery {
-            Delivery::Shipping => (personal.shipping_address.as_ref(), true),
+        let [destination, residence] = personal.places();
+        let (place, is_goods) = match delivery {
+            Delivery::Shipping => (destination, true),
             Delivery::Pickup => (None, true),
-            Delivery::Nothing => {
-                (personal.billing_address.as_ref().or(personal.shipping_address.as_ref()), false)
-            }
+            Delivery::Nothing => (residence.or(destination), false),
         };
         // Directive 2006/112/EC, Article 138 for goods, and Articles 44 and 196 for services.
-        let crosses_border =
-            read.get::<Tax>(&())?.zip(address.map(Area::of)).is_some_and(|(table, place)| {
-                [&table.home, &place].iter().all(|area| table.is_in_eu(area, is_goods))
-                    && ![place.country(), check.country.as_str()].contains(&table.home.country())
-            });
+        let crosses_border = read.get::<Tax>(&())?.zip(place).is_some_and(|(table, place)| {
+            [&table.home, &place].iter().all(|area| table.is_in_eu(area, is_goods))
+                && ![place.country(), check.country.as_str()].contains(&table.home.country())
+        });
         let detail = match check.result {
             VatResult::Invalid => detail!("VIES does not know this VAT ID"),
             VatResult::Unavailable => detail!("VIES did not respond: try again later"),

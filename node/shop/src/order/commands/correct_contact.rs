@@ -36,10 +36,6 @@ pub struct Contact {
 /// The places of the shipping address and of the billing address.
 type Places = [Option<Area>; 2];
 
-fn places(addresses: [&Option<Address>; 2]) -> Places {
-    addresses.map(|address| address.as_ref().map(Area::of))
-}
-
 impl Execute for CorrectContact {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
@@ -52,8 +48,19 @@ impl Execute for CorrectContact {
             let detail = detail!("a shipping address can be corrected, but not removed");
             return Err(Rejection::at(Code::InvalidValue, "/shipping_address", detail).into());
         }
-        let before = places([&personal.shipping_address, &personal.billing_address]);
-        let after = places([&shipping_address, &billing_address]);
+        let before = personal.places();
+        let corrected = order::Personal {
+            shipping_address: shipping_address.clone(),
+            billing_address: billing_address.clone(),
+            ..personal.clone()
+        };
+        let after = corrected.places();
+        if let Some((point, address)) = personal.pickup_point.as_ref().zip(shipping_address.as_ref())
+            && point.country != address.country
+        {
+            let detail = detail!("the address must stay in the country of the order's pickup point");
+            return Err(Rejection::at(Code::InvalidValue, "/shipping_address/country", detail).into());
+        }
         if before != after && (!self.keep_amounts || ctx.active_version >= SAME_TAX_SINCE) {
             check_amounts(ctx, &draft.order, &before, &after, self.keep_amounts)?;
         }

@@ -26,7 +26,7 @@ use crate::outcome::Outcome;
 use crate::payment::{self, Choice, Provider, gift_card, offline, pay_later};
 use crate::pricing::promotion::uses;
 use crate::pricing::tax::transactions;
-use crate::pricing::{self, Area, Checkout, Occasion, Priced, PricedLine, Proof, Rules, Shopper};
+use crate::pricing::{self, Checkout, Occasion, Priced, PricedLine, Proof, Rules, Shopper};
 use crate::private::Private;
 use crate::rejection::{At, Halt, Rejection};
 use crate::settings::{Hidden, SettingsTable};
@@ -117,8 +117,11 @@ impl Execute for PlaceOrder {
         let (known, rules) = (ordered.known(&records), ctx.rules.get(&*ctx.tx)?);
         let agreed = self.agreed_rules(&rules);
         let applied = agreed.as_ref().unwrap_or(&*rules);
-        let Priced { totals, breakdown, obstacles, tax_question, .. } =
+        let priced =
             pricing::quote(&*ctx.tx, applied, occasion, ordered.currency, &known, &shopper, &self.checkout)?;
+        let Priced { totals, breakdown, obstacles, tax_question, .. } =
+            order::pickup_point::check(self, priced);
+        personal.pickup_point.take_if(|_| breakdown.shipping.is_none());
         if breakdown.lines.len() == ordered.lines.len() {
             let broken = self.quantity_obstacles(&*ctx.tx, &shopper, &known)?;
             obstacles.into_iter().chain(broken).next().map_or(Ok(()), Err)?;
@@ -233,7 +236,7 @@ impl PlaceOrder {
         )?;
         priced.obstacles.extend(self.quantity_obstacles(read, &shopper, &known)?);
         priced.obstacles.extend(filled.obstacles);
-        Ok(priced)
+        Ok(order::pickup_point::check(self, priced))
     }
 
     fn quantity_obstacles(
@@ -271,7 +274,7 @@ impl PlaceOrder {
     fn agreed_rules(&self, rules: &Rules) -> Option<Rules> {
         let Wanted::Agreed(agreement) = &self.wanted else { return None };
         let destination = self.personal.reveal().shipping_address.as_ref();
-        Some(agreement.rules(rules, self.checkout.shipping_method.as_ref(), destination))
+        Some(agreement.rules(rules, &self.checkout, destination))
     }
 
     fn is_by_hand(&self) -> bool {
@@ -335,12 +338,13 @@ impl PlaceOrder {
             }
             _ => self.owner,
         };
+        let [destination, residence] = personal.places();
         Ok(Shopper {
             email: Some(personal.email.as_str()).filter(|email| !email.is_empty()),
             proof: Proof::of(occasion, self.owner),
             active_version: occasion.active_version,
-            destination: personal.shipping_address.as_ref().map(Area::of),
-            residence: personal.billing_address.as_ref().map(Area::of),
+            destination,
+            residence,
             ..Shopper::of(read, owner, self.customer)?
         })
     }

@@ -5,7 +5,8 @@ mod model;
 use std::collections::BTreeSet;
 
 pub use model::{
-    Shipping, ShippingBasis, ShippingCharge, ShippingMethod, ShippingOption, ShippingTable, ShippingTier,
+    CarrierService, Shipping, ShippingBasis, ShippingCharge, ShippingMethod, ShippingOption, ShippingTable,
+    ShippingTier,
 };
 
 use super::place::Place;
@@ -16,6 +17,17 @@ use crate::codes::Code;
 use crate::detail;
 use crate::money::{MAX_AMOUNT_MINOR, Money};
 use crate::rejection::Rejection;
+
+impl ShippingTable {
+    /// Returns the service of the first method with this name whose zone fits the place best, whatever the cart is.
+    pub fn service_for(&self, name: &Slug, area: &Area) -> Option<&CarrierService> {
+        let place = Place::new(area, crate::version::STRUCTURED_ADDRESSES_SINCE);
+        let fit = |method: &ShippingMethod| method.zone.iter().filter_map(|area| place.fit(area)).max();
+        let named = self.methods.iter().rev().filter(|method| method.name == *name);
+        let (method, fit) = named.map(|method| (method, fit(method))).max_by_key(|(_, fit)| *fit)?;
+        method.service.as_ref().filter(|service| fit.is_some() || service.needs_point)
+    }
+}
 
 /// The methods that serve a cart. Their prices may depend on what discounts leave of the goods.
 #[derive(Debug, Default)]
@@ -120,6 +132,7 @@ impl<'a> Delivery<'a> {
             discount,
             tax: 0,
             total: price - discount,
+            service: method.service.clone(),
             pickup_address: method.pickup_address.clone(),
         })
     }
@@ -134,6 +147,7 @@ impl<'a> Delivery<'a> {
             free_from: method.free_from,
             min_days: method.min_days,
             max_days: method.max_days,
+            needs_point: method.needs_point(),
             pickup_address: method.pickup_address.clone(),
         };
         let mut options: Vec<_> = self.methods.iter().map(option).collect();
@@ -144,7 +158,9 @@ impl<'a> Delivery<'a> {
     fn cheapest(&self, name: Option<&Slug>, goods: i64) -> Option<&'a ShippingMethod> {
         let is_meant =
             |method: &&ShippingMethod| name.map_or(method.pickup_at.is_none(), |name| method.name == *name);
-        self.methods.iter().copied().filter(is_meant).min_by_key(|method| self.price_of(method, goods))
+        // A client that names no method has no pickup point either.
+        let rank = |method: &&ShippingMethod| (method.needs_point(), self.price_of(method, goods));
+        self.methods.iter().copied().filter(is_meant).min_by_key(rank)
     }
 
     fn price_of(&self, method: &ShippingMethod, goods: i64) -> i64 {

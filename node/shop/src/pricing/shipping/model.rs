@@ -64,6 +64,23 @@ pub struct ShippingMethod {
     /// The address that shoppers see for `pickup_at`, on one line. Requires active version 10.
     #[serde(default, with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
     pub pickup_address: Option<String>,
+    /// The service with which labels are bought. Requires active version 10.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub service: Option<CarrierService>,
+}
+
+/// A service of a connected carrier.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CarrierService {
+    /// The name of the connection.
+    pub connection: Slug,
+    /// The code in the carrier's list of services.
+    #[schema(min_length = 1, max_length = 200)]
+    pub code: String,
+    /// Whether the buyer has to choose a pickup point.
+    #[serde(default)]
+    pub needs_point: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -98,6 +115,9 @@ pub struct ShippingOption {
     pub max_days: Option<u16>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pickup_address: Option<String>,
+    /// Whether an order with this method needs a `pickup_point`. Omitted if false.
+    #[serde(default, skip_serializing_if = "crate::extended::is_default")]
+    pub needs_point: bool,
 }
 
 /// The shipping cost, in minor units.
@@ -115,9 +135,16 @@ pub struct ShippingCharge {
     /// The method's `pickup_address` when the order was placed.
     #[serde(default, with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
     pub pickup_address: Option<String>,
+    /// The method's `service` when the order was placed.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub service: Option<CarrierService>,
 }
 
 impl ShippingCharge {
+    pub fn needs_point(&self) -> bool {
+        self.service.as_ref().is_some_and(|service| service.needs_point)
+    }
+
     /// Returns what the shopper paid beyond the cheapest delivery, with tax.
     pub fn surcharge(&self) -> i64 {
         let paid = self.price - self.discount;
@@ -126,6 +153,10 @@ impl ShippingCharge {
 }
 
 impl ShippingMethod {
+    pub fn needs_point(&self) -> bool {
+        self.service.as_ref().is_some_and(|service| service.needs_point)
+    }
+
     pub(super) fn carries(&self, grams: i64) -> bool {
         self.min_grams.is_none_or(|least| grams >= least.into())
             && self.max_grams.is_none_or(|most| grams <= most.into())
