@@ -325,6 +325,9 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
         tables::STRIPE => of::<shop::providers::StripeTable, _>(key, bytes, |(), record| {
             crate::providers::StripeView::from(record)
         }),
+        tables::CONNECTIONS => of::<shop::providers::ConnectionTable, _>(key, bytes, |_, connection| {
+            crate::connections::ConnectionView::from(connection)
+        }),
         tables::META_ACCOUNT => of::<shop::meta::MetaAccountTable, _>(
             key,
             bytes,

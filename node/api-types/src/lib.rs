@@ -16,6 +16,7 @@ pub mod change;
 mod checks;
 mod cloud_event;
 pub mod cluster;
+pub mod connections;
 pub mod country;
 pub mod design;
 pub mod email;

@@ -12,6 +12,7 @@ mod broker;
 mod carts;
 mod catalog;
 mod cluster;
+mod connections;
 mod errors;
 mod exports;
 mod find;
@@ -75,6 +76,7 @@ fn table() -> Api {
     invoices::routes(&mut api);
     metadata::routes(&mut api);
     payments::routes(&mut api);
+    connections::routes(&mut api);
     providers::routes(&mut api);
     reports::routes(&mut api);
     books::routes(&mut api);

@@ -395,7 +395,7 @@ impl<S: Site> Harness<S> {
             BackupService::new(&config, "/nonexistent".as_ref(), seal.clone(), String::new(), 1).unwrap();
         let tax = shopnode_integrations::configured::tax(&config).unwrap();
         let connections =
-            shopnode_integrations::connections::Connections::new(&config, seal.clone()).unwrap();
+            Arc::new(shopnode_integrations::connections::Connections::new(&config, seal.clone()).unwrap());
         // A test that has a Stripe of its own, but no key, enters one.
         let stripe = &config.payments.stripe;
         let has_stripe = stripe.key_file.is_some() || *stripe == Config::default().payments.stripe;

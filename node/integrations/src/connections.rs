@@ -1,5 +1,7 @@
-//! The clients of Stripe and of the mail server, which change while the node runs. Each follows its record in the state,
+//! The clients of Stripe, the mail server and connected services, which change while the node runs. Each follows its record in the state,
 //! unless the configuration file has the same setting.
+
+mod adapters;
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -30,6 +32,7 @@ pub struct Connections {
     configured_mailer: Option<MailerConfig>,
     stripe: Latest<StripeConnection, Stripe>,
     mailer: Latest<(Option<MailServer>, EmailSender), Mailer>,
+    clients: adapters::Clients,
 }
 
 /// The client for the latest settings. Making one loads the system's CA certificates.
@@ -64,6 +67,7 @@ impl Connections {
             configured_mailer: configured::mail_server(&config.mail)?,
             stripe: Latest(Mutex::default()),
             mailer: Latest(Mutex::default()),
+            clients: adapters::Clients::default(),
         };
         connections.mailer(None, EmailSender::default())?;
         Ok(connections)

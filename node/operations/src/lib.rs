@@ -14,6 +14,7 @@ mod backups;
 mod carts;
 mod catalog;
 mod cluster;
+mod connections;
 mod customers;
 mod design;
 mod downloads;
@@ -46,9 +47,9 @@ pub use declare::{Description, Header, Operation, ResponseDescription, Route, Ta
 pub use policy::{Access, Field, Media, Policy};
 
 pub use self::{
-    access::*, articles::*, audit::*, backups::*, carts::*, catalog::*, cluster::*, customers::*, design::*,
-    downloads::*, drafts::*, events::*, files::*, gift_cards::*, guard::*, invoices::*, messages::*,
-    oauth::*, orders::*, payments::*, pricing::*, private_files::*, providers::*, reports::*, returns::*,
-    staff::*, stock::*, storefront::*, subscribers::*, system::*, telemetry::*, views::*, webhooks::*,
-    withdrawals::*,
+    access::*, articles::*, audit::*, backups::*, carts::*, catalog::*, cluster::*, connections::*,
+    customers::*, design::*, downloads::*, drafts::*, events::*, files::*, gift_cards::*, guard::*,
+    invoices::*, messages::*, oauth::*, orders::*, payments::*, pricing::*, private_files::*, providers::*,
+    reports::*, returns::*, staff::*, stock::*, storefront::*, subscribers::*, system::*, telemetry::*,
+    views::*, webhooks::*, withdrawals::*,
 };

@@ -54,6 +54,7 @@ pub fn forget_secrets(tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
     clear::<oauth::IdTokenKeys>(tx)?;
     clear::<providers::StripeTable>(tx)?;
     clear::<providers::health::StripeHealthTable>(tx)?;
+    clear::<providers::ConnectionTable>(tx)?;
     clear::<providers::MailServerTable>(tx)?;
     clear::<meta::MetaAccountTable>(tx)?;
     clear::<meta::Purchases>(tx)?;

@@ -215,6 +215,7 @@ prefixes! {
     STRIPE = 0xe4;
     MAIL_SERVER = 0xe5;
     EMAIL_SETTINGS = 0xe6;
+    CONNECTIONS = 0x2f;
     // catalog, continued
     OLD_SLUGS = 0x46;
     IMAGE_SIZES = 0x47;

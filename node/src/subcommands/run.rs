@@ -228,7 +228,8 @@ fn gateway_app(node: &Arc<Node>) -> Result<App> {
         configured_payments: shopnode_workers::payments::by_name(Vec::from_iter(configured::sandbox(
             &node.config,
         )?)),
-        connections: shopnode_integrations::connections::Connections::new(&node.config, node.seal.clone())?,
+        connections: shopnode_integrations::connections::Connections::new(&node.config, node.seal.clone())?
+            .into(),
         backups: Arc::new(backup_service(node)?),
         outside_provider: configured::open_id(&node.config)?,
         staff_provider: configured::staff_open_id(&node.config)?,

@@ -1,6 +1,7 @@
 //! Connects Stripe, Meta and the mail server. Their secrets are sealed before they enter the log, and never leave the node again
 //! except towards their provider.
 
+pub mod connections;
 pub mod email;
 pub mod mail_server;
 pub mod meta;

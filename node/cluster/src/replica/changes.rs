@@ -30,6 +30,8 @@ pub const STOCK: &str = "stock";
 pub const RELEASES: &str = "releases";
 /// The tag of the stored connection to Stripe.
 pub const STRIPE: &str = "stripe";
+/// The tag of the connected services.
+pub const CONNECTIONS: &str = "connections";
 
 /// Returns the tag of whether one SKU is in stock. A SKU itself may contain spaces.
 pub fn stock_tag(sku: &Sku) -> String {
@@ -122,6 +124,14 @@ impl Changes {
         }
         if let Command::Broker(broker::Command::SetStripe(_)) = command {
             self.changed(STRIPE, index);
+        }
+        if let Command::Broker(
+            broker::Command::SetConnection(_)
+            | broker::Command::RemoveConnection(_)
+            | broker::Command::ReportConnection(_),
+        ) = command
+        {
+            self.changed(CONNECTIONS, index);
         }
     }
 

@@ -31,7 +31,7 @@ use super::jobs::Jobs;
 use super::origins::Origins;
 use super::polls::Polls;
 use super::private_files::PrivateFileStore;
-use super::providers::StripeCache;
+use super::providers::ProviderCache;
 use super::spool::Spool;
 use crate::cache::Cache;
 use crate::handler::problem::Problem;
@@ -96,7 +96,7 @@ pub struct Resources {
     pub configured_providers: Providers,
     /// The clients of the providers besides Stripe.
     pub configured_payments: shopnode_workers::payments::Providers,
-    pub connections: Connections,
+    pub connections: Arc<Connections>,
     /// The backup service of this node.
     pub backups: Arc<BackupService>,
     /// The outside provider with whose accounts customers sign in.
@@ -172,7 +172,7 @@ pub struct Shared {
     pub queue: Queue,
     /// The promotions, tax and shipping by which quotes are priced.
     pub rules: RulesCache,
-    pub stripe_cache: StripeCache,
+    pub provider_cache: ProviderCache,
     pub themes: shopnode_theme::Themes,
 }
 
@@ -211,7 +211,7 @@ impl App {
             overflow: Overflow::default(),
             queue: Queue::default(),
             rules: RulesCache::default(),
-            stripe_cache: StripeCache::default(),
+            provider_cache: ProviderCache::default(),
             themes: shopnode_theme::Themes::default(),
         }))
     }

@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use shop::email::email_settings;
-use shop::providers::{StripeConnection, mail_server, stripe};
+use shop::providers::{Connection, StripeConnection, connections, mail_server, stripe};
 use shopnode_api_types::payment::Providers;
 use shopnode_base::terms::STORE;
-use shopnode_cluster::replica::changes::{STRIPE, Slot};
+use shopnode_cluster::replica::changes::{CONNECTIONS, STRIPE, Slot};
 use shopnode_integrations::email::Mailer;
 use shopnode_integrations::payment::PaymentProvider;
 use shopnode_integrations::stripe::Stripe;
@@ -15,15 +15,18 @@ use storage::{Fault, View};
 
 use super::app::App;
 
-/// The stored connection to Stripe, as it was last read. Every order asks for it.
+/// The stored providers, as they were last read. Every order asks for them.
 #[derive(Default)]
-pub struct StripeCache(Mutex<Option<CachedStripe>>);
+pub struct ProviderCache {
+    stripe: Mutex<Option<Cached<Option<StripeConnection>>>>,
+    connected: Mutex<Option<Cached<Arc<[Connection]>>>>,
+}
 
-struct CachedStripe {
+struct Cached<T> {
     /// The count of replaced states, and the applied index, before the state was read.
     states: u64,
     index: u64,
-    connection: Option<StripeConnection>,
+    value: T,
 }
 
 impl App {
@@ -79,19 +82,38 @@ impl App {
         mailer.map_err(|error| Fault::corrupt("the mail server's settings", format!("{error:#}")))
     }
 
+    /// Returns the connected services, offered or not. It reads the state only after one has changed.
+    pub fn connected(&self) -> Arc<[Connection]> {
+        self.cached(&self.provider_cache.connected, CONNECTIONS, |view| Ok(connections(view)?.into()))
+            .unwrap_or_default()
+    }
+
+    pub fn connection(&self, name: &str) -> Option<Connection> {
+        self.connected().iter().find(|connection| connection.name.as_str() == name).cloned()
+    }
+
     fn stored_stripe(&self) -> Option<StripeConnection> {
-        let cache = || self.stripe_cache.0.lock().unwrap_or_else(PoisonError::into_inner);
+        self.cached(&self.provider_cache.stripe, STRIPE, |view| Ok(stripe(view)?.connection))?
+    }
+
+    fn cached<T: Clone>(
+        &self,
+        cache: &Mutex<Option<Cached<T>>>,
+        tag: &str,
+        read: fn(&View<'_>) -> Result<T, Fault>,
+    ) -> Option<T> {
+        let cache = || cache.lock().unwrap_or_else(PoisonError::into_inner);
         let changes = self.core.changes();
-        let (states, changed_at) = (changes.states(), changes.last(Slot::of(STRIPE)));
+        let (states, changed_at) = (changes.states(), changes.last(Slot::of(tag)));
         if let Some(cached) =
             cache().as_ref().filter(|cached| cached.states == states && cached.index >= changed_at)
         {
-            return cached.connection.clone();
+            return Some(cached.value.clone());
         }
         let index = self.core.applied();
-        let connection = usable(stripe(&self.state()).map_err(Into::into))?.connection;
-        *cache() = Some(CachedStripe { states, index, connection: connection.clone() });
-        connection
+        let value = usable(read(&self.state()).map_err(Into::into))?;
+        *cache() = Some(Cached { states, index, value: value.clone() });
+        Some(value)
     }
 
     fn state(&self) -> View<'_> {

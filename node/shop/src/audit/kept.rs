@@ -61,6 +61,7 @@ pub const TABLES: &[u8] = &[
     tables::STRIPE,
     tables::MAIL_SERVER,
     tables::META_ACCOUNT,
+    tables::CONNECTIONS,
     tables::EMAIL_SETTINGS,
     tables::INVOICE_SETTINGS,
     tables::PROMOTIONS,
@@ -145,6 +146,7 @@ pub fn object(table: u8, key: &[u8]) -> Result<String, Fault> {
         tables::STRIPE => "providers/stripe".to_owned(),
         tables::MAIL_SERVER => "providers/smtp".to_owned(),
         tables::META_ACCOUNT => "providers/meta".to_owned(),
+        tables::CONNECTIONS => format!("connections/{}", key_of::<crate::providers::ConnectionTable>(key)?),
         tables::EMAIL_SETTINGS => "email".to_owned(),
         tables::RETURN_SETTINGS => "return-settings".to_owned(),
         tables::INVOICE_SETTINGS => "invoice-settings".to_owned(),
@@ -254,6 +256,10 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
                 connection.sealed_key.clear();
                 connection.sealed_webhook_secret.iter_mut().for_each(Vec::clear);
             }
+        }),
+        tables::CONNECTIONS => empty::<crate::providers::ConnectionTable>(bytes, |connection| {
+            connection.sealed.clear();
+            connection.failures.clear();
         }),
         tables::META_ACCOUNT => empty::<crate::meta::MetaAccountTable>(bytes, |account| {
             account.sealed_token.iter_mut().for_each(Vec::clear);

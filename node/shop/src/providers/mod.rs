@@ -1,7 +1,10 @@
-//! The Stripe account and the mail server that staff have entered. The node seals their secrets, and prefers the values of
+//! The Stripe account, the mail server and the connections that staff have entered. The node seals their secrets, and prefers the values of
 //! its configuration file.
 
+mod connection;
 pub mod health;
+mod report_connection;
+mod set_connection;
 mod set_mail_server;
 mod set_stripe;
 #[cfg(test)]
@@ -14,7 +17,10 @@ use utoipa::ToSchema;
 use crate::table;
 use crate::time::Timestamp;
 
+pub use connection::{Account, Connection, ConnectionTable, connection, connections};
 pub use health::ReportStripe;
+pub use report_connection::{Failure, ReportConnection};
+pub use set_connection::{RemoveConnection, SetConnection, require_unused};
 pub use set_mail_server::SetMailServer;
 pub use set_stripe::SetStripe;
 

@@ -68,6 +68,9 @@ impl Later {
                 is_overridden: false,
             });
         })?;
+        each_changed::<providers::ConnectionTable>(then, end, |_, _, last| {
+            self.add(providers::SetConnection { if_revision: None, connection: Box::new(last) });
+        })?;
         each_changed::<shop::meta::MetaAccountTable>(then, end, |(), first, last| {
             if first.sealed_token != last.sealed_token {
                 self.add(shop::meta::SetMetaToken { sealed_token: last.sealed_token });
@@ -87,6 +90,9 @@ impl Later {
     }
 
     fn find_deleted(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        for name in gone::<providers::ConnectionTable>(then, end)?.iter().flat_map(|name| name.parse()) {
+            self.add(providers::RemoveConnection { name });
+        }
         for name in gone::<staff::Roles>(then, end)? {
             self.add(staff::DeleteRole { by: Scopes::EVERY, name });
         }

@@ -2,7 +2,7 @@
 
 use shop::pricing::promotion::{Promotion, Promotions};
 use shop::pricing::{Command as Pricing, DeleteCodes, DeletePromotion, PutPromotion};
-use shop::providers::{self, MailServer, SetMailServer, SetStripe};
+use shop::providers::{self, Connection, MailServer, SetConnection, SetMailServer, SetStripe};
 use shop::staff::{self, Command as Staff};
 use shop::storefront::{self, Access, Storefront, UpdateStorefront};
 use shop::user::{self, Command as User, Scopes};
@@ -36,6 +36,18 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
         Command::Webhook(Webhook::UpdateWebhook(update)) => {
             state.get::<webhook::Endpoints>(&update.id)?.and_then(|endpoint| of_endpoint(update, &endpoint))
         }
+        Command::Broker(broker::Command::SetConnection(SetConnection { connection: later, .. })) => {
+            providers::connection(state, later.name.as_str())?
+                .and_then(|now| of_connection(&now, Some(*later)))
+        }
+        Command::Broker(broker::Command::RemoveConnection(remove)) => {
+            match providers::connection(state, remove.name.as_str())? {
+                Some(now) if providers::require_unused(state, &now, None).is_err() => {
+                    of_connection(&now, None)
+                }
+                _ => Some(remove.into()),
+            }
+        }
         // Only a removal, or a new secret for the same account: another one would get the shop's money or its emails.
         Command::Broker(broker::Command::SetStripe(set)) => {
             let now = providers::stripe(state)?;
@@ -67,6 +79,21 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
         }
         command => Some(command),
     })
+}
+
+/// Takes new credentials for the same account, and what was switched off. An account that the shop has left is no longer
+/// offered, but stays for its unfinished work.
+fn of_connection(now: &Connection, later: Option<Connection>) -> Option<Command> {
+    let mut connection = Box::new(now.clone());
+    connection.sees_personal_data &= later.as_ref().is_none_or(|later| later.sees_personal_data);
+    match later.filter(|later| now.is_same_account(later)) {
+        Some(later) => {
+            connection.is_offered &= later.is_offered;
+            connection.sealed = later.sealed;
+        }
+        None => connection.is_offered = false,
+    }
+    (*connection != *now).then(|| SetConnection { if_revision: None, connection }.into())
 }
 
 /// Removes from a command what was reversed by the `end` of its timeline. Returns false if that is all of it.

@@ -125,6 +125,13 @@ fn subject(command: &Command) -> Option<String> {
         }
         Command::Order(shop::order::Command::DeleteNote(delete)) => delete.order.to_string(),
         Command::Order(shop::order::Command::EraseOrders(erase)) => erase.orders.first()?.to_string(),
+        Command::Broker(shop::broker::Command::SetConnection(set)) => {
+            let state = if set.connection.is_offered { "" } else { " (now not offered)" };
+            format!("connection {}{state}", set.connection.name)
+        }
+        Command::Broker(shop::broker::Command::RemoveConnection(remove)) => {
+            format!("connection {}", remove.name)
+        }
         Command::Subscriber(_) => "subscribers".to_owned(),
         _ => "shop".to_owned(),
     };

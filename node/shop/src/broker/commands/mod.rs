@@ -36,4 +36,7 @@ crate::commands! {
     "commit_kafka_offsets" => commit_kafka_offsets::CommitKafkaOffsets { adds_data: false, audited: false, restore: Discard, since: 9 },
     "report_stripe" => providers::ReportStripe { adds_data: false, audited: false, restore: Discard, since: 10 },
     "enter_draw" => guard::EnterDraw { adds_data: false, audited: false, restore: Discard, since: 10 },
+    "set_connection" => providers::SetConnection { adds_data: false, audited: true, restore: Repeat, since: 10 },
+    "remove_connection" => providers::RemoveConnection { adds_data: false, audited: true, restore: Repeat, since: 10 },
+    "report_connection" => providers::ReportConnection { adds_data: false, audited: false, restore: Discard, since: 10 },
 }

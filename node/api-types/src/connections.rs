@@ -1,0 +1,58 @@
+//! Connected services, as the API takes and shows them.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use shop::Timestamp;
+use shop::catalog::Slug;
+use shop::providers::{Account, Connection, Failure};
+use utoipa::ToSchema;
+
+/// A connected payment provider, carrier or extension, without its credentials.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ConnectionView {
+    pub name: Slug,
+    /// `paypal`, `sendcloud` or `extension`.
+    pub adapter: String,
+    /// What shoppers and staff see.
+    pub title: String,
+    pub account: Account,
+    /// Whether it gets new payments, labels and requests for advice. Work that has begun continues either way.
+    pub offered: bool,
+    /// Whether it gets names, street addresses, email addresses and phone numbers.
+    pub personal_data: bool,
+    /// The adapter's own values, such as an extension's `url`.
+    pub settings: BTreeMap<String, String>,
+    /// The last failure of each kind of call.
+    pub failures: BTreeMap<String, Failure>,
+    pub revision: u64,
+    pub updated_at: Timestamp,
+}
+
+impl From<Connection> for ConnectionView {
+    fn from(stored: Connection) -> Self {
+        Self {
+            name: stored.name,
+            adapter: stored.adapter,
+            title: stored.title,
+            account: stored.account,
+            offered: stored.is_offered,
+            personal_data: stored.sees_personal_data,
+            settings: stored.settings,
+            failures: stored.failures,
+            revision: stored.revision,
+            updated_at: stored.updated_at,
+        }
+    }
+}
+
+/// The fields to update. An omitted field is kept.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ConnectionPatch {
+    /// 1 to 60 characters.
+    pub title: Option<String>,
+    pub offered: Option<bool>,
+    /// Only an extension can do without.
+    pub personal_data: Option<bool>,
+}
