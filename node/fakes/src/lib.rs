@@ -7,5 +7,6 @@
 pub mod harness;
 pub mod mail_catcher;
 pub mod meta;
+pub mod paypal;
 pub mod sandbox;
 pub mod sms_catcher;

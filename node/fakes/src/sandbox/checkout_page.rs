@@ -95,7 +95,7 @@ fn alert(text: &str) -> String {
     format!("<p role=\"alert\">{text}</p>\n")
 }
 
-fn page(status: StatusCode, content: &str) -> Response {
+pub(crate) fn page(status: StatusCode, content: &str) -> Response {
     let html = format!(
         "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>Sandbox payment</title>\n\
@@ -105,6 +105,6 @@ fn page(status: StatusCode, content: &str) -> Response {
     (status, [(header::CACHE_CONTROL, "no-store")], Html(html)).into_response()
 }
 
-fn escape(text: &str) -> String {
+pub(crate) fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('"', "&quot;").replace('<', "&lt;").replace('>', "&gt;")
 }

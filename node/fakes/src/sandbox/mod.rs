@@ -20,7 +20,7 @@ mod account;
 mod authentication;
 mod charge;
 mod checkout;
-mod checkout_page;
+pub(crate) mod checkout_page;
 mod control;
 mod control_api;
 mod disputes;
