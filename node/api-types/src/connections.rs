@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use shop::Timestamp;
+use shop::advice::{AdviceSettings, OnFailure};
 use shop::catalog::Slug;
 use shop::providers::{Account, Connection, Failure};
 use utoipa::ToSchema;
@@ -23,6 +24,12 @@ pub struct ConnectionView {
     pub personal_data: bool,
     /// The adapter's own values, such as an extension's `url`.
     pub settings: BTreeMap<String, String>,
+    /// Null unless it takes payments.
+    pub payments: Option<shop::payment::Rules>,
+    /// Null unless it sells labels.
+    pub shipping: Option<shop::label::Rules>,
+    /// Null unless it gives advice at the checkout.
+    pub advice: Option<AdviceSettings>,
     /// The last failure of each kind of call.
     pub failures: BTreeMap<String, Failure>,
     pub revision: u64,
@@ -39,6 +46,9 @@ impl From<Connection> for ConnectionView {
             offered: stored.is_offered,
             personal_data: stored.sees_personal_data,
             settings: stored.settings,
+            payments: stored.payments,
+            shipping: stored.shipping,
+            advice: stored.advice,
             failures: stored.failures,
             revision: stored.revision,
             updated_at: stored.updated_at,
@@ -55,4 +65,6 @@ pub struct ConnectionPatch {
     pub offered: Option<bool>,
     /// Only an extension can do without.
     pub personal_data: Option<bool>,
+    /// Only for an extension that gives advice.
+    pub on_failure: Option<OnFailure>,
 }

@@ -100,6 +100,13 @@ pub async fn update(
     if !connection.sees_personal_data && connection.adapter != "extension" {
         checks.fail("/personal_data", detail!("this service needs the buyer's address"));
     }
+    match (&mut connection.advice, patch.on_failure) {
+        (Some(advice), Some(on_failure)) => advice.on_failure = on_failure,
+        (None, Some(_)) => {
+            checks.fail("/on_failure", detail!("this connection gives no advice at the checkout"))
+        }
+        (_, None) => {}
+    }
     checks.finish()?;
     connection.revision = expected.revision(connection.revision);
     save(call, connection, fingerprint).await

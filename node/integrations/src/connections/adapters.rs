@@ -12,6 +12,8 @@ use shop::providers::Connection;
 use zeroize::Zeroizing;
 
 use super::Connections;
+use crate::carrier::Carrier;
+use crate::payment::HostedPayments;
 
 /// More than a shop can have, so only removed connections fill it.
 const MAX_CLIENTS: usize = 64;
@@ -23,6 +25,28 @@ type Client = Arc<dyn Any + Send + Sync>;
 pub(super) struct Clients(Mutex<BTreeMap<Slug, (Connection, Client)>>);
 
 impl Connections {
+    /// Returns the payment provider of a connection, offered or not.
+    ///
+    /// # Errors
+    /// When it takes no payments, and as [`Connections::client`].
+    pub fn hosted(&self, stored: &Connection) -> Result<Arc<dyn HostedPayments>> {
+        ensure!(stored.payments.is_some(), "{} takes no payments", stored.name);
+        match stored.adapter.as_str() {
+            other => Err(anyhow!("this release has no payment adapter {other}")),
+        }
+    }
+
+    /// Returns the carrier of a connection, offered or not.
+    ///
+    /// # Errors
+    /// When it sells no labels, and as [`Connections::client`].
+    pub fn carrier(&self, stored: &Connection) -> Result<Arc<dyn Carrier>> {
+        ensure!(stored.shipping.is_some(), "{} sells no labels", stored.name);
+        match stored.adapter.as_str() {
+            other => Err(anyhow!("this release has no carrier adapter {other}")),
+        }
+    }
+
     /// Returns the client for this revision of a connection. `make` runs only if there is none.
     ///
     /// # Errors

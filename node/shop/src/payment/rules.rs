@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 use crate::money::{Currency, Money};
 
 /// The default promises nothing, and takes no currency.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = PaymentProviderRules)]
 pub struct Rules {
     /// How long the provider remembers the idempotency key of a new payment or a capture. It may be 0.
     pub payment_key_seconds: u32,
@@ -20,7 +21,7 @@ pub struct Rules {
 }
 
 /// A currency that a provider takes. Amounts are in minor units.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct CurrencyRule {
     pub currency: Currency,
     pub minimum: i64,

@@ -7,8 +7,9 @@ use storage::{Fault, Read, ReadBytes, Span};
 use utoipa::ToSchema;
 
 use super::Failure;
+use crate::advice::AdviceSettings;
 use crate::catalog::Slug;
-use crate::{Timestamp, table};
+use crate::{Timestamp, label, payment, table};
 
 table!(
     /// The connected services, by name.
@@ -31,6 +32,9 @@ pub struct Connection {
     pub settings: BTreeMap<String, String>,
     /// The adapter's credentials, sealed for [`Connection::place`].
     pub sealed: Vec<u8>,
+    pub payments: Option<payment::Rules>,
+    pub shipping: Option<label::Rules>,
+    pub advice: Option<AdviceSettings>,
     /// The last failure of each kind of call. Like the next two fields, apply maintains it.
     pub failures: BTreeMap<String, Failure>,
     /// Counts the changes, but no failures; 0: not stored yet.
@@ -70,6 +74,9 @@ impl Connection {
             sees_personal_data: true,
             settings: BTreeMap::new(),
             sealed: Vec::new(),
+            payments: None,
+            shipping: None,
+            advice: None,
             failures: BTreeMap::new(),
             revision: 0,
             updated_at: Timestamp::default(),
