@@ -150,6 +150,9 @@ codes! {
     // Downloads.
     RangeNotSatisfiable, "range_not_satisfiable", 416, "The requested range begins after the end of the file", "Content-Range has the size of the file. If your copy has that size, the download is complete. Otherwise download it from the start.";
     DownloadUnavailable, "download_unavailable", 403, "The file cannot be downloaded now", "The order's downloads give the reason in `access`: `shopctl order downloads ORDER`.";
+    // Advice of extensions.
+    OrderRefused, "order_refused", 422, "An extension of the shop has refused the order", "The detail is the extension's message for the shopper, as plain text. Send `details.language` to get it in the shopper's language.";
+    AdviceUnavailable, "advice_unavailable", 503, "An extension gave no advice for the order: the request was not accepted", "Retry with the same key. The extension's page in the console shows its last failure. With `on_failure: continue` and a shipping method of its own, the shop takes orders without the advice.";
 }
 
 impl Code {

@@ -1,5 +1,13 @@
+//! Which extensions are asked, and what their failure means.
+
 use serde::{Deserialize, Serialize};
+use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
+
+use crate::catalog::Slug;
+use crate::pricing::{self, Rules};
+use crate::providers::{Connection, connections};
+use crate::{Code, Ctx, Halt, Rejection, detail};
 
 /// How an extension takes part in the checkout.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -18,4 +26,66 @@ pub enum OnFailure {
     Continue,
     /// The order is rejected with `advice_unavailable`.
     Reject,
+}
+
+/// What pricing needs of a connection that gives advice.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Adviser {
+    pub name: Slug,
+    pub title: String,
+    pub is_offered: bool,
+    pub sees_personal_data: bool,
+    pub settings: AdviceSettings,
+}
+
+impl Adviser {
+    pub(crate) fn all(read: &dyn ReadBytes) -> Result<Vec<Self>, Fault> {
+        let of = |Connection { name, title, is_offered, sees_personal_data, advice, .. }| {
+            Some(Self { name, title, is_offered, sees_personal_data, settings: advice? })
+        };
+        Ok(connections(read)?.into_iter().filter_map(of).collect())
+    }
+}
+
+impl Rules {
+    /// Returns the extensions that are asked, ordered by name.
+    pub fn offered_advisers(&self) -> impl Iterator<Item = &Adviser> {
+        self.advisers.iter().filter(|adviser| adviser.is_offered)
+    }
+
+    pub fn takes_advice(&self) -> bool {
+        self.offered_advisers().next().is_some()
+    }
+
+    /// Returns whether an extension is asked for rates, which may serve any address.
+    pub fn offers_live_rates(&self) -> bool {
+        self.offered_advisers().any(|adviser| adviser.settings.shipping_rates)
+    }
+
+    /// Returns whether an extension has rates, even if it is switched off. An empty shipping table is then no free shipping.
+    pub fn has_live_rates(&self) -> bool {
+        self.advisers.iter().any(|adviser| adviser.settings.shipping_rates)
+    }
+}
+
+/// Call it before a connection is stored or removed. It rejects a change after which the shop would ship for free.
+pub(crate) fn connection_changed(
+    ctx: &mut Ctx<'_, '_>,
+    name: &Slug,
+    new: Option<AdviceSettings>,
+) -> Result<(), Halt> {
+    let rules = ctx.rules.get(&*ctx.tx)?;
+    let keeps_rates = new.is_some_and(|new| new.shipping_rates)
+        || rules.advisers.iter().any(|other| other.name != *name && other.settings.shipping_rates)
+        || rules.shipping.as_ref().is_some_and(|table| !table.methods.is_empty());
+    if rules.has_live_rates() && !keeps_rates {
+        let detail = detail!(
+            "without this extension's rates the shop would ship for free: add a shipping method first"
+        );
+        return Err(Rejection::new(Code::Conflict, detail).into());
+    }
+    if new.is_some() || rules.advisers.iter().any(|old| old.name == *name) {
+        pricing::rules_changed(ctx)?;
+    }
+    Ok(())
 }

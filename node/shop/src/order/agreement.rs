@@ -103,6 +103,8 @@ impl Agreement {
     pub(super) fn rules(&self, shop: &Rules, checkout: &Checkout, destination: Option<&Address>) -> Rules {
         let method = checkout.shipping_method.as_ref();
         let mut rules = Rules { kept: self.kept.clone(), ..shop.clone() };
+        // An exchange has its own price of shipping, even if that is nothing.
+        rules.advisers.retain(|_| self.replaced.is_none());
         if let Some(discount) = &self.discount {
             rules.automatic = Vec::from_iter(discount.promotion());
         }

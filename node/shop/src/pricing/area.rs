@@ -93,6 +93,11 @@ impl Area {
         &self.0.postal
     }
 
+    /// Returns the postal code without the letters that people write before its digits.
+    pub(crate) fn bare_postal_code(&self) -> &str {
+        super::postal::bare(self.country(), self.postal_code())
+    }
+
     pub(super) fn extent(&self) -> &Extent {
         &self.0.extent
     }

@@ -7,6 +7,7 @@ use super::arithmetic::half_up;
 use super::promotion::PromotionResult;
 use super::shipping::ShippingCharge;
 use super::tax::{TaxLine, TaxReason, VatCheck};
+use crate::advice::AdviceResult;
 use crate::catalog::Slug;
 use crate::order::Totals;
 
@@ -27,6 +28,9 @@ pub struct Breakdown {
     pub vat_check: Option<VatCheck>,
     /// The id of the external tax provider's calculation.
     pub tax_calculation: Option<String>,
+    /// The extensions that were asked for advice. Omitted if there are none.
+    #[serde(default, with = "Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub advice: Vec<AdviceResult>,
 }
 
 /// `total = subtotal − discount − tax_in_prices + tax`.
@@ -69,6 +73,7 @@ impl Breakdown {
         let is_plain = self.group.is_none()
             && self.promotions.is_empty()
             && self.shipping.is_none()
+            && self.advice.is_empty()
             && self
                 .lines
                 .iter()

@@ -42,5 +42,6 @@ pub(crate) use kept::Replaced;
 pub use member::{Goods, Member, QuantityPrice};
 pub use price::{Basket, Checkout, Item, Priced, price};
 pub use quote::{Occasion, Proof, Shopper, quote};
+pub(crate) use rules::changed as rules_changed;
 pub use rules::{Rules, RulesCache, RulesChanged, RulesStamp};
 pub use unit_price::{PriceRule, group_price, public_price};

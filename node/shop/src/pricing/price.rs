@@ -7,6 +7,7 @@ use super::promotion::{self, Candidate};
 use super::shipping::{Delivery, ShippingOption};
 use super::tax::{self, Exemption, ExternalTax, TaxRequest, VatCheck};
 use super::{Area, Breakdown, PricedLine, Rules, kept, unit_price};
+use crate::advice::{Advised, GivenAdvice};
 use crate::catalog::{Sku, Slug, VariantDetails};
 use crate::codes::Code;
 use crate::money::Currency;
@@ -32,6 +33,8 @@ pub struct Checkout {
     /// The service for which the node has looked up the order's pickup point.
     #[serde(default, with = "storage::Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
     pub point_service: Option<super::shipping::CarrierService>,
+    #[serde(default, with = "storage::Since::<10>", skip_serializing_if = "storage::since::is_omitted")]
+    pub advice: Vec<GivenAdvice>,
 }
 
 /// Everything about a cart and its buyer that the price depends on.
@@ -136,8 +139,10 @@ pub fn price(basket: &Basket<'_>, rules: &Rules, candidates: &[Candidate<'_>]) -
 
     priced.breakdown.lines = lines(basket, place)?;
     let subtotal = priced.breakdown.lines.iter().map(|line| line.subtotal).sum();
+    let advised = Advised::of(rules, &basket.checkout.advice);
     let delivery = Delivery::of(
         rules.shipping.as_ref(),
+        &advised,
         basket,
         basket.destination.or(market),
         subtotal,
@@ -154,6 +159,7 @@ pub fn price(basket: &Basket<'_>, rules: &Rules, candidates: &[Candidate<'_>]) -
         tax::apply(table, basket, delivery.chosen(goods), &mut priced);
         kept::round_as_paid(&rules.kept, &mut priced.breakdown);
     }
+    advised.record(rules, &mut priced);
     priced.totals = add_up(&priced.breakdown)?;
     Ok(priced)
 }

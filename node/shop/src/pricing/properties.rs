@@ -56,6 +56,7 @@ fn priced(lines: &[(i64, u32)], promotions: &[Promotion], flags: [bool; 4], plac
     let shipping = json!({"methods": [{"name": "post", "zone": ["*"], "price": eur(490)}]});
     let rules = Rules {
         kept: Default::default(),
+        advisers: Vec::new(),
         collections: Default::default(),
         tax: from_value(tax).unwrap(),
         shipping: from_value(shipping).unwrap(),

@@ -9,13 +9,14 @@ use storage::{Fault, Read, ReadBytes, Span};
 use super::promotion::{AutomaticPromotions, Promotion, Promotions};
 use super::shipping::{Shipping, ShippingTable};
 use super::tax::{Tax, TaxTable};
-use super::{KeptPrice, LazyCollections};
+use super::{Checkout, KeptPrice, LazyCollections};
+use crate::advice::Adviser;
 use crate::ctx::Ctx;
 use crate::table;
 use crate::time::Timestamp;
 
 table!(
-    /// The last change of promotions, collections, tax or shipping.
+    /// The last change of promotions, collections, tax, shipping, or an extension that gives advice.
     RulesChanged, RULES_CHANGED, () => RulesStamp
 );
 
@@ -37,9 +38,18 @@ pub struct Rules {
     pub collections: LazyCollections,
     /// The prices that lines of an exchange or an edit take over, by position. The shop's own rules have none.
     pub kept: BTreeMap<usize, KeptPrice>,
+    pub advisers: Vec<Adviser>,
 }
 
 impl Rules {
+    /// Returns whether the shopper has chosen to pick the order up at the shop.
+    pub fn is_pickup(&self, checkout: &Checkout) -> bool {
+        let mut methods = self.shipping.iter().flat_map(|table| &table.methods);
+        methods.any(|method| {
+            method.pickup_at.is_some() && checkout.shipping_method.as_ref() == Some(&method.name)
+        })
+    }
+
     /// Returns whether a cart without codes may cost a shopper more after earlier orders.
     pub fn depend_on_earlier_orders(&self) -> bool {
         self.automatic
@@ -75,11 +85,12 @@ impl Rules {
             automatic,
             collections: LazyCollections::default(),
             kept: BTreeMap::new(),
+            advisers: Adviser::all(read)?,
         })
     }
 }
 
 /// Ends all cached rules. Every command that changes one calls it.
-pub(super) fn changed(ctx: &mut Ctx<'_, '_>) -> Result<(), Fault> {
+pub(crate) fn changed(ctx: &mut Ctx<'_, '_>) -> Result<(), Fault> {
     ctx.tx.put::<RulesChanged>(&(), &RulesStamp { index: ctx.index, at: ctx.now })
 }

@@ -9,6 +9,7 @@ use storage::{Fault, Read, ReadBytes};
 use super::promotion::{Candidate, Promotion, by_code};
 use super::quote::Labels;
 use super::{Basket, Checkout, Item, Priced, Rules, price};
+use crate::advice::GivenAdvice;
 use crate::catalog::{Skus, VariantDetails};
 use crate::codes::Code;
 use crate::money::{Currency, Money};
@@ -160,6 +161,7 @@ fn reprice(
     let cheapest =
         Checkout { vat_check: placed.and_then(|placed| placed.vat_check.clone()), ..Checkout::default() };
     let shipping_method = placed.and_then(|placed| Some(placed.shipping.as_ref()?.method.clone()));
+    let advice = Vec::from_iter(placed.and_then(|placed| GivenAdvice::of_order(placed, order.currency)));
     let basket = Basket {
         now,
         active_version,
@@ -169,7 +171,7 @@ fn reprice(
         residence: residence.as_ref(),
         group: terms.group.as_ref(),
         exemptions: &terms.tax_exemptions,
-        checkout: &Checkout { shipping_method, ..cheapest.clone() },
+        checkout: &Checkout { shipping_method, advice, ..cheapest.clone() },
     };
     let candidates: Vec<_> = promotions.map(|promotion| Candidate { promotion, barred: None }).collect();
     let as_chosen = price(&basket, rules, &candidates).ok().filter(|priced| !is_undeliverable(priced));

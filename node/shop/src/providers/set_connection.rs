@@ -37,6 +37,7 @@ impl Execute for SetConnection {
         let same = old.filter(|old| old.is_same_account(&new) && old.sealed == new.sealed);
         new.failures = same.map(|old| old.failures).unwrap_or_default();
         (new.revision, new.updated_at) = (revision + 1, ctx.now);
+        crate::advice::connection_changed(ctx, &new.name, new.advice)?;
         ctx.tx.put::<ConnectionTable>(&new.name.to_string(), &new)?;
         Ok(Outcome::Done)
     }
@@ -53,6 +54,7 @@ impl Execute for RemoveConnection {
         let old = connection(&*ctx.tx, self.name.as_str())?;
         let old = old.ok_or_else(|| Rejection::new(Code::NotFound, "connection not found"))?;
         require_unused(&*ctx.tx, &old, None)?;
+        crate::advice::connection_changed(ctx, &self.name, None)?;
         ctx.tx.delete::<ConnectionTable>(&self.name.to_string())?;
         Ok(Outcome::Done)
     }

@@ -107,6 +107,7 @@ impl Exchange {
                 vat_check: self.vat_check.clone(),
                 outside_tax: self.outside_tax.clone(),
                 waives_withdrawal: false,
+                advice: Vec::new(),
             },
         };
         Ok(PlaceOrder { expected_total: self.expected_total, ..content.order() })

@@ -87,6 +87,7 @@ fn pricing() {
     let with_fee = ExternalTax { shipping_excess: 5, ..outside.clone() };
     let checkout = Checkout {
         waives_withdrawal: false,
+        advice: Vec::new(),
         point_service: None,
         codes: vec!["A".into()],
         ticket: None,

@@ -173,6 +173,8 @@ fn check_amounts(
         detail!("shipping to this address has a different price")
     } else if old.breakdown.taxes != new.breakdown.taxes || reasons(&old) != reasons(&new) {
         detail!("this address is taxed differently")
+    } else if before[0] != after[0] && pricing.is_some_and(|pricing| pricing.live_rate().is_some()) {
+        detail!("the order's live shipping rate was for the old address")
     } else if rules.tax.as_ref().is_some_and(|table| table.provider != TaxProvider::Own) {
         detail!("the tax provider may tax this address differently")
     } else {

@@ -3,6 +3,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use storage::{Read, ReadBytes, Since};
 
+use crate::advice::{self, AdviceCart};
 use crate::cart::{self, Carts};
 use crate::catalog::{Backorder, LineFieldValues, Sku, SkuRecord, Skus, release};
 use crate::codes::Code;
@@ -39,6 +40,7 @@ use crate::{Detail, detail, guard};
 ///
 /// Rejected with the first of these that applies: `cart_changed`, `customer_group_required`, a wrong field, an obstacle of its quote,
 /// `total_changed`, `sku_not_sellable`, `in_waiting_room`, `out_of_stock`, `amount_not_chargeable`, `gift_card_not_usable`, `limit_reached`.
+/// In a shop that takes advice, `sku_not_sellable` and `advice_unavailable` come before the obstacles.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlaceOrder {
     pub wanted: Wanted,
@@ -115,12 +117,15 @@ impl Execute for PlaceOrder {
         filled.store(&mut personal, 0)?;
         personal.fill_checkout(&settings.checkout_fields, &self.wanted)?;
         let (known, rules) = (ordered.known(&records), ctx.rules.get(&*ctx.tx)?);
+        if let Some(cart) = self.advice_cart(&*ctx.tx, &rules, occasion)? {
+            advice::check(&rules, &cart, &self.checkout.advice, ctx.now)?;
+        }
         let agreed = self.agreed_rules(&rules);
         let applied = agreed.as_ref().unwrap_or(&*rules);
         let priced =
             pricing::quote(&*ctx.tx, applied, occasion, ordered.currency, &known, &shopper, &self.checkout)?;
         let Priced { totals, breakdown, obstacles, tax_question, .. } =
-            order::pickup_point::check(self, priced);
+            order::pickup_point::check(self, advice::explain_to_staff(self, applied, priced));
         personal.pickup_point.take_if(|_| breakdown.shipping.is_none());
         if breakdown.lines.len() == ordered.lines.len() {
             let broken = self.quantity_obstacles(&*ctx.tx, &shopper, &known)?;
@@ -186,6 +191,7 @@ impl Execute for PlaceOrder {
         let choice = self.payment.as_ref().filter(|_| order.totals.total > 0);
         let by_gift_card = choice.filter(|choice| choice.provider == Provider::GiftCard);
         if let Some(choice) = choice.filter(|_| by_gift_card.is_none()) {
+            advice::check_payment(order.pricing.as_deref(), choice, "/payment/provider")?;
             payment::open(ctx, &settings, &mut order, choice, "/payment/provider")?;
             if let Some(method) = offline_method {
                 offline::begin(ctx, id, &mut order, method, "/payment/method")?;
@@ -236,7 +242,24 @@ impl PlaceOrder {
         )?;
         priced.obstacles.extend(self.quantity_obstacles(read, &shopper, &known)?);
         priced.obstacles.extend(filled.obstacles);
-        Ok(order::pickup_point::check(self, priced))
+        Ok(order::pickup_point::check(self, advice::explain_to_staff(self, rules, priced)))
+    }
+
+    /// Returns what extensions are asked about this order, or `None` if it takes no advice.
+    pub fn advice_cart(
+        &self,
+        read: &dyn ReadBytes,
+        rules: &Rules,
+        occasion: Occasion,
+    ) -> Result<Option<AdviceCart>, Halt> {
+        if !rules.takes_advice() || matches!(self.wanted, Wanted::Agreed(_)) {
+            return Ok(None);
+        }
+        let ordered = self.ordered(read, occasion.active_version)?;
+        let (records, _) = self.records(read, &ordered)?;
+        check_sellable(&ordered, &records, occasion.now)?;
+        let (known, shopper) = (ordered.known(&records), self.shopper(read, occasion)?);
+        AdviceCart::of(read, rules, occasion, self, ordered.currency, &known, shopper).map(Some)
     }
 
     fn quantity_obstacles(

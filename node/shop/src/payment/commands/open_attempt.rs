@@ -37,6 +37,9 @@ impl Execute for OpenAttempt {
             let detail = format!("order {} is {}{paid}", self.order, draft.order.status.as_str());
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
+        if self.caller != Caller::Staff {
+            crate::advice::check_payment(draft.order.pricing.as_deref(), &self.choice, "/provider")?;
+        }
         let settings = settings(&*ctx.tx)?;
         let offline_method = match self.choice.provider {
             Provider::Manual => pay_later::check(ctx, &settings, &self.choice.method, "")?,

@@ -12,6 +12,7 @@ pub use model::{
 use super::place::Place;
 use super::price::BuyerAddress;
 use super::{Area, Basket};
+use crate::advice::Advised;
 use crate::catalog::Slug;
 use crate::codes::Code;
 use crate::detail;
@@ -45,6 +46,7 @@ pub(super) struct Delivery<'a> {
 impl<'a> Delivery<'a> {
     pub fn of(
         table: Option<&'a ShippingTable>,
+        advised: &'a Advised<'_>,
         basket: &Basket<'a>,
         place: Option<&Area>,
         subtotal: i64,
@@ -52,9 +54,10 @@ impl<'a> Delivery<'a> {
     ) -> Self {
         let shipped = || basket.items.iter().filter(|item| item.details.needs_shipping);
         let units = shipped().map(|item| i64::from(item.quantity)).sum();
-        let Some(table) = table.filter(|table| units > 0 && !table.methods.is_empty()) else {
+        let own = table.map_or(&[][..], |table| table.methods.as_slice());
+        if units == 0 || (own.is_empty() && !advised.has_live_rates) {
             return Self::default();
-        };
+        }
         let grams = shipped()
             .map(|item| i64::from(item.details.weight_grams.unwrap_or(0)) * i64::from(item.quantity))
             .sum();
@@ -62,18 +65,20 @@ impl<'a> Delivery<'a> {
         let place = place.map(|area| Place::new(area, basket.active_version));
         let fit =
             |method: &ShippingMethod| method.zone.iter().filter_map(|area| place.as_ref()?.fit(area)).max();
-        let priced = table.methods.iter().filter(|method| method.price.currency == basket.currency);
+        let priced = own.iter().filter(|method| method.price.currency == basket.currency);
         let zone = priced.clone().filter_map(fit).max();
         let serves = |method: &&ShippingMethod| {
             method.carries(grams) && (method.pickup_at.is_some() || (zone.is_some() && fit(method) == zone))
         };
         let gift_cards = basket.items.iter().filter(|item| item.is_gift_card);
+        // A hidden method still decides the zone, so that those of a wider zone do not take its place.
+        let offered = priced.clone().filter(serves).filter(|method| !advised.hides(method));
         let delivery = Self {
-            methods: priced.clone().filter(serves).collect(),
+            methods: offered.chain(&advised.rates).collect(),
             wanted: basket.checkout.shipping_method.as_ref(),
             units,
             grams,
-            counted: (!table.thresholds_after_discounts).then_some(subtotal),
+            counted: table.is_none_or(|table| !table.thresholds_after_discounts).then_some(subtotal),
             gift_cards: gift_cards.map(|item| item.base_price * i64::from(item.quantity)).sum(),
         };
         let chosen = delivery.chosen(subtotal);
@@ -98,7 +103,7 @@ impl<'a> Delivery<'a> {
             }
         }
         if chosen.is_none() {
-            obstacles.push(delivery.refusal(table, basket, zone.is_some()));
+            obstacles.push(delivery.refusal(own, advised, basket, zone.is_some()));
         }
         delivery
     }
@@ -178,18 +183,27 @@ impl<'a> Delivery<'a> {
         }
     }
 
-    fn refusal(&self, table: &ShippingTable, basket: &Basket<'_>, is_in_a_zone: bool) -> Rejection {
+    fn refusal(
+        &self,
+        own: &[ShippingMethod],
+        advised: &Advised<'_>,
+        basket: &Basket<'_>,
+        is_in_a_zone: bool,
+    ) -> Rejection {
         let list = |names: BTreeSet<String>| {
             if names.is_empty() { "none".to_owned() } else { Vec::from_iter(names).join(", ") }
         };
-        let (pointer, detail) = if is_in_a_zone {
+        let (pointer, detail) = if advised.is_awaited {
+            let detail = "live rates are only in the quotes and orders of a complete address";
+            ("/shipping_method", detail.to_owned())
+        } else if is_in_a_zone || advised.has_live_rates {
             let names = list(self.methods.iter().map(|method| method.name.to_string()).collect());
             (
                 "/shipping_method",
                 format!("the shipping methods available for {} g to this address are: {names}", self.grams),
             )
         } else {
-            let priced = table.methods.iter().filter(|method| method.price.currency == basket.currency);
+            let priced = own.iter().filter(|method| method.price.currency == basket.currency);
             let areas = list(priced.flat_map(|method| &method.zone).map(Area::to_string).collect());
             (
                 "/shipping_address",
