@@ -16,6 +16,7 @@ pub mod guarded;
 pub mod meta;
 pub mod openid;
 pub mod payment;
+pub mod paypal;
 pub mod sms;
 pub mod stripe;
 pub mod tax;

@@ -23,7 +23,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use secrecy::SecretString;
 use shopnode_base::config::Telemetry;
-use shopnode_fakes::{mail_catcher, meta, sandbox, sms_catcher};
+use shopnode_fakes::{mail_catcher, meta, paypal, sandbox, sms_catcher};
 use tokio::net::TcpListener;
 
 use crate::node::shutdown::Shutdown;
@@ -62,6 +62,7 @@ async fn serve(arguments: &DevArguments) -> Result<()> {
     let stand_ins = StandIns::start(&secrets, &addresses).await?;
     let settings = settings::Settings {
         sandbox_url: stand_ins.sandbox.base_url(),
+        paypal_url: stand_ins.paypal.server.base_url(),
         smtp: stand_ins.mail.smtp_address(),
         sms_url: stand_ins.sms.base_url(),
         meta_url: stand_ins.meta.base_url(),
@@ -114,6 +115,7 @@ async fn run(
         console_url: console.url.clone(),
         seeding: if seed::is_finished(home) { Seeding::Done } else { Seeding::Running },
         sandbox: stand_ins.sandbox.base_url(),
+        paypal: stand_ins.paypal.server.base_url(),
         sms: stand_ins.sms.base_url(),
         meta: stand_ins.meta.base_url(),
         mail: format!("http://{}", stand_ins.mail.http_address()),
@@ -159,6 +161,7 @@ async fn finish_seeding(home: &Home, api: &Api, mut file: DevFile) -> Result<()>
 /// The fakes of a shop's external services. They run in the parent, so they outlive a killed node.
 struct StandIns {
     sandbox: sandbox::Handle,
+    paypal: paypal::Handle,
     mail: mail_catcher::Handle,
     sms: sms_catcher::Handle,
     meta: meta::Handle,
@@ -173,13 +176,15 @@ impl StandIns {
         };
         let sandbox =
             sandbox::serve(internal().await?, options).context("cannot start the fake payment processor")?;
+        let hooks = nodes.iter().map(|node| format!("http://{node}/hooks/paypal")).collect();
+        let paypal = paypal::serve(internal().await?, hooks).context("cannot start the fake of PayPal")?;
         let mail = mail_catcher::serve(internal().await?, internal().await?)
             .context("cannot start the email catcher")?;
         let token = SecretString::from(secrets.sms.to_string());
         let sms = sms_catcher::serve(internal().await?, settings::SMS_ACCOUNT.to_owned(), token)
             .context("cannot start the SMS catcher")?;
         let meta = meta::serve(internal().await?).context("cannot start the fake of Meta")?;
-        Ok(StandIns { sandbox, mail, sms, meta })
+        Ok(StandIns { sandbox, paypal, mail, sms, meta })
     }
 
     async fn stop(self) {

@@ -14,12 +14,18 @@ pub struct Payments {
     /// The limit of one call to a provider. After that its result is unknown, and the node looks it up.
     pub timeout_ms: u64,
     pub stripe: ProviderAccount,
+    pub paypal: PayPal,
     pub sandbox: Sandbox,
 }
 
 impl Default for Payments {
     fn default() -> Payments {
-        Payments { timeout_ms: 20_000, stripe: ProviderAccount::default(), sandbox: Sandbox::default() }
+        Payments {
+            timeout_ms: 20_000,
+            stripe: ProviderAccount::default(),
+            paypal: PayPal::default(),
+            sandbox: Sandbox::default(),
+        }
     }
 }
 
@@ -49,6 +55,14 @@ impl Default for ProviderAccount {
     }
 }
 
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct PayPal {
+    /// Replaces both of PayPal's addresses, the live one and the sandbox's.
+    #[serde(with = "unset")]
+    pub base_url: Option<Url>,
+}
+
 /// The test card processor. It uses the same protocol and never charges a card.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -67,6 +81,11 @@ impl Payments {
         problems.range("payments.timeout_ms", self.timeout_ms, 100..=120_000);
         check_url("payments.stripe.base_url", self.stripe.base_url.as_ref(), problems);
         check_url("payments.sandbox.base_url", self.sandbox.base_url.as_ref(), problems);
+        let (key, url) = ("payments.paypal.base_url", self.paypal.base_url.as_ref());
+        check_url(key, url, problems);
+        if url.is_some_and(|url| url.scheme() != "https" && !is_loopback(url.authority())) {
+            problems.value(key, "must be an https URL, or an address on this machine");
+        }
         if self.stripe.key_file.is_some() {
             if self.stripe.base_url.is_none() {
                 problems

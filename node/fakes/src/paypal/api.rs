@@ -43,11 +43,6 @@ pub(super) async fn respond(
         ("POST", ["v2", "checkout", "orders"]) => account.create_order(&key, body),
         ("GET", ["v2", "checkout", "orders", id]) => account.show_order(200, id),
         ("POST", ["v2", "checkout", "orders", id, "capture"]) => account.capture_order(&key, id),
-        ("GET", ["v2", "payments", "captures", id]) => account.with_capture(id).map(|order| {
-            let mut capture = objects::capture(&order);
-            capture["supplementary_data"] = json!({"related_ids": {"order_id": order.id}});
-            (200, capture)
-        }),
         ("POST", ["v2", "payments", "captures", id, "refund"]) => account.refund_capture(&key, id, &body),
         (_, ["v1", "customer", ..]) if !account.shows_disputes => Err((403, "")),
         ("GET", ["v1", "customer", "disputes"]) => account.list_disputes(&query),
@@ -196,6 +191,8 @@ impl Account {
         let is_charged_back = (order.dispute.as_ref())
             .is_some_and(|it| it.stage != "INQUIRY" && it.outcome != Some("RESOLVED_SELLER_FAVOUR"));
         require(amount.currency == order.amount.currency, 422, "REFUND_CAPTURE_CURRENCY_MISMATCH")?;
+        let is_new = order.refunds.iter().all(|refund| request["invoice_id"] != refund.invoice_id);
+        require(is_new, 422, "DUPLICATE_INVOICE_ID")?;
         require(order.captured() > 0, 422, "PENDING_CAPTURE")?;
         require(!is_charged_back, 422, "REFUND_NOT_PERMITTED_DUE_TO_CHARGEBACK")?;
         require(left > 0, 422, "CAPTURE_FULLY_REFUNDED")?;

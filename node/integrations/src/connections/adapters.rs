@@ -14,6 +14,7 @@ use zeroize::Zeroizing;
 use super::Connections;
 use crate::carrier::Carrier;
 use crate::payment::HostedPayments;
+use crate::paypal::{self, PayPal};
 
 /// More than a shop can have, so only removed connections fill it.
 const MAX_CLIENTS: usize = 64;
@@ -32,6 +33,9 @@ impl Connections {
     pub fn hosted(&self, stored: &Connection) -> Result<Arc<dyn HostedPayments>> {
         ensure!(stored.payments.is_some(), "{} takes no payments", stored.name);
         match stored.adapter.as_str() {
+            paypal::NAME => Ok(self.client(stored, || {
+                PayPal::new(&self.config.payments, &stored.account, self.credentials(stored)?)
+            })?),
             other => Err(anyhow!("this release has no payment adapter {other}")),
         }
     }

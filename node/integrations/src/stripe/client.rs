@@ -169,7 +169,7 @@ fn bearer(key: &SecretString) -> Result<HeaderValue, ConfigError> {
 
 /// Decides whether the provider may have executed a failed request. Before a connection exists it cannot have;
 /// after that it may have.
-fn classify_failure(error: &reqwest::Error) -> CallError {
+pub(crate) fn classify_failure(error: &reqwest::Error) -> CallError {
     let not_done = |code: &str, detail: &str| CallError::NotDone {
         code: code.into(),
         detail: detail.into(),
@@ -188,7 +188,7 @@ fn classify_failure(error: &reqwest::Error) -> CallError {
 }
 
 /// Reads only the form in seconds, because the other one (an HTTP date) needs a clock.
-fn retry_after(headers: &HeaderMap) -> Option<Duration> {
+pub(crate) fn retry_after(headers: &HeaderMap) -> Option<Duration> {
     let seconds = headers.get(RETRY_AFTER)?.to_str().ok()?.trim().parse().ok()?;
     Some(Duration::from_secs(seconds).min(MAX_RETRY_AFTER))
 }

@@ -5,7 +5,7 @@
 
 mod account;
 mod checkout;
-mod client;
+pub(crate) mod client;
 mod config;
 mod disputes;
 pub mod endpoints;

@@ -11,6 +11,9 @@ pub struct DevFile {
     pub nodes: Vec<NodeEntry>,
     /// The sandbox card processor's base URL.
     pub sandbox: String,
+    /// The base URL of the fake of PayPal.
+    #[serde(default)]
+    pub paypal: String,
     /// The mail catcher's base URL.
     pub mail: String,
     /// The SMS catcher's base URL.

@@ -17,6 +17,7 @@ const LOOPBACK: [&str; 2] = ["127.0.0.0/8", "::1"];
 
 pub struct Settings<'a> {
     pub sandbox_url: String,
+    pub paypal_url: String,
     pub smtp: SocketAddr,
     pub sms_url: String,
     pub meta_url: String,
@@ -60,6 +61,9 @@ impl Settings<'_> {
         if !text.lines().any(|line| line == "[kafka]" || line == "[webhooks]") {
             text += &format!("\n[webhooks]\nallow_networks = {LOOPBACK:?}\n\n[kafka]\nlisten = \"\"\n");
         }
+        if !text.lines().any(|line| line == "[payments.paypal]") {
+            text += "\n[payments.paypal]\nbase_url = \"\"\n";
+        }
         if !text.lines().any(|line| line == "[marketing]") {
             text += "\n[marketing]\nmeta_base_url = \"\"\n";
         }
@@ -79,6 +83,7 @@ impl Settings<'_> {
             ("http.listen", Value::from(http.to_string())),
             ("payments.sandbox.base_url", Value::from(self.sandbox_url.as_str())),
             ("payments.stripe.base_url", Value::from(self.sandbox_url.as_str())),
+            ("payments.paypal.base_url", Value::from(self.paypal_url.as_str())),
             ("mail.smtp_url", Value::from(format!("smtp://{}", self.smtp))),
             ("sms.base_url", Value::from(self.sms_url.as_str())),
             ("marketing.meta_base_url", Value::from(self.meta_url.as_str())),

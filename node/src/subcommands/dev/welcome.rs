@@ -33,6 +33,7 @@ pub fn text(
     let _ = writeln!(text, "  Kafka            {}", file.kafka);
     let _ = writeln!(text, "  SMS              {}", file.sms);
     let _ = writeln!(text, "  card processor   {}/sandbox/ledger", file.sandbox);
+    let _ = writeln!(text, "  fake PayPal      {}/fake/", file.paypal);
     let kept = if is_temporary { "deleted on exit; use --data DIR to keep it" } else { "kept" };
     for node in &file.nodes {
         let _ = writeln!(text, "  data             {} ({kept}; pid {})", node.data.display(), node.pid);
@@ -100,6 +101,7 @@ mod tests {
                 data: "/shop/node-1".into(),
             }],
             sandbox: "http://127.0.0.1:1".to_owned(),
+            paypal: String::new(),
             mail: "http://127.0.0.1:2".to_owned(),
             sms: "http://127.0.0.1:3".to_owned(),
             meta: String::new(),
