@@ -12,6 +12,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use shop::providers::Account;
 use utoipa::ToSchema;
 
 pub use crate::response::{Response, Violation, decode, require, require_text};
@@ -80,8 +81,16 @@ calls! {
 }
 
 /// Returns the body of a request. It names the call, so that the signature covers that too.
-pub fn encode<C: Call>(call: &C) -> Vec<u8> {
-    json!({"version": VERSION, "type": C::TYPE, "data": call}).to_string().into_bytes()
+///
+/// `account` is the one that the manifest had, and `None` only in a request for the manifest. An extension that now has
+/// another responds with 409 and does nothing, so a swapped API key cannot make a bought label look missing.
+pub fn encode<C: Call>(call: &C, account: Option<&Account>) -> Vec<u8> {
+    let mut body = json!({"version": VERSION, "type": C::TYPE, "data": call});
+    if let Some(account) = account {
+        body["account"] = json!(account.id);
+        body["test_mode"] = json!(!account.is_live);
+    }
+    body.to_string().into_bytes()
 }
 
 /// Asks the shop to look up a payment or a label now, instead of at its next poll. Sign it as the shop signs its calls, and

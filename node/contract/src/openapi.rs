@@ -4,6 +4,7 @@ use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
 
+use crate::manifest::GetManifest;
 use crate::{Call, Callback, VERSION};
 
 pub fn document() -> Value {
@@ -96,7 +97,11 @@ impl Document {
 impl Described {
     fn operation(&self, description: &Value) -> Value {
         let version = json!({"type": "integer", "const": VERSION});
-        let request = object(json!({"version": version, "type": constant(self.kind), "data": self.input}));
+        let mut request = json!({"version": version, "type": constant(self.kind), "data": self.input});
+        if self.kind != GetManifest::TYPE {
+            request["account"] = json!({"type": "string"});
+            request["test_mode"] = json!({"type": "boolean"});
+        }
         let code = match self.refusals {
             Some([]) => None,
             Some(codes) => Some(json!({"type": "string", "enum": codes})),
@@ -113,10 +118,11 @@ impl Described {
         json!({
             "operationId": self.name,
             "description": description,
-            "requestBody": {"required": true, "content": content(request)},
+            "requestBody": {"required": true, "content": content(object(request))},
             "responses": {
                 "200": {"description": limits, "content": content(json!({"oneOf": responses}))},
                 "401": {"description": "The signature is wrong or stale. Nothing was done."},
+                "409": {"description": "`account` or `test_mode` differs from the manifest. Nothing was done."},
                 "default": {"description": "The outcome is unknown."},
             },
         })
