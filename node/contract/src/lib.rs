@@ -1,5 +1,6 @@
 //! The HTTP contract between a shop and its extensions. Every call is a signed `POST` to the extension's one URL.
 
+pub mod advice;
 pub mod manifest;
 pub mod openapi;
 pub mod payment;
@@ -78,6 +79,7 @@ calls! {
     shipping::GetLabel,
     shipping::CancelLabel,
     shipping::GetDocument,
+    advice::Advise,
 }
 
 /// Returns the body of a request. It names the call, so that the signature covers that too.
