@@ -28,6 +28,17 @@ AUTHENTICATOR = {
     "isUserVerified": True,
     "automaticPresenceSimulation": True,
 }
+# A page lives for a second, so optimising its scripts takes more CPU time than it saves.
+NO_OPTIMISERS = "--js-flags=--no-maglev --no-turbofan"
+# axe parses the same few colours again for each text and each of its ancestors.
+REMEMBER_COLOURS = """{
+  const { Color } = axe.commons.color, parse = Color.prototype.parseString, known = new Map();
+  Color.prototype.parseString = function (text) {
+    if (!known.has(text)) known.set(text, parse.call(new Color(), text));
+    const { r, g, b, alpha } = known.get(text);
+    return Object.assign(this, { r, g, b, alpha });
+  };
+}"""
 # The speed of a page is not under test, and the machine may be busy.
 TIMEOUT_MS = 60_000
 expect.set_options(timeout=TIMEOUT_MS)
@@ -35,7 +46,7 @@ expect.set_options(timeout=TIMEOUT_MS)
 
 def launch(playwright: Playwright, *flags: str) -> Browser:
     # The same engine without the browser's own windows, and no emulated GPU: a page takes about a third of the CPU time.
-    return playwright.chromium.launch(executable_path=shutil.which("chromium-headless-shell"), args=[*QUIET, "--disable-gpu", *flags])
+    return playwright.chromium.launch(executable_path=shutil.which("chromium-headless-shell"), args=[*QUIET, "--disable-gpu", NO_OPTIMISERS, *flags])
 
 
 def violations(page: Page, part: str | None = None) -> str:
@@ -43,7 +54,7 @@ def violations(page: Page, part: str | None = None) -> str:
     # The package's own `run` loads axe again for each call, and also transfers all that has passed.
     if not page.evaluate("'axe' in window"):
         # Unlike `evaluate`, this lets Chromium reuse the code that it compiled for the previous page.
-        loaded = page.context.new_cdp_session(page).send("Runtime.evaluate", {"expression": AXE_SCRIPT})
+        loaded = page.context.new_cdp_session(page).send("Runtime.evaluate", {"expression": f"{AXE_SCRIPT}\n{REMEMBER_COLOURS}"})
         assert "exceptionDetails" not in loaded, loaded
     found = page.evaluate("async part => (await axe.run(part ?? document, {resultTypes: ['violations']})).violations", part)
     return AxeResults({"violations": found}).generate_report() if found else ""
