@@ -362,6 +362,9 @@ fn version_of_fields(command: &Command) -> u32 {
         }
         _ => None,
     };
+    if choice.is_some_and(|choice| choice.provider == Provider::Connected) {
+        return storage::since::needed_version(command).max(crate::version::CONNECTED_PAYMENTS_SINCE);
+    }
     let has_gift_card = choice.is_some_and(|choice| choice.provider == Provider::GiftCard);
     // Older releases can read an offline method, but would ignore its rules.
     if choice.is_some_and(|choice| choice.provider == Provider::Manual && !choice.method.is_empty()) {

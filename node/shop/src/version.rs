@@ -169,6 +169,8 @@ pub const MORE_LINES_SINCE: u32 = 10;
 pub const RELEASES_SINCE: u32 = 10;
 /// The settings have a country.
 pub const COUNTRY_SINCE: u32 = 10;
+/// An order can be paid at a connected provider.
+pub const CONNECTED_PAYMENTS_SINCE: u32 = 10;
 /// A job can be a test restore.
 pub const TEST_RESTORE_SINCE: u32 = 10;
 /// A shop can have languages besides English and German, and its own texts.

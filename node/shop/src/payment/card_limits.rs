@@ -8,7 +8,7 @@ use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::detail;
 use crate::money::{Currency, Money};
-use crate::payment::Provider;
+use crate::payment::{Attempt, Provider};
 use crate::rejection::Rejection;
 use crate::version::CARD_LIMITS_SINCE;
 
@@ -24,6 +24,12 @@ impl CardLimits {
     /// Returns the limits of a provider in this currency; `None` if it has none.
     pub(super) fn of(ctx: &Ctx<'_, '_>, provider: Provider, currency: Currency) -> Option<Self> {
         Self::at(ctx.active_version, provider, currency)
+    }
+
+    /// Returns the limits of an attempt's refunds.
+    pub(super) fn of_attempt(active_version: u32, attempt: &Attempt, currency: Currency) -> Option<Self> {
+        let Some(rules) = attempt.rules() else { return Self::at(active_version, attempt.provider, currency) };
+        rules.of(currency).map(|rule| Self { minimum: rule.minimum, maximum: attempt.amount, step: rule.step })
     }
 
     pub(super) fn at(active_version: u32, provider: Provider, currency: Currency) -> Option<Self> {

@@ -33,6 +33,9 @@ const SESSION_MILLIS: u64 = RESEND_MILLIS + 45 * 60 * 1_000;
 /// How long a customer has for another payment after a delayed one has failed. It covers a weekend.
 const PAY_AGAIN_MILLIS: u64 = 3 * 24 * 60 * 60 * 1_000;
 
+/// How long the order keeps its stock at least, so that the customer can choose another way to pay.
+const TIME_TO_CHOOSE_MILLIS: u64 = 10 * 60 * 1_000;
+
 /// After this many tries, the pause before a look-up is 64 seconds.
 const SKIPPED_TRIES: u16 = 7;
 
@@ -48,7 +51,7 @@ pub struct Hosted {
 impl Choice {
     /// Returns whether the customer pays on the provider's page.
     pub fn is_hosted(&self) -> bool {
-        matches!(self.provider, Provider::Stripe | Provider::Sandbox) && self.method == HOSTED_METHOD
+        self.provider == Provider::Connected || (matches!(self.provider, Provider::Stripe | Provider::Sandbox) && self.method == HOSTED_METHOD)
     }
 }
 
@@ -60,13 +63,14 @@ impl Attempt {
 
     /// Returns the hosted part while calls go to the session. Afterwards they go to its payment, as for any card.
     pub fn in_session(&self) -> Option<&Hosted> {
-        self.hosted.as_ref().filter(|_| self.payment_object().is_none() || self.is_clearing())
+        let has_payment = if self.connected.is_some() { self.authorized > 0 } else { self.payment_object().is_some() };
+        self.hosted.as_ref().filter(|_| !has_payment || self.is_clearing())
     }
 
-    /// Returns the provider's id of the payment, and never that of a session.
+    /// Returns the provider's id of the payment, and never that of a session. A connected provider has one id for both.
     pub fn payment_object(&self) -> Option<&str> {
         let session = self.hosted.as_ref().and_then(|hosted| hosted.session.as_deref());
-        self.object.as_deref().filter(|object| Some(*object) != session)
+        self.object.as_deref().filter(|object| Some(*object) != session || self.connected.is_some())
     }
 }
 
@@ -108,6 +112,13 @@ pub(super) fn note_session(attempt: &mut Attempt, session: &str, status: Payment
     let begins = is_open && !hosted.is_delayed && status == PaymentStatus::Processing;
     hosted.is_delayed |= begins;
     begins
+}
+
+/// Extends the hold for a customer who is still at the screen.
+pub(super) fn allow_another_choice(ctx: &Ctx<'_, '_>, order: &mut Order) {
+    if let Hold::Active { expires_at } = &mut order.hold {
+        *expires_at = ctx.now.plus_millis(TIME_TO_CHOOSE_MILLIS).max(*expires_at);
+    }
 }
 
 /// Extends the hold after a clearing payment has failed. It ran out days ago, so the order would expire before its

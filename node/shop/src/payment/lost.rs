@@ -4,16 +4,14 @@
 //! placeholder: a new attempt with its id would be given the lost one's result. If the lost attempt pays what is due, the
 //! order takes it. Any other stays unmatched, because only staff can know what it was for.
 
-use storage::Read;
-
 use crate::ctx::Ctx;
 use crate::money::Money;
 use crate::order::Order;
+use crate::payment::connected::is_restored;
 use crate::payment::{
     self, Attempt, CaptureMode, Choice, MAX_ATTEMPTS, PaymentReport, PaymentStatus, Provider, State,
 };
 use crate::rejection::Halt;
-use crate::restore::LastRestore;
 use crate::settings::settings;
 
 /// The failure code of a placeholder.
@@ -51,7 +49,7 @@ pub(super) fn add_placeholders(
     position: usize,
 ) -> Result<bool, Halt> {
     let is_lost = (order.attempts.len()..MAX_ATTEMPTS).contains(&position)
-        && ctx.tx.get::<LastRestore>(&())?.is_some_and(|restore| order.created_at <= restore.at);
+        && is_restored(ctx, order)?;
     if is_lost {
         // Reports date a cancellation by the latest attempt, which this must not become.
         let blank = Attempt::new(order.created_at, provider, String::new(), CaptureMode::Automatic, 0);

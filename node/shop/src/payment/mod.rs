@@ -9,6 +9,7 @@ pub(crate) mod by_state;
 mod call;
 mod card_limits;
 mod commands;
+mod connected;
 mod dispute;
 mod event;
 mod exchange;
@@ -50,6 +51,7 @@ pub(crate) use adopt::assign;
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
 pub use commands::*;
+pub use connected::{Connected, WATCH_MILLIS};
 pub use dispute::{Dispute, DisputeLosses, DisputeStatus, Loss, Losses, OpenDisputes};
 pub use event::{DisputeChanged, Event};
 pub(crate) use exchange::pay_with_return;
@@ -85,7 +87,7 @@ pub use warning::Warning;
 pub struct Choice {
     pub provider: Provider,
     /// The provider's name of the payment method, at most 255 bytes; empty if the provider needs none. Of a gift card
-    /// it is the hash of the code.
+    /// it is the hash of the code, and of a connected provider the connection's name.
     pub method: String,
     /// When the payment is captured; `None`: as the settings say.
     pub capture: Option<CaptureMode>,

@@ -8,7 +8,7 @@ use crate::money::Money;
 use crate::order::Order;
 use crate::payment::offline::OfflineTerms;
 use crate::payment::receivable::Receivable;
-use crate::payment::{Dispute, Hosted, Operation, Purpose, queries};
+use crate::payment::{Connected, Dispute, Hosted, Operation, Purpose, queries};
 use crate::private::Private;
 use crate::table;
 use crate::tables::Present;
@@ -204,11 +204,21 @@ pub struct Sent {
     pub answer: Answer,
 }
 
+impl Sent {
+    /// Records a try without a result, so that the next one waits longer.
+    pub(super) fn note_try(&mut self, now: Timestamp) {
+        (self.touched_at, self.tries) = (now, self.tries.saturating_add(1));
+        if self.answer == Answer::Awaited {
+            self.answer = Answer::Missing;
+        }
+    }
+}
+
 /// An attempt to pay an order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
     pub provider: Provider,
-    /// The provider's name of the payment method, or the id of the gift card.
+    /// The provider's name of the payment method, the id of the gift card, or the name of the connection.
     pub method: String,
     pub capture: CaptureMode,
     pub state: State,
@@ -245,7 +255,7 @@ pub struct Attempt {
     /// Set if the customer pays on the provider's page.
     #[serde(with = "Since::<9>")]
     pub hosted: Option<Hosted>,
-    /// Whether it is in Stripe's test mode, or uses a gift card or a return of a test order.
+    /// Whether it is in its provider's test mode, or uses a gift card or a return of a test order.
     #[serde(with = "Since::<9>")]
     pub is_test: bool,
     /// A time within the day on which a manual payment arrived, if staff have named that day.
@@ -256,6 +266,8 @@ pub struct Attempt {
     pub is_rest: bool,
     #[serde(with = "Since::<10>")]
     pub receivable: Receivable,
+    #[serde(with = "Since::<10>")]
+    pub connected: Option<Box<Connected>>,
 }
 
 impl Attempt {
@@ -303,6 +315,7 @@ impl Attempt {
             received_at: None,
             is_rest: false,
             receivable: Receivable::default(),
+            connected: None,
         }
     }
 }
@@ -438,6 +451,9 @@ pub struct Unmatched {
     pub last_seen_at: Timestamp,
     /// The number of reports about it.
     pub seen: u32,
+    /// The name of the connection that has reported it.
+    #[serde(with = "Since::<10>")]
+    pub connection: Option<String>,
 }
 
 storage::versioned!(Unmatched, 1);

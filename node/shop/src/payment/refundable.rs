@@ -29,7 +29,7 @@ impl Refundable {
             let provider = order.attempts[position].provider;
             (
                 provider,
-                CardLimits::at(active_version, provider, order.currency),
+                CardLimits::of_attempt(active_version, &order.attempts[position], order.currency),
                 refundable_of(order, position),
             )
         };

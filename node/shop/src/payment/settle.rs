@@ -261,7 +261,7 @@ pub(super) fn open_refund(
     if amount <= 0 {
         return Ok(None);
     }
-    let limits = CardLimits::of(ctx, provider, draft.order.currency).filter(|_| destination.is_none());
+    let limits = CardLimits::of_attempt(ctx.active_version, &draft.order.attempts[position], draft.order.currency).filter(|_| destination.is_none());
     let amount =
         limits.map_or(amount, |limits| limits.round_up(amount).min(refundable(draft, position).max(amount)));
     check_room(&draft.order, cause)?;
@@ -352,6 +352,11 @@ pub(crate) fn open(
     choice: &payment::Choice,
     pointer: &str,
 ) -> Result<usize, Halt> {
+    if choice.provider == Provider::Connected {
+        let attempt = payment::connected::open(ctx, order, choice, pointer)?;
+        order.attempts.push(attempt);
+        return Ok(order.attempts.len() - 1);
+    }
     // Stripe's key may be in a configuration file, so the node checks its mode.
     if choice.provider != Provider::Stripe {
         payment::test_money::check_payment(

@@ -11,8 +11,8 @@ use crate::payment::{
 use crate::time::Timestamp;
 use crate::version::{CLEARING_REFUNDS_SINCE, VERSIONS};
 
-/// How long a call is repeated under its key. Providers forget keys after 24 hours. So the worker stops
-/// earlier, and only looks the object up.
+/// How long a call is repeated under its key. Stripe forgets keys after 24 hours. So the worker stops
+/// earlier, and only looks the object up. The rules of a connected provider can shorten it.
 pub const RESEND_MILLIS: u64 = 23 * 60 * 60 * 1_000;
 /// How long after the last sending the shop believes a provider that knows no object. The call must not be
 /// repeated any more. Before that, the provider may still be executing it, and a search may miss an existing
@@ -29,6 +29,13 @@ pub const MAX_BACKOFF_MILLIS: u64 = 10 * 60 * 1_000;
 const CLEARING_BACKOFF_MILLIS: u64 = 3 * 60 * 60 * 1_000;
 /// How long a payment or refund may be clearing before it needs a person.
 const CLEARING_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
+
+/// The longest pause between two tries to create a connected provider's page.
+const NEW_PAGE_BACKOFF_MILLIS: u64 = 15 * 1_000;
+/// The longest pause between two look-ups of a connected provider's open page. An approval may wait for its capture.
+const OPEN_PAGE_BACKOFF_MILLIS: u64 = 60 * 1_000;
+/// The longest pause between two look-ups of a watched attempt.
+const WATCH_BACKOFF_MILLIS: u64 = 60 * 60 * 1_000;
 
 /// A step of a payment worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -83,6 +90,14 @@ pub enum Step {
 }
 
 impl Step {
+    /// Returns the call that this step makes or looks up.
+    pub fn call(&self) -> Option<Call> {
+        match self {
+            Self::LookUp { call, .. } => Some(*call),
+            _ => self.sends(),
+        }
+    }
+
     /// Returns the call of this step; `None` if it makes none.
     pub fn sends(&self) -> Option<Call> {
         match self {
@@ -129,6 +144,15 @@ fn first_step(
             first = Some((due, step));
         }
     }
+    // A watched attempt never delays a step that is due: its provider may be the reason why it was given up.
+    for (position, attempt) in order.attempts.iter().enumerate().filter(|(_, attempt)| attempt.is_watched()) {
+        if let Some(sent) = &attempt.sent {
+            let (due, step) = look_up(payment_id(id, position), attempt, sent, now);
+            if first.as_ref().is_none_or(|(earliest, _)| due.max(now) < *earliest) {
+                first = Some((due, step));
+            }
+        }
+    }
     first.map(|(due, step)| if due <= now { step } else { Step::Wait { until: due } })
 }
 
@@ -146,7 +170,41 @@ pub fn is_wanted(order: &Order) -> bool {
 /// Returns whether enough time has passed since a call that ended in an internal error: the provider no
 /// longer works on it, and a look-up shows the final result.
 pub(crate) fn is_settled_error(sent: &Sent, now: Timestamp) -> bool {
-    sent.answer == Answer::KeptError && now.since(sent.sent_at) >= ABSENT_CERTAIN_MILLIS
+    sent.answer == Answer::KeptError && is_quiet(sent, now)
+}
+
+/// Returns whether no sending of a call can still take effect.
+pub(super) fn is_quiet(sent: &Sent, now: Timestamp) -> bool {
+    now.since(sent.sent_at) >= ABSENT_CERTAIN_MILLIS
+}
+
+impl Attempt {
+    /// Returns whether a call for this attempt, or for one of its refunds, is to be repeated under its key.
+    fn repeats(&self, sent: &Sent, now: Timestamp) -> bool {
+        let key_seconds = match (self.rules(), sent.operation) {
+            (Some(rules), Operation::Capture) => rules.payment_key_seconds,
+            (Some(rules), Operation::Refund) if !storage::planted!("refund-after-key-lapsed") => rules.refund_key_seconds,
+            // The other calls to a connected provider move no money.
+            _ => u32::MAX,
+        };
+        // The provider must still know the key when a slow request arrives.
+        let is_known = now.since(sent.first_at) + ABSENT_CERTAIN_MILLIS < u64::from(key_seconds) * 1_000;
+        matches!(sent.answer, Answer::Awaited | Answer::Missing) && is_known && !is_too_old(sent, now)
+    }
+
+    /// Returns whether a call's key is used up, and a look-up proves whether the call was executed.
+    pub(super) fn is_spent(&self, sent: &Sent, now: Timestamp) -> bool {
+        !self.repeats(sent, now) && is_quiet(sent, now)
+    }
+
+    /// Returns when the next try of a call for this attempt, or for one of its refunds, is due.
+    fn due(&self, sent: &Sent) -> Timestamp {
+        match (&self.connected, sent.answer, sent.operation) {
+            (Some(_), Answer::Missing | Answer::KeptError, Operation::Authorize) => after_pause(sent, NEW_PAGE_BACKOFF_MILLIS),
+            (Some(_), Answer::Missing, _) => when_certain(sent),
+            _ => due(sent),
+        }
+    }
 }
 
 /// Returns whether a call is too old to be repeated.
@@ -166,13 +224,15 @@ fn due(sent: &Sent) -> Timestamp {
     match sent.answer {
         Answer::Awaited => sent.sent_at,
         Answer::Missing | Answer::Refused | Answer::Pending => after_pause(sent, MAX_BACKOFF_MILLIS),
-        Answer::KeptError => {
-            // A customer waits, so the look-up is due no later than the time at which its result is certain.
-            let certain = sent.sent_at.plus_millis(ABSENT_CERTAIN_MILLIS);
-            let next = after_pause(sent, MAX_BACKOFF_MILLIS);
-            if sent.touched_at < certain { next.min(certain) } else { next }
-        }
+        Answer::KeptError => when_certain(sent),
     }
+}
+
+/// A customer waits, so the look-up is due no later than the time at which its result is certain.
+fn when_certain(sent: &Sent) -> Timestamp {
+    let certain = sent.sent_at.plus_millis(ABSENT_CERTAIN_MILLIS);
+    let next = after_pause(sent, MAX_BACKOFF_MILLIS);
+    if sent.touched_at < certain { next.min(certain) } else { next }
 }
 
 fn after_pause(sent: &Sent, longest_millis: u64) -> Timestamp {
@@ -190,7 +250,7 @@ fn of_attempt(
     if attempt.provider == Provider::Manual {
         return None;
     }
-    let wanted = is_wanted(order);
+    let wanted = is_wanted(order) || (storage::planted!("capture-without-stock") && attempt.connected.is_some() && attempt.authorized > 0);
     let sent = attempt.sent.as_ref();
     let fresh = |operation| Call { payment, operation, sequence: attempt.sequence.saturating_add(1) };
     // A call of the same kind as the rejected one waits for its pause to end.
@@ -234,8 +294,8 @@ fn of_attempt(
             Some(sent),
         ) => {
             let call = Call { payment, operation: sent.operation, sequence: sent.sequence };
-            if matches!(sent.answer, Answer::Awaited | Answer::Missing) && !is_too_old(sent, now) {
-                Some((due(sent), sending(order, attempt, call, sent.amount)))
+            if attempt.repeats(sent, now) {
+                Some((attempt.due(sent), sending(order, attempt, call, sent.amount)))
             } else {
                 Some(look_up(payment, attempt, sent, now))
             }
@@ -268,9 +328,13 @@ fn look_up(payment: PaymentId, attempt: &Attempt, sent: &Sent, now: Timestamp) -
     let (provider, object) = (attempt.provider, attempt.object.clone());
     let (due, alarm) = if attempt.is_clearing() {
         (after_pause(sent, CLEARING_BACKOFF_MILLIS), now.since(sent.first_at) >= CLEARING_MILLIS)
+    } else if attempt.is_watched() {
+        (after_pause(sent, WATCH_BACKOFF_MILLIS), false)
+    } else if attempt.connected.is_some() && attempt.state == State::RequiresAction {
+        (after_pause(sent, OPEN_PAGE_BACKOFF_MILLIS), false)
     } else {
         let is_on_page = attempt.hosted.is_some() && attempt.state == State::RequiresAction;
-        (due(sent), is_too_old(sent, now) && !is_on_page)
+        (attempt.due(sent), is_too_old(sent, now) && !is_on_page)
     };
     (due, Step::LookUp { call, refund: None, provider, object, alarm })
 }
@@ -309,13 +373,13 @@ fn of_refund(
         }
         (RefundState::Sending | RefundState::Unknown | RefundState::Pending, Some(sent)) => {
             let too_old = is_too_old(sent, now);
-            let step = if matches!(sent.answer, Answer::Awaited | Answer::Missing) && !too_old {
+            let step = if attempt.repeats(sent, now) {
                 send()
             } else {
                 let object = refund.object.clone();
                 Step::LookUp { call, refund: Some(refund_id), provider, object, alarm: too_old }
             };
-            Some((due(sent), step))
+            Some((attempt.due(sent), step))
         }
         (RefundState::Succeeded | RefundState::Failed, _)
         | (RefundState::Sending | RefundState::Unknown | RefundState::Pending, None) => None,

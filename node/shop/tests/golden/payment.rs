@@ -52,6 +52,7 @@ fn redirect() -> NextAction {
 /// Makes an attempt with a value in every field.
 pub fn attempt() -> Attempt {
     Attempt {
+        connected: None,
         is_test: false,
         provider: Provider::Stripe,
         method: "pm_1".into(),

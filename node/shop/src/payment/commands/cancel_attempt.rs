@@ -6,18 +6,16 @@ use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::OrderId;
 use crate::order::record::Draft;
-use crate::order::{self, Hold, payment_id};
+use crate::order::{self, payment_id};
 use crate::outcome::Outcome;
 use crate::payment::settle::{drop_unsent, in_progress};
-use crate::payment::{self, State};
+use crate::payment::{self, State, connected, hosted};
 use crate::rejection::Halt;
-
-/// How long the order keeps its stock at least, so that the customer can choose another way to pay.
-const TIME_TO_CHOOSE_MILLIS: u64 = 10 * 60 * 1_000;
 
 /// Gives up the order's open hosted attempt. The attempt ends when the provider confirms that its session has expired;
 /// if the customer has paid by then, the payment counts. Rejected with `payment_in_progress` if the open attempt is
-/// not hosted, or the customer has finished it. Without an open attempt, it changes nothing.
+/// not hosted, or the customer has finished it. Without an open attempt, it changes nothing. At a connected
+/// provider it ends at once, unless there is a page that could still be paid and can be closed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CancelAttempt {
     pub order: OrderId,
@@ -34,11 +32,14 @@ impl Execute for CancelAttempt {
         if attempt.in_session().is_none() || attempt.is_clearing() {
             return Err(in_progress(payment_id, attempt.state).into());
         }
-        if attempt.act_until.is_some_and(|until| until <= now) {
+        let ends_at_once = attempt.rules().is_some_and(|rules| !(rules.can_close && attempt.has_payable_page()));
+        if !ends_at_once && attempt.act_until.is_some_and(|until| until <= now) {
             return Ok(order::Outcome::of(draft.unchanged()));
         }
         if attempt.state == State::Created {
             drop_unsent(ctx, &mut draft);
+        } else if ends_at_once {
+            connected::give_up(ctx, &mut draft, position, None)?;
         } else {
             let attempt = &mut draft.order.attempts[position];
             attempt.act_until = Some(now);
@@ -46,9 +47,7 @@ impl Execute for CancelAttempt {
             attempt.updated_at = now;
             ctx.emit(Event::Payment(payment::Event::CancelRequested { order_id, payment_id }));
         }
-        if let Hold::Active { expires_at } = &mut draft.order.hold {
-            *expires_at = now.plus_millis(TIME_TO_CHOOSE_MILLIS).max(*expires_at);
-        }
+        hosted::allow_another_choice(ctx, &mut draft.order);
         Ok(order::Outcome::of(draft.save(ctx)?))
     }
 }

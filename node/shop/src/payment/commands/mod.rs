@@ -12,6 +12,7 @@ mod mark_paid;
 mod mark_refund_sent;
 mod mark_sending;
 mod observe;
+mod observe_connected;
 mod observe_dispute;
 mod observe_session;
 mod of_call;
@@ -59,6 +60,7 @@ crate::commands! {
     "set_gift_card_details" => set_gift_card_details::SetGiftCardDetails { adds_data: true, audited: true, restore: Discard, since: 9 },
     "issue_refund" => issue_refund::IssueRefund { adds_data: false, audited: true, restore: Discard, since: 9 },
     "record_steps" => record_steps::RecordSteps { adds_data: false, audited: false, restore: Discard, since: 9 },
+    "observe_connected" => observe_connected::ObserveConnected { adds_data: false, audited: false, restore: Discard, since: 10 },
 }
 
 pub use give_back_within_limit::LimitedCommand;

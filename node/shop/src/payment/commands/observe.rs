@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::of_call::touch;
-use super::quarantine::{Stranger, is_resolved, quarantine, release, was_listed};
+use super::quarantine::{Account, Stranger, is_resolved, quarantine, release, was_listed};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
@@ -18,7 +18,7 @@ use crate::payment::{
     self, Answer, Attempt, CaptureMode, Intent, Mismatch, Operation, PaymentReport, PaymentStatus, Provider,
     Refund, RefundReport, RefundState, RefundStatus, Report, Sent, Source, State, queries,
 };
-use crate::payment::{hosted, lost};
+use crate::payment::{connected, hosted, lost};
 use crate::rejection::Halt;
 use crate::settings::settings;
 use crate::time::Timestamp;
@@ -40,7 +40,7 @@ impl Execute for Observe {
         if let Some(fence) = &self.fence {
             fence.check(&*ctx.tx)?;
         }
-        let observer = Observer { provider: self.provider, source: self.source };
+        let observer = Observer { account: self.provider.into(), source: self.source };
         match &self.report {
             Report::Payment(report) => observer.observe_payment(ctx, None, report),
             Report::Refund(report) => observer.observe_refund(ctx, report),
@@ -58,12 +58,12 @@ fn learn_card_country(draft: &mut Draft, report: &PaymentReport) -> bool {
 }
 
 /// Merges reports from one source into their orders.
-pub(super) struct Observer {
-    pub provider: Provider,
+pub(super) struct Observer<'a> {
+    pub account: Account<'a>,
     pub source: Source,
 }
 
-impl Observer {
+impl Observer<'_> {
     /// `session` is set if the report is that of a Checkout Session.
     pub(super) fn observe_payment(
         &self,
@@ -72,7 +72,7 @@ impl Observer {
         report: &PaymentReport,
     ) -> Result<Outcome, Halt> {
         let stranger = Stranger {
-            provider: self.provider,
+            account: self.account,
             object: &report.object,
             payment: report.payment,
             status: report.status.as_str(),
@@ -96,8 +96,8 @@ impl Observer {
                 return Ok(Outcome::Payment(payment::Outcome::NothingNew));
             }
             let is_recoverable = draft.order.attempts[position].is_recoverable();
-            match lost::attempt(ctx, &draft.order, self.provider, report)? {
-                Some(attempt) if is_recoverable && !is_resolved(ctx, self.provider, &report.object)? => {
+            match lost::attempt(ctx, &draft.order, self.account.provider, report)? {
+                Some(attempt) if is_recoverable && !is_resolved(ctx, self.account, &report.object)? => {
                     draft.order.attempts[position] = attempt
                 }
                 _ => return quarantine(ctx, Mismatch::NoSuchPayment, &stranger),
@@ -117,7 +117,7 @@ impl Observer {
             }
             return Ok(Outcome::Payment(payment::Outcome::NothingNew));
         }
-        if let Some(why) = mismatch(self.provider, attempt, currency, report) {
+        if let Some(why) = mismatch(self.account, attempt, currency, report) {
             return quarantine(ctx, why, &stranger);
         }
         let next = if session.is_some_and(|session| hosted::note_session(attempt, session, report.status)) {
@@ -139,7 +139,7 @@ impl Observer {
         let act_until = ctx.now.plus_millis(u64::from(settings(&*ctx.tx)?.payment_deadline_minutes) * 60_000);
         // The sandbox needs no mark. An order that has taken real money must stay in the books.
         let is_test = report.is_test
-            && self.provider == Provider::Stripe
+            && self.account.provider == Provider::Stripe
             && (draft.order.captured() == 0 || draft.order.is_test());
         learn_card_country(&mut draft, report);
         let attempt = &mut draft.order.attempts[position];
@@ -152,20 +152,20 @@ impl Observer {
             hosted::allow_another_payment(ctx, &mut draft.order);
         }
         settle(ctx, &mut draft, position, gained)?;
-        release(ctx, self.provider, &report.object)?;
+        release(ctx, self.account, &report.object)?;
         draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Changed(payment.order())))
     }
 
     /// Returns the order, if it has an attempt at `position` or has lost one there.
-    fn find_order(
+    pub(super) fn find_order(
         &self,
         ctx: &mut Ctx<'_, '_>,
         payment: PaymentId,
         position: usize,
     ) -> Result<Option<Draft>, Halt> {
         let Some(mut draft) = Draft::find(ctx, payment.order())? else { return Ok(None) };
-        if lost::add_placeholders(ctx, &mut draft.order, self.provider, position)? {
+        if lost::add_placeholders(ctx, &mut draft.order, self.account.provider, position)? {
             draft.save(ctx)?;
             draft = Draft::load(ctx, payment.order())?;
         }
@@ -210,9 +210,9 @@ impl Observer {
         Ok(Outcome::Payment(payment::Outcome::NothingNew))
     }
 
-    fn observe_refund(&self, ctx: &mut Ctx<'_, '_>, report: &RefundReport) -> Result<Outcome, Halt> {
+    pub(super) fn observe_refund(&self, ctx: &mut Ctx<'_, '_>, report: &RefundReport) -> Result<Outcome, Halt> {
         let stranger = Stranger {
-            provider: self.provider,
+            account: self.account,
             object: &report.object,
             payment: report.payment.as_ref().map(|(payment, _)| *payment),
             status: report.status.as_str(),
@@ -226,7 +226,7 @@ impl Observer {
         let unplaced = |ctx: &mut Ctx<'_, '_>, why| match &report.payment {
             // This is how staff have resolved its payment.
             Some((_, object))
-                if report.status != RefundStatus::Failed && is_resolved(ctx, self.provider, object)? =>
+                if report.status != RefundStatus::Failed && is_resolved(ctx, self.account, object)? =>
             {
                 Ok(Outcome::Payment(payment::Outcome::NothingNew))
             }
@@ -269,7 +269,7 @@ impl Observer {
         }
         touch(&mut refund.sent, ctx.now, |sent| sent.answer = Answer::Pending);
         let payment = refund.payment;
-        release(ctx, self.provider, &report.object)?;
+        release(ctx, self.account, &report.object)?;
         emit_refund_change(ctx, payment, refund_id, report, next);
         draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Changed(refund_id.order())))
@@ -287,7 +287,7 @@ impl Observer {
             && let Some(attempt) =
                 draft.order.attempts.get_mut(usize::from(payment.ordinal()).wrapping_sub(1))
             && attempt.is_recoverable()
-            && was_listed(ctx, self.provider, object)?
+            && was_listed(ctx, self.account, object)?
         {
             attempt.mark_lost_and_refunded();
             draft.save(ctx)?;
@@ -307,14 +307,22 @@ impl Observer {
             .refund
             .map(|id| usize::from(id.ordinal()).wrapping_sub(1))
             .filter(|at| *at < refunds.len());
+        let is_connected = self.account.connection.is_some();
+        let is_own = |(payment, object): &(PaymentId, String)| {
+            queries::attempt(&draft.order, *payment)
+                .is_some_and(|attempt| self.account.owns(attempt) && attempt.payment_object() == Some(object))
+        };
+        if is_connected && !report.payment.as_ref().is_some_and(is_own) {
+            return Ok(Err(Mismatch::OtherObject));
+        }
         let Some((payment, object)) = &report.payment else {
             return Ok(named.ok_or(Mismatch::NoSuchPayment));
         };
-        let known = refunds.iter().position(|refund| refund.object.as_ref() == Some(&report.object));
+        let known = refunds.iter().position(|refund| refund.object.as_ref() == Some(&report.object) && (!is_connected || refund.payment == *payment));
         // A lost refund that has failed is not the one that staff have opened to repeat it.
         if report.status == RefundStatus::Failed
             && known.is_none()
-            && was_listed(ctx, self.provider, &report.object)?
+            && was_listed(ctx, self.account, &report.object)?
         {
             return Ok(Err(Mismatch::Unclaimed));
         }
@@ -328,12 +336,20 @@ impl Observer {
         if let Some(position) = known.or(named.filter(|at| fits(&refunds[*at]))) {
             return Ok(Ok(position));
         }
-        // Staff have entered it again before the shop learned of it.
-        let repeated = refunds.iter().position(|refund| fits(refund) && refund.state == RefundState::Created);
+        // If the order adopted this as another refund, the one that was sent would seem absent, and be sent again.
+        let is_awaited = |refund: &Refund| {
+            refund.payment == *payment && matches!(refund.state, RefundState::Sending | RefundState::Unknown)
+        };
+        if is_connected && named.is_some_and(|at| is_awaited(&refunds[at])) && !connected::is_restored(ctx, &draft.order)? {
+            return Ok(Err(Mismatch::OtherAmount));
+        }
+        // Staff have entered it again before the shop learned of it, or a connected provider has dropped our id.
+        let is_nameless = is_connected && report.refund.is_none();
+        let repeated = refunds.iter().position(|refund| fits(refund) && (refund.state == RefundState::Created || is_nameless));
         Ok(match queries::attempt(&draft.order, *payment) {
             None => Err(Mismatch::NoSuchPayment),
             Some(attempt)
-                if attempt.provider != self.provider || attempt.payment_object() != Some(object) =>
+                if !self.account.owns(attempt) || attempt.payment_object() != Some(object) =>
             {
                 Err(Mismatch::OtherObject)
             }
@@ -354,14 +370,14 @@ impl Observer {
 }
 
 /// Returns why a report does not belong to this attempt; `None` if it does.
-fn mismatch(
-    provider: Provider,
+pub(super) fn mismatch(
+    account: Account<'_>,
     attempt: &Attempt,
     currency: Currency,
     report: &PaymentReport,
 ) -> Option<Mismatch> {
     let other_object = attempt.payment_object().is_some_and(|object| object != report.object);
-    if attempt.provider != provider || other_object {
+    if !account.owns(attempt) || other_object {
         return Some(Mismatch::OtherObject);
     }
     let within = |amount: i64| (0..=attempt.amount).contains(&amount);
@@ -388,7 +404,7 @@ fn unrecorded_call(operation: Operation, sequence: u16, amount: i64, now: Timest
     }
 }
 
-fn change(
+pub(super) fn change(
     attempt: &mut Attempt,
     next: Option<State>,
     gained: i64,
@@ -439,7 +455,7 @@ fn change(
     }
 }
 
-fn emit_change(
+pub(super) fn emit_change(
     ctx: &mut Ctx<'_, '_>,
     payment_id: PaymentId,
     currency: Currency,

@@ -1,7 +1,7 @@
 use serde::{Deserialize, Serialize};
 use storage::Read;
 
-use super::quarantine::{Stranger, quarantine};
+use super::quarantine::{Account, Stranger, quarantine};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
@@ -35,9 +35,15 @@ pub struct ObserveDispute {
 
 impl Execute for ObserveDispute {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let Self { provider, dispute, .. } = self;
+        self.record(ctx, self.provider.into())
+    }
+}
+
+impl ObserveDispute {
+    pub(super) fn record(&self, ctx: &mut Ctx<'_, '_>, account: Account<'_>) -> Result<Outcome, Halt> {
+        let dispute = &self.dispute;
         let stranger = Stranger {
-            provider: *provider,
+            account,
             object: &dispute.object,
             payment: self.payment,
             status: "disputed",
@@ -57,16 +63,27 @@ impl Execute for ObserveDispute {
         }
         let attempt = &mut draft.order.attempts[position];
         let known = attempt.disputes.iter().position(|known| known.object == dispute.object);
-        if attempt.provider != *provider
+        if !account.owns(attempt)
             || attempt.payment_object().is_some_and(|object| object != self.payment_object)
             || (known.is_none() && attempt.disputes.len() >= MAX_DISPUTES)
         {
             return quarantine(ctx, Mismatch::OtherObject, &stranger);
         }
+        let others = attempt.disputes.iter().filter(|it| it.object != dispute.object && it.status.is_lost());
+        let left = attempt.captured - others.map(|other| other.amount.amount).sum::<i64>();
+        let most = if dispute.status.is_lost() { left } else { attempt.captured };
+        if account.connection.is_some() && !(1..=most).contains(&dispute.amount.amount) {
+            return quarantine(ctx, Mismatch::OtherAmount, &stranger);
+        }
+        // A connected provider shows the current state, and may ask for a response again. A decision stands.
+        let is_news = |known: &Dispute| {
+            dispute.status.follows(known.status)
+                || (account.connection.is_some() && known != dispute && known.status.is_open() && !known.status.is_lost())
+        };
         let changed = DisputeChanged { order_id, payment_id, amount: dispute.amount, status: dispute.status };
         let lost_before = attempt.lost();
         match known.map(|at| &mut attempt.disputes[at]) {
-            Some(known) if !dispute.status.follows(known.status) => {
+            Some(known) if !is_news(known) => {
                 return Ok(Outcome::Payment(payment::Outcome::NothingNew));
             }
             Some(known) => *known = dispute.clone(),

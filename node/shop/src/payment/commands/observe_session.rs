@@ -28,7 +28,7 @@ impl Execute for ObserveSession {
         if let Some(fence) = &self.fence {
             fence.check(&*ctx.tx)?;
         }
-        let observer = Observer { provider: self.provider, source: self.source };
+        let observer = Observer { account: self.provider.into(), source: self.source };
         observer.observe_payment(ctx, Some(&self.session), &self.report)
     }
 }

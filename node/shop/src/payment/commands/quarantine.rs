@@ -8,13 +8,32 @@ use crate::event::Event;
 use crate::ids::{PaymentId, UnmatchedId};
 use crate::money::Money;
 use crate::outcome::Outcome;
-use crate::payment::{self, Mismatch, Provider, ResolvedObjects, Unmatched, UnmatchedObjects};
+use crate::payment::{self, Attempt, Mismatch, Provider, ResolvedObjects, Unmatched, UnmatchedObjects};
 use crate::rejection::Halt;
 use crate::version::LATE_MATCH_SINCE;
 
+/// Who reports. Two connections may give their objects the same ids.
+#[derive(Clone, Copy)]
+pub(super) struct Account<'a> {
+    pub provider: Provider,
+    pub connection: Option<&'a str>,
+}
+
+impl Account<'_> {
+    pub(super) fn owns(self, attempt: &Attempt) -> bool {
+        attempt.provider == self.provider && attempt.connection() == self.connection
+    }
+}
+
+impl From<Provider> for Account<'_> {
+    fn from(provider: Provider) -> Self {
+        Self { provider, connection: None }
+    }
+}
+
 /// A provider's object, as it was reported.
 pub(super) struct Stranger<'a> {
-    pub provider: Provider,
+    pub account: Account<'a>,
     pub object: &'a str,
     pub payment: Option<PaymentId>,
     pub status: &'a str,
@@ -27,13 +46,14 @@ pub(super) fn quarantine(
     why: Mismatch,
     stranger: &Stranger<'_>,
 ) -> Result<Outcome, Halt> {
-    let id = id_of(stranger.provider, stranger.object);
+    let id = id_of(stranger.account, stranger.object);
     if ctx.tx.get::<ResolvedObjects>(&id)?.is_some_and(|resolved| resolved.status == stranger.status) {
         return Ok(Outcome::Payment(payment::Outcome::Quarantined(id)));
     }
     let known = ctx.tx.get::<UnmatchedObjects>(&id)?;
     let record = Unmatched {
-        provider: stranger.provider,
+        provider: stranger.account.provider,
+        connection: stranger.account.connection.map(str::to_owned),
         object: stranger.object.to_owned(),
         why,
         payment: stranger.payment,
@@ -52,8 +72,8 @@ pub(super) fn quarantine(
 }
 
 /// Removes an object from the list because an order has taken it. Staff would otherwise refund it.
-pub(super) fn release(ctx: &mut Ctx<'_, '_>, provider: Provider, object: &str) -> Result<(), Halt> {
-    let id = id_of(provider, object);
+pub(super) fn release(ctx: &mut Ctx<'_, '_>, account: Account<'_>, object: &str) -> Result<(), Halt> {
+    let id = id_of(account, object);
     if ctx.active_version >= LATE_MATCH_SINCE && ctx.tx.contains::<UnmatchedObjects>(&id)? {
         ctx.tx.delete::<UnmatchedObjects>(&id)?;
     }
@@ -61,19 +81,23 @@ pub(super) fn release(ctx: &mut Ctx<'_, '_>, provider: Provider, object: &str) -
 }
 
 /// Returns whether staff have dealt with an unmatched object.
-pub(super) fn is_resolved(ctx: &Ctx<'_, '_>, provider: Provider, object: &str) -> Result<bool, Halt> {
-    Ok(ctx.tx.contains::<ResolvedObjects>(&id_of(provider, object))?)
+pub(super) fn is_resolved(ctx: &Ctx<'_, '_>, account: Account<'_>, object: &str) -> Result<bool, Halt> {
+    Ok(ctx.tx.contains::<ResolvedObjects>(&id_of(account, object))?)
 }
 
 /// Returns whether an object is listed as unmatched, or was until staff resolved it.
-pub(super) fn was_listed(ctx: &Ctx<'_, '_>, provider: Provider, object: &str) -> Result<bool, Halt> {
-    Ok(ctx.tx.contains::<UnmatchedObjects>(&id_of(provider, object))? || is_resolved(ctx, provider, object)?)
+pub(super) fn was_listed(ctx: &Ctx<'_, '_>, account: Account<'_>, object: &str) -> Result<bool, Halt> {
+    Ok(ctx.tx.contains::<UnmatchedObjects>(&id_of(account, object))? || is_resolved(ctx, account, object)?)
 }
 
 /// Returns an id that is derived from the object, so that a repeated report needs no index to find it.
-fn id_of(provider: Provider, object: &str) -> UnmatchedId {
+fn id_of(account: Account<'_>, object: &str) -> UnmatchedId {
     let mut hash = Sha256::new();
-    hash.update([provider as u8]);
+    hash.update([account.provider as u8]);
+    if let Some(name) = account.connection {
+        hash.update(name.as_bytes());
+        hash.update([0]);
+    }
     hash.update(object.as_bytes());
     let mut id = [0; 16];
     id.copy_from_slice(&hash.finalize()[..16]);

@@ -9,24 +9,24 @@ use crate::lease::Fence;
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
+use crate::payment::connected::{PROVIDER_FAILED, Shown, note_try};
 use crate::payment::settle::settle;
 use crate::payment::step::{is_settled_error, is_too_old, is_wanted};
 use crate::payment::{
-    self, ABSENT_CERTAIN_MILLIS, Call, MAX_KEYS, Operation, RESEND_MILLIS, RefundState, Sent, State,
+    self, ABSENT_CERTAIN_MILLIS, Call, MAX_KEYS, Operation, RESEND_MILLIS, RefundState, Sent, State, queries,
 };
 use crate::rejection::Halt;
 use crate::time::Timestamp;
 
 /// The failure code of a call that never reached its provider.
 const NEVER_ARRIVED: &str = "never_arrived";
-/// The failure code of a call that its provider failed to execute under every key.
-const PROVIDER_FAILED: &str = "provider_failed";
 
 /// Reports that a provider knows no object for a call with an unknown result.
 ///
 /// The shop accepts this once the call is no longer repeated. That is 23 hours after it was first sent. For a
 /// payment that is no longer wanted, and for a call that ended in an internal error of the provider, it is 10
-/// minutes after it was last sent. After an internal error the call is made again, under another key.
+/// minutes after it was last sent. After an internal error the call is made again, under another key. So is a
+/// refund whose key a connected provider may have forgotten.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportAbsent {
     pub fence: Fence,
@@ -42,7 +42,12 @@ impl Execute for ReportAbsent {
         let currency = draft.order.currency;
         let now = ctx.now;
         let payment_id = self.call.payment;
+        let connected = queries::attempt(&draft.order, payment_id).filter(|it| it.connected.is_some()).cloned();
         match Target::of_sent(&mut draft, self.call)? {
+            Target::Attempt(_) if connected.is_some() => {
+                note_try(ctx, draft, usize::from(payment_id.ordinal()) - 1, Shown::Absent)?;
+                return Ok(Outcome::Payment(payment::Outcome::Changed(id)));
+            }
             Target::Attempt(attempt) => {
                 let unknown = matches!(attempt.state, State::Sending | State::Unknown);
                 if !unknown || attempt.is_clearing() || self.call.operation != Operation::Authorize {
@@ -78,9 +83,18 @@ impl Execute for ReportAbsent {
                 if !matches!(refund.state, RefundState::Sending | RefundState::Unknown) {
                     return Ok(Outcome::Payment(payment::Outcome::NothingNew));
                 }
-                let failed = refund.sent.is_some_and(|sent| is_settled_error(&sent, now));
+                if let (Some(attempt), Some(sent)) = (&connected, &mut refund.sent)
+                    && !attempt.is_spent(sent, now)
+                {
+                    sent.note_try(now);
+                    draft.save_quietly(ctx)?;
+                    return Ok(Outcome::Payment(payment::Outcome::Changed(id)));
+                }
+                let failed = connected.is_some() || refund.sent.is_some_and(|sent| is_settled_error(&sent, now));
+                // The provider, or the shop, may have been down all day.
+                let is_first_key = connected.is_some() && self.call.sequence == u16::from(self.call.refund_ordinal());
                 // No customer waits for a refund, so it is tried for as long as any other call.
-                if failed && now.since(refund.created_at) < RESEND_MILLIS {
+                if failed && (is_first_key || now.since(refund.created_at) < RESEND_MILLIS) {
                     refund.state = RefundState::Created;
                     refund.updated_at = now;
                     begin_anew(&mut refund.sent);

@@ -7,6 +7,7 @@ use crate::event::Event;
 use crate::lease::Fence;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
+use crate::payment::connected::{Shown, note_try};
 use crate::payment::{self, Answer, Call, RefundState, Sent, State};
 use crate::rejection::Halt;
 use crate::time::Timestamp;
@@ -39,6 +40,13 @@ pub(super) fn leave_open(
     let mut draft = Draft::load(ctx, id)?;
     let now = ctx.now;
     let newly_unknown = match Target::of_sent(&mut draft, call)? {
+        Target::Attempt(attempt) if attempt.connected.is_some() => {
+            if let Some(sent) = attempt.sent.as_mut().filter(|sent| sent.answer == Answer::Awaited) {
+                sent.answer = answer;
+            }
+            note_try(ctx, draft, usize::from(call.payment.ordinal()) - 1, Shown::Nothing)?;
+            return Ok(Outcome::Payment(payment::Outcome::Changed(id)));
+        }
         Target::Attempt(attempt) if attempt.state.is_final() => return Ok(nothing_new()),
         Target::Attempt(attempt) => {
             let unknown = miss(&mut attempt.sent, now, answer) && attempt.state == State::Sending;

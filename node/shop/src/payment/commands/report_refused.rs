@@ -8,6 +8,7 @@ use crate::lease::Fence;
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
+use crate::payment::connected::give_up;
 use crate::payment::settle::settle;
 use crate::payment::{self, Answer, Call, Operation, RefundState, State};
 use crate::rejection::Halt;
@@ -52,6 +53,12 @@ impl Execute for ReportRefused {
                     amount,
                     code: self.code.clone(),
                 }));
+                draft.save(ctx)?;
+            }
+            // After a restore, the cause may be that the earlier cluster has made this payment. It is then watched.
+            Target::Attempt(attempt) if attempt.connected.is_some() && self.call.operation != Operation::Capture => {
+                let failure = (self.call.operation == Operation::Authorize).then_some(self.code.as_str());
+                give_up(ctx, &mut draft, usize::from(self.call.payment.ordinal()) - 1, failure)?;
                 draft.save(ctx)?;
             }
             Target::Attempt(attempt) => {

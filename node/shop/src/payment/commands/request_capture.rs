@@ -34,6 +34,10 @@ impl Execute for RequestCapture {
             let detail = format!("payment {} is {}", self.payment, attempt.state.as_str());
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
+        if attempt.connected.is_some() {
+            let detail = format!("payment {} is captured automatically", self.payment);
+            return Err(Rejection::new(Code::Conflict, detail).into());
+        }
         // Units may have been canceled since the authorisation.
         let all = if ctx.active_version >= PARTIAL_CAPTURE_SINCE {
             attempt.authorized.min(due)
