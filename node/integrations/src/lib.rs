@@ -9,6 +9,7 @@
 
 pub mod acme;
 pub mod carrier;
+pub mod checked;
 pub mod configured;
 pub mod connections;
 pub mod email;

@@ -293,6 +293,10 @@ fn start_workers(node: &Node, app: &App) -> Result<Workers> {
         node: node.identity.node,
         settings: node.config.workers.clone(),
         providers: Arc::new(move |name| for_payments.payment_provider(name)),
+        connected_providers: {
+            let app = app.clone();
+            Arc::new(move |stored| app.connections.hosted(stored).map_err(|error| format!("{error:#}")))
+        },
         return_urls: shopnode_workers::payments::ReturnUrls {
             public_base: app.public_base.clone(),
             has_upstream: !node.config.edge.upstream.addresses.is_empty(),

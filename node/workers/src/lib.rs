@@ -58,6 +58,7 @@ pub struct Resources {
     pub node: u64,
     pub settings: Settings,
     pub providers: payments::FindProvider,
+    pub connected_providers: payments::connected::FindConnected,
     pub return_urls: payments::ReturnUrls,
     pub mail: FindMail,
     /// `None`: nobody wants mails about findings.
@@ -131,8 +132,11 @@ impl Workers {
                 };
                 tasks.spawn(supervisor.run(reconciler));
             };
-            supervise(Box::new(payments::Payments::new(resources.providers, resources.return_urls))
-                as Box<dyn supervisor::Reconciler>);
+            supervise(Box::new(payments::Payments::new(
+                resources.providers,
+                resources.connected_providers,
+                resources.return_urls,
+            )) as Box<dyn supervisor::Reconciler>);
             let notifications = email::Notifications::new(resources.mail, resources.account_mails);
             supervise(Box::new(notifications.with_findings(resources.findings)));
             supervise(Box::new(sms::Sms::new(resources.sms)));

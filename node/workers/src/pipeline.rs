@@ -62,11 +62,11 @@ struct State<K, T> {
 
 impl<K: Ord + Copy + Send + 'static, T: Send + 'static> Pipeline<K, T> {
     /// `kind` names the provider in metrics, such as `mail`. Each result wakes the context's worker.
-    pub fn new(context: &WorkerContext, kind: &'static str) -> Self {
+    pub fn new(context: &WorkerContext, kind: &str) -> Self {
         let limit = Some(context.settings.parallel as usize).filter(|limit| *limit > 0);
         let state = Mutex::new(State::new(limit.unwrap_or(MAX_RUNNING), Instant::now()));
         let shared = Arc::new(Shared { state, changed: Notify::new() });
-        let driver = drive(shared.clone(), context.clone(), kind, limit);
+        let driver = drive(shared.clone(), context.clone(), kind.to_owned(), limit);
         Self { shared, _driver: AbortOnDropHandle::new(tokio::spawn(driver.in_current_span())) }
     }
 
@@ -198,7 +198,7 @@ impl<K: Ord + Copy, T> State<K, T> {
 async fn drive<K: Ord + Copy + Send + 'static, T: Send + 'static>(
     shared: Arc<Shared<K, T>>,
     context: WorkerContext,
-    kind: &'static str,
+    kind: String,
     mut limit: Option<usize>,
 ) {
     let mut tasks = JoinSet::new();
@@ -211,7 +211,7 @@ async fn drive<K: Ord + Copy + Send + 'static, T: Send + 'static>(
                 let job = AssertUnwindSafe(async move { job().await }).catch_unwind();
                 tasks.spawn(job.map(move |result| (key, result.ok())).in_current_span());
             }
-            context.metrics.shop.pipeline(kind, tasks.len(), state.waiting.len());
+            context.metrics.shop.pipeline(&kind, tasks.len(), state.waiting.len());
             if let Some(parallel) = limit.take_if(|limit| state.waiting.len() > *limit * 50) {
                 warn!(kind, parallel, "calls are queueing: set workers.parallel = 0 to remove its limit");
             }

@@ -1,6 +1,7 @@
 //! Captures and refunds. These functions only submit commands: the workers move the money at the provider.
 
 pub mod gift_cards;
+pub mod hints;
 pub mod receivables;
 pub mod returning;
 pub mod webhooks;

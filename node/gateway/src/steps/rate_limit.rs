@@ -12,6 +12,8 @@ mod class;
 mod exchange;
 mod keyed;
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+
 use axum::extract::Request;
 use http::header::{AUTHORIZATION, HeaderMap, HeaderName, HeaderValue};
 use shop::Code;
@@ -69,6 +71,8 @@ pub struct RateLimits {
     ticket: Option<Keyed>,
     tax_quote: Option<Keyed>,
     tax_lookup: Option<Keyed>,
+    payment_hint: Option<Keyed>,
+    provider_hint: Option<Keyed>,
     withdrawal: Option<Keyed>,
     form: Option<Keyed>,
     download: Option<Keyed>,
@@ -82,6 +86,9 @@ const STAFF: RateLimitClass = RateLimitClass { per_minute: 30_000, burst: 15_000
 const IMAGE: RateLimitClass = RateLimitClass { per_minute: 240, burst: 240 };
 /// Calls to Stripe Tax and VIES for the quotes of one address, so that one shopper cannot use up what all share.
 const TAX_LOOKUP: RateLimitClass = RateLimitClass { per_minute: 1, burst: 20 };
+/// Look-ups that webhooks and returning browsers cause: of one payment, and at one connected provider.
+const PAYMENT_HINT: RateLimitClass = RateLimitClass { per_minute: 6, burst: 20 };
+const PROVIDER_HINT: RateLimitClass = RateLimitClass { per_minute: 1_200, burst: 200 };
 /// Withdrawals from one address without an order's token. Each sends an email to whomever it names.
 const WITHDRAWAL: RateLimitClass = RateLimitClass { per_minute: 1, burst: 5 };
 /// Sign-ups, back-in-stock requests and contact messages from one address.
@@ -111,6 +118,8 @@ impl RateLimits {
             ticket: keyed("ticket", config.auth),
             // It limits a bill, so it also holds where a proxy limits the requests.
             tax_quote: Keyed::new("tax_quote", config.tax_quote),
+            payment_hint: Keyed::new("payment_hint", PAYMENT_HINT),
+            provider_hint: Keyed::new("provider_hint", PROVIDER_HINT),
             tax_lookup: keyed("tax_lookup", TAX_LOOKUP),
             withdrawal: keyed("withdrawal", WITHDRAWAL),
             form: keyed("form", FORM),
@@ -164,6 +173,8 @@ impl RateLimits {
             &self.withdrawal,
             &self.form,
             &self.download,
+            &self.payment_hint,
+            &self.provider_hint,
         ]
         .map(Option::as_ref)
     }
@@ -237,6 +248,19 @@ impl RateLimits {
     /// Counts a call to Stripe Tax or VIES for a shopper's quote. Returns whether the address has caused few so far.
     pub fn charge_tax_lookup(&self, address: ClientAddress) -> bool {
         self.tax_lookup.as_ref().is_none_or(|keyed| keyed.charge(address.into()).is_ok())
+    }
+
+    /// Counts a look-up of a payment at a connected provider.
+    ///
+    /// # Errors
+    /// `rate_limited` after too many.
+    pub fn charge_payment_hint(&self, connection: &str, payment: &str) -> Result<(), Problem> {
+        for (limit, payment) in [(&self.payment_hint, payment), (&self.provider_hint, "")] {
+            let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one((connection, payment));
+            let caller = Caller::Client(ClientId(u128::from(hash).to_be_bytes()));
+            limit.as_ref().map_or(Ok(()), |keyed| keyed.charge(caller).map(drop).map_err(refused))?;
+        }
+        Ok(())
     }
 
     /// Counts a withdrawal that does not come from an order's page.

@@ -28,8 +28,14 @@ impl CardLimits {
 
     /// Returns the limits of an attempt's refunds.
     pub(super) fn of_attempt(active_version: u32, attempt: &Attempt, currency: Currency) -> Option<Self> {
-        let Some(rules) = attempt.rules() else { return Self::at(active_version, attempt.provider, currency) };
-        rules.of(currency).map(|rule| Self { minimum: rule.minimum, maximum: attempt.amount, step: rule.step })
+        let Some(rules) = attempt.rules() else {
+            return Self::at(active_version, attempt.provider, currency);
+        };
+        rules.of(currency).map(|rule| Self {
+            minimum: rule.minimum,
+            maximum: attempt.amount,
+            step: rule.step,
+        })
     }
 
     pub(super) fn at(active_version: u32, provider: Provider, currency: Currency) -> Option<Self> {

@@ -5,19 +5,21 @@
 //! looking it up, and [settles](super::settle) late money.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::detail;
 use crate::event::Event;
 use crate::money::Money;
+use crate::order::queries::load;
 use crate::order::record::Draft;
-use crate::order::{Order, payment_id};
+use crate::order::{Order, OrdersByStatus, Status, payment_id};
 use crate::payment::settle::settle;
 use crate::payment::step::is_quiet;
 use crate::payment::{
-    self, Answer, Attempt, CaptureMode, Choice, Hosted, Operation, Provider, Rules, State, hosted, is_wanted,
+    self, Answer, Attempt, CaptureMode, Choice, Hosted, Operation, PaymentWork, Provider, Rules, State,
+    hosted, is_wanted,
 };
 use crate::providers::{Connection, connection};
 use crate::rejection::{Halt, Rejection};
@@ -29,6 +31,8 @@ const CREATE_MILLIS: u64 = 2 * 60 * 1_000;
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 /// How long an attempt is watched at most. A bank transfer stays open for about two weeks.
 pub const WATCH_MILLIS: u64 = 30 * DAY_MILLIS;
+/// The most orders that a change of a connection reads.
+const MAX_ORDERS: usize = 10_000;
 /// The failure code of a call that its provider failed to execute under every key.
 pub(super) const PROVIDER_FAILED: &str = "provider_failed";
 
@@ -75,7 +79,9 @@ impl Attempt {
     /// Returns whether it has a page on which the buyer can move money without the shop.
     pub(super) fn has_payable_page(&self) -> bool {
         self.object.is_some()
-            && self.rules().is_some_and(|rules| !rules.shop_captures || storage::planted!("capture-without-stock"))
+            && self
+                .rules()
+                .is_some_and(|rules| !rules.shop_captures || storage::planted!("capture-without-stock"))
     }
 
     fn may_still_be_captured(&self, now: Timestamp) -> bool {
@@ -84,7 +90,12 @@ impl Attempt {
 }
 
 /// Returns a new attempt over what is due. `pointer` is the place of the provider in the request.
-pub(super) fn open(ctx: &Ctx<'_, '_>, order: &Order, choice: &Choice, pointer: &str) -> Result<Attempt, Halt> {
+pub(super) fn open(
+    ctx: &Ctx<'_, '_>,
+    order: &Order,
+    choice: &Choice,
+    pointer: &str,
+) -> Result<Attempt, Halt> {
     let refuse = |code, field: &str, detail: String| -> Halt {
         Rejection::at(code, format!("{}/{field}", pointer.trim_end_matches("/provider")), detail).into()
     };
@@ -100,7 +111,8 @@ pub(super) fn open(ctx: &Ctx<'_, '_>, order: &Order, choice: &Choice, pointer: &
     payment::test_money::check_payment(&*ctx.tx, ctx.active_version, order, !connection.account.is_live)?;
     attempt(ctx.now, &connection, order).ok_or_else(|| {
         let (provider, amount) = (connection.title, Money::new(order.due(), order.currency));
-        let detail = detail!("{provider} cannot charge {amount}: choose another payment method", provider, amount);
+        let detail =
+            detail!("{provider} cannot charge {amount}: choose another payment method", provider, amount);
         Rejection::at(Code::AmountNotChargeable, pointer, detail).into()
     })
 }
@@ -118,6 +130,36 @@ pub(super) fn attempt(now: Timestamp, connection: &Connection, order: &Order) ->
         connected: Some(Box::new(Connected { title: connection.title.clone(), rules, is_watched: false })),
         ..Attempt::new(now, Provider::Connected, name, CaptureMode::Automatic, due - waived)
     })
+}
+
+/// Rejects with `payment_in_progress` while a payment or a refund still needs the connection.
+pub(crate) fn require_no_payment(read: &dyn ReadBytes, connection: &Connection) -> Result<(), Halt> {
+    let pending = read.scan::<OrdersByStatus>(Span::prefix(&Status::PendingPayment.key()));
+    let in_work = read.scan::<PaymentWork>(Span::all()).map(|entry| entry.map(|(id, _)| id));
+    for (count, id) in pending.map(|entry| entry.map(|((_, id), _)| id)).chain(in_work).enumerate() {
+        let (_, order) = load(read, id?)?;
+        let is_unfinished = |(ordinal, attempt): (u8, &Attempt)| {
+            let mut refunds = order.refunds.iter().filter(|refund| refund.payment.ordinal() == ordinal);
+            attempt.connection() == Some(connection.name.as_str())
+                && (!attempt.state.is_final()
+                    // Late test money is no loss, and must not keep a shop from going live.
+                    || (attempt.is_watched() && !attempt.is_test)
+                    || refunds.any(|refund| !refund.state.is_final()))
+        };
+        let detail = if (1..).zip(&order.attempts).any(is_unfinished) {
+            detail!(
+                "order {number} has an unfinished payment or refund at {provider}: stop offering the connection, and try again when it has ended",
+                number = order.number,
+                provider = connection.title.clone()
+            )
+        } else if count == MAX_ORDERS {
+            detail!("too many orders are being paid: change the connection later").into()
+        } else {
+            continue;
+        };
+        return Err(Rejection::new(Code::PaymentInProgress, detail).into());
+    }
+    Ok(())
 }
 
 /// Returns whether another cluster may have made calls for the order that this one does not know.
@@ -142,7 +184,8 @@ pub(super) fn give_up(
     }
     if let Some(code) = failure {
         attempt.state = State::Declined;
-        let (operation, code) = (Operation::Authorize, attempt.failure.get_or_insert_with(|| code.to_owned()).clone());
+        let (operation, code) =
+            (Operation::Authorize, attempt.failure.get_or_insert_with(|| code.to_owned()).clone());
         ctx.emit(Event::Payment(payment::Event::Failed { order_id, payment_id, operation, code }));
         hosted::allow_another_choice(ctx, &mut draft.order);
     } else {
@@ -164,7 +207,12 @@ pub(super) enum Shown {
 }
 
 /// Records a try without a result, and gives the attempt up, or stops watching it, if that is safe now.
-pub(super) fn note_try(ctx: &mut Ctx<'_, '_>, mut draft: Draft, position: usize, shown: Shown) -> Result<(), Halt> {
+pub(super) fn note_try(
+    ctx: &mut Ctx<'_, '_>,
+    mut draft: Draft,
+    position: usize,
+    shown: Shown,
+) -> Result<(), Halt> {
     let (wanted, now) = (is_wanted(&draft.order), ctx.now);
     let attempt = &mut draft.order.attempts[position];
     let Some(sent) = &mut attempt.sent else { return Ok(()) };
@@ -191,7 +239,10 @@ pub(super) fn note_try(ctx: &mut Ctx<'_, '_>, mut draft: Draft, position: usize,
         State::RequiresAction if shown == Shown::Absent => None,
         State::Sending | State::Unknown if !wanted => None,
         State::Sending | State::Unknown if now.since(sent.first_at) >= CREATE_MILLIS => Some(PROVIDER_FAILED),
-        State::Capturing if shown != Shown::Nothing && (sent.answer == Answer::Refused || attempt.is_spent(&sent, now)) => {
+        State::Capturing
+            if shown != Shown::Nothing
+                && (sent.answer == Answer::Refused || attempt.is_spent(&sent, now)) =>
+        {
             Some(PROVIDER_FAILED)
         }
         _ => return draft.save_quietly(ctx),

@@ -51,7 +51,8 @@ pub struct Hosted {
 impl Choice {
     /// Returns whether the customer pays on the provider's page.
     pub fn is_hosted(&self) -> bool {
-        self.provider == Provider::Connected || (matches!(self.provider, Provider::Stripe | Provider::Sandbox) && self.method == HOSTED_METHOD)
+        self.provider == Provider::Connected
+            || (matches!(self.provider, Provider::Stripe | Provider::Sandbox) && self.method == HOSTED_METHOD)
     }
 }
 
@@ -63,7 +64,8 @@ impl Attempt {
 
     /// Returns the hosted part while calls go to the session. Afterwards they go to its payment, as for any card.
     pub fn in_session(&self) -> Option<&Hosted> {
-        let has_payment = if self.connected.is_some() { self.authorized > 0 } else { self.payment_object().is_some() };
+        let has_payment =
+            if self.connected.is_some() { self.authorized > 0 } else { self.payment_object().is_some() };
         self.hosted.as_ref().filter(|_| !has_payment || self.is_clearing())
     }
 

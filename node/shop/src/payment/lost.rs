@@ -15,9 +15,9 @@ use crate::rejection::Halt;
 use crate::settings::settings;
 
 /// The failure code of a placeholder.
-const LOST: &str = "lost_in_restore";
+pub(super) const LOST: &str = "lost_in_restore";
 /// The failure code of a placeholder whose payment was refunded while it was unmatched. No order takes that payment.
-const REFUNDED: &str = "lost_and_refunded";
+pub(super) const REFUNDED: &str = "lost_and_refunded";
 
 impl Attempt {
     pub(super) fn is_placeholder(&self) -> bool {
@@ -48,8 +48,7 @@ pub(super) fn add_placeholders(
     provider: Provider,
     position: usize,
 ) -> Result<bool, Halt> {
-    let is_lost = (order.attempts.len()..MAX_ATTEMPTS).contains(&position)
-        && is_restored(ctx, order)?;
+    let is_lost = (order.attempts.len()..MAX_ATTEMPTS).contains(&position) && is_restored(ctx, order)?;
     if is_lost {
         // Reports date a cancellation by the latest attempt, which this must not become.
         let blank = Attempt::new(order.created_at, provider, String::new(), CaptureMode::Automatic, 0);

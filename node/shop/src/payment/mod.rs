@@ -51,6 +51,7 @@ pub(crate) use adopt::assign;
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
 pub use commands::*;
+pub(crate) use connected::require_no_payment;
 pub use connected::{Connected, WATCH_MILLIS};
 pub use dispute::{Dispute, DisputeLosses, DisputeStatus, Loss, Losses, OpenDisputes};
 pub use event::{DisputeChanged, Event};
@@ -81,6 +82,9 @@ pub use step::{
     is_wanted, next_step, next_step_at,
 };
 pub use warning::Warning;
+
+/// The failure codes that the shop acts on.
+pub const RESERVED_CODES: [&str; 4] = [REPLACED, DEADLINE_PASSED, lost::LOST, lost::REFUNDED];
 
 /// The chosen way to pay an order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

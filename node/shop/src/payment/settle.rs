@@ -261,7 +261,9 @@ pub(super) fn open_refund(
     if amount <= 0 {
         return Ok(None);
     }
-    let limits = CardLimits::of_attempt(ctx.active_version, &draft.order.attempts[position], draft.order.currency).filter(|_| destination.is_none());
+    let limits =
+        CardLimits::of_attempt(ctx.active_version, &draft.order.attempts[position], draft.order.currency)
+            .filter(|_| destination.is_none());
     let amount =
         limits.map_or(amount, |limits| limits.round_up(amount).min(refundable(draft, position).max(amount)));
     check_room(&draft.order, cause)?;

@@ -183,7 +183,9 @@ impl Attempt {
     fn repeats(&self, sent: &Sent, now: Timestamp) -> bool {
         let key_seconds = match (self.rules(), sent.operation) {
             (Some(rules), Operation::Capture) => rules.payment_key_seconds,
-            (Some(rules), Operation::Refund) if !storage::planted!("refund-after-key-lapsed") => rules.refund_key_seconds,
+            (Some(rules), Operation::Refund) if !storage::planted!("refund-after-key-lapsed") => {
+                rules.refund_key_seconds
+            }
             // The other calls to a connected provider move no money.
             _ => u32::MAX,
         };
@@ -200,7 +202,9 @@ impl Attempt {
     /// Returns when the next try of a call for this attempt, or for one of its refunds, is due.
     fn due(&self, sent: &Sent) -> Timestamp {
         match (&self.connected, sent.answer, sent.operation) {
-            (Some(_), Answer::Missing | Answer::KeptError, Operation::Authorize) => after_pause(sent, NEW_PAGE_BACKOFF_MILLIS),
+            (Some(_), Answer::Missing | Answer::KeptError, Operation::Authorize) => {
+                after_pause(sent, NEW_PAGE_BACKOFF_MILLIS)
+            }
             (Some(_), Answer::Missing, _) => when_certain(sent),
             _ => due(sent),
         }
@@ -250,7 +254,10 @@ fn of_attempt(
     if attempt.provider == Provider::Manual {
         return None;
     }
-    let wanted = is_wanted(order) || (storage::planted!("capture-without-stock") && attempt.connected.is_some() && attempt.authorized > 0);
+    let wanted = is_wanted(order)
+        || (storage::planted!("capture-without-stock")
+            && attempt.connected.is_some()
+            && attempt.authorized > 0);
     let sent = attempt.sent.as_ref();
     let fresh = |operation| Call { payment, operation, sequence: attempt.sequence.saturating_add(1) };
     // A call of the same kind as the rejected one waits for its pause to end.

@@ -64,7 +64,7 @@ impl Execute for RemoveConnection {
 pub fn require_unused(read: &dyn ReadBytes, old: &Connection, new: Option<&Connection>) -> Result<(), Halt> {
     let kept = new.filter(|new| old.is_same_account(new));
     if old.payments.is_some() && kept.is_none_or(|kept| kept.payments.is_none()) {
-        let _ = (read, "payments");
+        crate::payment::require_no_payment(read, old)?;
     }
     if old.shipping.is_some() && kept.is_none_or(|kept| kept.shipping.is_none()) {
         let _ = (read, "labels");

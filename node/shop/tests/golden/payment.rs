@@ -176,6 +176,7 @@ fn payments() {
         Details { customer: Some(shop::ids::CustomerId(sixteen(4))), note: Some(Private("n".into())) };
     let refund_order = RefundOrder { order: ORDER, amount: Some(600), items: RefundItems::default() };
     let unmatched = Unmatched {
+        connection: None,
         provider: Provider::Stripe,
         object: "pi_2".into(),
         why: Mismatch::OtherAmount,

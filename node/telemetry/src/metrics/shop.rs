@@ -156,7 +156,7 @@ impl ShopMetrics {
     }
 
     /// Shows how many jobs of a kind run and wait, such as `payment`.
-    pub fn pipeline(&self, kind: &'static str, running: usize, waiting: usize) {
+    pub fn pipeline(&self, kind: &str, running: usize, waiting: usize) {
         self.effects_running.with_label_values(&[kind]).set(running as i64);
         self.effects_waiting.with_label_values(&[kind]).set(waiting as i64);
     }

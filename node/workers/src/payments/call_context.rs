@@ -1,6 +1,7 @@
 //! Collects what a call to the provider needs besides the order's next step.
 
 use shop::Timestamp;
+use shop::ids::RefundId;
 use shop::order::Order;
 use shop::payment::{Call, Hosted, Operation, Provider, Sent, Step, is_wanted, queries};
 
@@ -14,6 +15,14 @@ pub(super) struct CallContext {
     /// The time window in which the provider made the payment, in seconds since 1970.
     pub window: (i64, i64),
     pub provider: Option<Provider>,
+    /// The name of a connected provider.
+    pub connection: Option<String>,
+    pub can_close: bool,
+    /// Whether the call's refund was sent before, under any key.
+    pub was_refund_sent: bool,
+    /// Whether the provider's id of the call's refund is still unknown.
+    pub is_refund_unseen: bool,
+    pub read_at: Timestamp,
     /// The provider's id of the payment.
     pub payment: Option<String>,
     /// The provider's ids of the order's refunds.
@@ -34,18 +43,34 @@ impl CallContext {
     /// Reads it from the order. `restored` is the time when this cluster was created, for an order that came
     /// with a backup.
     pub(super) fn of(order: &Order, step: &Step, restored: Option<Timestamp>, now: Timestamp) -> CallContext {
-        let call = match step {
-            Step::LookUp { call, .. } => Some(*call),
-            _ => step.sends(),
-        };
+        let call = step.call();
         let attempt = call.and_then(|call| queries::attempt(order, call.payment));
         let sent = call.and_then(|call| sent_by(order, call));
+        let rules = attempt.and_then(|attempt| attempt.rules());
+        let of_refund = call.filter(|call| call.operation == Operation::Refund);
+        let refund = of_refund.and_then(|call| {
+            queries::refund(order, RefundId::of(call.payment.order(), call.refund_ordinal()))
+        });
+        // Another provider may use the same ids.
+        let refunds = order
+            .refunds
+            .iter()
+            .filter(|refund| rules.is_none() || call.is_some_and(|call| call.payment == refund.payment));
+        let hosted = attempt.and_then(|attempt| match rules {
+            Some(_) => attempt.hosted.as_ref().filter(|_| of_refund.is_none()),
+            None => attempt.in_session(),
+        });
         CallContext {
+            read_at: now,
+            is_refund_unseen: refund.is_some_and(|refund| refund.object.is_none()),
+            connection: attempt.and_then(|attempt| attempt.connection()).map(str::to_owned),
+            can_close: rules.is_none_or(|rules| rules.can_close),
+            was_refund_sent: refund.is_some_and(|refund| refund.sent.is_some()),
             window: window(order, call, restored),
             provider: attempt.map(|attempt| attempt.provider),
             payment: attempt.and_then(|attempt| attempt.object.clone()),
-            refunds: order.refunds.iter().filter_map(|refund| refund.object.clone()).collect(),
-            hosted: attempt.and_then(|attempt| attempt.in_session().cloned()),
+            refunds: refunds.filter_map(|refund| refund.object.clone()).collect(),
+            hosted: hosted.cloned(),
             sent_at: attempt.and_then(|attempt| attempt.sent).map(|sent| sent.sent_at),
             wanted: is_wanted(order),
             tries: sent.map_or(0, |sent| sent.tries),

@@ -8,6 +8,7 @@ use shop::payment::{Attempt, PaymentDeadlines, PaymentWork, State, Step, next_st
 use shop::{Event, Timestamp};
 use storage::{Fault, Read, Span, View};
 
+use super::Lane;
 use crate::pipeline::Urgency;
 
 /// Orders read from each list in one scan; the oldest come first.
@@ -48,29 +49,33 @@ pub fn all(view: &View<'_>, now: Timestamp) -> Result<Candidates, Fault> {
     Ok(found)
 }
 
-/// Returns those of the orders that have work now. `is_queueing` says that other calls wait for their turn.
+/// Returns those of the orders that have work now. In the lanes of `queueing`, other calls wait for their turn.
 pub fn among(
     view: &View<'_>,
     orders: &[OrderId],
     now: Timestamp,
-    is_queueing: bool,
-) -> Result<Vec<(OrderId, Urgency)>, Fault> {
+    queueing: &[Lane],
+) -> Result<Vec<(OrderId, Urgency, Lane)>, Fault> {
     let mut due = Vec::new();
     for &id in orders {
         let Some(order) = view.get::<Orders>(&id)? else { continue };
-        match next_step(id, &order, now) {
+        let step = next_step(id, &order, now);
+        let attempt = step.as_ref().and_then(|step| queries::attempt(&order, step.call()?.payment));
+        let lane = attempt.and_then(Attempt::connection).map(str::to_owned);
+        match step {
+            Some(Step::Capture { .. }) if lane.is_some() => due.push((id, Urgency::Urgent, lane)),
             None | Some(Step::Wait { .. }) => {}
             Some(Step::Authorize { call, .. })
                 if queries::attempt(&order, call.payment)
                     .is_some_and(|attempt| now.since(attempt.created_at) < BUYER_WAITS_MILLIS) =>
             {
-                due.push((id, Urgency::Urgent));
+                due.push((id, Urgency::Urgent, lane));
             }
             Some(Step::LookUp { call, refund: None, .. })
-                if is_queueing
+                if queueing.contains(&lane)
                     && queries::attempt(&order, call.payment)
                         .is_some_and(|attempt| was_just_open(attempt, now)) => {}
-            Some(_) => due.push((id, Urgency::Backlog)),
+            Some(_) => due.push((id, Urgency::Backlog, lane)),
         }
     }
     Ok(due)

@@ -1,14 +1,41 @@
-//! Collects what the calls of one step show about the Stripe account.
+//! Collects what the calls of one step show about the Stripe account, or about a connection.
 
 use std::sync::{Mutex, PoisonError};
 
 use shop::Timestamp;
 use shop::ids::OrderId;
 use shop::providers::health::{START_PAYMENT, StripeHealth, StripeSignal};
+use shop::providers::{Connection, ReportConnection};
 use shopnode_integrations::payment::{CallError, ObservedSession, PaymentStatus, codes};
 use tracing::warn;
 
 use super::perform::Answer;
+
+/// Returns the command that records how a call to a connection has ended, if that is news.
+pub(super) fn of_connection(
+    connection: &Connection,
+    kind: &'static str,
+    error: Option<&CallError>,
+    now: Timestamp,
+) -> Option<ReportConnection> {
+    let is_failure = |error: &&CallError| match error {
+        // Other refusals are about one payment. A new page has no buyer yet who could be at fault.
+        CallError::NotDone { code, .. } => {
+            kind == START_PAYMENT || code == codes::CONNECT || code == codes::UNAUTHORIZED
+        }
+        _ => !matches!(error.code(), codes::RATE_LIMITED | codes::IN_PROGRESS),
+    };
+    connection.report(kind, error.filter(is_failure).map(failure_of).as_deref(), now)
+}
+
+pub(super) fn failure_of(error: &CallError) -> String {
+    match error {
+        CallError::NotDone { code, detail, .. } | CallError::Unknown { code, detail } => {
+            format!("{detail} ({code})")
+        }
+        CallError::RetryLater { .. } => error.to_string(),
+    }
+}
 
 pub(super) struct Signals {
     known: StripeHealth,

@@ -3,11 +3,13 @@
 use shop::ids::OrderId;
 use shop::order::{Order, Orders};
 use shop::payment::{Call, Hosted, MarkSending, Step, queries};
+use shop::providers::Connection;
 use shop::storefront::{Access, storefront};
 use shop::{Private, Timestamp, settings};
 use shopnode_auth::GuestTokens;
 use shopnode_integrations::payment::{
-    CallError, Cancel, CreateSession, IdempotencyKey, PaymentProvider, PaymentStatus, Purchase, Retrieve,
+    CallError, Cancel, CreateSession, HostedPayments, IdempotencyKey, PaymentStatus, Purchase, Retrieve,
+    codes,
 };
 use shopnode_languages::{Language, texts_of};
 use shopnode_telemetry::format_traceparent;
@@ -61,6 +63,7 @@ fn request(
     urls: &ReturnUrls,
     order: &Order,
     call: Call,
+    connection: Option<&Connection>,
 ) -> Result<Option<(CreateSession, Timestamp)>, Fault> {
     let (Some(attempt), Some(sent)) = (queries::attempt(order, call.payment), sent_by(order, call)) else {
         return Ok(None);
@@ -68,6 +71,16 @@ fn request(
     let personal = order.personal.as_ref().map(|personal| &personal.0);
     let tag = personal.and_then(|personal| personal.details.language.clone());
     let texts = texts_of(view, order)?;
+    let personal = personal.filter(|_| connection.is_none_or(|it| it.sees_personal_data));
+    let mut purchase = Purchase::default();
+    if connection.is_some() {
+        let address = personal.and_then(|personal| personal.shipping_address.clone());
+        purchase = Purchase {
+            shop_name: settings::settings(view)?.store_name,
+            order_number: order.number,
+            shipping_address: address.filter(|_| order.pickup().is_none()).map(Private),
+        };
+    }
     let request = CreateSession {
         key: IdempotencyKey::of(&call),
         attempt_id: call.payment.to_string(),
@@ -79,7 +92,7 @@ fn request(
         language: tag,
         return_url: Private(urls.of(view, call.payment.order(), order.link_generation, texts.language)?),
         expires_at_s: seconds(sent.session_expires_at()),
-        purchase: Purchase::default(),
+        purchase,
         traceparent: None,
     };
     Ok(Some((request, sent.sent_at)))
@@ -89,7 +102,7 @@ impl Work<'_> {
     /// Commits the step's call, and makes it: it creates the session, or expires it.
     pub(super) async fn send_to_session(
         &self,
-        provider: &dyn PaymentProvider,
+        provider: &dyn HostedPayments,
         hosted: &Hosted,
         step: &Step,
         call: Call,
@@ -101,7 +114,7 @@ impl Work<'_> {
             self.submit(sending).await?;
             let read =
                 self.context.read_blocking(|view| match view.get::<Orders>(&call.payment.order())? {
-                    Some(order) => request(view, self.return_urls, &order, call),
+                    Some(order) => request(view, self.return_urls, &order, call, self.connection.as_ref()),
                     None => Ok(None),
                 });
             let (request, sent_at) = read?.ok_or(WorkerError::Interrupted)?;
@@ -116,8 +129,13 @@ impl Work<'_> {
             let Some(provider_id) = hosted.session.clone() else {
                 return Ok(Err(unknown("no session found yet")));
             };
-            let request = Cancel { key: IdempotencyKey::of(&call), provider_id, traceparent };
-            ("payment.cancel", provider.expire_session(&request).await)
+            if self.call_context.can_close {
+                let request = Cancel { key: IdempotencyKey::of(&call), provider_id, traceparent };
+                ("payment.cancel", provider.expire_session(&request).await)
+            } else {
+                // The shopper may have paid since the last look-up.
+                ("payment.retrieve", provider.retrieve_session(&Retrieve { provider_id, traceparent }).await)
+            }
         };
         self.count(kind, &answer);
         Ok(answer.map(Answer::Session))
@@ -126,7 +144,7 @@ impl Work<'_> {
     /// Returns the attempt's session as it is now; nothing if the provider has none.
     pub(super) async fn look_up_session(
         &self,
-        provider: &dyn PaymentProvider,
+        provider: &dyn HostedPayments,
         hosted: &Hosted,
         call: Call,
     ) -> Result<Vec<Answer>, CallError> {
@@ -134,14 +152,17 @@ impl Work<'_> {
             let traceparent = self.trace.as_ref().map(format_traceparent);
             let seen = provider.retrieve_session(&Retrieve { provider_id, traceparent }).await;
             self.count("payment.retrieve", &seen);
-            return Ok(vec![Answer::Session(seen?)]);
+            return match seen {
+                Err(error) if self.is_connected() && error.code() == codes::NOT_FOUND => Ok(Vec::new()),
+                seen => Ok(vec![Answer::Session(seen?)]),
+            };
         }
         let found = provider.find_session(&self.find_request(call)).await;
         self.count("payment.find", &found);
         match found? {
             Some(session) => Ok(vec![Answer::Session(session)]),
             // After the backup, the earlier cluster may have opened an attempt with this id, and charged a card.
-            None if self.is_restored => {
+            None if self.is_restored && !self.is_connected() => {
                 let mut payments = self.find(provider, call).await?;
                 payments.retain(|payment| {
                     matches!(payment.status, PaymentStatus::Authorized | PaymentStatus::Captured)

@@ -3,8 +3,8 @@
 use shop::ids::RefundId;
 use shop::payment::{Call, MarkSending, Provider, ReportAbsent, ReportNoAnswer, Step};
 use shopnode_integrations::payment::{
-    CallError, Cancel, Confirm, Find, IdempotencyKey, Observed, ObservedRefund, PaymentProvider,
-    PaymentStatus, RefundStatus, Retrieve,
+    CallError, Cancel, Confirm, Find, HostedPayments, IdempotencyKey, Observed, ObservedRefund,
+    PaymentProvider, PaymentStatus, RefundStatus, Retrieve, codes,
 };
 use shopnode_telemetry::format_traceparent;
 use tracing::{error, info};
@@ -12,7 +12,7 @@ use tracing::{error, info};
 use super::super::context::WorkerError;
 use super::call_context::seconds;
 use super::failure::Failure;
-use super::perform::{Answer, Work};
+use super::perform::{Answer, CONNECTION_REMOVED, Work};
 
 /// How long after the first request an unconfirmed payment may still be confirmed.
 const CONFIRMED_FOR_MS: u64 = 60 * 60 * 1_000;
@@ -35,7 +35,7 @@ impl Work<'_> {
     /// search was complete.
     pub(super) async fn find_earlier_call(
         &self,
-        adapter: &dyn PaymentProvider,
+        adapter: &dyn HostedPayments,
         step: &Step,
         call: Call,
         provider: Provider,
@@ -50,8 +50,14 @@ impl Work<'_> {
                     refunds.retain(|refund| !has_failed(refund));
                     Ok(self.unknown_among(&refunds))
                 }
+                // Only a refund from the provider's dashboard can have been missed, or the provider will refuse this one.
+                Err(error) if self.is_connected() && !self.call_context.was_refund_sent && (!self.is_restored || matches!(error.code(), codes::NOT_FOUND | CONNECTION_REMOVED)) => Ok(Vec::new()),
                 Err(error) => Err(error),
             },
+            (Step::Capture { .. }, Some(hosted)) => self.look_up_session(adapter, hosted, call).await.map(|mut seen| {
+                seen.retain(|it| matches!(it, Answer::Session(it) if matches!(it.payment.status, PaymentStatus::Captured | PaymentStatus::Processing)));
+                seen
+            }),
             (_, Some(hosted)) => self.look_up_session(adapter, hosted, call).await,
             (_, None) => {
                 let found = self.find(adapter, call).await;
@@ -99,10 +105,10 @@ impl Work<'_> {
     /// Finds the payments that the provider has for the attempt, without those that failed calls left behind.
     pub(super) async fn find(
         &self,
-        provider: &dyn PaymentProvider,
+        provider: &dyn HostedPayments,
         call: Call,
     ) -> Result<Vec<Observed>, CallError> {
-        let found = provider.find(&self.find_request(call)).await;
+        let found = cards(provider)?.find(&self.find_request(call)).await;
         self.count("payment.find", &found);
         let found = found?;
         let is_there = found.payments.iter().any(|payment| !payment.status.is_idle());
@@ -120,7 +126,7 @@ impl Work<'_> {
     /// all, and the customer can pay the order again.
     async fn without_leftovers(
         &self,
-        provider: &dyn PaymentProvider,
+        provider: &dyn HostedPayments,
         mut payments: Vec<Observed>,
     ) -> Result<Vec<Observed>, CallError> {
         if payments.len() < 2 {
@@ -141,12 +147,12 @@ impl Work<'_> {
 
     async fn cancel_leftover(
         &self,
-        provider: &dyn PaymentProvider,
+        provider: &dyn HostedPayments,
         provider_id: String,
     ) -> Result<Observed, CallError> {
         let key = IdempotencyKey::of_leftover(&provider_id, self.call_context.tries);
         let traceparent = self.trace.as_ref().map(format_traceparent);
-        let canceled = provider.cancel(&Cancel { key, provider_id, traceparent }).await;
+        let canceled = cards(provider)?.cancel(&Cancel { key, provider_id, traceparent }).await;
         self.count("payment.cancel", &canceled);
         // After any failure, a refusal included, the next look-up shows the payment's state.
         let canceled =
@@ -164,7 +170,7 @@ impl Work<'_> {
         provider: Provider,
         object: Option<String>,
     ) -> Result<(), WorkerError> {
-        let adapter = self.provider(provider)?;
+        let adapter = self.provider(provider, call)?;
         let traceparent = self.trace.as_ref().map(format_traceparent);
         let is_search = object.is_none();
         let looked = match (of_refund, object, &self.call_context.hosted) {
@@ -179,8 +185,17 @@ impl Work<'_> {
                 self.confirm(adapter.as_ref(), call, found).await
             }
             (true, Some(provider_id), _) => {
-                let seen = adapter.retrieve_refund(&Retrieve { provider_id, traceparent }).await;
-                self.count("refund.retrieve", &seen);
+                let seen = if let Some(cards) = adapter.cards() {
+                    let seen = cards.retrieve_refund(&Retrieve { provider_id, traceparent }).await;
+                    self.count("refund.retrieve", &seen);
+                    seen
+                } else {
+                    self.refunds(adapter.as_ref(), call).await.and_then(|refunds| {
+                        let found =
+                            refunds.into_iter().find(|refund| refund.provider_refund_id == provider_id);
+                        found.ok_or_else(|| unknown("the provider no longer lists the refund"))
+                    })
+                };
                 // A refund from the provider's dashboard has no metadata.
                 let attempt_id = Some(call.payment.to_string());
                 seen.map(|observed| vec![Answer::Refund(ObservedRefund { attempt_id, ..observed })])
@@ -190,7 +205,7 @@ impl Work<'_> {
                 self.unknown_among(&refunds)
             }),
         };
-        match looked {
+        match self.check_not_stalled().and(looked) {
             Ok(answers) if answers.is_empty() => {
                 self.submit(ReportAbsent { fence: self.fence.clone(), call }).await
             }
@@ -220,7 +235,7 @@ impl Work<'_> {
     /// for the shopper.
     async fn confirm(
         &self,
-        provider: &dyn PaymentProvider,
+        provider: &dyn HostedPayments,
         call: Call,
         seen: Result<Vec<Observed>, CallError>,
     ) -> Result<Vec<Answer>, CallError> {
@@ -235,7 +250,7 @@ impl Work<'_> {
             let (provider_id, return_path) = (payment.provider_id.clone(), self.return_path());
             let traceparent = self.trace.as_ref().map(format_traceparent);
             let request = Confirm { key, provider_id, return_path, traceparent };
-            let confirmed = provider.confirm(&request).await;
+            let confirmed = cards(provider)?.confirm(&request).await;
             self.count("payment.confirm", &confirmed);
             match confirmed.map_err(|error| Failure::of(error, 0)) {
                 Ok(observed) => *payment = observed,
@@ -269,7 +284,7 @@ impl Work<'_> {
     /// Returns all refunds of the call's payment, oldest first.
     pub(super) async fn refunds(
         &self,
-        provider: &dyn PaymentProvider,
+        provider: &dyn HostedPayments,
         call: Call,
     ) -> Result<Vec<ObservedRefund>, CallError> {
         let payments = match &self.call_context.payment {
@@ -287,6 +302,16 @@ impl Work<'_> {
             return Err(unknown("no payment found yet"));
         }
         let refunds = Vec::from_iter(payments.iter().flat_map(Observed::refunds_in_order));
+        let is_taken = |refund: &ObservedRefund| {
+            self.is_named(refund, call) && self.call_context.refunds.contains(&refund.provider_refund_id)
+        };
+        if self.is_connected()
+            && !self.is_restored
+            && self.call_context.is_refund_unseen
+            && refunds.iter().any(is_taken)
+        {
+            return Err(unknown("the provider has given this refund the id of another"));
+        }
         let is_sought = |refund: &ObservedRefund| {
             self.is_named(refund, call)
                 && !has_failed(refund)
@@ -297,6 +322,10 @@ impl Work<'_> {
         }
         Err(unknown("the provider did not list all refunds"))
     }
+}
+
+pub(super) fn cards(provider: &dyn HostedPayments) -> Result<&dyn PaymentProvider, CallError> {
+    provider.cards().ok_or_else(|| unknown("the provider is no card processor"))
 }
 
 fn has_failed(refund: &ObservedRefund) -> bool {

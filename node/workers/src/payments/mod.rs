@@ -9,6 +9,7 @@
 #[cfg(test)]
 mod answers;
 mod call_context;
+pub mod connected;
 mod due_orders;
 pub mod failure;
 mod health;
@@ -39,6 +40,7 @@ use super::context::{WorkerContext, WorkerError};
 use super::pipeline::Pipeline;
 use super::supervisor::{Fences, Pass, Reconciler};
 
+use connected::FindConnected;
 use due_orders::Candidates;
 pub(super) use due_orders::is_due;
 pub use hosted::ReturnUrls;
@@ -75,31 +77,39 @@ pub fn return_path(order: OrderId) -> String {
 /// The reconciler of the queues `payments-0` and up. Each queue has a share of the orders.
 pub struct Payments {
     providers: FindProvider,
+    connected: FindConnected,
     return_urls: Arc<ReturnUrls>,
     /// The last event read.
     seen: u64,
     scanned_at: Option<Instant>,
     /// The fences that waiting jobs carry.
     fences: Fences,
-    /// The first pass creates them. No order has two jobs at the same time.
-    running: Option<(Jobs, Arc<Performer>)>,
+    /// The first pass creates it.
+    performer: Option<Arc<Performer>>,
+    /// A job makes only the steps of its lane, and no order has two jobs in one lane.
+    lanes: BTreeMap<Lane, Jobs>,
     /// Orders whose work failed: how often in a row, and until when they rest.
     resting: BTreeMap<OrderId, (u32, Instant)>,
-    /// The comparison after a restore. It runs on the node with the first queue.
-    reconciling: Option<AbortOnDropHandle<()>>,
+    /// The comparison after a restore, and the sweeps of connected providers. They run on the node with the first queue.
+    reconciling: Option<[AbortOnDropHandle<()>; 2]>,
 }
+
+/// Each connection has its own limits of calls, so that a slow one delays no other. `None` has all other steps.
+type Lane = Option<String>;
 
 type Jobs = Pipeline<OrderId, Result<(), WorkerError>>;
 
 impl Payments {
-    pub fn new(providers: FindProvider, return_urls: ReturnUrls) -> Self {
+    pub fn new(providers: FindProvider, connected: FindConnected, return_urls: ReturnUrls) -> Self {
         Self {
             providers,
+            connected,
             return_urls: Arc::new(return_urls),
             seen: 0,
             scanned_at: None,
             fences: Fences::default(),
-            running: None,
+            performer: None,
+            lanes: BTreeMap::new(),
             resting: BTreeMap::new(),
             reconciling: None,
         }
@@ -116,7 +126,7 @@ impl Payments {
         let interval = Duration::from_millis(context.settings.interval_ms);
         if self.scanned_at.is_none_or(|at| at.elapsed() >= interval) {
             let all = context.read(move |view| due_orders::all(view, now)).await?;
-            if let Some((pipeline, _)) = &self.running {
+            for pipeline in self.lanes.values() {
                 let own = all.orders.iter().filter(|order| self.fences.of(&queue_of(**order)).is_some());
                 pipeline.set_share(own.count(), all.orders.len());
             }
@@ -129,32 +139,39 @@ impl Payments {
     }
 
     /// Adds a job for each due order among the candidates that this node serves.
-    async fn add_jobs(&self, context: &WorkerContext, found: Candidates) -> Result<(), WorkerError> {
-        let Some((pipeline, performer)) = &self.running else { return Ok(()) };
+    async fn add_jobs(&mut self, context: &WorkerContext, found: Candidates) -> Result<(), WorkerError> {
+        let Some(performer) = &self.performer else { return Ok(()) };
         let (mut orders, now) = (found.orders, context.now().max(found.at));
         orders.sort_unstable();
         orders.dedup();
         orders.retain(|order| {
-            !pipeline.contains(order)
+            !self.lanes.get(&None).is_some_and(|jobs| jobs.contains(order))
                 && self.fences.of(&queue_of(*order)).is_some()
                 && self.resting.get(order).is_none_or(|(_, until)| *until <= Instant::now())
         });
+        if self.lanes.len() > 1 {
+            // An order that waits for a connection may have a step in another lane by now, but must not crowd others out.
+            orders.sort_by_cached_key(|order| self.lanes.values().any(|jobs| jobs.contains(order)));
+        }
         orders.truncate(ORDERS_PER_PASS);
-        let is_queueing = pipeline.waiting() > 0;
+        let queueing = self.lanes.iter().filter(|(_, jobs)| jobs.waiting() > 0);
+        let queueing = Vec::from_iter(queueing.map(|(lane, _)| lane.clone()));
         for orders in orders.chunks(ORDERS_PER_READ).map(<[_]>::to_vec) {
             let due = if orders.len() <= FEW_ORDERS {
-                context.read_blocking(|view| due_orders::among(view, &orders, now, is_queueing))?
+                context.read_blocking(|view| due_orders::among(view, &orders, now, &queueing))?
             } else {
-                context.read(move |view| due_orders::among(view, &orders, now, is_queueing)).await?
+                let queueing = queueing.clone();
+                context.read(move |view| due_orders::among(view, &orders, now, &queueing)).await?
             };
-            for (order, urgency) in due {
+            for (order, urgency, lane) in due {
                 let Some(fence) = self.fences.of(&queue_of(order)).cloned() else { continue };
                 let performer = performer.clone();
-                pipeline.push(
-                    order,
-                    urgency,
-                    move || async move { performer.order(&fence, order, now).await },
-                );
+                let pipeline = self.lanes.entry(lane.clone()).or_insert_with(|| {
+                    Pipeline::new(context, &format!("payment:{}", lane.as_deref().unwrap_or_default()))
+                });
+                pipeline.push(order, urgency, move || async move {
+                    performer.order(&fence, order, &lane, now).await
+                });
             }
         }
         Ok(())
@@ -163,7 +180,7 @@ impl Payments {
     /// Collects finished jobs. Returns an error when a lease is over or storage failed.
     fn collect(&mut self, context: &WorkerContext) -> Result<(), WorkerError> {
         let mut grave = None;
-        for (order, result) in self.running.iter().flat_map(|(jobs, _)| jobs.collect()) {
+        for (order, result) in self.lanes.values().flat_map(Jobs::collect) {
             match result {
                 None => {
                     self.resting.insert(order, (1, Instant::now() + REST_AFTER_PANIC));
@@ -203,7 +220,7 @@ impl Reconciler for Payments {
     }
 
     fn is_busy(&self, queue: &str) -> bool {
-        self.running.as_ref().is_some_and(|(jobs, _)| jobs.has_started(|order| queue_of(*order) == queue))
+        self.lanes.values().any(|jobs| jobs.has_started(|order| queue_of(*order) == queue))
     }
 
     fn pass<'a>(
@@ -212,29 +229,29 @@ impl Reconciler for Payments {
         fences: &'a Fences,
     ) -> BoxFuture<'a, Result<Pass, WorkerError>> {
         Box::pin(async move {
-            let (pipeline, _) = self.running.get_or_insert_with(|| {
-                let performer = Performer {
+            self.lanes.entry(None).or_insert_with(|| Pipeline::new(context, "payment"));
+            self.performer.get_or_insert_with(|| {
+                Arc::new(Performer {
+                    connected: self.connected.clone(),
                     context: context.clone(),
                     recorder: Recorder::new(context),
                     providers: self.providers.clone(),
                     return_urls: self.return_urls.clone(),
                     rate_limited: RateLimited::default(),
-                };
-                (Pipeline::new(context, "payment"), Arc::new(performer))
+                })
             });
             if self.fences != *fences {
-                pipeline.drop_waiting();
+                self.lanes.values().for_each(Jobs::drop_waiting);
                 (self.fences, self.scanned_at) = (fences.clone(), None);
                 let start = || {
-                    AbortOnDropHandle::new(tokio::spawn(reconcile::run(
-                        context.clone(),
-                        self.providers.clone(),
-                    )))
+                    let comparison = tokio::spawn(reconcile::run(context.clone(), self.providers.clone()));
+                    let sweeps = tokio::spawn(connected::sweep_all(context.clone(), self.connected.clone()));
+                    [comparison, sweeps].map(AbortOnDropHandle::new)
                 };
                 self.reconciling =
                     fences.of(&partition::name(0)).map(|_| self.reconciling.take().unwrap_or_else(start));
             }
-            pipeline.renew();
+            self.lanes.values().for_each(Jobs::renew);
             self.collect(context)?;
             if fences.is_empty() {
                 return Ok(Pass::Idle);

@@ -1,6 +1,6 @@
 //! Executes the payment steps of one order until nothing is left to do, or the next step has to wait.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Instant;
 
 use shop::command::Trace;
@@ -8,15 +8,17 @@ use shop::ids::OrderId;
 use shop::lease::Fence;
 use shop::order::{ExpireOrder, Orders};
 use shop::payment::{
-    Call, MarkSending, Observe, Outcome, Provider, RecordedStep, ReportKeptError, ReportNoAnswer,
-    ReportRefused, Step, next_step_at,
+    Call, MarkSending, Observe, ObserveConnected, Outcome, Provider, RecordedStep, ReportKeptError,
+    ReportNoAnswer, ReportRefused, Step, next_step_at,
 };
 use shop::providers::health::{ReportStripe, stripe_health};
+use shop::providers::{Connection, ReportConnection, connection};
 use shop::version::{SEPARATE_CONFIRMATION_SINCE, STRIPE_HEALTH_SINCE};
 use shop::{Code, Timestamp};
+use shopnode_integrations::checked::Checked;
 use shopnode_integrations::payment::{
-    Authorize, CallError, Cancel, Capture, IdempotencyKey, Observed, ObservedRefund, ObservedSession,
-    PaymentProvider, Refund, codes,
+    Authorize, CallError, Cancel, Capture, HostedPayments, IdempotencyKey, Observed, ObservedRefund,
+    ObservedSession, Refund, codes,
 };
 use shopnode_telemetry::{adopt, format_traceparent};
 use storage::Read;
@@ -25,15 +27,21 @@ use tracing::{Instrument, error, info, info_span};
 use super::super::context::{WorkerContext, WorkerError, trace_of};
 use super::super::pace::Load;
 use super::call_context::CallContext;
+use super::connected::FindConnected;
 use super::failure::Failure;
-use super::health::Signals;
-use super::lookup::{EarlierCall, unknown};
+use super::health::{self, Signals};
+use super::lookup::{EarlierCall, cards, unknown};
 use super::rate_limited::RateLimited;
 use super::recorder::Recorder;
-use super::{FindProvider, ReturnUrls, restored, return_path, translate};
+use super::{FindProvider, Lane, ReturnUrls, restored, return_path, translate};
 
 /// Steps executed for one order before other orders continue.
 const MAX_STEPS: usize = 8;
+/// A step that has taken this long neither moves money at a connected provider, nor reports a look-up. Twice this time, the
+/// call's deadline and the provider's five minutes stay below [`shop::payment::ABSENT_CERTAIN_MILLIS`].
+const STALLED_MILLIS: u64 = 90 * 1_000;
+/// The failure code of a refund whose payment was made with a connection that no longer exists.
+pub(super) const CONNECTION_REMOVED: &str = "connection_removed";
 
 /// What an order's calls showed about the provider's load.
 #[derive(Default)]
@@ -47,6 +55,7 @@ pub struct Performer {
     pub context: WorkerContext,
     pub recorder: Recorder,
     pub providers: FindProvider,
+    pub connected: FindConnected,
     pub return_urls: Arc<ReturnUrls>,
     pub rate_limited: RateLimited,
 }
@@ -57,10 +66,11 @@ impl Performer {
         &self,
         fence: &Fence,
         order: OrderId,
+        lane: &Lane,
         due_at: Timestamp,
     ) -> (Result<(), WorkerError>, Load) {
         let (began, calls) = (Instant::now(), Calls::default());
-        let result = self.steps(fence, order, due_at, &calls).await;
+        let result = self.steps(fence, order, lane, due_at, &calls).await;
         // The time includes the commits, so that fewer orders start at once when the cluster itself is slow.
         let served = calls.served.get().map(|()| Load::Served(began.elapsed()));
         (result, calls.overload.into_inner().or(served).unwrap_or_default())
@@ -70,10 +80,11 @@ impl Performer {
         &self,
         fence: &Fence,
         order: OrderId,
+        lane: &Lane,
         due_at: Timestamp,
         calls: &Calls,
     ) -> Result<(), WorkerError> {
-        let Self { context, recorder, providers, return_urls, rate_limited } = self;
+        let Self { context, recorder, providers, connected, return_urls, rate_limited } = self;
         for _ in 0..MAX_STEPS {
             let (now, version) = (context.now().max(due_at), context.active_version());
             let query = context.read_blocking(|view| {
@@ -82,16 +93,25 @@ impl Performer {
                 let trace = trace_of(view, &record)?;
                 let restored = restored::restore_time(view, &record)?;
                 let call_context = CallContext::of(&record, &step, restored, now);
+                if call_context.connection != *lane {
+                    return Ok(None);
+                }
+                let connection = lane.as_ref().map(|name| connection(view, name)).transpose()?.flatten();
                 let is_stripe = call_context.provider == Some(Provider::Stripe);
                 let health = is_stripe.then(|| stripe_health(view)).transpose()?;
-                Ok(Some((step, trace, call_context, restored.is_some(), health)))
+                Ok(Some((step, trace, call_context, restored.is_some(), health, connection)))
             });
-            let Some((step, trace, call_context, is_restored, health)) = query? else { return Ok(()) };
+            let Some((step, trace, call_context, is_restored, health, connection)) = query? else {
+                return Ok(());
+            };
             let work = Work {
                 context,
                 recorder,
                 fence,
                 providers,
+                connected,
+                connection,
+                health_reports: Mutex::default(),
                 return_urls,
                 rate_limited,
                 order,
@@ -110,6 +130,9 @@ impl Performer {
                 for signal in signals.into_news(now) {
                     context.submit_and_see(ReportStripe { signal }, None).await?;
                 }
+            }
+            for report in work.health_reports.into_inner().unwrap_or_else(PoisonError::into_inner) {
+                context.submit_and_see(report, None).await?;
             }
             match progress {
                 Ok(Progress::Continue) => {}
@@ -133,6 +156,10 @@ pub(super) struct Work<'a> {
     recorder: &'a Recorder,
     pub(super) fence: &'a Fence,
     providers: &'a FindProvider,
+    connected: &'a FindConnected,
+    /// It is read together with the order, so it is the account of every earlier call.
+    pub(super) connection: Option<Connection>,
+    health_reports: Mutex<Vec<ReportConnection>>,
     pub(super) return_urls: &'a Arc<ReturnUrls>,
     pub(super) rate_limited: &'a RateLimited,
     pub(super) order: OrderId,
@@ -170,22 +197,30 @@ impl Work<'_> {
             | Step::Void { call, provider, .. }
             | Step::CancelAtProvider { call, provider, .. }
             | Step::Refund { call, provider, .. } => {
-                let adapter = self.provider(provider)?;
-                // The other steps concern an existing payment, which the provider captures or cancels only
-                // once.
+                let adapter = self.provider(provider, call)?;
                 let hosted = self.call_context.hosted.as_ref();
                 let was_sent =
                     self.call_context.sent_at.is_some_and(|at| !self.rate_limited.contains(call, at));
                 let may_exist = self.is_restored || (hosted.is_some() && was_sent);
                 let mut namesakes = 0;
-                if may_exist && matches!(step, Step::Authorize { .. } | Step::Refund { .. }) {
+                let looks_first = match step {
+                    Step::Authorize { .. } => may_exist,
+                    // No webhook may have brought a refund from the provider's dashboard.
+                    Step::Refund { .. } => {
+                        may_exist || (self.is_connected() && !storage::planted!("refund-after-key-lapsed"))
+                    }
+                    Step::Capture { .. } => self.is_connected() && self.is_restored,
+                    // These concern an existing payment, which the provider cancels only once.
+                    _ => false,
+                };
+                if looks_first {
                     match self.find_earlier_call(adapter.as_ref(), &step, call, provider).await? {
                         EarlierCall::NotMade { namesakes: found } => namesakes = found,
                         EarlierCall::Recorded => return Ok(Progress::Continue),
                         EarlierCall::Unknown => return Ok(Progress::Wait),
                     }
                 }
-                let answer = match hosted {
+                let answer = match hosted.filter(|_| !matches!(step, Step::Capture { .. })) {
                     Some(hosted) => self.send_to_session(adapter.as_ref(), hosted, &step, call).await?,
                     None => {
                         let sending = MarkSending { fence: self.fence.clone(), call };
@@ -201,19 +236,43 @@ impl Work<'_> {
 
     /// Call it after reading the order, and before `MarkSending`. The account cannot change while the payment is
     /// unfinished, so a call that is accepted as sent goes to the account of every earlier one.
-    pub(super) fn provider(&self, provider: Provider) -> Result<Arc<dyn PaymentProvider>, WorkerError> {
+    pub(super) fn provider(
+        &self,
+        provider: Provider,
+        call: Call,
+    ) -> Result<Arc<dyn HostedPayments>, WorkerError> {
+        if self.is_connected() {
+            let client = match self.connection.as_ref().filter(|it| it.payments.is_some()) {
+                Some(connection) => (self.connected)(connection).map_err(|why| (codes::CONNECT, why)),
+                None => Err((CONNECTION_REMOVED, String::new())),
+            };
+            return Ok(Arc::new(Checked { client, attempt: Some(call.payment) }));
+        }
         let name = provider.as_str();
-        (self.providers)(name).ok_or(WorkerError::NoProvider(name))
+        let processor = (self.providers)(name).ok_or(WorkerError::NoProvider(name))?;
+        Ok(processor)
+    }
+
+    pub(super) fn is_connected(&self) -> bool {
+        self.call_context.connection.is_some()
+    }
+
+    /// Fails after a long pause of this node. Another node may have found the call absent since, and sent it again.
+    pub(super) fn check_not_stalled(&self) -> Result<(), CallError> {
+        let is_stalled =
+            self.is_connected() && self.context.now().since(self.call_context.read_at) >= STALLED_MILLIS;
+        if is_stalled { Err(unknown("the worker has stalled")) } else { Ok(()) }
     }
 
     /// Calls the provider. If the provider's id of the payment is still unknown, searches for it first.
     async fn send(
         &self,
-        provider: &dyn PaymentProvider,
+        provider: &dyn HostedPayments,
         step: &Step,
         call: Call,
         namesakes: usize,
     ) -> Result<Answer, CallError> {
+        self.check_not_stalled()?;
         let mut call = call;
         if match step {
             Step::Refund { .. } => storage::planted!("refund-under-new-key"),
@@ -241,7 +300,7 @@ impl Work<'_> {
                     return_path,
                     traceparent,
                 };
-                ("payment.authorize", provider.authorize(&request).await.map(Answer::Payment))
+                ("payment.authorize", cards(provider)?.authorize(&request).await.map(Answer::Payment))
             }
             Step::Capture { object, amount, .. } => {
                 let provider_id = self.object(provider, call, object).await?;
@@ -259,7 +318,7 @@ impl Work<'_> {
             Step::Void { object, .. } | Step::CancelAtProvider { object, .. } => {
                 let provider_id = self.object(provider, call, object).await?;
                 let request = Cancel { key, provider_id, traceparent };
-                ("payment.cancel", provider.cancel(&request).await.map(Answer::Payment))
+                ("payment.cancel", cards(provider)?.cancel(&request).await.map(Answer::Payment))
             }
             // These steps send nothing.
             Step::LookUp { .. } | Step::Expire | Step::Wait { .. } => {
@@ -281,7 +340,7 @@ impl Work<'_> {
 
     async fn object(
         &self,
-        provider: &dyn PaymentProvider,
+        provider: &dyn HostedPayments,
         call: Call,
         known: &Option<String>,
     ) -> Result<String, CallError> {
@@ -305,7 +364,13 @@ impl Work<'_> {
         let fence = self.fence.clone();
         match answer {
             Ok(answer) => {
-                self.observe(provider, &answer).await?;
+                let is_earlier = self.is_connected()
+                    && matches!(&answer, Answer::Refund(it) if self.call_context.refunds.contains(&it.provider_refund_id));
+                if is_earlier || (!self.observe(provider, &answer).await? && self.is_connected()) {
+                    // A response that does not match the call proves nothing.
+                    self.submit(ReportNoAnswer { fence, call }).await?;
+                    return Ok(Progress::Wait);
+                }
             }
             Err(error) => {
                 info!(%call, %error, "a provider call returned no result");
@@ -313,10 +378,19 @@ impl Work<'_> {
                     Failure::Shown(observed) => {
                         self.observe(provider, &Answer::Payment(*observed)).await?;
                     }
+                    // This refuses only the repetition. An earlier sending may still take effect.
+                    Failure::Refused(_)
+                        if self.is_connected()
+                            && self.call_context.was_refund_sent
+                            && self.call_context.tries > 0 =>
+                    {
+                        self.submit(ReportKeptError { fence, call }).await?;
+                    }
                     Failure::Refused(code) => {
                         // A refund that the order does not know may be the cause.
                         if call.operation == shop::payment::Operation::Refund
-                            && let Ok(refunds) = self.refunds(self.provider(provider)?.as_ref(), call).await
+                            && let Ok(refunds) =
+                                self.refunds(self.provider(provider, call)?.as_ref(), call).await
                         {
                             self.adopt(provider, &refunds).await?;
                         }
@@ -363,6 +437,9 @@ impl Work<'_> {
         let reports = match answer {
             Answer::Payment(observed) => translate::reports(observed, version),
             Answer::Refund(observed) => translate::refund(observed, version).into_iter().collect(),
+            Answer::Session(observed) if self.is_connected() => {
+                translate::reports(&observed.payment, version)
+            }
             Answer::Session(observed) => {
                 let command = translate::session(observed, provider, fence, version);
                 return Ok(is_taken(&self.context.submit_and_see(command, self.trace).await?));
@@ -370,6 +447,16 @@ impl Work<'_> {
         };
         let mut taken = false;
         for (source, report) in reports {
+            if let Some(connection) = self.call_context.connection.clone() {
+                let command =
+                    ObserveConnected { fence: fence.clone(), connection, source, report, dispute: None };
+                taken |= is_taken(&self.context.submit_and_see(command, self.trace).await?);
+                // The refunds of a payment that does not match must not count as a response.
+                if !taken {
+                    break;
+                }
+                continue;
+            }
             let observed = Box::new(Observe { fence: fence.clone(), provider, source, report });
             let applied = self.recorder.record(RecordedStep::Observed(observed), self.trace).await?;
             self.context.catch_up(applied.index).await?;
@@ -385,6 +472,10 @@ impl Work<'_> {
     pub(super) fn count<T>(&self, kind: &'static str, result: &Result<T, CallError>) {
         if let Some(signals) = &self.signals {
             signals.note_call(kind, self.call_context.hosted.is_some(), result.as_ref().err());
+        }
+        if let Some(connection) = &self.connection {
+            let report = health::of_connection(connection, kind, result.as_ref().err(), self.context.now());
+            self.health_reports.lock().unwrap_or_else(PoisonError::into_inner).extend(report);
         }
         let word = match result {
             Ok(_) => "ok",

@@ -111,8 +111,11 @@ impl Harness {
         let config = StripeConfig::new("sandbox", self.sandbox.base_url(), SecretString::from(KEY));
         let stripe = Stripe::new(StripeConfig { name: "stripe".into(), ..config.clone() }).unwrap();
         let providers = by_name(vec![Arc::new(Stripe::new(config).unwrap()), Arc::new(stripe)]);
-        let payments =
-            Payments::new(Arc::new(move |name| providers.get(name).cloned()), self.return_urls.clone());
+        let payments = Payments::new(
+            Arc::new(move |name| providers.get(name).cloned()),
+            Arc::new(|_| Err(String::new())),
+            self.return_urls.clone(),
+        );
         (stop, tokio::spawn(supervisor.run(Box::new(payments))))
     }
 
@@ -227,9 +230,12 @@ async fn an_order_that_is_not_paid_by_its_deadline_is_canceled_unless_it_has_shi
     let deadline = harness.order(unpaid).created_at.plus_millis(2 * 24 * 3_600_000);
     let due = |now| {
         let view = harness.replica().store.view().in_scope(STORE);
-        due_orders::among(&view, &due_orders::all(&view, now).unwrap().orders, now, false).unwrap()
+        due_orders::among(&view, &due_orders::all(&view, now).unwrap().orders, now, &[]).unwrap()
     };
-    assert_eq!((due(deadline.minus_millis(1)), due(deadline)), (vec![], vec![(unpaid, Urgency::Backlog)]));
+    assert_eq!(
+        (due(deadline.minus_millis(1)), due(deadline)),
+        (vec![], vec![(unpaid, Urgency::Backlog, None)])
+    );
 
     harness.away(2 * 24 * 3_600_000).await;
     let (stop, worker) = harness.work();
@@ -251,9 +257,9 @@ async fn only_due_orders_get_a_job_and_a_waiting_buyer_is_urgent() {
     named.orders.dedup();
     assert_eq!(named.orders.len(), 2);
     let due =
-        |after_ms| due_orders::among(&view, &named.orders, named.at.plus_millis(after_ms), false).unwrap();
-    assert_eq!(due(0), [(by_card, Urgency::Urgent)]);
-    assert_eq!(due(3 * 60_000), [(by_card, Urgency::Backlog)]);
+        |after_ms| due_orders::among(&view, &named.orders, named.at.plus_millis(after_ms), &[]).unwrap();
+    assert_eq!(due(0), [(by_card, Urgency::Urgent, None)]);
+    assert_eq!(due(3 * 60_000), [(by_card, Urgency::Backlog, None)]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -210,7 +210,11 @@ impl Observer<'_> {
         Ok(Outcome::Payment(payment::Outcome::NothingNew))
     }
 
-    pub(super) fn observe_refund(&self, ctx: &mut Ctx<'_, '_>, report: &RefundReport) -> Result<Outcome, Halt> {
+    pub(super) fn observe_refund(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        report: &RefundReport,
+    ) -> Result<Outcome, Halt> {
         let stranger = Stranger {
             account: self.account,
             object: &report.object,
@@ -318,7 +322,9 @@ impl Observer<'_> {
         let Some((payment, object)) = &report.payment else {
             return Ok(named.ok_or(Mismatch::NoSuchPayment));
         };
-        let known = refunds.iter().position(|refund| refund.object.as_ref() == Some(&report.object) && (!is_connected || refund.payment == *payment));
+        let known = refunds.iter().position(|refund| {
+            refund.object.as_ref() == Some(&report.object) && (!is_connected || refund.payment == *payment)
+        });
         // A lost refund that has failed is not the one that staff have opened to repeat it.
         if report.status == RefundStatus::Failed
             && known.is_none()
@@ -340,17 +346,20 @@ impl Observer<'_> {
         let is_awaited = |refund: &Refund| {
             refund.payment == *payment && matches!(refund.state, RefundState::Sending | RefundState::Unknown)
         };
-        if is_connected && named.is_some_and(|at| is_awaited(&refunds[at])) && !connected::is_restored(ctx, &draft.order)? {
+        if is_connected
+            && named.is_some_and(|at| is_awaited(&refunds[at]))
+            && !connected::is_restored(ctx, &draft.order)?
+        {
             return Ok(Err(Mismatch::OtherAmount));
         }
         // Staff have entered it again before the shop learned of it, or a connected provider has dropped our id.
         let is_nameless = is_connected && report.refund.is_none();
-        let repeated = refunds.iter().position(|refund| fits(refund) && (refund.state == RefundState::Created || is_nameless));
+        let repeated = refunds
+            .iter()
+            .position(|refund| fits(refund) && (refund.state == RefundState::Created || is_nameless));
         Ok(match queries::attempt(&draft.order, *payment) {
             None => Err(Mismatch::NoSuchPayment),
-            Some(attempt)
-                if !self.account.owns(attempt) || attempt.payment_object() != Some(object) =>
-            {
+            Some(attempt) if !self.account.owns(attempt) || attempt.payment_object() != Some(object) => {
                 Err(Mismatch::OtherObject)
             }
             Some(_) if report.status == RefundStatus::Failed => Err(Mismatch::Unclaimed),

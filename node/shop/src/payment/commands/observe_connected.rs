@@ -1,8 +1,8 @@
 use serde::{Deserialize, Serialize};
 
+use super::ObserveDispute;
 use super::observe::{Observer, change, emit_change, mismatch};
 use super::quarantine::{Account, Stranger, is_resolved, quarantine, release};
-use super::ObserveDispute;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::PaymentId;
@@ -12,8 +12,8 @@ use crate::outcome::Outcome;
 use crate::payment::connected::{self, Shown, give_up, is_restored, note_try};
 use crate::payment::settle::settle;
 use crate::payment::{
-    self, Answer, Attempt, Dispute, MAX_KEYS, Mismatch, PaymentReport, PaymentStatus, Provider, Report, Source,
-    State, hosted, is_wanted, test_money,
+    self, Answer, Attempt, Dispute, MAX_KEYS, Mismatch, PaymentReport, PaymentStatus, Provider, Report,
+    Source, State, hosted, is_wanted, test_money,
 };
 use crate::providers::connection;
 use crate::rejection::Halt;
@@ -45,7 +45,8 @@ impl Execute for ObserveConnected {
             (Report::Refund(report), _) => observer.observe_refund(ctx, report),
             (Report::Payment(report), None) => self.observe_payment(ctx, &observer, report),
             (Report::Payment(report), Some(dispute)) => {
-                let (provider, payment, payment_object) = (account.provider, report.payment, report.object.clone());
+                let (provider, payment, payment_object) =
+                    (account.provider, report.payment, report.object.clone());
                 ObserveDispute { provider, payment, payment_object, dispute }.record(ctx, account)
             }
         }
@@ -54,13 +55,22 @@ impl Execute for ObserveConnected {
 
 impl ObserveConnected {
     /// Checks that the report is about the attempt that it names, and merges it.
-    fn observe_payment(&self, ctx: &mut Ctx<'_, '_>, observer: &Observer<'_>, report: &PaymentReport) -> Result<Outcome, Halt> {
+    fn observe_payment(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        observer: &Observer<'_>,
+        report: &PaymentReport,
+    ) -> Result<Outcome, Halt> {
         let PaymentReport { payment, amount, status, .. } = *report;
         let (account, is_paid) = (observer.account, status == PaymentStatus::Captured);
         let stranger = Stranger { account, object: &report.object, payment, status: status.as_str(), amount };
         // A page that nobody has paid needs no attention. The worker has to learn of a mismatch, though.
         let unplaced = |ctx: &mut Ctx<'_, '_>, why| {
-            if is_paid || self.source != Source::Webhook { quarantine(ctx, why, &stranger) } else { Ok(NOTHING_NEW) }
+            if is_paid || self.source != Source::Webhook {
+                quarantine(ctx, why, &stranger)
+            } else {
+                Ok(NOTHING_NEW)
+            }
         };
         let Some(payment) = payment else { return unplaced(ctx, Mismatch::Unclaimed) };
         let position = usize::from(payment.ordinal()).wrapping_sub(1);
@@ -69,7 +79,8 @@ impl ObserveConnected {
         };
         let order = &mut draft.order;
         if order.attempts[position].is_placeholder() {
-            let is_free = order.attempts[position].is_recoverable() && !is_resolved(ctx, account, &report.object)?;
+            let is_free =
+                order.attempts[position].is_recoverable() && !is_resolved(ctx, account, &report.object)?;
             let connection = connection(&*ctx.tx, &self.connection)?.filter(|_| is_paid && is_free);
             match connection.and_then(|connection| connected::attempt(ctx.now, &connection, order)) {
                 Some(lost) => order.attempts[position] = lost,
@@ -84,12 +95,17 @@ impl ObserveConnected {
             return unplaced(ctx, Mismatch::OtherAmount);
         }
         // Whoever can create a payment at the provider can name any attempt in it. Only our own call finds the right one.
-        if attempt.object.is_none() && self.source == Source::Webhook && !(is_paid && is_restored(ctx, order)?) {
+        if attempt.object.is_none()
+            && self.source == Source::Webhook
+            && !(is_paid && is_restored(ctx, order)?)
+        {
             return unplaced(ctx, Mismatch::OtherObject);
         }
         if is_paid && attempt.captured == 0 && (attempt.is_test || report.is_test) {
             // Test money neither pays a real order nor takes it out of the books. As a surplus, it is only refunded.
-            let is_real = order.captured() > 0 && !order.is_test() && test_money::is_separate(&*ctx.tx, ctx.active_version)?;
+            let is_real = order.captured() > 0
+                && !order.is_test()
+                && test_money::is_separate(&*ctx.tx, ctx.active_version)?;
             if is_real && !order.is_paid() {
                 return unplaced(ctx, Mismatch::Contradiction);
             }
@@ -99,13 +115,21 @@ impl ObserveConnected {
         self.merge(ctx, draft, payment, report)
     }
 
-    fn merge(&self, ctx: &mut Ctx<'_, '_>, mut draft: Draft, payment: PaymentId, report: &PaymentReport) -> Result<Outcome, Halt> {
+    fn merge(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        mut draft: Draft,
+        payment: PaymentId,
+        report: &PaymentReport,
+    ) -> Result<Outcome, Halt> {
         let (position, currency) = (usize::from(payment.ordinal()) - 1, draft.order.currency);
         let (wanted, is_idle) = (is_wanted(&draft.order), draft.order.open_attempt().is_none());
         let attempt = &mut draft.order.attempts[position];
         let status = match report.status {
             // This provider goes on to take the money by itself.
-            PaymentStatus::Authorized if attempt.rules().is_some_and(|rules| !rules.shop_captures) => PaymentStatus::Processing,
+            PaymentStatus::Authorized if attempt.rules().is_some_and(|rules| !rules.shop_captures) => {
+                PaymentStatus::Processing
+            }
             status => status,
         };
         attempt.object = Some(report.object.clone());
@@ -135,7 +159,9 @@ impl ObserveConnected {
                 attempt.hosted.get_or_insert_default().is_delayed |= state == State::Sending;
                 emit_change(ctx, payment, currency, attempt, gained);
                 match state {
-                    State::Declined | State::Canceled if was_clearing => hosted::allow_another_payment(ctx, &mut draft.order),
+                    State::Declined | State::Canceled if was_clearing => {
+                        hosted::allow_another_payment(ctx, &mut draft.order)
+                    }
                     State::Declined => hosted::allow_another_choice(ctx, &mut draft.order),
                     _ => {}
                 }

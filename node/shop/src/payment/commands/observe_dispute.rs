@@ -78,7 +78,10 @@ impl ObserveDispute {
         // A connected provider shows the current state, and may ask for a response again. A decision stands.
         let is_news = |known: &Dispute| {
             dispute.status.follows(known.status)
-                || (account.connection.is_some() && known != dispute && known.status.is_open() && !known.status.is_lost())
+                || (account.connection.is_some()
+                    && known != dispute
+                    && known.status.is_open()
+                    && !known.status.is_lost())
         };
         let changed = DisputeChanged { order_id, payment_id, amount: dispute.amount, status: dispute.status };
         let lost_before = attempt.lost();

@@ -42,7 +42,8 @@ impl Execute for ReportAbsent {
         let currency = draft.order.currency;
         let now = ctx.now;
         let payment_id = self.call.payment;
-        let connected = queries::attempt(&draft.order, payment_id).filter(|it| it.connected.is_some()).cloned();
+        let connected =
+            queries::attempt(&draft.order, payment_id).filter(|it| it.connected.is_some()).cloned();
         match Target::of_sent(&mut draft, self.call)? {
             Target::Attempt(_) if connected.is_some() => {
                 note_try(ctx, draft, usize::from(payment_id.ordinal()) - 1, Shown::Absent)?;
@@ -90,9 +91,11 @@ impl Execute for ReportAbsent {
                     draft.save_quietly(ctx)?;
                     return Ok(Outcome::Payment(payment::Outcome::Changed(id)));
                 }
-                let failed = connected.is_some() || refund.sent.is_some_and(|sent| is_settled_error(&sent, now));
+                let failed =
+                    connected.is_some() || refund.sent.is_some_and(|sent| is_settled_error(&sent, now));
                 // The provider, or the shop, may have been down all day.
-                let is_first_key = connected.is_some() && self.call.sequence == u16::from(self.call.refund_ordinal());
+                let is_first_key =
+                    connected.is_some() && self.call.sequence == u16::from(self.call.refund_ordinal());
                 // No customer waits for a refund, so it is tried for as long as any other call.
                 if failed && (is_first_key || now.since(refund.created_at) < RESEND_MILLIS) {
                     refund.state = RefundState::Created;

@@ -151,10 +151,10 @@ async fn no_calls_are_spent_on_reads_at_the_rate_limit() {
     assert_eq!(harness.control(json!({})).await["checkout_sessions"], 1);
 
     let seen_at = harness.order(id).attempts[0].sent.unwrap().touched_at;
-    let due = |millis, is_queueing| {
+    let due = |millis, queueing: &[Option<String>]| {
         let view = harness.replica().store.view().in_scope(super::STORE);
-        due_orders::among(&view, &[id], seen_at.plus_millis(millis), is_queueing).unwrap().len()
+        due_orders::among(&view, &[id], seen_at.plus_millis(millis), queueing).unwrap().len()
     };
-    assert_eq!([due(50_000, false), due(50_000, true), due(60_000, true)], [1, 0, 1]);
+    assert_eq!([due(50_000, &[]), due(50_000, &[None]), due(60_000, &[None])], [1, 0, 1]);
     harness.cluster.close().await;
 }
