@@ -151,7 +151,7 @@ impl RateLimits {
     }
 
     /// Returns the limits by the numbers that nodes use for them in messages. Append only; never reorder.
-    fn numbered(&self) -> [Option<&Keyed>; 20] {
+    fn numbered(&self) -> [Option<&Keyed>; 22] {
         [
             &self.read,
             &self.write,
