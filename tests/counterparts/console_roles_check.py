@@ -50,6 +50,7 @@ PARTS = [
     (r"settings/staff", "GET staff", "POST staff"),
     (r"settings/webhooks", "GET webhooks", "POST webhooks"),
     (r"settings/clients", "GET clients", "POST clients"),
+    (r"settings/payments/paypal", "GET providers/stripe", "PUT providers/paypal"),
     (r"settings/payments/stripe", None, "PATCH providers/stripe"),
     (r"settings/email/server", None, "PUT providers/smtp"),
     (r"settings", "GET settings", "PATCH settings"),

@@ -38,6 +38,7 @@ mod notification;
 mod order;
 mod page;
 mod payment;
+mod paypal;
 mod pricing;
 mod product;
 mod profile;
@@ -145,6 +146,8 @@ pub enum Noun {
     #[command(subcommand)]
     Stripe(stripe::Stripe),
     #[command(subcommand)]
+    Paypal(paypal::Paypal),
+    #[command(subcommand)]
     Meta(meta::Meta),
     #[command(subcommand)]
     Email(email::Email),
@@ -251,6 +254,7 @@ impl Noun {
             Self::Settings(verb) => verb.run(context).await,
             Self::Setup(verb) => verb.run(context).await,
             Self::Stripe(verb) => verb.run(context).await,
+            Self::Paypal(verb) => verb.run(context).await,
             Self::Meta(verb) => verb.run(context).await,
             Self::Email(verb) => verb.run(context).await,
             Self::Theme(verb) => verb.run(context).await,

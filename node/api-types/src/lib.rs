@@ -43,6 +43,7 @@ pub mod order;
 pub mod passkey;
 pub mod past_order;
 pub mod payment;
+pub mod paypal;
 mod phone;
 pub mod pricing;
 pub mod private_file;

@@ -1,7 +1,7 @@
 //! Routes for the Stripe account, the mail server, and the settings of emails.
 
 use http::StatusCode;
-use shopnode_app::providers::{email, mail_server, meta, stripe};
+use shopnode_app::providers::{email, mail_server, meta, paypal, stripe};
 use shopnode_gateway::{Tagged, json};
 use shopnode_operations as op;
 
@@ -18,6 +18,10 @@ pub fn routes(api: &mut Api) {
     });
     api.add(op::DisconnectStripe, async |call, ()| Ok(stripe::disconnect_stripe(&call).await?.no_content()));
     api.add(op::CheckStripe, async |call, _| json(StatusCode::OK, &stripe::check_stripe(&call).await?, None));
+    api.add(op::ConnectPaypal, async |call, body| {
+        let (done, view) = paypal::connect_paypal(&call, body.value, body.fingerprint).await?;
+        done.answer(StatusCode::OK, &view)?.tagged(view.revision)
+    });
     api.add(op::GetMailServer, async |call, ()| {
         let seen = mail_server::find_mail_server(&call).await?;
         seen.answer_revision(seen.value.revision, &call)

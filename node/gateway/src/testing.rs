@@ -430,7 +430,7 @@ impl<S: Site> Harness<S> {
             rate_limit: config.rate_limit,
             balance: config.balance,
             cache: config.cache,
-            configured_providers: Providers { sandbox: true, stripe: has_stripe, has_test_key: false },
+            configured_providers: Providers { sandbox: true, stripe: has_stripe, ..Providers::default() },
             configured_payments: payments,
             backups: Arc::new(backups),
             outside_provider,

@@ -4,8 +4,8 @@ use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::user::Scope::{OrdersRead, OrdersWrite, PaymentsRead, PaymentsWrite};
 use shopnode_api_types::order::{MarkPaidInput, OrderView};
 use shopnode_api_types::payment::{
-    AttemptView, CaptureInput, OrderRefundInput, OverdueView, PaymentsQuery, Received, RefundInput,
-    RefundView, UnmatchedView,
+    AttemptView, CaptureInput, OnlineMethodView, OnlineMethodsQuery, OrderRefundInput, OverdueView,
+    PaymentsQuery, Received, RefundInput, RefundView, UnmatchedView,
 };
 use shopnode_api_types::{Empty, PageQuery};
 
@@ -80,11 +80,23 @@ operations! { "payments":
         (Id<UnmatchedId>, MaybeJson<Empty>) -> 204 "The entry was removed from the list";
 }
 
+operations! { "store":
+    /// Lists the providers on whose pages a shopper can pay an amount.
+    ListOnlineMethods: GET "/store/v1/payment-methods", Policy::open(),
+        (Query<OnlineMethodsQuery>) -> 200 "The card processor, then connected providers": List<OnlineMethodView>;
+}
+
 operations! { "hooks":
     /// Receives a webhook event from Stripe.
     StripeWebhook: POST "/hooks/stripe",
         Policy::open().reads(Media::Any, Some(WEBHOOK_BYTES)).looks_at(&[Field::Signature]),
         (Raw = "An event, signed in `Stripe-Signature`") -> 200 "The event is committed": Received;
+
+    /// Receives a webhook event from PayPal.
+    ///
+    /// The shop trusts nothing in it, and looks up the payment that it names.
+    PaypalWebhook: POST "/hooks/paypal", Policy::open().reads(Media::Any, Some(WEBHOOK_BYTES)),
+        (Raw = "An event") -> 200 "The event is handled or ignored": Received;
 
     /// Receives a webhook event from the sandbox, which uses Stripe's protocol.
     SandboxWebhook: POST "/hooks/sandbox",

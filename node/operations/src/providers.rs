@@ -3,10 +3,12 @@
 use shop::email::EmailSettings;
 use shop::user::Scope::SettingsWrite;
 use shopnode_api_types::Empty;
+use shopnode_api_types::connections::ConnectionView;
 use shopnode_api_types::email_settings::{
     EmailPreview, EmailSettingsView, SampleEmail, TestEmailInput, TestEmailResult,
 };
 use shopnode_api_types::meta::{MetaInput, MetaView};
+use shopnode_api_types::paypal::PayPalInput;
 use shopnode_api_types::providers::{MailServerInput, MailServerView, StripeCheck, StripeInput, StripeView};
 
 use crate::Policy;
@@ -38,6 +40,13 @@ operations! { "settings":
         (MaybeJson<Empty>)
         -> 200 "Stripe accepts the key": StripeCheck,
            409 "`conflict`: no account is connected, or Stripe refuses the key or the account. The detail quotes its message";
+
+    /// Connects a PayPal app, or replaces its secret.
+    ///
+    /// Requires the scope `*` and active version 10. The shop checks the credentials at PayPal. With an https address, it registers
+    /// its webhook: the response's `settings` have `webhook_url` or `webhook_failure`. An empty object repeats both steps.
+    ConnectPaypal: PUT "/admin/v1/providers/paypal", Policy::staff(SettingsWrite).recent(),
+        (Json<PayPalInput>) -> 200 "The connection `paypal`": ConnectionView;
 
     /// Returns the mail server, without its password.
     GetMailServer: GET "/admin/v1/providers/smtp", Policy::only(SettingsWrite),

@@ -58,6 +58,8 @@ const ROUTES: &[(&str, &str, Who, &str)] = &[
     ("GET", "/oauth/userinfo", Who::Customer, ""),
     ("POST", "/oauth/userinfo", Who::Customer, ""),
     ("POST", "/hooks/stripe", Who::Public, ""),
+    ("POST", "/hooks/paypal", Who::Public, ""),
+    ("GET", "/store/v1/payment-methods", Who::Public, ""),
     ("POST", "/hooks/sandbox", Who::Public, ""),
     ("GET", "/store/v1/products", Who::Public, ""),
     ("GET", "/store/v1/products/{id_or_slug}", Who::Public, ""),

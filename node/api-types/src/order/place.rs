@@ -310,7 +310,7 @@ mod tests {
             owner: None,
             is_guest: true,
             customer: None,
-            providers: Providers { sandbox: true, stripe: false, has_test_key: false },
+            providers: Providers { sandbox: true, ..Providers::default() },
         };
         let command = from_value::<PlaceOrderInput>(body).and_then(|input| input.command(placing));
         command.err().map_or_else(Vec::new, |rejection| {

@@ -21,12 +21,16 @@ pub struct Providers {
     pub stripe: bool,
     /// Whether Stripe's key is one of its test mode.
     pub has_test_key: bool,
+    /// Whether a connected payment provider is offered in live mode, and whether one is in test mode.
+    pub has_live_connection: bool,
+    pub has_test_connection: bool,
 }
 
 impl Providers {
     /// Returns whether the shop takes test payments instead of real ones.
     pub const fn is_test_mode(self) -> bool {
-        if self.stripe { self.has_test_key } else { self.sandbox }
+        !self.has_live_connection
+            && if self.stripe { self.has_test_key } else { self.sandbox || self.has_test_connection }
     }
 }
 
@@ -219,8 +223,7 @@ mod tests {
     fn how_to_pay_is_checked() {
         let check = |json: &str, expect: Result<(), &str>| {
             let input: PaymentInput = serde_json::from_str(json).unwrap();
-            let found =
-                input.choice("/payment", Providers { sandbox: true, stripe: false, has_test_key: false });
+            let found = input.choice("/payment", Providers { sandbox: true, ..Providers::default() });
             let found = found
                 .map(|_| ())
                 .map_err(|rejection| format!("{} {}", rejection.code, rejection.errors[0].pointer));

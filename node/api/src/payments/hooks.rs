@@ -1,4 +1,4 @@
-//! Routes for the webhooks of payment providers. The node rejects a webhook without a valid signature. It responds with
+//! Routes for the webhooks of payment providers. The node trusts no webhook without a valid signature. It responds with
 //! 2xx only once the event is committed; until then, the provider retries.
 
 use axum::response::Response;
@@ -6,8 +6,11 @@ use http::StatusCode;
 use shop::Code;
 use shop::payment::Provider;
 use shopnode_api_types::payment::Received;
+use shopnode_app::payments::hints::hint;
 use shopnode_app::payments::webhooks::process_event;
 use shopnode_gateway::{Call, Problem, Raw, json};
+use shopnode_integrations::payment::Hint;
+use shopnode_integrations::paypal;
 use shopnode_integrations::stripe::webhook::SigningSecrets;
 use shopnode_operations as op;
 
@@ -19,6 +22,12 @@ pub fn routes(api: &mut Api) {
     api.add(op::StripeWebhook, async |call, body| {
         let secrets = call.app.stripe_webhook_secret();
         take(call, body, Provider::Stripe, secrets).await
+    });
+    api.add(op::PaypalWebhook, async |call, Raw(body)| {
+        if let Some(attempt) = paypal::webhooks::attempt_of_event(&body) {
+            hint(&call, paypal::NAME, Hint::Attempt(attempt)).await?;
+        }
+        json(StatusCode::OK, &Received { received: true }, None)
     });
     api.add(op::SandboxWebhook, async |call, body| {
         let secrets = call.app.webhooks.sandbox.clone();

@@ -2,6 +2,7 @@
 
 pub mod gift_cards;
 pub mod hints;
+pub mod online;
 pub mod receivables;
 pub mod returning;
 pub mod webhooks;

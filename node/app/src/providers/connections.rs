@@ -118,7 +118,11 @@ pub async fn update(
 /// `forbidden`, `not_found`, a conflict while unfinished work needs it, and as [`Call::execute`].
 pub async fn remove(call: &Call, name: Slug) -> Result<CommandResult, Problem> {
     require_every_scope(call)?;
-    call.execute(RemoveConnection { name }, call.no_body()).await
+    let old = call.app.connection(name.as_str());
+    let done = call.execute(RemoveConnection { name }, call.no_body()).await?;
+    // A repeated request removes nothing, and the name may be in use again.
+    super::paypal::remove_webhook(&call.app, old.filter(|_| !done.replayed)).await;
+    Ok(done)
 }
 
 /// Records how a request's call to a service has ended: see [`Connection::report`]. The request continues if that fails.

@@ -5,6 +5,7 @@ pub mod connections;
 pub mod email;
 pub mod mail_server;
 pub mod meta;
+pub mod paypal;
 pub mod stripe;
 pub mod stripe_webhook;
 

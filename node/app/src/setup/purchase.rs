@@ -24,6 +24,7 @@ use shopnode_theme::format::encoded;
 use storage::{Fault, View};
 
 use super::{Gap, gap, gap_at, path, unless};
+use crate::payments::online::online_methods;
 
 const MISSING_PRICES: &str = "/console/settings/shop/prices";
 
@@ -212,7 +213,16 @@ impl<'a> Purchase<'a> {
         if cards.stripe && stripe_health(view)?.refusal(self.app.clock.now()).is_some() {
             return Ok(gap(detail!("Stripe has refused a request of the shop")));
         }
-        if !cards.stripe && settings.offline_methods.is_empty() {
+        for connection in self.app.connected().iter().filter(|it| it.is_offered && it.payments.is_some()) {
+            let provider = connection.title.as_str();
+            if !connection.account.is_live {
+                return Ok(gap(detail!("{provider} is in test mode, so it moves no money", provider)));
+            }
+            if connection.failing(self.app.clock.now()).is_some() {
+                return Ok(gap(detail!("a request to {provider} has failed", provider)));
+            }
+        }
+        if !cards.stripe && !cards.has_live_connection && settings.offline_methods.is_empty() {
             let detail = match cards.sandbox {
                 true => detail!("cards go to a sandbox that charges nothing"),
                 false => detail!("the checkout has no way to pay"),
@@ -223,7 +233,9 @@ impl<'a> Purchase<'a> {
             Ok((priced, ..)) => Money::new(priced.totals.total, settings.currency),
             Err(gaps) => return Ok(gaps),
         };
-        if cards.stripe || self.has_offline_method(view, total)? {
+        if online_methods(self.app, total).iter().any(|method| !method.is_test)
+            || self.has_offline_method(view, total)?
+        {
             return Ok(Vec::new());
         }
         Ok(gap(detail!("a guest has no way to pay an order of {total} to your own address", total)))

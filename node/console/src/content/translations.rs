@@ -55,7 +55,9 @@ fn originals(page: &Page, settings: &StorefrontSettings) -> Result<Vec<(&'static
     }
     let shipping =
         rules.shipping.iter().flat_map(|table| &table.methods).filter_map(|method| method.title.as_ref());
-    let payment = page.settings.offline_methods.iter().map(|method| &method.title);
+    let connections = page.call.app.connected();
+    let online = connections.iter().filter(|it| it.payments.is_some()).map(|connection| &connection.title);
+    let payment = online.chain(page.settings.offline_methods.iter().map(|method| &method.title));
     let discounts = rules.automatic.iter().filter_map(|promotion| promotion.title.as_ref());
     let discounts = discounts.filter(|_| page.may(Scope::CatalogWrite));
     all.extend(shipping.chain(payment).chain(discounts).map(|text| ("checkout", text)));

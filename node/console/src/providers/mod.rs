@@ -4,6 +4,7 @@ mod email;
 mod meta;
 mod offline_methods;
 mod payments;
+mod paypal;
 mod texts;
 
 use axum::response::Response;
@@ -32,6 +33,13 @@ pub fn routes(routes: Routes) -> Routes {
         )
         .post("/console/settings/payments/stripe", payments::set_stripe, op::ConnectStripe)
         .post("/console/settings/payments/check", payments::check, op::CheckStripe)
+        .get(paypal::PAGE, paypal::show, op::GetStripe)
+        .get(
+            "/console/settings/payments/paypal/credentials",
+            async || -> Response { see_other(paypal::PAGE) },
+            op::ConnectPaypal,
+        )
+        .post("/console/settings/payments/paypal/credentials", paypal::connect, op::ConnectPaypal)
         .get("/console/settings/payments/new", offline_methods::show_new, op::PatchSettings)
         .post("/console/settings/payments/new", offline_methods::add, op::PatchSettings)
         .get("/console/settings/payments/methods/{id}", offline_methods::show, op::GetSettings)

@@ -4,6 +4,7 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use shop::providers::health::stripe_health;
 use shop::settings::settings;
+use shopnode_api_types::connections::ConnectionView;
 use shopnode_api_types::providers::StripeInput;
 use shopnode_api_types::settings::SettingsView;
 use shopnode_app::providers::stripe::{check_stripe, connect_stripe, disconnect_stripe, find_stripe};
@@ -21,13 +22,21 @@ pub async fn find_settings(call: &Call) -> Result<SettingsView, Problem> {
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
     let health = page.call.read_records(|view| Ok(stripe_health(view)?)).await?.value;
+    let now = page.call.app.clock.now();
+    let connected = Vec::from_iter(
+        (page.call.app.connected().iter())
+            .filter(|connection| connection.payments.is_some())
+            .map(|connection| (ConnectionView::from(connection.clone()), connection.failing(now).is_some())),
+    );
+    let providers = page.call.app.providers();
     let content = json!({
-        "refusal": health.refusal(page.call.app.clock.now()).map(|refusal| &refusal.message),
+        "connected": connected,
+        "refusal": health.refusal(now).map(|refusal| &refusal.message),
         "last_event_at": health.last_event_at,
         "events": EVENTS,
         "stripe": find_stripe(&page.call).await?.value,
         "settings": find_settings(&page.call).await?,
-        "has_sandbox": page.call.app.providers().sandbox,
+        "has_sandbox": providers.sandbox && !providers.has_live_connection,
     });
     Ok(page.show("providers/payments.html", content).and(secrets(&page)))
 }

@@ -96,7 +96,8 @@ pub fn omits_tests(page: &Page) -> bool {
     let providers = page.call.app.providers();
     let seen =
         page.call.app.read_now(|view| Ok(shop::invoice::invoicing(view)?.settings.separate_test_orders));
-    (providers.sandbox || providers.has_test_key) && seen.is_ok_and(|seen| seen.value)
+    (providers.sandbox || providers.has_test_key || providers.has_test_connection)
+        && seen.is_ok_and(|seen| seen.value)
 }
 
 /// Returns the first days of the periods that end today.

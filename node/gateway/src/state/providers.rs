@@ -35,7 +35,15 @@ impl App {
         let configured = self.configured_providers;
         let of_file = self.connections.configured_stripe.as_ref().map(|stripe| stripe.is_live());
         let is_live = of_file.or_else(|| Some(self.stored_stripe()?.account.is_live));
+        let connections = self.connected();
+        let offers = |is_live| {
+            connections
+                .iter()
+                .any(|it| it.is_offered && it.payments.is_some() && it.account.is_live == is_live)
+        };
         Providers {
+            has_live_connection: offers(true),
+            has_test_connection: offers(false),
             stripe: configured.stripe || is_live.is_some(),
             has_test_key: is_live == Some(false),
             ..configured

@@ -33,11 +33,15 @@ impl Connections {
     pub fn hosted(&self, stored: &Connection) -> Result<Arc<dyn HostedPayments>> {
         ensure!(stored.payments.is_some(), "{} takes no payments", stored.name);
         match stored.adapter.as_str() {
-            paypal::NAME => Ok(self.client(stored, || {
-                PayPal::new(&self.config.payments, &stored.account, self.credentials(stored)?)
-            })?),
+            paypal::NAME => Ok(self.paypal(stored)?),
             other => Err(anyhow!("this release has no payment adapter {other}")),
         }
+    }
+
+    /// # Errors
+    /// As [`Connections::client`].
+    pub fn paypal(&self, stored: &Connection) -> Result<Arc<PayPal>> {
+        self.client(stored, || PayPal::new(&self.config.payments, &stored.account, self.credentials(stored)?))
     }
 
     /// Returns the carrier of a connection, offered or not.

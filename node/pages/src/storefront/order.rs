@@ -70,7 +70,8 @@ impl Payment {
         let is_declined = |attempt: &Attempt| attempt.state == State::Declined;
         let is_arranged = |attempt: &Attempt| {
             attempt.provider == Provider::Manual
-                || matches!(attempt.state, State::Authorized | State::Capturing)
+                // At a connected provider, only the capture shows whether the buyer can pay.
+                || (attempt.provider != Provider::Connected && matches!(attempt.state, State::Authorized | State::Capturing))
         };
         let is_further = !order.edits.is_empty()
             && is_wanted(order)
@@ -215,6 +216,10 @@ pub async fn show(visit: Visit, call: Call, link: Link) -> Result<Response, Prob
     }
     if let Some(order) = look_up_session(&call, opened.id, &opened.order).await {
         opened.order = order;
+        // The worker may have yet to capture what the buyer has approved.
+        if let Ok(_place) = call.app.waiting_buyers.try_acquire() {
+            opened.wait(PROVIDER_WAIT, &[Payment::Checking]).await?;
+        }
     }
     let response = match purchase::detour(&visit, &opened) {
         Some(response) => response,

@@ -2,9 +2,10 @@
 
 use serde::Serialize;
 use shop::Money;
+use shop::payment::Provider;
 use shop::payment::offline::{self, OfflineKind};
-use shop::payment::{HOSTED_METHOD, Provider};
 use shopnode_api_types::payment::PaymentInput;
+use shopnode_app::payments::online::online_methods;
 use shopnode_gateway::{Call, Problem};
 
 use super::visit::Visit;
@@ -19,7 +20,7 @@ pub struct PaymentMethod {
     pub input: PaymentInput,
 }
 
-/// Returns the methods with which this visitor can pay an amount, the provider's page first. Downloads alone have no
+/// Returns the methods with which this visitor can pay an amount, the providers' pages first. Downloads alone have no
 /// parcel to pay for, and wait for the money with every method.
 pub fn methods(
     visit: &Visit,
@@ -34,14 +35,15 @@ pub fn methods(
         hint,
         input: PaymentInput { provider, method: Some(name.to_owned()), capture: None },
     };
-    let providers = call.app.providers();
-    // Nobody may pay with play money in a shop that takes real money.
-    let hosted = [(providers.stripe, Provider::Stripe), (providers.sandbox, Provider::Sandbox)]
-        .into_iter()
-        .find(|(is_on, _)| *is_on);
-    let hosted = hosted.map(|(_, provider)| {
-        let hint = visit.text("payment", &format!("{}_hint", provider.as_str()));
-        method(provider, HOSTED_METHOD, visit.text("payment", "online"), hint)
+    let hosted = online_methods(&call.app, amount).into_iter().map(|online| {
+        let hint = match online.provider {
+            Provider::Stripe => visit.text("payment", "stripe_hint"),
+            _ if online.is_test => visit.text("payment", "sandbox_hint"),
+            _ => visit.text("payment", "connected_hint"),
+        };
+        let title =
+            online.title.map_or_else(|| visit.text("payment", "online"), |it| visit.frame.translate(&it));
+        method(online.provider, &online.method, title, hint)
     });
     let actor = call.principal.actor();
     let offered =
@@ -60,5 +62,5 @@ pub fn methods(
             if is_download { visit.text("downloads", "unpaid") } else { visit.text("payment", hint) },
         )
     });
-    Ok(hosted.into_iter().chain(offered).collect())
+    Ok(hosted.chain(offered).collect())
 }

@@ -206,7 +206,10 @@ fn a_test_card_pays_only_where_no_real_card_does() {
     ] {
         let input: PaymentInput =
             serde_json::from_value(with(code.reveal().to_lowercase())["payment"].take()).unwrap();
-        assert_eq!(input.choice("", Providers { sandbox, stripe, has_test_key }).is_ok(), pays);
+        assert_eq!(
+            input.choice("", Providers { sandbox, stripe, has_test_key, ..Providers::default() }).is_ok(),
+            pays
+        );
     }
     assert_ne!(hash_of(code.reveal(), "").unwrap(), hash_of(&code.reveal()[5..], "").unwrap());
 }
