@@ -150,7 +150,7 @@ impl Sheets {
                 _ if refund.is_none() && attempt.of_return().is_some() => {
                     ("exchange", attempt.method.clone())
                 }
-                _ => (attempt.provider.as_str(), attempt.method.clone()),
+                _ => (attempt.provider_name(), attempt.method.clone()),
             };
         let wanted = if refund.is_some() { Kind::CreditNote } else { Kind::Invoice };
         let documents = shop::invoice::queries::of_order(read, order_id)?;

@@ -15,7 +15,7 @@ pub fn attempts(attempts: &[AttemptView]) -> Table {
         table.row(vec![
             Cell::of(attempt.id),
             Cell::word(&attempt.status),
-            Cell::word(&attempt.provider),
+            provider(attempt),
             Cell::money(attempt.amount),
             Cell::money(attempt.captured),
             Cell::money(attempt.refunded),
@@ -82,7 +82,10 @@ pub fn unmatched(objects: &[UnmatchedView]) -> Table {
     for object in objects {
         table.row(vec![
             Cell::of(object.id),
-            Cell::word(&object.provider),
+            object
+                .connection
+                .as_ref()
+                .map_or_else(|| Cell::word(&object.provider), |name| Cell::text(name.as_str())),
             Cell::text(&object.provider_object),
             Cell::word(&object.why),
             Cell::state(&object.status),
@@ -121,7 +124,7 @@ pub fn one(attempt: &AttemptView) -> Vec<Table> {
         ("id", Cell::of(attempt.id)),
         ("order", Cell::of(attempt.order_id)),
         ("status", Cell::word(&attempt.status)),
-        ("provider", Cell::word(&attempt.provider)),
+        ("provider", provider(attempt)),
         ("method", Cell::maybe(attempt.method.as_ref())),
         ("capture", Cell::word(&attempt.capture)),
         ("amount", Cell::money(attempt.amount)),
@@ -137,4 +140,11 @@ pub fn one(attempt: &AttemptView) -> Vec<Table> {
         ("changed", Cell::time(attempt.updated_at)),
     ]);
     [details, disputes(attempt)].into_iter().filter(|table| !table.is_empty()).collect()
+}
+
+fn provider(attempt: &AttemptView) -> Cell {
+    attempt
+        .provider_title
+        .as_ref()
+        .map_or_else(|| Cell::word(&attempt.provider), |title| Cell::text(title.as_str()))
 }

@@ -53,6 +53,12 @@ pub struct AttemptView {
     /// Debit. The status is `sending` meanwhile.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub clearing: bool,
+    /// The title of a connected provider, such as `PayPal`. `method` is the name of its connection.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub provider_title: Option<String>,
+    /// Whether the payment was given up, but money may still arrive. The shop keeps looking it up.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub watched: bool,
 }
 
 /// The offline method of a payment.
@@ -179,6 +185,8 @@ impl AttemptView {
             disputes: attempt.disputes.iter().cloned().map(DisputeView::from).collect(),
             offline: attempt.offline.as_deref().map(OfflineView::from),
             clearing: attempt.is_clearing(),
+            provider_title: attempt.provider_title().map(str::to_owned),
+            watched: attempt.is_watched(),
         })
     }
 
@@ -342,6 +350,9 @@ pub struct UnmatchedView {
     pub first_seen_at: Timestamp,
     pub last_seen_at: Timestamp,
     pub seen: u32,
+    /// The name of the connection, if the provider is `connected`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub connection: Option<String>,
 }
 
 impl UnmatchedView {
@@ -357,6 +368,7 @@ impl UnmatchedView {
             first_seen_at: unmatched.first_seen_at,
             last_seen_at: unmatched.last_seen_at,
             seen: unmatched.seen,
+            connection: unmatched.connection.clone(),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Finds money at a card processor that no order accounts for.
+//! Finds money at a payment provider that no order accounts for.
 
 use shop::Timestamp;
 use shop::order::Orders;
@@ -42,7 +42,7 @@ pub fn find(view: &View<'_>, processors: &[Provider], now: Timestamp) -> Result<
             let cause = format!(
                 "{} at {} ({}, {}) {place}",
                 object.amount,
-                object.provider.as_str(),
+                object.connection.as_deref().unwrap_or(object.provider.as_str()),
                 object.object,
                 object.status
             );

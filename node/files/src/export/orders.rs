@@ -153,7 +153,7 @@ columns! {
     "order_number" => Cell::plain(order.number),
     "order_id" => Cell::plain(id.order()),
     "created_at" => Cell::time(attempt.created_at, &context.zone),
-    "provider" => Cell::plain(attempt.provider.as_str()),
+    "provider" => Cell::plain(attempt.provider_name()),
     "provider_id" => text(attempt.object.as_ref()),
     "status" => Cell::plain(attempt.state.as_str()),
     "failure_code" => text(attempt.failure.as_ref()),

@@ -35,8 +35,8 @@ table! {
     fn add_payment(id: PaymentId, order: &Order, attempt: &Attempt) {
         id TEXT = id,
         order_id TEXT = id.order(),
-        /// `stripe`, `sandbox`, `manual` or `gift_card`
-        provider TEXT = attempt.provider.as_str(),
+        /// `stripe`, `sandbox`, `manual`, `gift_card`, or the name of a connection, such as `paypal`
+        provider TEXT = attempt.provider_name(),
         /// As in the API, such as `authorized`, `captured` or `declined`
         status TEXT = attempt.state.as_str(),
         currency TEXT = order.currency,
