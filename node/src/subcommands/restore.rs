@@ -225,7 +225,7 @@ impl Restoring {
             false => {
                 "the nodes of the old cluster must never serve again: both clusters would charge cards and send \
                  email\nthe node reconciles payments with the card processor; `shopctl doctor` then lists what \
-                 is left to you"
+                 is left to you\nif PayPal or an extension takes payments, compare its latest ones with the orders yourself"
             }
         }
     }

@@ -86,7 +86,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     ),
     page(
         "payments_wait",
-        "More than 100 orders are waiting for the card processor",
+        "More than 100 orders are waiting for a payment provider",
         "The card processor is not responding, or no node has both workers.enabled and [payments] configured. See the nodes' logs for details.",
     ),
     page(
@@ -96,8 +96,8 @@ pub const FINDING_CODES: &[LocalCode] = &[
     ),
     page(
         "payment_unmatched",
-        "The card processor has a payment or refund that is on no order",
-        "Look it up at the processor. For an order that a restore has lost, refund the payment there or enter the order again. Then run `shopctl payment resolve ID`.",
+        "A payment provider has a payment or refund that is on no order",
+        "Look it up at the provider. For an order that a restore has lost, refund the payment there or enter the order again. Then run `shopctl payment resolve ID`.",
     ),
     page(
         "refund_failed",
@@ -221,8 +221,8 @@ pub const FINDING_CODES: &[LocalCode] = &[
     ),
     page(
         "payment_disputed",
-        "A cardholder has disputed a payment",
-        "Submit evidence or accept the dispute at the card processor before its deadline. Do not refund by other means: the bank returns the money itself if the dispute is lost.",
+        "A customer has disputed a payment",
+        "Submit evidence or accept the dispute at the payment provider before its deadline. Do not refund by other means: the customer gets the money back if the dispute is lost.",
     ),
     page(
         "stripe_test_key",

@@ -220,7 +220,7 @@ fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
         finding(
             "payments_wait",
             None,
-            format!("{due} orders are waiting for the card processor"),
+            format!("{due} orders are waiting for a payment provider"),
             in_log("payment"),
         )
     });

@@ -47,7 +47,7 @@ impl Warning {
         if let Some((payment, attempt)) = latest.filter(|_| order.status == Status::Open && is_wanted(order))
         {
             match (attempt.state, attempt.intent) {
-                (State::Authorized, None) => {
+                (State::Authorized, None) if attempt.connected.is_none() => {
                     warnings
                         .push(Self::NotCaptured { payment, expires_at: attempt.authorization_expires_at() });
                 }
@@ -91,7 +91,7 @@ impl fmt::Display for Warning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Disputed { payment, dispute: Dispute { status, amount, reason, respond_by, .. } } => {
-                write!(f, "the cardholder has disputed {amount} of payment {payment} ({reason})")?;
+                write!(f, "the customer has disputed {amount} of payment {payment} ({reason})")?;
                 match (status, respond_by) {
                     (DisputeStatus::Lost, _) => f.write_str(", and got the money back"),
                     (
@@ -102,7 +102,7 @@ impl fmt::Display for Warning {
                     ) => {
                         write!(f, "; a response is due by {at}")
                     }
-                    _ => f.write_str("; the bank has not decided yet"),
+                    _ => f.write_str("; the dispute is not decided yet"),
                 }
             }
             Self::Refunded { .. } => f.write_str(detail!(
