@@ -124,7 +124,8 @@ fn order(event: &shop::order::Event) -> Value {
     use shop::order::Event;
     let data = match event {
         Event::Placed(placed) => serde_json::to_value(placed),
-        Event::Shipped(shipped) => serde_json::to_value(shipped),
+        Event::Shipped(shipped) | Event::FulfilmentCanceled(shipped) => serde_json::to_value(shipped),
+        Event::Label(_, changed) => serde_json::to_value(changed),
         Event::Delivered(delivered) => serde_json::to_value(delivered),
         Event::UnitsCanceled(canceled) => serde_json::to_value(canceled),
         Event::CancelOptions(options) => serde_json::to_value(options),

@@ -3,13 +3,14 @@
 use serde::{Deserialize, Serialize};
 use shop::catalog::Slug;
 use shop::ids::{FulfilmentId, LabelId, OrderId};
-use shop::label::{ParcelStatus, State};
-use shop::order::Tracking;
-use shop::{Detail, Private, Timestamp};
+use shop::label::{Label, ParcelStatus, RequestLabel, State, Street};
+use shop::order::{Order, Tracking};
+use shop::{Detail, Private, Rejection, Timestamp, detail};
 use utoipa::{IntoParams, ToSchema};
 
+use crate::order::fulfil::{check_lines, positions};
 use crate::order::{FulfilmentLineInput, FulfilmentLineView, ShipmentError};
-use crate::{Cursor, Limit, Reference};
+use crate::{Checks, Cursor, Limit, Reference};
 
 /// The body of `POST /admin/v1/orders/{id}/labels`: one parcel.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, ToSchema)]
@@ -32,6 +33,36 @@ pub struct LabelInput {
     pub ignore_pickup_point: bool,
     /// Allows a carrier in test mode for an order that is not a test. The customer is told that it has shipped.
     pub allow_test_label: bool,
+}
+
+impl LabelInput {
+    pub fn command(self, order: OrderId) -> Result<RequestLabel, Rejection> {
+        let [service, street, house_number] = [self.service, self.street, self.house_number]
+            .map(|text| text.map(|text| text.trim().to_owned()).filter(|text| !text.is_empty()));
+        let mut checks = Checks::new();
+        checks.optional_line("/service", service.as_deref(), 1..=200);
+        checks.optional_line("/street", street.as_deref(), 1..=200);
+        checks.optional_line("/house_number", house_number.as_deref(), 1..=20);
+        if street.is_none() && house_number.is_some() {
+            checks.fail("/street", detail!("enter the street too, without the house number"));
+        }
+        if let Some(lines) = &self.lines {
+            check_lines(&mut checks, lines);
+        }
+        checks.finish()?;
+        Ok(RequestLabel {
+            order,
+            connection: self.connection,
+            service,
+            lines: positions(self.lines),
+            weight_grams: self.weight_grams,
+            street: street
+                .map(|name| Private(Street { name, house_number: house_number.unwrap_or_default() })),
+            ignore_pickup_point: self.ignore_pickup_point,
+            allow_test_label: self.allow_test_label,
+            batch: None,
+        })
+    }
 }
 
 /// The body of `POST /admin/v1/labels`.
@@ -108,6 +139,43 @@ pub struct LabelView {
     pub created_at: Timestamp,
     /// When `state` last changed.
     pub changed_at: Timestamp,
+}
+
+impl LabelView {
+    pub fn all(id: OrderId, order: &Order) -> Vec<Self> {
+        order.labels_with_ids(id).map(|(id, label)| Self::of(id, label, order)).collect()
+    }
+
+    pub fn of(id: LabelId, label: &Label, order: &Order) -> Self {
+        let label = label.clone();
+        let (street, house_number) =
+            label.street.map(|Private(it)| (Private(it.name), Private(it.house_number))).unzip();
+        Self {
+            id,
+            order_id: id.order(),
+            order_number: order.number,
+            state: label.state,
+            connection: label.connection,
+            connection_title: label.connection_title,
+            service: label.service,
+            is_test: label.is_test,
+            lines: FulfilmentLineView::all(&label.lines, order),
+            weight_grams: label.weight_grams,
+            to_pickup_point: label.to_pickup_point,
+            street,
+            house_number,
+            batch: label.batch,
+            carrier_id: label.carrier_id,
+            tracking: label.tracking,
+            parcel_status: label.parcel,
+            fulfilment_id: label.fulfilment.map(|ordinal| FulfilmentId::of(id.order(), ordinal)),
+            is_cancel_queued: label.is_cancel_queued,
+            reason: label.reason.map(|Private(reason)| Private(reason.into())),
+            last_error: label.calls.error,
+            created_at: label.created_at,
+            changed_at: label.changed_at,
+        }
+    }
 }
 
 /// The query of `GET /admin/v1/labels`.

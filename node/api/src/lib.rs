@@ -22,6 +22,7 @@ mod imports;
 mod invoices;
 mod jobs;
 mod join_tokens;
+mod labels;
 mod metadata;
 mod notifications;
 mod oauth;
@@ -95,6 +96,7 @@ fn table() -> Api {
     views::routes(&mut api);
     applications::routes(&mut api);
     withdrawals::routes(&mut api);
+    labels::routes(&mut api);
     subscribers::routes(&mut api);
     waiting_room::routes(&mut api);
     telemetry::routes(&mut api);

@@ -25,6 +25,7 @@ pub mod identity_provider;
 pub mod imports;
 pub mod invoices;
 pub mod jobs;
+pub mod labels;
 pub mod languages;
 pub mod lists;
 pub mod media;

@@ -133,7 +133,7 @@ impl Nameable for RefundId {
 impl Nameable for FulfilmentId {
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
         let Some((id, order)) = numbered(view, name)? else { return Ok(Vec::new()) };
-        Ok((1..=u8::MAX).take(order.fulfilments.len()).map(|ordinal| Self::of(id, ordinal)).collect())
+        Ok(order.shipments().map(|(ordinal, _)| Self::of(id, ordinal)).collect())
     }
 }
 

@@ -92,7 +92,7 @@ pub struct Shipment {
     pub pickup_point: Option<Private<PickupPoint>>,
     pub weight_grams: u32,
     pub items: Vec<Item>,
-    /// What the buyer pays for the items.
+    /// The value of all items.
     pub value: Money,
     /// Whether the parcel crosses a customs border. Each item then has a tariff number and an origin.
     pub needs_customs: bool,
@@ -116,7 +116,7 @@ pub struct Item {
     pub quantity: u32,
     /// At least 1.
     pub unit_weight_grams: u32,
-    /// After discounts.
+    /// After discounts, without tax.
     pub unit_value: Money,
     /// Only digits.
     pub hs_code: Option<String>,

@@ -24,6 +24,7 @@ mod files;
 mod gift_cards;
 mod guard;
 mod invoices;
+mod labels;
 mod messages;
 mod oauth;
 mod orders;
@@ -49,7 +50,7 @@ pub use policy::{Access, Field, Media, Policy};
 pub use self::{
     access::*, articles::*, audit::*, backups::*, carts::*, catalog::*, cluster::*, connections::*,
     customers::*, design::*, downloads::*, drafts::*, events::*, files::*, gift_cards::*, guard::*,
-    invoices::*, messages::*, oauth::*, orders::*, payments::*, pricing::*, private_files::*, providers::*,
-    reports::*, returns::*, staff::*, stock::*, storefront::*, subscribers::*, system::*, telemetry::*,
-    views::*, webhooks::*, withdrawals::*,
+    invoices::*, labels::*, messages::*, oauth::*, orders::*, payments::*, pricing::*, private_files::*,
+    providers::*, reports::*, returns::*, staff::*, stock::*, storefront::*, subscribers::*, system::*,
+    telemetry::*, views::*, webhooks::*, withdrawals::*,
 };

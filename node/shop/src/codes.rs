@@ -153,6 +153,8 @@ codes! {
     // Advice of extensions.
     OrderRefused, "order_refused", 422, "An extension of the shop has refused the order", "The detail is the extension's message for the shopper, as plain text. Send `details.language` to get it in the shopper's language.";
     AdviceUnavailable, "advice_unavailable", 503, "An extension gave no advice for the order: the request was not accepted", "Retry with the same key. The extension's page in the console shows its last failure. With `on_failure: continue` and a shipping method of its own, the shop takes orders without the advice.";
+    // Carriers.
+    CarrierUnavailable, "carrier_unavailable", 503, "The carrier did not respond", "Retry later. The detail gives the cause.";
 }
 
 impl Code {

@@ -210,6 +210,7 @@ slices! {
     Restore: restore,
     Subscriber: subscriber,
     Meta: meta,
+    Label: label,
 }
 
 impl Command {

@@ -85,6 +85,9 @@ prefixes! {
     CART_CHECKOUTS = 0x5c;
     CARTS_BY_EMAIL = 0x5d;
     CUSTOMER_CARTS = 0x5e;
+    // label
+    LABEL_WORK = 0x4f;
+    LABELS_BY_TIME = 0x5f;
     // order
     ORDERS = 0x60;
     ORDERS_BY_STATUS = 0x61;

@@ -308,6 +308,7 @@ fn start_workers(node: &Node, app: &App) -> Result<Workers> {
             seal: node.seal.clone(),
             public_base: app.public_base.clone(),
         },
+        connections: app.connections.clone(),
         webhooks: app.connections.webhooks.clone(),
         seal: node.seal.clone(),
         mail: external_services::mail(&node.config, app.clone()),

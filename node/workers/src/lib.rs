@@ -17,6 +17,7 @@ pub mod email;
 #[cfg(any(test, feature = "testing"))]
 pub mod fixtures;
 mod image_copies;
+pub mod labels;
 mod meta;
 pub mod mirror;
 mod outbox;
@@ -36,6 +37,7 @@ use shopnode_base::clock::SystemClock;
 use shopnode_base::config::Workers as Settings;
 use shopnode_base::secrets::SealKey;
 use shopnode_cluster::replica::Replica;
+use shopnode_integrations::connections::Connections;
 use shopnode_integrations::email::Mailer;
 use shopnode_integrations::sms::Twilio;
 use shopnode_integrations::stripe::Stripe;
@@ -70,6 +72,7 @@ pub struct Resources {
     pub copy_images: CopyImages,
     pub tax: FindStripe,
     pub meta: MetaClient,
+    pub connections: Arc<Connections>,
     pub webhooks: Arc<WebhookClient>,
     /// Opens the secrets of webhook endpoints.
     pub seal: Arc<SealKey>,
@@ -144,6 +147,7 @@ impl Workers {
             supervise(Box::new(image_copies::ImageCopies::new(resources.copy_images)));
             supervise(Box::new(tax::TaxTransactions::new(resources.tax)));
             supervise(Box::new(meta::MetaPurchases::new(context.clone(), resources.meta)));
+            supervise(Box::new(labels::Labels::new(context.clone(), resources.connections.clone())));
             supervise(Box::new(archive::Archive::new(resources.archive)));
             supervise(Box::new(webhooks::Webhooks::new(context.clone(), resources.webhooks, resources.seal)));
             if let Some(mirroring) = resources.mirror {

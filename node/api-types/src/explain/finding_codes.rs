@@ -230,6 +230,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Connect Stripe with a live key, or protect the storefront with a password while you test. Do not ship orders that are marked as tests.",
     ),
     page(
+        "label_stuck",
+        "A label has waited 15 minutes for its carrier",
+        "The label's `last_error` has the cause, and the shop keeps trying. If the carrier will not come back, look for the label's id in its dashboard, cancel the label there, and run `shopctl label cancel --force`.",
+    ),
+    page(
         "meta_failing",
         "Purchases do not reach Meta",
         "The finding quotes the reason. If Meta refuses the token, generate a new one for the same pixel in Meta's Events Manager, and save it with `shopctl meta connect`. Purchases are retried for seven days, unless Meta has rejected them as invalid. The finding ends when Meta accepts one, or when the token is replaced or deleted.",

@@ -83,6 +83,9 @@ pub struct OrderView {
     pub payment_attempts: Vec<AttemptView>,
     pub refunds: Vec<RefundView>,
     pub fulfilments: Vec<FulfilmentView>,
+    /// The shipping labels, oldest first. Returned only when staff read the order. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub labels: Vec<crate::label::LabelView>,
     /// The latest `ships_from` of the lines that are still to be shipped. Omitted if none is a pre-order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ships_from: Option<shop::calendar::Date>,
@@ -142,6 +145,7 @@ impl OrderView {
             cancel_reason,
             adjustments: OrderAdjustmentView::all(order).collect(),
             written_off: Some(Money::new(order.bad_debt(), order.currency)).filter(|debt| debt.amount > 0),
+            labels: crate::label::LabelView::all(id, order),
             ..Self::of(id, order)
         }
     }
@@ -192,6 +196,7 @@ impl OrderView {
             payment_attempts: attempts,
             refunds: RefundView::all(id, order),
             fulfilments: FulfilmentView::all(id, order),
+            labels: Vec::new(),
             ships_from: order
                 .lines
                 .iter()
@@ -302,6 +307,9 @@ pub struct FulfilmentView {
     pub tracking: Option<Tracking>,
     pub shipped_at: Timestamp,
     pub delivered_at: Option<Timestamp>,
+    /// How far the parcel has come. Omitted unless the shop has bought its label.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub parcel_status: Option<shop::label::ParcelStatus>,
 }
 
 /// The quantity of one order line in a shipment.
@@ -313,23 +321,29 @@ pub struct FulfilmentLineView {
     pub quantity: u32,
 }
 
+impl FulfilmentLineView {
+    pub(crate) fn all(lines: &[(u16, u32)], order: &Order) -> Vec<Self> {
+        let view = |&(line, quantity): &(u16, u32)| {
+            Some(Self { line, sku: order.lines.get(usize::from(line))?.sku.clone(), quantity })
+        };
+        lines.iter().filter_map(view).collect()
+    }
+}
+
 impl FulfilmentView {
     fn all(id: OrderId, order: &Order) -> Vec<Self> {
-        let ordinals = (1..=u8::MAX).zip(&order.fulfilments);
+        let ordinals = order.shipments();
         ordinals.map(|(ordinal, found)| Self::of(FulfilmentId::of(id, ordinal), found, order)).collect()
     }
 
     fn of(id: FulfilmentId, fulfilment: &Fulfilment, order: &Order) -> Self {
-        let lines = fulfilment.lines.iter().filter_map(|(line, quantity)| {
-            let sku = order.lines.get(usize::from(*line))?.sku.clone();
-            Some(FulfilmentLineView { line: *line, sku, quantity: *quantity })
-        });
         Self {
             id,
-            lines: lines.collect(),
+            lines: FulfilmentLineView::all(&fulfilment.lines, order),
             tracking: fulfilment.tracking.clone(),
             shipped_at: fulfilment.shipped_at,
             delivered_at: fulfilment.delivered_at,
+            parcel_status: order.parcel_status(id.ordinal()),
         }
     }
 }

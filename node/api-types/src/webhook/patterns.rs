@@ -14,7 +14,8 @@ pub const EVENT_TYPES: &[(&str, &str)] = &[
         "placed confirmed cancel_requested canceled cancel_options expired completed reopened corrected edited erased \
          adjusted units_canceled email_resent payment_requested gift_cards_issued gift_cards_revoked gift_card_resent",
     ),
-    ("fulfilment", "shipped delivered tracking_changed"),
+    ("fulfilment", "shipped delivered tracking_changed canceled"),
+    ("label", "requested bought failed cancel_requested cancel_queued cancel_refused canceled tracked"),
     (
         "payment",
         "sending checkout_requested action_required clearing authorized captured failed voided cancel_requested canceled \

@@ -167,6 +167,8 @@ struct Document {
 struct Shipment {
     shipped_on: String,
     delivered_on: Option<String>,
+    /// What the carrier has reported of a parcel that is not delivered yet.
+    parcel_status: Option<shop::label::ParcelStatus>,
     tracking: Option<Tracking>,
     /// The quantity and the title of each line.
     lines: Vec<(u32, String)>,
@@ -464,7 +466,10 @@ impl Opened {
             let time = jiff::Timestamp::from_millisecond(time.millis().cast_signed()).unwrap_or_default();
             zone.to_datetime(time).date().to_string()
         };
-        let shipment = |fulfilment: &shop::order::Fulfilment| Shipment {
+        let shipment = |(ordinal, fulfilment): (u8, &shop::order::Fulfilment)| Shipment {
+            parcel_status: order
+                .parcel_status(ordinal)
+                .filter(|_| fulfilment.delivered_at.is_none() && fulfilment.tracking.is_some()),
             shipped_on: day(fulfilment.shipped_at),
             delivered_on: fulfilment.delivered_at.map(day),
             tracking: fulfilment.tracking.clone().map(|tracking| Tracking {
@@ -481,7 +486,7 @@ impl Opened {
                     .filter_map(|(at, units)| Some((*units, lines.get(usize::from(*at))?.title.clone()))),
             ),
         };
-        let shipments = order.fulfilments.iter().map(shipment).collect();
+        let shipments = order.shipments().map(shipment).collect();
         let seen = visit.app.read_now(|view| {
             Ok((returns::shown(visit, view, id, order, &lines)?, returns::requestable(visit, view, order)?))
         });

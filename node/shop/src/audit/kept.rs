@@ -196,6 +196,7 @@ fn emptied(table: u8, bytes: &[u8]) -> Result<Kept, Fault> {
     match table {
         tables::ORDERS => empty::<Orders>(bytes, |order| {
             order.personal = None;
+            order.erase_labels();
             order.history.clear();
             order.promotion_uses.clear();
             for attempt in &mut order.attempts {

@@ -228,6 +228,8 @@ fn each_table_is_kept_or_left_out_for_a_reason() {
         tables::REPLIES,
         tables::GROUPS,
         tables::LEASES,
+        tables::LABEL_WORK,
+        tables::LABELS_BY_TIME,
         tables::REPLIES_BY_EPOCH,
         tables::CUSTOMERS_BY_EMAIL,
         tables::CUSTOMERS_BY_OWNER,

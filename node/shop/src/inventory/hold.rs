@@ -231,6 +231,22 @@ pub(crate) fn fulfil(ctx: &mut Ctx<'_, '_>, order: OrderId, rows: Outstanding) -
     Ok(())
 }
 
+/// Reverses [`fulfil`] for units that have not left after all.
+pub(crate) fn cancel_fulfilment(
+    ctx: &mut Ctx<'_, '_>,
+    order: OrderId,
+    rows: Outstanding,
+) -> Result<(), Halt> {
+    for (place, units) in current_rows(&*ctx.tx, &rows)? {
+        let is_tracked = ctx.tx.get::<Skus>(&place.0)?.is_none_or(|record| record.details.tracks_stock);
+        let change = Levels::new(if is_tracked { units } else { 0 }, 0, units);
+        let row = ctx.tx.get::<Stock>(&place)?.unwrap_or_default();
+        let cause = Cause { note: Some("label canceled".into()), ..Cause::of_order(Reason::Adjusted, order) };
+        move_stock(ctx, &place, row, change, cause)?;
+    }
+    Ok(())
+}
+
 fn move_all(
     ctx: &mut Ctx<'_, '_>,
     order: OrderId,

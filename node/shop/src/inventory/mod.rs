@@ -17,7 +17,7 @@ use crate::ids::LocationId;
 pub use commands::*;
 pub use event::{Alert, Event, LocationCreated};
 pub use hold::{Claim, Demand, Held, Shortage};
-pub(crate) use hold::{Outstanding, add_to, claim, commit, current_rows, fulfil, release};
+pub(crate) use hold::{Outstanding, add_to, cancel_fulfilment, claim, commit, current_rows, fulfil, release};
 pub use model::{
     Allocation, DEFAULT_LOW_AT, Levels, Location, LocationBook, LocationDetails, Locations, MAX_LOCATIONS,
     MAX_UNITS, Stock, StockRow,

@@ -172,7 +172,7 @@ impl Issuer<'_> {
             order: self.id,
             order_number: order.number,
             ordered_on: offsets.date(order.created_at),
-            supplied_on: order.fulfilments.last().map(|shipment| offsets.date(shipment.shipped_at)),
+            supplied_on: order.shipments().last().map(|(_, shipment)| offsets.date(shipment.shipped_at)),
             corrects: Vec::new(),
             language,
             buyer,

@@ -3,6 +3,22 @@
 //! A request claims its units, and the purchase ships them. The label's id is its reference at the carrier. The slice never
 //! calls a carrier, and names none.
 
+mod commands;
+mod event;
 mod model;
+mod parcel;
+pub mod queries;
+mod reason;
+mod record;
+mod street;
+mod units;
 
+pub use commands::*;
+pub use event::{Change, Changed};
 pub use model::*;
+pub use parcel::{Defaults, Route, defaults, details_of, hs_digits, sender};
+pub use reason::Reason;
+pub use record::{LabelWork, LabelsByTime};
+
+/// The name of the worker's lease.
+pub const QUEUE: &str = "labels";

@@ -4,9 +4,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::catalog::Slug;
-use crate::ids::{LabelId, OrderId};
+use crate::ids::{LabelId, LocationId, OrderId};
+use crate::label::Reason;
 use crate::order::{Order, Tracking};
-use crate::{Code, Detail, Private, Rejection, Timestamp};
+use crate::{Code, Private, Rejection, Timestamp};
 
 /// The maximum number of labels of an order, including failed and canceled ones.
 pub const MAX_LABELS: usize = 50;
@@ -32,6 +33,7 @@ pub struct Rules {
 pub struct Label {
     pub state: State,
     pub connection: Slug,
+    pub connection_title: String,
     /// The id of the connection's account. Another account knows nothing of this label.
     pub account: String,
     pub is_test: bool,
@@ -50,13 +52,32 @@ pub struct Label {
     pub parcel: Option<ParcelStatus>,
     /// The ordinal of the fulfilment, while the units count as shipped.
     pub fulfilment: Option<u8>,
+    /// The units that the fulfilment took from each line and location.
+    pub sources: Vec<(u16, LocationId, u32)>,
     /// Whether the carrier has accepted a cancellation, and decides later.
     pub is_cancel_queued: bool,
     /// Why it has failed or is not canceled, or what else staff must know. A carrier may quote the address.
-    pub reason: Option<Private<Detail>>,
+    pub reason: Option<Private<Reason>>,
     pub created_at: Timestamp,
     /// When the state last changed.
     pub changed_at: Timestamp,
+    pub calls: Calls,
+}
+
+/// The worker's calls for a label.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Calls {
+    pub due_at: Option<Timestamp>,
+    /// How often the worker was allowed to send the purchase.
+    pub purchases: u32,
+    /// When the latest purchase was sent that the carrier may have executed.
+    pub unanswered_at: Option<Timestamp>,
+    /// When the one before it was sent, if that could still be in flight then.
+    pub earlier_at: Option<Timestamp>,
+    pub refreshed_at: Option<Timestamp>,
+    /// The calls in a row that brought no result.
+    pub retries: u32,
+    pub error: Option<String>,
 }
 
 /// `requested → bought | failed | canceling`, `bought → canceling | canceled`, `canceling → canceled | bought`.

@@ -3,7 +3,9 @@
 use storage::{Fault, Read, ReadBytes};
 
 use crate::catalog::Skus;
+use crate::ids::FulfilmentId;
 use crate::order::{Fulfilment, Line, Order};
+use crate::{Code, Rejection};
 
 /// The way of a line, a fulfilment or an order. Several lines together have the first way that one of them has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -59,6 +61,17 @@ impl Deliveries {
 }
 
 impl Order {
+    /// Returns the fulfilments that are not canceled, with their ordinals.
+    pub fn shipments(&self) -> impl Iterator<Item = (u8, &Fulfilment)> {
+        (1..=u8::MAX).zip(&self.fulfilments).filter(|(_, fulfilment)| !fulfilment.is_canceled())
+    }
+
+    pub(super) fn shipment_mut(&mut self, id: FulfilmentId) -> Result<&mut Fulfilment, Rejection> {
+        let found = usize::from(id.ordinal()).checked_sub(1).and_then(|at| self.fulfilments.get_mut(at));
+        let missing = || Rejection::new(Code::NotFound, format!("there is no fulfilment {id}"));
+        found.filter(|fulfilment| !fulfilment.is_canceled()).ok_or_else(missing)
+    }
+
     /// Returns the name of the place at which the customer picks the order up.
     pub fn pickup(&self) -> Option<String> {
         let charge = self.pricing.as_ref()?.shipping.as_ref().filter(|charge| charge.is_pickup)?;
@@ -71,6 +84,11 @@ impl Order {
 }
 
 impl Fulfilment {
+    /// Returns whether it was canceled with its label. It stays in the order, so that its id is not used again.
+    pub fn is_canceled(&self) -> bool {
+        self.lines.is_empty()
+    }
+
     /// Returns its units of the line at this position.
     pub fn units(&self, position: u16) -> u32 {
         self.lines.iter().filter(|(line, _)| *line == position).map(|(_, units)| units).sum()

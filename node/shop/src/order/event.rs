@@ -44,6 +44,9 @@ pub enum Event {
     GiftCardResent(GiftCardsChanged),
     /// Staff have reduced a price, corrected the tax, or written off what is unpaid.
     Adjusted(Adjusted),
+    Label(crate::label::Change, crate::label::Changed),
+    /// The label of a shipment was canceled, so its units are to be shipped again.
+    FulfilmentCanceled(Shipped),
 }
 
 /// An order was placed.
@@ -159,7 +162,8 @@ impl Event {
     pub fn order(&self) -> OrderId {
         match self {
             Self::Placed(placed) => placed.order_id,
-            Self::Shipped(shipped) => shipped.order_id,
+            Self::Shipped(shipped) | Self::FulfilmentCanceled(shipped) => shipped.order_id,
+            Self::Label(_, changed) => changed.order_id,
             Self::Delivered(delivered) => delivered.order_id,
             Self::UnitsCanceled(canceled) => canceled.order_id,
             Self::CancelOptions(options) => options.order_id,
@@ -194,6 +198,8 @@ impl Describe for Event {
             Self::Completed(_) => "shopnode.order.completed.v1",
             Self::Reopened(_) => "shopnode.order.reopened.v1",
             Self::Shipped(_) => "shopnode.fulfilment.shipped.v1",
+            Self::FulfilmentCanceled(_) => "shopnode.fulfilment.canceled.v1",
+            Self::Label(change, _) => change.kind(),
             Self::Delivered(_) => "shopnode.fulfilment.delivered.v1",
             Self::TrackingChanged(_) => "shopnode.fulfilment.tracking_changed.v1",
             Self::CancelOptions(_) => "shopnode.order.cancel_options.v1",
@@ -213,7 +219,11 @@ impl Describe for Event {
 
     fn topic(&self) -> &str {
         match self {
-            Self::Shipped(_) | Self::Delivered(_) | Self::TrackingChanged(_) => "fulfilments",
+            Self::Shipped(_)
+            | Self::Delivered(_)
+            | Self::TrackingChanged(_)
+            | Self::FulfilmentCanceled(_)
+            | Self::Label(..) => "fulfilments",
             _ => "orders",
         }
     }

@@ -59,7 +59,7 @@ table!(
 /// The status of an order. Append-only: its position is part of keys.
 ///
 /// `pending_payment → open → completed`, `pending_payment → expired | canceled`, `open → canceled` while
-/// nothing has shipped. A payment that arrives for a canceled or expired order reopens it, if its stock can
+/// nothing has shipped, `completed → open` when a label is canceled. A payment that arrives for a canceled or expired order reopens it, if its stock can
 /// be reserved again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]

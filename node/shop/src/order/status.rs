@@ -54,7 +54,7 @@ impl Order {
 
     /// Returns the fulfilment status, from shipments and deliveries.
     pub fn fulfilment_status(&self) -> FulfilmentStatus {
-        let delivered = self.fulfilments.iter().all(|fulfilment| fulfilment.delivered_at.is_some());
+        let delivered = self.shipments().all(|(_, fulfilment)| fulfilment.delivered_at.is_some());
         match (self.any_shipped(), self.all_shipped()) {
             (false, _) => FulfilmentStatus::Unfulfilled,
             (true, false) if !self.any_goods_shipped() => FulfilmentStatus::Unfulfilled,

@@ -44,9 +44,10 @@ impl Order {
         let (_, attempt) = self.open_attempt().filter(|(_, attempt)| attempt.provider == Provider::Manual)?;
         // An order is not canceled for what a part payment or an edit has left to pay.
         let is_further_payment = attempt.is_rest || (!self.edits.is_empty() && self.captured() > 0);
-        attempt
-            .act_until
-            .filter(|_| self.status == Status::Open && !self.any_shipped() && !is_further_payment)
+        // Nor while a label is bought or replaced.
+        let has_begun =
+            self.any_shipped() || !self.fulfilments.is_empty() || self.requested_label().is_some();
+        attempt.act_until.filter(|_| self.status == Status::Open && !has_begun && !is_further_payment)
     }
 }
 

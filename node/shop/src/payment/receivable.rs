@@ -58,7 +58,7 @@ impl Order {
     /// not begun, if no manual payment is due, and for cash on delivery.
     pub fn payment_due_at(&self) -> Option<Timestamp> {
         let (_, attempt) = awaited(self)?;
-        let shipped_at = self.fulfilments.first().map(|shipment| shipment.shipped_at);
+        let shipped_at = self.shipments().next().map(|(_, shipment)| shipment.shipped_at);
         attempt.receivable.invoiced_at.or(shipped_at).map(|from| due_at(attempt, from)).or(attempt.act_until)
     }
 }

@@ -66,8 +66,15 @@ pub fn require_unused(read: &dyn ReadBytes, old: &Connection, new: Option<&Conne
     if old.payments.is_some() && kept.is_none_or(|kept| kept.payments.is_none()) {
         crate::payment::require_no_payment(read, old)?;
     }
-    if old.shipping.is_some() && kept.is_none_or(|kept| kept.shipping.is_none()) {
-        let _ = (read, "labels");
+    if old.shipping.is_some()
+        && kept.is_none_or(|kept| kept.shipping.is_none())
+        && let Some(label) = crate::label::queries::waiting_for(read, old.name.as_str())?
+    {
+        let detail = detail!(
+            "label {label} is still being bought or canceled: wait for the result, or force its cancellation",
+            label = label.to_string()
+        );
+        return Err(Rejection::new(Code::Conflict, detail).into());
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ use storage::{Fault, Read, ReadBytes};
 
 use super::model::DAY_MILLIS;
 use crate::ids::{OrderId, WithdrawalId};
-use crate::order::record::Draft;
+use crate::order::record::{Draft, not_found};
 use crate::order::{Fulfilment, Line, Order, Orders, Status};
 use crate::returns::{self, MAX_RETURNS, Origin, Return, WantedLine};
 use crate::version::WITHDRAWN_DELIVERY_SINCE;
@@ -33,7 +33,7 @@ pub fn period_seems_over(order: &Order, at: Timestamp) -> bool {
         |parcel: &Fulfilment| parcel.delivered_at.unwrap_or(parcel.shipped_at.plus_millis(TRANSIT_MILLIS));
     // For downloads, the period begins with the contract (Article 9(2)(c)).
     let ordered = order.lines.iter().any(Line::is_download).then_some(order.created_at);
-    let last = order.fulfilments.iter().map(arrival).max().or(ordered);
+    let last = order.shipments().map(|(_, parcel)| arrival(parcel)).max().or(ordered);
     order.all_shipped() && last.is_some_and(|last| at.since(last) > PERIOD_MILLIS)
 }
 
@@ -74,13 +74,13 @@ pub fn may_ship(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Vec<
 }
 
 /// Rejects a shipment of withdrawn units. Without `lines`, it is of all that is left.
-pub(crate) fn check_shipping(ctx: &Ctx<'_, '_>, id: OrderId, lines: &[(u16, u32)]) -> Result<(), Halt> {
-    let mut all = queries::of_order(&*ctx.tx, id)?.into_iter();
+pub(crate) fn check_shipping(read: &dyn ReadBytes, id: OrderId, lines: &[(u16, u32)]) -> Result<(), Halt> {
+    let mut all = queries::of_order(read, id)?.into_iter();
     let Some((withdrawal, _)) = all.find(|(_, it)| it.is_open() && it.matched().is_some()) else {
         return Ok(());
     };
-    let order = Draft::load(ctx, id)?.order;
-    for ((position, line), free) in (0..).zip(&order.lines).zip(may_ship(&*ctx.tx, id, &order)?) {
+    let order = read.get::<Orders>(&id)?.ok_or_else(|| not_found(id))?;
+    for ((position, line), free) in (0..).zip(&order.lines).zip(may_ship(read, id, &order)?) {
         let named = lines.iter().filter(|(at, _)| *at == position).map(|(_, units)| u64::from(*units));
         let wanted = if lines.is_empty() { u64::MAX } else { named.sum() };
         if free < line.outstanding() && wanted > u64::from(free) {

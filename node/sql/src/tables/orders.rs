@@ -44,7 +44,7 @@ impl Projected for Orders {
         payments::add_all(rows, id, order);
         returns::add_all(rows, id, order);
         sales::add_all(rows, id, order);
-        for (ordinal, fulfilment) in (1..=u8::MAX).zip(&order.fulfilments) {
+        for (ordinal, fulfilment) in order.shipments() {
             add_fulfilment(rows, FulfilmentId::of(id, ordinal), fulfilment);
         }
         let promotions = order.pricing.iter().flat_map(|pricing| &pricing.promotions);

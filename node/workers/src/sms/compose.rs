@@ -50,7 +50,8 @@ pub fn reachable(order: &Order) -> Option<Phone> {
 /// Returns a text that is unique within the shop: parcels are counted from one within an order.
 fn body(shop: &str, order: &Order, kind: Kind, texts: &Texts) -> Option<String> {
     let Kind::Shipped(ordinal) = kind;
-    let fulfilment = order.fulfilments.get(usize::from(ordinal).checked_sub(1)?)?;
+    let fulfilment =
+        order.fulfilments.get(usize::from(ordinal).checked_sub(1)?).filter(|it| !it.is_canceled())?;
     let (parcel, number) = (ordinal.to_string(), order.number.to_string());
     let say = |name| texts.say("sms", name, &[("shop", shop), ("parcel", &parcel), ("number", &number)]);
     if order.pickup().is_some() {

@@ -46,6 +46,11 @@ impl Execute for CancelOrder {
             }
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
+        if self.caller != Caller::Staff && draft.order.requested_label().is_some() {
+            let detail = format!("order {} is being shipped: ask the shop to cancel it", self.order);
+            return Err(Rejection::new(Code::Conflict, detail).into());
+        }
+        draft.order.check_no_label_requested()?;
         draft.order.cancel_wanted = true;
         payment::undo(ctx, &mut draft)?;
         if draft.order.status != Status::Canceled {

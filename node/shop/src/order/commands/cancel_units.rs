@@ -99,7 +99,7 @@ impl Order {
         if self.has_only(lines) {
             return self.refundable();
         }
-        let mut after = self.clone();
+        let mut after = Self { labels: Vec::new(), ..self.clone() };
         let value = take_out(&mut after, lines).map_or(0, |(_, value)| value.total());
         let withdrawn = if self.has_withdrawal { after.delivery_with(&[]) } else { 0 };
         let value = value + withdrawn.max(after.unused_shipping());
@@ -140,6 +140,7 @@ pub(crate) fn take_out(order: &mut Order, lines: &[(u16, u32)]) -> Result<(Outst
             is_removed: true,
         });
     }
+    order.check_claimed_units()?;
     Ok((rows, value))
 }
 

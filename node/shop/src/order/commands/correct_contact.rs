@@ -48,6 +48,9 @@ impl Execute for CorrectContact {
             let detail = detail!("a shipping address can be corrected, but not removed");
             return Err(Rejection::at(Code::InvalidValue, "/shipping_address", detail).into());
         }
+        if shipping_address != personal.shipping_address {
+            draft.order.check_no_label_requested()?;
+        }
         let before = personal.places();
         let corrected = order::Personal {
             shipping_address: shipping_address.clone(),

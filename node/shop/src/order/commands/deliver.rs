@@ -1,14 +1,14 @@
 use serde::{Deserialize, Serialize};
 
-use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::FulfilmentId;
 use crate::order::record::Draft;
-use crate::order::{self, Delivered};
+use crate::order::{self, Delivered, Order};
 use crate::outcome::Outcome;
-use crate::rejection::{Halt, Rejection};
+use crate::rejection::Halt;
+use crate::time::Timestamp;
 
 /// Records that a shipment has arrived. A repetition changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,23 +18,31 @@ pub struct DeliverFulfilment {
 
 impl Execute for DeliverFulfilment {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let id = self.fulfilment.order();
-        let mut draft = Draft::load(ctx, id)?;
-        let position = usize::from(self.fulfilment.ordinal()).checked_sub(1);
-        let found = position.and_then(|position| draft.order.fulfilments.get_mut(position));
-        let Some(fulfilment) = found else {
-            let detail = format!("there is no fulfilment {}", self.fulfilment);
-            return Err(Rejection::new(Code::NotFound, detail).into());
-        };
+        let mut draft = Draft::load(ctx, self.fulfilment.order())?;
+        let now = ctx.now;
+        let is_new = self.record(ctx, &mut draft.order, now)?;
+        Ok(order::Outcome::of(if is_new { draft.save(ctx)? } else { draft.unchanged() }))
+    }
+}
+
+impl DeliverFulfilment {
+    /// Returns whether the shipment was not delivered before.
+    pub(crate) fn record(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        order: &mut Order,
+        at: Timestamp,
+    ) -> Result<bool, Halt> {
+        let fulfilment = order.shipment_mut(self.fulfilment)?;
         if fulfilment.delivered_at.is_some() {
-            return Ok(order::Outcome::of(draft.unchanged()));
+            return Ok(false);
         }
-        fulfilment.delivered_at = Some(ctx.now);
+        fulfilment.delivered_at = Some(at);
         ctx.emit(Event::Order(order::Event::Delivered(Delivered {
-            order_id: id,
-            number: draft.order.number,
+            order_id: self.fulfilment.order(),
+            number: order.number,
             fulfilment_id: self.fulfilment,
         })));
-        Ok(order::Outcome::of(draft.save(ctx)?))
+        Ok(true)
     }
 }

@@ -44,6 +44,7 @@ pub fn erase(ctx: &mut Ctx<'_, '_>, id: OrderId) -> Result<bool, Halt> {
     if ctx.tx.contains::<OrderNotes>(&id)? {
         ctx.tx.delete::<OrderNotes>(&id)?;
     }
+    draft.order.erase_labels();
     crate::returns::texts::erase(ctx.tx, id, &draft.order)?;
     crate::withdrawal::erase_of_order(ctx, id)?;
     crate::meta::erase(ctx, draft.order.number)?;

@@ -26,7 +26,7 @@ pub struct FulfilOrder {
 
 impl Execute for FulfilOrder {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        crate::withdrawal::check_shipping(ctx, self.order, &self.lines)?;
+        crate::withdrawal::check_shipping(&*ctx.tx, self.order, &self.lines)?;
         self.ship(ctx)
     }
 }
@@ -35,14 +35,31 @@ impl FulfilOrder {
     /// Ships the units, even if they are withdrawn.
     pub(crate) fn ship(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
-        self.check(&draft.order)?;
-        if ctx.active_version >= REFUNDED_GOODS_SINCE && draft.order.has_refunded_goods_left() {
+        self.ship_in(ctx, &mut draft)?;
+        Ok(order::Outcome::of(draft.save(ctx)?))
+    }
+
+    /// Marks the units as shipped. Returns them, and those that leave each stock row.
+    pub(crate) fn take_units(
+        &self,
+        order: &mut Order,
+        active_version: u32,
+    ) -> Result<(Vec<(u16, u32)>, Outstanding), Rejection> {
+        self.check(order)?;
+        if active_version >= REFUNDED_GOODS_SINCE && order.has_refunded_goods_left() {
             let detail = Warning::Refunded { order: self.order }.to_string();
-            return Err(Rejection::new(Code::Conflict, detail).into());
+            return Err(Rejection::new(Code::Conflict, detail));
         }
-        let mut lines = if self.lines.is_empty() { all_left(&draft.order) } else { self.lines.clone() };
-        lines.retain(|(position, _)| !is_automatic(&draft.order, *position));
-        let rows = ship(&mut draft.order, &lines)?;
+        let mut lines = if self.lines.is_empty() { all_left(order) } else { self.lines.clone() };
+        lines.retain(|(position, _)| !is_automatic(order, *position));
+        let rows = ship(order, &lines)?;
+        Ok((lines, rows))
+    }
+
+    /// As [`FulfilOrder::ship`], within another command.
+    pub(crate) fn ship_in(&self, ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Halt> {
+        let (lines, rows) = self.take_units(&mut draft.order, ctx.active_version)?;
+        draft.order.check_claimed_units()?;
         let units = lines.iter().map(|(_, units)| u64::from(*units)).sum();
         inventory::fulfil(ctx, self.order, rows)?;
         let tracking = with_url(ctx, self.tracking.clone())?;
@@ -54,8 +71,8 @@ impl FulfilOrder {
             fulfilment_id,
             units,
         })));
-        complete_if_done(ctx, &mut draft);
-        Ok(order::Outcome::of(draft.save(ctx)?))
+        complete_if_done(ctx, draft);
+        Ok(())
     }
 
     fn check(&self, order: &Order) -> Result<(), Rejection> {

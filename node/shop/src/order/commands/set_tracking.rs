@@ -5,7 +5,7 @@ use crate::command::Execute;
 use crate::ids::FulfilmentId;
 use crate::order::record::Draft;
 use crate::order::{self, Tracking, TrackingChanged};
-use crate::{Code, Ctx, Event, Halt, Outcome, Rejection};
+use crate::{Ctx, Event, Halt, Outcome};
 
 /// Adds, corrects or removes the tracking of a shipment. A repetition changes nothing, and sends no email.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,12 +20,7 @@ impl Execute for SetTracking {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let (order_id, fulfilment_id) = (self.fulfilment.order(), self.fulfilment);
         let mut draft = Draft::load(ctx, order_id)?;
-        let position = usize::from(fulfilment_id.ordinal()).checked_sub(1);
-        let Some(fulfilment) = position.and_then(|position| draft.order.fulfilments.get_mut(position)) else {
-            return Err(
-                Rejection::new(Code::NotFound, format!("there is no fulfilment {fulfilment_id}")).into()
-            );
-        };
+        let fulfilment = draft.order.shipment_mut(fulfilment_id)?;
         let tracking = with_url(ctx, self.tracking.clone())?;
         if fulfilment.tracking == tracking {
             return Ok(order::Outcome::of(draft.unchanged()));

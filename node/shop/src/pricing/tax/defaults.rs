@@ -42,6 +42,7 @@ pub(super) fn rates() -> Vec<TaxRate> {
     RATES.iter().flat_map(|(name, list)| list.split(' ').filter_map(move |entry| rate(name, entry))).collect()
 }
 
+/// Apply reads this for customs, so a change needs a new active version.
 pub(super) fn eu() -> VatTerritory {
     VatTerritory { members: areas(MEMBERS), except: areas(OUTSIDE), for_goods: areas("GB/BT") }
 }

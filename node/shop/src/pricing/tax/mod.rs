@@ -2,6 +2,7 @@
 
 mod amounts;
 mod corrections;
+mod customs;
 mod defaults;
 mod model;
 mod outside;
@@ -10,6 +11,7 @@ pub mod problems;
 pub mod transactions;
 
 pub use corrections::Correction;
+pub use customs::needs_customs;
 pub use model::{
     Exemption, Registration, ShippingTax, Tax, TaxLine, TaxProvider, TaxRate, TaxReason, TaxTable, VatCheck,
     VatResult, VatTerritory,

@@ -104,13 +104,14 @@ impl Facts<'_> {
 
     pub(super) fn fulfilled(&self, ordinal: u8) -> Result<Option<Page>, Fault> {
         let so_far = self.order.fulfilments.get(..usize::from(ordinal)).unwrap_or_default();
-        let Some(fulfilment) = so_far.last() else { return Ok(None) };
+        let Some(fulfilment) = so_far.last().filter(|it| !it.is_canceled()) else { return Ok(None) };
         let delivery = self.deliveries.of_fulfilment(fulfilment);
         let to_come = self.units(|position, line| {
             let fulfilled = so_far.iter().map(|earlier| earlier.units(position)).sum();
             if line.needs_fulfilment() { self.order.priced_units(line).saturating_sub(fulfilled) } else { 0 }
         });
-        let (partly, share) = match (to_come.iter().all(|units| *units == 0), ordinal) {
+        let parcels = so_far.iter().filter(|it| !it.is_canceled()).count();
+        let (partly, share) = match (to_come.iter().all(|units| *units == 0), parcels) {
             (false, _) => ("partly_", "part"),
             (true, 1) => ("", "all"),
             (true, _) => ("", "rest"),

@@ -1,0 +1,65 @@
+//! The calls to a carrier that change nothing, and that a request therefore makes itself.
+
+use std::fmt::Display;
+use std::sync::Arc;
+
+use shop::ids::LabelId;
+use shop::label::{self, State, queries};
+use shop::providers::connection;
+use shop::{Code, detail, order};
+use shopnode_api_types::label::{CarrierServiceView, CarrierServicesQuery};
+use shopnode_gateway::{Call, Problem};
+use shopnode_integrations::carrier::{Carrier, Service};
+
+fn unavailable(error: impl Display) -> Problem {
+    let detail = detail!("the carrier is unavailable: {cause}", cause = error.to_string());
+    Problem::new(Code::CarrierUnavailable, detail)
+}
+
+/// Returns the carrier of a bought label, and its id there.
+///
+/// # Errors
+/// `not_found`, `conflict`, `carrier_unavailable`, and as [`Call::read`].
+pub async fn carrier_of(call: &Call, id: LabelId) -> Result<(Arc<dyn Carrier>, String), Problem> {
+    let found = call.read_records(|view| {
+        let order = order::queries::get(view, id.order())?.ok_or_else(|| label::not_found(id))?;
+        let label = order.label(id)?;
+        let detail = match (queries::connection_of(view, label)?, &label.carrier_id) {
+            _ if order.personal.is_none() => detail!("the label shows personal data that was erased"),
+            (Some(connection), Some(id)) if label.state == State::Bought => {
+                return Ok((connection, id.clone()));
+            }
+            (Some(_), _) => detail!("only a label that is bought and not canceled can be printed"),
+            (None, _) => detail!("the label's account is no longer connected"),
+        };
+        Err(Problem::new(Code::Conflict, detail))
+    });
+    let (connection, id) = found.await?.value;
+    Ok((call.app.connections.carrier(&connection).map_err(unavailable)?, id))
+}
+
+/// Returns a carrier's services from the shop's country.
+///
+/// # Errors
+/// `invalid_parameter`, `conflict` without a sender's address, `carrier_unavailable`, and as [`Call::read`].
+pub async fn list_services(
+    call: &Call,
+    query: CarrierServicesQuery,
+) -> Result<Vec<CarrierServiceView>, Problem> {
+    let invalid = |detail: &str| Problem::new(Code::InvalidParameter, detail);
+    let to = query.country.as_deref().map(shop::input::country);
+    let to = to.map(|code| code.ok_or_else(|| invalid("country: expected a code such as DE"))).transpose()?;
+    let found = call.read_records(|view| {
+        let name = query.connection.parse::<shop::catalog::Slug>().ok();
+        let found = name.map(|name| connection(view, name.as_str())).transpose()?.flatten();
+        let found = found
+            .filter(|it| it.shipping.is_some())
+            .ok_or_else(|| invalid("connection: no carrier has this name"))?;
+        Ok((found, label::sender(view, None)?))
+    });
+    let (connection, from) = found.await?.value;
+    let carrier = call.app.connections.carrier(&connection).map_err(unavailable)?;
+    let services = carrier.services(&from.country, to).await.map_err(unavailable)?;
+    let view = |Service { code, name, needs_point }| CarrierServiceView { code, name, needs_point };
+    Ok(services.into_iter().map(view).collect())
+}

@@ -1,0 +1,73 @@
+//! Reads labels.
+
+use shop::ids::{LabelId, RequestId};
+use shop::label::{LabelsByTime, not_found};
+use shop::order::queries;
+use shop::{Code, Timestamp};
+use shopnode_api_types::label::{LabelView, LabelsQuery};
+use shopnode_api_types::{Cursor, Page};
+use shopnode_gateway::{Call, Problem, ReadResult};
+use storage::{Read, Span, View};
+
+use crate::names::{Place, resolve};
+
+/// The most labels that one request reads. A filtered page may thus be short, and still have a cursor.
+const MAX_READ: usize = 2_000;
+/// How far a node's clock can be ahead of the log's.
+const CLOCK_SKEW_MILLIS: u64 = 10_000;
+
+fn view_of(view: &View<'_>, id: LabelId) -> Result<LabelView, Problem> {
+    let order = queries::get(view, id.order())?.ok_or_else(|| not_found(id))?;
+    Ok(LabelView::of(id, order.label(id)?, &order))
+}
+
+/// # Errors
+/// `not_found`, and as [`Call::read`].
+pub async fn find_label(call: &Call, id: LabelId) -> Result<ReadResult<LabelView>, Problem> {
+    call.read_records(|view| view_of(view, id)).await
+}
+
+/// # Errors
+/// `invalid_parameter`, and as [`Call::read`].
+pub async fn list_labels(call: &Call, query: LabelsQuery) -> Result<ReadResult<Page<LabelView>>, Problem> {
+    let after: Option<(Timestamp, LabelId)> = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let batch = query.batch.as_deref().map(str::parse::<RequestId>).transpose();
+    let batch = batch.map_err(|error| Problem::new(Code::InvalidParameter, format!("batch: {error}")))?;
+    let order = match query.order.clone() {
+        Some(name) => Some(resolve(call, name, Place::Query("order")).await?),
+        None => None,
+    };
+    call.read(move |view| {
+        let matches = |label: &LabelView| {
+            query.state.is_none_or(|state| state == label.state)
+                && (batch.is_none() || query.batch == label.batch)
+        };
+        let mut page = Page { data: Vec::new(), next_cursor: None };
+        if let Some(id) = order {
+            page.data
+                .extend(queries::get(view, id)?.iter().flat_map(|it| LabelView::all(id, it)).filter(matches));
+        } else if let Some(batch) = batch {
+            let first = (batch.created_at().minus_millis(CLOCK_SKEW_MILLIS), LabelId([0; 16]));
+            for entry in view.scan::<LabelsByTime>(Span::from(&first)).take(MAX_READ) {
+                page.data.extend(Some(view_of(view, entry?.0.1)?).filter(matches));
+            }
+            page.data.sort_by_key(|label| label.order_number);
+        } else {
+            let (mut span, mut last) = (Span::<LabelsByTime>::all().reversed(), None);
+            if let Some(after) = &after {
+                span = span.resume_after(after);
+            }
+            for (read, entry) in view.scan(span).enumerate() {
+                if read == MAX_READ || page.data.len() == query.limit.unwrap_or_default().get() {
+                    page.next_cursor = last;
+                    break;
+                }
+                let (key, _) = entry?;
+                page.data.extend(Some(view_of(view, key.1)?).filter(matches));
+                last = Some(Cursor::at(&key));
+            }
+        }
+        Ok(page)
+    })
+    .await
+}

@@ -1,0 +1,139 @@
+//! Requests, cancels and reads shipping labels. The worker calls the carrier.
+
+mod carriers;
+mod list;
+
+use std::time::{Duration, Instant};
+
+use futures::future::join_all;
+use shop::Actor;
+use shop::ids::{LabelId, OrderId};
+use shop::label::{CancelLabel, RefreshLabel, RequestLabel};
+use shop::order::queries;
+use shopnode_api_types::label::{CancelLabelInput, LabelInput, LabelResult, LabelView, OrderLabelInput};
+use shopnode_api_types::order::{MAX_BATCH, ShipmentError};
+use shopnode_api_types::{Checks, item};
+use shopnode_gateway::{App, Call, CommandResult, Problem};
+
+pub use self::carriers::{carrier_of, list_services};
+pub use self::list::{find_label, list_labels};
+use crate::names::{Place, resolve};
+use crate::orders;
+
+/// Commands that are proposed together share a write to the log.
+const BATCH_SIZE: usize = 50;
+const HINT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Requests a label for an order.
+///
+/// # Errors
+/// `invalid_value`, and as [`Call::execute`].
+pub async fn buy_label(
+    call: &Call,
+    order: OrderId,
+    input: LabelInput,
+    fingerprint: [u8; 32],
+) -> Result<(CommandResult, LabelView), Problem> {
+    request(call, input.command(order)?, fingerprint).await
+}
+
+async fn request(
+    call: &Call,
+    command: RequestLabel,
+    fingerprint: [u8; 32],
+) -> Result<(CommandResult, LabelView), Problem> {
+    let done = call.execute(command, fingerprint).await?;
+    let (id, order) = orders::order_of(&done)?;
+    let id = LabelId::of(id, order.labels.len() as u8);
+    let view = LabelView::of(id, order.label(id)?, order);
+    Ok((done, view))
+}
+
+/// Requests a label for each order, and returns their results in the same order. One failure does not stop the others.
+///
+/// # Errors
+/// `invalid_value` for an empty or too large batch, or an order that is named twice.
+pub async fn buy_labels(
+    call: &Call,
+    orders: Vec<OrderLabelInput>,
+    fingerprint: [u8; 32],
+) -> Result<Vec<LabelResult>, Problem> {
+    let mut checks = Checks::new();
+    checks.length("/orders", orders.len(), 1..=MAX_BATCH, "orders");
+    for (at, input) in orders.iter().enumerate().take(MAX_BATCH) {
+        if orders[..at].iter().any(|earlier| earlier.order == input.order) {
+            checks.fail(format!("{}/order", item("/orders", at)), "the order is named twice");
+        }
+    }
+    checks.finish()?;
+    let (mut batch, mut results) = (call.app.fresh_request()?.to_string(), Vec::<LabelResult>::new());
+    let mut rest = &orders[..];
+    while !rest.is_empty() {
+        // The first label goes alone: if the request is a repetition, the others join the batch that it already has.
+        let first = results.iter().find_map(|result| result.label.as_ref()?.batch.clone());
+        let (some, later) = rest.split_at(if results.is_empty() { 1 } else { BATCH_SIZE.min(rest.len()) });
+        (batch, rest) = (first.unwrap_or(batch), later);
+        let sent = Vec::from_iter(some.iter().map(|input| request_in(call, &batch, input, fingerprint)));
+        results.extend(join_all(sent).await);
+    }
+    Ok(results)
+}
+
+async fn request_in(call: &Call, batch: &str, input: &OrderLabelInput, fingerprint: [u8; 32]) -> LabelResult {
+    let requested = async {
+        let order = resolve(call, input.order.clone(), Place::Path).await?;
+        let command = RequestLabel { batch: Some(batch.to_owned()), ..input.label.clone().command(order)? };
+        request(&call.for_item(order)?, command, fingerprint).await
+    };
+    let (label, error) = match requested.await {
+        Ok((_, label)) => (Some(label), None),
+        Err(problem) => (
+            None,
+            Some(ShipmentError {
+                code: problem.code().as_str().to_owned(),
+                detail: problem.detail().clone(),
+            }),
+        ),
+    };
+    LabelResult { order: input.order.to_string(), label, error }
+}
+
+/// Requests the cancellation of a label.
+///
+/// # Errors
+/// As [`Call::execute`].
+pub async fn cancel_label(
+    call: &Call,
+    label: LabelId,
+    input: CancelLabelInput,
+    fingerprint: [u8; 32],
+) -> Result<(CommandResult, LabelView), Problem> {
+    let done = call.execute(CancelLabel { label, force: input.force }, fingerprint).await?;
+    let (_, order) = orders::order_of(&done)?;
+    let view = LabelView::of(label, order.label(label)?, order);
+    Ok((done, view))
+}
+
+/// Has the worker ask the carrier about a label now.
+///
+/// # Errors
+/// As [`Call::execute`].
+pub async fn refresh_label(call: &Call, label: LabelId) -> Result<CommandResult, Problem> {
+    call.execute(RefreshLabel { label }, call.no_body()).await
+}
+
+/// As [`refresh_label`], for a webhook of `connection`. It writes nothing for another's label, or if a call is due anyway.
+///
+/// # Errors
+/// When the cluster is unavailable.
+pub async fn hint(app: &App, connection: &str, label: LabelId) -> Result<(), Problem> {
+    let order = app.read_now(|view| Ok(queries::get(view, label.order())?))?.value;
+    let found = order.as_ref().and_then(|order| order.label(label).ok());
+    if found
+        .is_some_and(|it| it.connection.as_str() == connection && it.refresh_at(app.clock.now()).is_some())
+    {
+        let deadline = Instant::now() + HINT_TIMEOUT;
+        app.submit_as(Actor::Provider, app.fresh_request()?, RefreshLabel { label }, deadline).await?;
+    }
+    Ok(())
+}

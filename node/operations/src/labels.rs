@@ -1,0 +1,53 @@
+//! Shipping labels.
+
+use shop::ids::{LabelId, OrderId};
+use shop::user::Scope::{OrdersRead, OrdersWrite};
+use shopnode_api_types::Empty;
+use shopnode_api_types::label::{
+    CancelLabelInput, CarrierServiceView, CarrierServicesQuery, LabelInput, LabelResult, LabelView,
+    LabelsInput, LabelsQuery,
+};
+
+use crate::Policy;
+use crate::declare::operations;
+use crate::input::{Id, Json, MaybeJson, Named, Query};
+use crate::schema::List;
+
+operations! { "orders":
+    /// Requests a shipping label for one parcel.
+    ///
+    /// The label is bought in the background: read it until it is no longer `requested`. The purchase ships its units, even if
+    /// the payment is disputed or not captured, so check the order's `warnings` first. Requires active version 10.
+    BuyLabel: POST "/admin/v1/orders/{id}/labels", Policy::only(OrdersWrite).key_required(),
+        (Named<OrderId>, MaybeJson<LabelInput>) -> 201 "The requested label": LabelView;
+
+    /// Requests a label for each of up to 250 orders.
+    ///
+    /// Each order succeeds or fails by itself, so check each result's `error`.
+    BuyLabels: POST "/admin/v1/labels", Policy::only(OrdersWrite).key_required(),
+        (Json<LabelsInput>) -> 200 "One result for each order, in the order of the request": List<LabelResult>;
+
+    /// Lists labels, newest first.
+    ///
+    /// With `state`, a page can be empty although more follow.
+    ListLabels: GET "/admin/v1/labels", Policy::only(OrdersRead),
+        (Query<LabelsQuery>) -> 200 "Labels": List<LabelView>;
+
+    /// Returns a label.
+    GetLabel: GET "/admin/v1/labels/{id}", Policy::only(OrdersRead),
+        (Id<LabelId>) -> 200 "The label": LabelView;
+
+    /// Cancels a label.
+    ///
+    /// Once the carrier accepts the cancellation, the label's units can be shipped again.
+    CancelLabel: POST "/admin/v1/labels/{id}/cancel", Policy::only(OrdersWrite),
+        (Id<LabelId>, MaybeJson<CancelLabelInput>) -> 200 "The label": LabelView;
+
+    /// Asks the carrier about a label now, instead of at the next poll or retry.
+    RefreshLabel: POST "/admin/v1/labels/{id}/refresh", Policy::only(OrdersWrite),
+        (Id<LabelId>, MaybeJson<Empty>) -> 204 "The call is scheduled";
+
+    /// Lists the services of a connected carrier.
+    ListCarrierServices: GET "/admin/v1/carrier-services", Policy::only(OrdersRead),
+        (Query<CarrierServicesQuery>) -> 200 "Services": List<CarrierServiceView>;
+}

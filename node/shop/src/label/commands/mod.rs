@@ -1,0 +1,16 @@
+//! The commands of labels.
+
+mod cancel;
+mod refresh;
+mod report;
+mod request;
+
+crate::commands! {
+    "label":
+    "request" => request::RequestLabel { adds_data: false, audited: true, restore: Discard, since: 10 },
+    "cancel" => cancel::CancelLabel { adds_data: false, audited: true, restore: Discard, since: 10 },
+    "refresh" => refresh::RefreshLabel { adds_data: false, audited: false, restore: Discard, since: 10 },
+    "report" => report::ReportLabel { adds_data: false, audited: false, restore: Discard, since: 10 },
+}
+
+pub use report::Report;

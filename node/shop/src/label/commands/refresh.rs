@@ -1,0 +1,34 @@
+use serde::{Deserialize, Serialize};
+
+use crate::command::Execute;
+use crate::ids::LabelId;
+use crate::label::Label;
+use crate::label::record::Record;
+use crate::{Ctx, Halt, Outcome, Timestamp};
+
+/// The shortest time between two calls that refreshing causes.
+const GAP_MILLIS: u64 = 2_000;
+
+/// Brings the next call for a label forward.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefreshLabel {
+    pub label: LabelId,
+}
+
+impl Execute for RefreshLabel {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        let mut record = Record::load(ctx, self.label)?;
+        let Some(at) = record.label().refresh_at(ctx.now) else { return Ok(Outcome::Done) };
+        let calls = &mut record.label_mut().calls;
+        (calls.due_at, calls.refreshed_at) = (Some(at), Some(at));
+        record.save(ctx)
+    }
+}
+
+impl Label {
+    /// Returns when refreshing would have the carrier called, unless it would change nothing.
+    pub fn refresh_at(&self, now: Timestamp) -> Option<Timestamp> {
+        let at = self.calls.refreshed_at.map_or(now, |last| now.max(last.plus_millis(GAP_MILLIS)));
+        (!self.is_final() && self.calls.due_at.is_none_or(|due| at < due)).then_some(at)
+    }
+}

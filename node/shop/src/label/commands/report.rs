@@ -1,0 +1,215 @@
+use serde::{Deserialize, Serialize};
+
+use crate::command::Execute;
+use crate::ids::{FulfilmentId, LabelId};
+use crate::label::record::Record;
+use crate::label::{
+    Bought, Cancellation, Change, IN_FLIGHT_MILLIS, ParcelStatus, Progress, Purchase, Reason, Route, State,
+    queries,
+};
+use crate::lease::Fence;
+use crate::order::DeliverFulfilment;
+use crate::{Code, Ctx, Halt, Outcome, Rejection, Timestamp};
+
+/// Records the result of a call to a carrier.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReportLabel {
+    pub fence: Fence,
+    pub label: LabelId,
+    /// [`Calls::purchases`](crate::label::Calls::purchases) when the call was made.
+    pub purchases: u32,
+    pub report: Report,
+}
+
+/// Append-only.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Report {
+    /// A look-up that began at this time found nothing. If `purchases` rises by it, the worker may buy the label once.
+    Absent(Timestamp),
+    /// The result of a look-up.
+    Found(Purchase),
+    /// A look-up found a label that was bought and canceled before a restore.
+    Spent,
+    /// The response to the purchase.
+    Answered(Purchase),
+    /// The purchase was not executed.
+    NotSent(String),
+    /// Any other call without a result.
+    Error(String),
+    Cancellation(Cancellation),
+    Tracked(Progress),
+    /// The label's account is no longer connected.
+    Disconnected,
+}
+
+impl Execute for ReportLabel {
+    fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        self.fence.check(&*ctx.tx)?;
+        let mut record = Record::load(ctx, self.label)?;
+        let label = record.label_mut();
+        if label.calls.purchases != self.purchases {
+            return Err(Rejection::new(Code::Conflict, "the report is older than the latest purchase").into());
+        }
+        let (is_bought, is_waiting) = (label.carrier_id.is_some(), !label.is_settled());
+        match self.report.clone() {
+            Report::Found(Purchase::Bought(bought)) | Report::Answered(Purchase::Bought(bought))
+                if !is_bought =>
+            {
+                record.bought(ctx, bought)?;
+            }
+            Report::Cancellation(result) if is_bought && is_waiting => record.canceled(ctx, result)?,
+            Report::Tracked(progress) if !is_waiting && !label.is_final() => record.tracked(ctx, progress)?,
+            Report::Error(error) => label.retry(ctx.now, Some(error)),
+            Report::Disconnected if is_waiting => {
+                label.retry(ctx.now, Some("the account is not connected".into()))
+            }
+            Report::Disconnected => (label.calls.due_at, label.calls.error) = (None, None),
+            _ if is_bought || !is_waiting => {}
+            Report::Absent(at) => record.absent(ctx, at)?,
+            Report::Spent => record.end(ctx, Reason::Spent),
+            Report::NotSent(error) => {
+                label.calls.unanswered_at = label.calls.earlier_at;
+                label.retry(ctx.now, Some(error));
+            }
+            // The refusal says nothing about the earlier purchase, which may still succeed.
+            Report::Answered(Purchase::Refused(reason)) if label.calls.earlier_at.is_some() => {
+                label.calls.unanswered_at = label.calls.earlier_at;
+                label.calls.due_at = label.calls.earlier_at.map(|at| at.plus_millis(IN_FLIGHT_MILLIS));
+                record.explain(Reason::Refused(reason.into_inner()));
+            }
+            Report::Found(Purchase::Refused(reason)) | Report::Answered(Purchase::Refused(reason)) => {
+                record.end(ctx, Reason::Refused(reason.into_inner()));
+            }
+            Report::Found(_) | Report::Answered(_) => label.retry(ctx.now, None),
+            Report::Cancellation(_) | Report::Tracked(_) => {}
+        }
+        record.save(ctx).map(|_| Outcome::Done)
+    }
+}
+
+impl Record {
+    /// Decides whether the label may be bought now.
+    fn absent(&mut self, ctx: &mut Ctx<'_, '_>, at: Timestamp) -> Result<(), Halt> {
+        let (read, label) = (&*ctx.tx, self.label());
+        let in_flight = label.calls.unanswered_at.filter(|sent| at.since(*sent) < IN_FLIGHT_MILLIS);
+        // The reference must outlast both calls, whichever of them the carrier executes first.
+        let can_repeat = queries::connection_of(read, label)?
+            .and_then(|connection| connection.shipping)
+            .is_some_and(|rules| u64::from(rules.key_lifetime_seconds) * 1_000 >= 2 * IN_FLIGHT_MILLIS);
+        let has_route = match Route::of(read, &self.draft.order, &label.lines, label.to_pickup_point) {
+            Ok(_) => true,
+            Err(Halt::Rejected(_)) => false,
+            Err(fault) => return Err(fault),
+        };
+        let is_wanted = label.state == State::Requested && has_route && self.can_ship(read)?;
+        let label = self.label_mut();
+        if is_wanted && (in_flight.is_none() || can_repeat) {
+            label.calls.purchases += 1;
+            (label.calls.earlier_at, label.calls.unanswered_at) = (in_flight, Some(ctx.now));
+        } else if in_flight.is_some() {
+            label.retry(ctx.now, label.calls.error.clone());
+        } else {
+            self.end(ctx, Reason::CannotShip);
+        }
+        Ok(())
+    }
+
+    /// Ends a request that has bought nothing.
+    fn end(&mut self, ctx: &mut Ctx<'_, '_>, reason: Reason) {
+        match self.label().state {
+            State::Requested => {
+                self.explain(reason);
+                self.change(ctx, Change::Failed);
+            }
+            State::Canceling => self.change(ctx, Change::Canceled),
+            State::Bought | State::Failed | State::Canceled => {}
+        }
+    }
+
+    /// Ships the units. If they must not ship any more, the label is canceled instead.
+    fn bought(&mut self, ctx: &mut Ctx<'_, '_>, bought: Bought) -> Result<(), Halt> {
+        let mut others = self.draft.order.labels.iter().filter(|it| it.connection == self.label().connection);
+        if others.any(|other| other.carrier_id.as_ref() == Some(&bought.id)) {
+            self.end(ctx, Reason::Spent);
+            return Ok(());
+        }
+        let can_ship = self.can_ship(&*ctx.tx)?;
+        let label = self.label_mut();
+        let (is_wanted, is_adopted) = (label.state == State::Requested, label.calls.purchases == 0);
+        (label.carrier_id, label.tracking) = (Some(bought.id), bought.tracking);
+        (label.parcel, label.reason) = (Some(ParcelStatus::Announced), None);
+        self.change(ctx, Change::Bought);
+        if is_wanted && can_ship {
+            if is_adopted {
+                self.explain(Reason::Adopted);
+            }
+            return self.ship(ctx);
+        }
+        if is_wanted {
+            self.explain(Reason::CannotShip);
+        }
+        self.change(ctx, Change::CancelRequested);
+        Ok(())
+    }
+
+    fn canceled(&mut self, ctx: &mut Ctx<'_, '_>, result: Cancellation) -> Result<(), Halt> {
+        match result {
+            Cancellation::Done => self.change(ctx, Change::Canceled),
+            // The decision can take weeks, and is only about the postage. The order must not wait for it.
+            Cancellation::Queued => self.change(ctx, Change::CancelQueued),
+            Cancellation::Refused(reason) => {
+                self.explain(Reason::CancelRefused(reason.into_inner()));
+                self.change(ctx, Change::CancelRefused);
+                return Ok(());
+            }
+        }
+        self.unship(ctx)
+    }
+
+    fn tracked(&mut self, ctx: &mut Ctx<'_, '_>, progress: Progress) -> Result<(), Halt> {
+        let label = self.label_mut();
+        label.schedule(ctx.now);
+        match progress {
+            Progress::Canceled if label.parcel == Some(ParcelStatus::Announced) => {
+                self.canceled(ctx, Cancellation::Done)
+            }
+            Progress::CancellationFailed if label.is_cancel_queued => {
+                self.explain(Reason::CancellationFailed);
+                self.change(ctx, Change::CancelRefused);
+                Ok(())
+            }
+            Progress::Parcel { status, at } if Some(status) > label.parcel => self.moved(ctx, status, at),
+            Progress::Parcel { .. } | Progress::Canceled | Progress::CancellationFailed => Ok(()),
+        }
+    }
+
+    fn moved(
+        &mut self,
+        ctx: &mut Ctx<'_, '_>,
+        status: ParcelStatus,
+        at: Option<Timestamp>,
+    ) -> Result<(), Halt> {
+        if self.label().is_cancel_queued {
+            self.change(ctx, Change::CancelRefused);
+        }
+        self.label_mut().parcel = Some(status);
+        self.change(ctx, Change::Tracked);
+        if self.label().fulfilment.is_none() {
+            self.explain(Reason::SentAnyway);
+            if status != ParcelStatus::Returned && self.can_ship(&*ctx.tx)? {
+                self.ship(ctx)?;
+            }
+        }
+        if let Some(ordinal) = self.label().fulfilment.filter(|_| status == ParcelStatus::Delivered) {
+            // A wrong time must not shorten the buyer's period for returns.
+            let shipped_at = self.draft.order.fulfilments[usize::from(ordinal) - 1].shipped_at;
+            let at = at.filter(|at| (shipped_at..ctx.now).contains(at)).unwrap_or(ctx.now);
+            DeliverFulfilment { fulfilment: FulfilmentId::of(self.draft.id, ordinal) }.record(
+                ctx,
+                &mut self.draft.order,
+                at,
+            )?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,41 @@
+//! Splits the first line of an address. Apply does this, so a change needs a new active version.
+
+use crate::label::Street;
+
+impl Street {
+    /// Returns `None` unless the line has one number, at its start or its end.
+    pub fn split(line: &str) -> Option<Self> {
+        // Many type `Hauptstr.5`.
+        let first_digit = line.find(|c: char| c.is_ascii_digit())?;
+        let (before, after) = line.split_at(first_digit);
+        let line = if before.ends_with('.') { format!("{before} {after}") } else { line.to_owned() };
+        let words = Vec::from_iter(line.split([' ', ',', '\u{a0}']).filter(|word| !word.is_empty()));
+        let is_ordinal = |word: &str| ["bis", "ter"].iter().any(|known| word.eq_ignore_ascii_case(known));
+        let is_letter = |word: &str| word.len() == 1 && word.bytes().all(|c| c.is_ascii_alphabetic());
+        let (name, number) = match words[..] {
+            [.., last] if is_number(last) => words.split_at(words.len() - 1),
+            [_, .., number, last] if is_number(number) && (is_letter(last) || is_ordinal(last)) => {
+                words.split_at(words.len() - 2)
+            }
+            [number, next, ..] if is_number(number) && is_ordinal(next) => (&words[2..], &words[..2]),
+            // The letter in `12 N Main St` could belong to either part.
+            [number, next, ..] if is_number(number) && !is_letter(next) => (&words[1..], &words[..1]),
+            _ => return None,
+        };
+        let last = name.last()?.trim_end_matches('.').to_ascii_lowercase();
+        let is_other_number =
+            ["apt", "apartment", "flat", "unit", "suite", "whg", "top", "bus"].contains(&&*last);
+        let name = name.join(" ");
+        (!is_other_number && !name.contains(|c: char| c.is_ascii_digit()))
+            .then(|| Self { name, house_number: number.join(" ") })
+    }
+}
+
+/// `12`, `12a`, `12-14` or `12/3`. Five digits may be a postal code.
+fn is_number(word: &str) -> bool {
+    let is_part = |part: &str| {
+        let digits = part.strip_suffix(|c: char| c.is_ascii_alphabetic()).unwrap_or(part);
+        !part.is_empty() && digits.len() <= 4 && digits.bytes().all(|c| c.is_ascii_digit())
+    };
+    word.starts_with(|c: char| c.is_ascii_digit()) && word.splitn(3, ['-', '/']).all(is_part)
+}

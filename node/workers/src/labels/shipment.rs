@@ -1,0 +1,85 @@
+//! Describes a label's parcel for the carrier.
+
+use shop::ids::LabelId;
+use shop::label::{Label, Route, Street, details_of, hs_digits};
+use shop::order::Order;
+use shop::user::Address;
+use shop::{Halt, Money, Private, invoice};
+use shopnode_integrations::carrier::{Item, Party, Shipment};
+use storage::{Fault, ReadBytes};
+
+/// Returns `None` if an address or customs data is missing by now.
+pub(super) fn of(
+    read: &dyn ReadBytes,
+    id: LabelId,
+    order: &Order,
+    label: &Label,
+) -> Result<Option<Shipment>, Fault> {
+    let (route, personal) =
+        match (Route::of(read, order, &label.lines, label.to_pickup_point), &order.personal) {
+            (Ok(route), Some(personal)) => (route, personal.reveal()),
+            (Err(Halt::Fault(fault)), _) => return Err(fault),
+            _ => return Ok(None),
+        };
+    let mut to =
+        Address { phone: route.to.phone.clone().or_else(|| personal.phone.clone()), ..route.to.clone() };
+    let street = label.street.clone().map(Private::into_inner);
+    // A carrier that reads only the line must get the correction too.
+    if let Some(Street { name, house_number }) =
+        street.as_ref().filter(|_| street != Street::split(&to.line1))
+    {
+        let is_number_first = ["US", "CA", "GB", "IE", "AU", "NZ", "FR", "LU"].contains(&to.country.as_str());
+        let line =
+            if is_number_first { format!("{house_number} {name}") } else { format!("{name} {house_number}") };
+        to.line1 = line.trim().to_owned();
+    }
+    let items = items(read, order, label)?;
+    let value = items.iter().map(|item| item.unit_value.amount * i64::from(item.quantity)).sum();
+    let mut documents = invoice::queries::of_order(read, id.order())?.into_iter();
+    let email = shop::storefront::storefront(read)?.settings.identity.email;
+    Ok(Some(Shipment {
+        reference: id,
+        order_number: order.number,
+        service: label.service.clone(),
+        from: Party { street: Street::split(&route.from.line1), address: route.from, email },
+        to: Private(Party {
+            address: to,
+            street,
+            email: Some(personal.email.clone()).filter(|it| !it.is_empty()),
+        }),
+        pickup_point: order.pickup_point().filter(|_| label.to_pickup_point).cloned().map(Private),
+        weight_grams: label.weight_grams,
+        items,
+        value: Money::new(value, order.currency),
+        needs_customs: route.needs_customs,
+        invoice_number: documents.rfind(|(_, it)| it.kind == invoice::Kind::Invoice).map(|(_, it)| it.number),
+    }))
+}
+
+fn items(read: &dyn ReadBytes, order: &Order, label: &Label) -> Result<Vec<Item>, Fault> {
+    let average_grams = label.weight_grams / label.lines.iter().map(|(_, units)| units).sum::<u32>().max(1);
+    let mut items = Vec::new();
+    for &(at, quantity) in &label.lines {
+        let line = &order.lines[usize::from(at)];
+        let details = details_of(read, line)?;
+        let paid = (line.total - line.tax) / i64::from(order.priced_units(line).max(1));
+        items.push(Item {
+            sku: line.sku.to_string(),
+            title: line.title.clone(),
+            quantity,
+            unit_weight_grams: details.weight_grams.unwrap_or(average_grams),
+            // A gift has a value for customs too.
+            unit_value: Money::new(if paid > 0 { paid } else { line.unit_price }, order.currency),
+            hs_code: hs_digits(&details),
+            origin: details.origin,
+        });
+    }
+    // The items cannot weigh more than the parcel that staff have weighed.
+    let parcel = u64::from(label.weight_grams);
+    let sum: u64 =
+        items.iter().map(|item| u64::from(item.unit_weight_grams) * u64::from(item.quantity)).sum();
+    for item in &mut items {
+        item.unit_weight_grams = (u64::from(item.unit_weight_grams) * parcel / sum.max(parcel)).max(1) as u32;
+    }
+    Ok(items)
+}
