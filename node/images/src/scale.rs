@@ -2,14 +2,13 @@
 
 use std::io::Cursor;
 
-use fast_image_resize::pixels::{U8, U8x3, U8x4};
-use fast_image_resize::{IntoImageView, IntoImageViewMut, PixelTrait, ResizeError, Resizer};
 use image::codecs::jpeg::{JpegDecoder, JpegEncoder};
 use image::codecs::png::{CompressionType, FilterType, PngDecoder, PngEncoder};
 use image::codecs::webp::WebPDecoder;
 use image::metadata::Orientation;
 use image::{DynamicImage, ImageDecoder, ImageEncoder, ImageError, Limits};
 use shop::catalog::ImageType;
+use shopnode_resize::{ResizeError, resize};
 use webp::{Encoder, WebPConfig};
 
 use super::uploaded::Header;
@@ -152,11 +151,7 @@ impl Source {
     /// Returns the upright image in another size.
     fn resize(&self, pixels: &DynamicImage, size: (u32, u32)) -> Result<DynamicImage, ResizeError> {
         let size = turned(size, self.orientation);
-        let mut scaled = match pixels {
-            DynamicImage::ImageRgba8(_) => resize_pixels::<U8x4>(pixels, size)?,
-            DynamicImage::ImageRgb8(_) => resize_pixels::<U8x3>(pixels, size)?,
-            _ => resize_pixels::<U8>(pixels, size)?,
-        };
+        let mut scaled = resize(pixels, size)?;
         scaled.apply_orientation(self.orientation);
         Ok(scaled)
     }
@@ -211,18 +206,6 @@ fn decode(decoder: Box<dyn ImageDecoder + '_>) -> Result<DynamicImage, ImageErro
         (true, false) => image.into_rgb8().into(),
         (false, false) => image.into_luma8().into(),
     })
-}
-
-fn resize_pixels<P: PixelTrait>(
-    image: &DynamicImage,
-    (width, height): (u32, u32),
-) -> Result<DynamicImage, ResizeError> {
-    let mut scaled = DynamicImage::new(width, height, image.color());
-    let views = image.image_view::<P>().zip(scaled.image_view_mut::<P>());
-    let (source, mut target) = views.ok_or(ResizeError::PixelTypesAreDifferent)?;
-    Resizer::new().resize_typed(&source, &mut target, None)?;
-    drop(target);
-    Ok(scaled)
 }
 
 /// Writes the image with the colour profile of the uploaded file, because its pixels still have those colours.
