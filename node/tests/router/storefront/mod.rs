@@ -29,6 +29,7 @@ mod limits;
 mod line_fields;
 mod menu;
 mod meta;
+mod paypal;
 mod pickup_address;
 mod postal_codes;
 mod quick_order;
@@ -71,7 +72,7 @@ impl Shop {
         Shop::with(|_| {}).await
     }
 
-    async fn with(change: fn(&mut Config)) -> Shop {
+    async fn with(change: impl FnOnce(&mut Config)) -> Shop {
         let harness = Harness::with(|config| {
             config.http.public_url = "https://shop.example".parse().ok();
             change(config);

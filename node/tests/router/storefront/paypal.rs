@@ -1,0 +1,350 @@
+//! PayPal against its fake: connecting it, the offer, and what its responses do to an order. The tests make the worker's
+//! calls themselves. The simulation has the worker.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use shop::ids::{OrderId, PaymentId, RefundId};
+use shop::payment::{ObserveConnected, Source};
+use shop::{Money, Private};
+use shopnode_fakes::harness::{Fault, Keys};
+use shopnode_fakes::paypal::{Action, CLIENT_ID, Handle, SECRET, serve};
+use shopnode_integrations::payment::{
+    CallError, Capture, CaptureMode, CreateSession, Hint, HostedPayments, IdempotencyKey, Observed,
+    ObservedRefund, Operation, PaymentStatus, Purchase, Refund, Retrieve, codes,
+};
+use shopnode_workers::payments::translate;
+
+use super::{Shop, between, has};
+
+const CONNECT: &str = "PUT /admin/v1/providers/paypal";
+
+struct Connected {
+    shop: Shop,
+    fake: Handle,
+}
+
+/// An order of the shop, and its order at PayPal.
+struct Sale {
+    attempt: PaymentId,
+    path: String,
+    id: String,
+}
+
+fn money(amount: i64, currency: &str) -> Money {
+    Money::new(amount, currency.parse().unwrap())
+}
+
+fn session(attempt: &str, amount: Money, city: &str) -> CreateSession {
+    let address =
+        json!({"name": "Ada", "line1": "Weg 3", "city": city, "postal_code": "10115", "country": "DE"});
+    let shipping_address = Some(Private(serde_json::from_value(address).unwrap()));
+    CreateSession {
+        key: IdempotencyKey::new(attempt, Operation::Authorize, 1),
+        attempt_id: attempt.to_owned(),
+        order_id: String::new(),
+        amount,
+        capture: CaptureMode::Automatic,
+        title: "Order 1".to_owned(),
+        email: None,
+        language: None,
+        return_url: Private("https://shop.example/back".to_owned()),
+        expires_at_s: 0,
+        purchase: Purchase { shop_name: "Tee ä".repeat(40), order_number: 1, shipping_address },
+        traceparent: None,
+    }
+}
+
+impl Connected {
+    /// Returns a shop without Stripe.
+    async fn open() -> Connected {
+        let fake = serve(tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap(), Vec::new()).unwrap();
+        let shop = Shop::with(|config| {
+            config.payments.stripe.base_url = None;
+            config.payments.paypal.base_url = Some(fake.server.base_url().parse().unwrap());
+        });
+        let shop = shop.await;
+        shop.admin(CONNECT, json!({"client_id": CLIENT_ID, "secret": format!(" {SECRET}\n")})).await;
+        Connected { shop, fake }
+    }
+
+    fn client(&self) -> Arc<dyn HostedPayments> {
+        let app = &self.shop.harness.app;
+        app.connections.hosted(&app.connection("paypal").unwrap()).unwrap()
+    }
+
+    async fn get(&self, path: &str) -> Value {
+        self.shop.harness.admin(&format!("GET /admin/v1/{path}"), &[], "").await.expect(200)
+    }
+
+    fn record(&self, seen: &Observed) {
+        for (_, report) in translate::reports(seen, shop::VERSIONS.most) {
+            let (connection, source) = ("paypal".to_owned(), Source::Answer);
+            self.shop.harness.run(ObserveConnected {
+                fence: None,
+                connection,
+                source,
+                report,
+                dispute: None,
+            });
+        }
+    }
+
+    async fn order(&self) -> Sale {
+        let mut browser = self.shop.browser();
+        browser.add_tea().await;
+        let page = browser.page("/checkout").await;
+        let placed = browser.check_out("/checkout", &page, &[("payment", "connected:paypal")]).await;
+        let path = placed.header("location").trim_end_matches("/pay").to_owned();
+        let attempt = PaymentId::of(between(&path, "/orders/", "/").parse::<OrderId>().unwrap(), 1);
+        let request = session(&attempt.to_string(), money(1_290, "EUR"), "Berlin");
+        let created = self.client().create_session(&request).await.unwrap();
+        self.record(&created.payment);
+        Sale { attempt, path, id: created.session_id }
+    }
+
+    async fn paid_order(&self) -> Sale {
+        let sale = self.order().await;
+        self.act(&sale, Action::Approve).await;
+        self.record(&self.capture(&sale).await.unwrap());
+        sale
+    }
+
+    /// Acts at PayPal, and delivers the event.
+    async fn act(&self, sale: &Sale, action: Action) {
+        assert!(self.fake.act(&sale.id, action), "{action:?}");
+        let event = self.fake.account().last_event.to_string();
+        self.shop.harness.call("POST /hooks/paypal", &[], &event).await.expect(200);
+    }
+
+    async fn capture(&self, sale: &Sale) -> Result<Observed, CallError> {
+        let key = IdempotencyKey::new(&sale.attempt.to_string(), Operation::Capture, 2);
+        self.client()
+            .capture(&Capture { key, provider_id: sale.id.clone(), amount: None, traceparent: None })
+            .await
+    }
+
+    async fn refund(&self, sale: &Sale, ordinal: u8, amount: i64) -> Result<ObservedRefund, CallError> {
+        let refund_id = RefundId::of(sale.attempt.order(), ordinal).to_string();
+        let request = Refund {
+            key: IdempotencyKey::new(&refund_id, Operation::Refund, 1),
+            provider_id: sale.id.clone(),
+            refund_id,
+            attempt_id: sale.attempt.to_string(),
+            order_id: String::new(),
+            amount: money(amount, "EUR"),
+            traceparent: None,
+        };
+        self.client().refund(&request).await
+    }
+
+    async fn retrieve(&self, sale: &Sale) -> Result<Observed, CallError> {
+        self.client().retrieve(&Retrieve { provider_id: sale.id.clone(), traceparent: None }).await
+    }
+
+    async fn heading(&self, sale: &Sale) -> String {
+        between(&self.shop.browser().page(&sale.path).await, "<h1>", "</h1>").to_owned()
+    }
+}
+
+#[tokio::test]
+async fn credentials_are_checked_and_the_webhook_lasts_as_long_as_the_connection() {
+    let it = Connected::open().await;
+    for body in [json!({"secret": "wrong"}), json!({"client_id": "another"}), json!({"is_live": false})] {
+        let refused = it.shop.harness.admin(CONNECT, &[], &body.to_string()).await;
+        assert_eq!(refused.json()["errors"][0]["pointer"], "/secret", "{body}");
+    }
+    it.fake.server.inject("POST /token", Fault::FailBefore);
+    assert_eq!(it.shop.harness.admin(CONNECT, &[], "{}").await.verdict().1, "provider_unavailable");
+
+    it.fake.account().secret = "second-secret".to_owned();
+    it.fake.server.inject("GET /webhooks", Fault::FailBefore);
+    let view = it.shop.admin(CONNECT, json!({"secret": "second-secret"})).await;
+    assert_eq!(view["settings"], json!({"webhook_failure": "provider_error"}));
+    let view = it.shop.admin(CONNECT, json!({})).await;
+    assert_eq!(view["settings"], json!({"webhook_url": "https://shop.example/hooks/paypal"}));
+    assert_eq!(it.fake.account().webhooks.len(), 1);
+    for path in ["connections", "audit"] {
+        assert!(!it.get(path).await.to_string().contains("-secret"), "{path}");
+    }
+    it.shop.harness.admin("DELETE /admin/v1/connections/paypal", &[], "").await.expect(204);
+    assert!(it.fake.account().webhooks.is_empty());
+}
+
+#[tokio::test]
+async fn it_is_offered_where_its_rules_allow_and_can_be_the_only_way_to_pay() {
+    let it = Connected::open().await;
+    let offered = async |query: &str| -> Value {
+        let list = it
+            .shop
+            .harness
+            .call(&format!("GET /store/v1/payment-methods?{query}"), &[], "")
+            .await
+            .expect(200);
+        list["data"].as_array().unwrap().iter().map(|method| method["method"].clone()).collect()
+    };
+    let step = async || {
+        let setup = it.get("setup").await;
+        setup["steps"].as_array().unwrap().iter().find(|step| step["step"] == "payments").unwrap().to_string()
+    };
+    it.shop.admin("PATCH /admin/v1/settings", json!({"offline_methods": []})).await;
+    has(&step().await, &["\"done\""]);
+    assert!(!it.shop.harness.app.providers().is_test_mode());
+    assert_eq!(offered("currency=EUR&amount=1").await, json!(["paypal"]));
+    assert_eq!(offered("currency=HUF&amount=99").await, json!([]));
+    assert_eq!(offered("currency=RON&amount=1000").await, json!([]));
+    let mut browser = it.shop.browser();
+    browser.add_tea().await;
+    has(
+        &browser.page("/checkout").await,
+        &["\"connected:paypal\" checked><span>PayPal", "the provider’s page"],
+    );
+
+    let view = it.shop.admin(CONNECT, json!({"is_live": false, "secret": SECRET})).await;
+    assert_eq!(view["offered"], false, "the shop took real money");
+    assert!(!browser.page("/checkout").await.contains("connected:paypal"));
+    it.shop.admin("PATCH /admin/v1/connections/paypal", json!({"offered": true})).await;
+    assert_eq!(offered("currency=EUR&amount=1").await, json!(["checkout", "paypal"]));
+    has(&step().await, &["PayPal is in test mode"]);
+}
+
+#[tokio::test]
+async fn only_a_completed_capture_confirms_the_order() {
+    let it = Connected::open().await;
+    let (failed, clearing) = ("did not go through", "on its way");
+    for (approval, captured, later) in [
+        (Action::Approve, "Thank you for", None),
+        (Action::Decline, failed, None),
+        (Action::PayLater, clearing, Some((Action::Settle, "Thank you for"))),
+        (Action::PayLater, clearing, Some((Action::Deny, failed))),
+    ] {
+        let sale = it.order().await;
+        let untrue = json!({"event_type": "PAYMENT.CAPTURE.COMPLETED", "resource": {"custom_id": sale.attempt, "status": "COMPLETED"}});
+        it.shop.harness.call("POST /hooks/paypal", &[], &untrue.to_string()).await.expect(200);
+        has(&it.heading(&sale).await, &["waiting for payment"]);
+        has(it.shop.browser().get(&format!("{}/pay", sale.path)).await.header("refresh"), &[&sale.id]);
+        it.act(&sale, approval).await;
+        has(&it.heading(&sale).await, &["checking"]);
+        it.record(&it.capture(&sale).await.unwrap());
+        has(&it.heading(&sale).await, &[captured]);
+        assert_eq!(it.shop.browser().page(&sale.path).await.contains("connected:paypal"), captured == failed);
+        if let Some((action, heading)) = later {
+            it.act(&sale, action).await;
+            has(&it.heading(&sale).await, &[heading]);
+        }
+    }
+}
+
+#[tokio::test]
+async fn amounts_have_paypals_decimals_and_a_refused_address_is_left_out() {
+    let it = Connected::open().await;
+    for (currency, value, city) in [("EUR", "123.00", "Berlin"), ("HUF", "123", "Pest"), ("JPY", "12300", "")]
+    {
+        let request = session(currency, money(12_300, currency), city);
+        assert_eq!(it.client().create_session(&request).await.unwrap().payment.amount, request.amount);
+        let unit = it.fake.ledger().pop().unwrap().request["purchase_units"][0].take();
+        assert_eq!(unit["amount"]["value"], value);
+        assert_eq!(unit["shipping"]["address"]["admin_area_2"].as_str().unwrap_or_default(), city);
+    }
+    for (currency, code) in [("TWD", "decimals_not_supported"), ("RON", "invalid_currency_code")] {
+        let refused = it.client().create_session(&session(currency, money(150, currency), "A")).await;
+        assert_eq!(refused.unwrap_err().code(), code);
+    }
+}
+
+#[tokio::test]
+async fn a_lost_capture_or_refund_is_found_again_even_after_its_key_has_expired() {
+    let it = Connected::open().await;
+    let sale = it.order().await;
+    it.act(&sale, Action::Approve).await;
+    it.fake.server.inject("POST /capture", Fault::LoseResponse);
+    assert!(matches!(it.capture(&sale).await, Err(CallError::Unknown { .. })));
+    it.fake.server.inject("POST /refund", Fault::LoseResponse);
+    assert!(matches!(it.refund(&sale, 1, 105).await, Err(CallError::Unknown { .. })));
+    for lifetime in [Duration::MAX, Duration::ZERO] {
+        it.fake.set_key_lifetime(lifetime);
+        assert_eq!(it.capture(&sale).await.unwrap().status, PaymentStatus::Captured);
+        assert_eq!(it.refund(&sale, 1, 105).await.unwrap().amount.amount, 105);
+    }
+    has(it.refund(&sale, 2, 1_290).await.unwrap_err().refusal().unwrap(), &["REFUND_AMOUNT_EXCEEDED"]);
+    it.fake.act(&sale.id, Action::Refund);
+    let refunds =
+        it.retrieve(&sale).await.unwrap().refunds.into_iter().map(|it| (it.refund_id, it.amount.amount));
+    let ours = RefundId::of(sale.attempt.order(), 1).to_string();
+    assert_eq!(Vec::from_iter(refunds), [(None, 1_185), (Some(ours), 105)]);
+}
+
+#[tokio::test]
+async fn a_token_is_kept_until_it_is_refused_and_each_failure_has_its_kind() {
+    let it = Connected::open().await;
+    let sale = it.order().await;
+    let tokens = || it.fake.server.traffic().iter().filter(|it| it["path"] == "/v1/oauth2/token").count();
+    let revoke = || it.fake.account().tokens = Keys::new(Duration::from_secs(3_600));
+    let before = tokens();
+    revoke();
+    tokio::try_join!(it.retrieve(&sale), it.retrieve(&sale), it.retrieve(&sale)).unwrap();
+    assert_eq!(tokens(), before + 1);
+    for (on, fault, code) in [
+        ("/capture", Fault::RateLimit, codes::RATE_LIMITED),
+        ("/capture", Fault::FailBefore, codes::PROVIDER_ERROR),
+        ("/token", Fault::LoseResponse, codes::CONNECT),
+    ] {
+        revoke();
+        it.fake.server.inject(on, fault);
+        assert_eq!(it.capture(&sale).await.unwrap_err().code(), code);
+    }
+    it.fake.account().order_lifetime = Duration::ZERO;
+    assert_eq!(it.capture(&sale).await.unwrap_err().code(), codes::NOT_FOUND);
+    revoke();
+    it.fake.account().secret = "another".to_owned();
+    assert_eq!(it.retrieve(&sale).await.unwrap_err().code(), codes::UNAUTHORIZED);
+}
+
+#[tokio::test]
+async fn a_dispute_reaches_the_order_and_its_money_counts_once() {
+    let it = Connected::open().await;
+    let mut hints = Vec::new();
+    for (refunded, decision, status, amount) in [
+        (0, Action::Win, "won", 1_290),
+        (0, Action::Lose, "lost", 1_290),
+        (290, Action::Lose, "lost", 1_000),
+        (1_290, Action::Lose, "prevented", 1_290),
+    ] {
+        let sale = it.paid_order().await;
+        let dispute = async || it.get(&format!("payments/{}", sale.attempt)).await["disputes"][0].take();
+        it.act(&sale, Action::Dispute).await;
+        has(
+            &dispute().await.to_string(),
+            &["warning_needs_response", "product_not_received", "respond_by\":\"2"],
+        );
+        if refunded > 0 {
+            it.refund(&sale, 1, refunded).await.unwrap();
+        }
+        it.act(&sale, Action::Escalate).await;
+        assert_eq!(dispute().await["status"], "needs_response");
+        assert_eq!(
+            it.refund(&sale, 2, 1).await.unwrap_err().code(),
+            "refund_not_permitted_due_to_chargeback"
+        );
+        it.act(&sale, decision).await;
+        let ended = dispute().await;
+        assert_eq!(json!([ended["status"], ended["amount"]["amount"]]), json!([status, amount]));
+        hints.insert(0, Hint::Attempt(sale.attempt));
+    }
+    // Newer disputes of another shop fill the first page.
+    for number in 0..50 {
+        let mut foreign = it.fake.ledger().remove(0);
+        foreign.dispute.as_mut().unwrap().id = format!("PP-D-{number}");
+        foreign.custom_id = number.to_string();
+        it.fake.account().orders.insert(format!("Z{number}"), foreign);
+    }
+    let since = it.shop.harness.app.clock.now().minus_millis(3_600_000);
+    assert_eq!(it.client().changed_since(since).await.unwrap(), hints);
+
+    it.fake.account().shows_disputes = false;
+    has(it.client().changed_since(since).await.unwrap_err().refusal().unwrap(), &["Customer disputes"]);
+    let sale = it.paid_order().await;
+    it.act(&sale, Action::Refund).await;
+    assert_eq!(it.get(&format!("orders/{}", sale.attempt.order())).await["payment_status"], "refunded");
+}
