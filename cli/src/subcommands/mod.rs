@@ -10,6 +10,7 @@ mod cache;
 mod category;
 mod client;
 mod clock;
+mod connection;
 mod customer;
 mod design;
 mod doctor;
@@ -17,6 +18,7 @@ mod draft;
 mod email;
 mod explain;
 mod export;
+mod extension;
 mod field;
 mod file;
 mod gift_card;
@@ -172,6 +174,10 @@ pub enum Noun {
     #[command(subcommand)]
     Webhook(webhook::Webhook),
     #[command(subcommand)]
+    Connection(connection::Connection),
+    #[command(subcommand)]
+    Extension(extension::Extension),
+    #[command(subcommand)]
     Member(member::Member),
     #[command(subcommand)]
     Node(node::Node),
@@ -267,6 +273,8 @@ impl Noun {
             Self::Topic(verb) => verb.run(context).await,
             Self::Group(verb) => verb.run(context).await,
             Self::Webhook(verb) => verb.run(context).await,
+            Self::Connection(verb) => verb.run(context).await,
+            Self::Extension(verb) => verb.run(context).await,
             Self::Member(verb) => verb.run(context).await,
             Self::Node(verb) => verb.run(context).await,
             Self::Leader(verb) => verb.run(context).await,

@@ -63,8 +63,39 @@ pub struct ConnectionPatch {
     /// 1 to 60 characters.
     pub title: Option<String>,
     pub offered: Option<bool>,
-    /// Only an extension can do without.
+    /// A connection that takes payments or sells labels cannot be offered without.
     pub personal_data: Option<bool>,
     /// Only for an extension that gives advice.
     pub on_failure: Option<OnFailure>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ExtensionInput {
+    /// 1 to 40 of the characters `a` to `z`, `0` to `9` and `-`. It cannot be changed.
+    #[schema(example = "mollie")]
+    pub name: String,
+    /// Gets every call. The rules for webhook endpoints apply, and it has no query.
+    pub url: String,
+    /// Whether it gets names, street addresses, email addresses and phone numbers. Payments and labels need them.
+    #[serde(default)]
+    pub personal_data: bool,
+    /// A signing secret that the extension already has: `whsec_` and 24 to 64 bytes in Base64. By default, the shop generates one.
+    #[schema(value_type = Option<String>)]
+    pub secret: Option<shop::Private<String>>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ExtensionCreated {
+    pub name: Slug,
+    /// Signs calls and callbacks. It is not shown again. Null if the request had one.
+    #[schema(value_type = Option<String>)]
+    pub secret: Option<shop::Private<String>>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ExtensionRefresh {
+    /// A new URL. It is stored only if the manifest can be read there.
+    pub url: Option<String>,
 }

@@ -129,14 +129,18 @@ pub async fn rotate_webhook_secret(
     rotation: WebhookRotation,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, WebhookSecret), Problem> {
-    let (mut checks, seconds) = (Checks::new(), rotation.overlap_seconds.unwrap_or(DAY_SECONDS));
-    checks.length("/overlap_seconds", seconds as usize, 0..=7 * DAY_SECONDS as usize, "seconds");
-    checks.finish()?;
-    let ((secret, sealed_secret), overlap_millis) =
-        (new_secret(call, fingerprint)?, u64::from(seconds) * 1_000);
+    let (overlap_millis, (secret, sealed_secret)) =
+        (overlap_millis(rotation)?, new_secret(call, fingerprint)?);
     let done = call.execute(RotateWebhookSecret { id, sealed_secret, overlap_millis }, fingerprint).await?;
     let previous_secret_expires_at = done.at.plus_millis(overlap_millis);
     Ok((done, WebhookSecret { secret, previous_secret_expires_at }))
+}
+
+/// Returns how long the old secret stays valid.
+pub(crate) fn overlap_millis(rotation: WebhookRotation) -> Result<u64, Rejection> {
+    let (mut checks, seconds) = (Checks::new(), rotation.overlap_seconds.unwrap_or(DAY_SECONDS));
+    checks.length("/overlap_seconds", seconds as usize, 0..=7 * DAY_SECONDS as usize, "seconds");
+    checks.finish().map(|()| u64::from(seconds) * 1_000)
 }
 
 /// Returns a secret as its owner gets it, and as it is stored.

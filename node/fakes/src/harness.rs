@@ -171,7 +171,10 @@ async fn intercept(
     let Ok(sent) = to_bytes(body, MAX_REQUEST_BYTES).await else {
         return StatusCode::PAYLOAD_TOO_LARGE.into_response();
     };
-    let fault = lock(&control).strike(&format!("{} {}", head.method, head.uri.path()));
+    let parse = |bytes: &[u8]| serde_json::from_slice::<Value>(bytes).unwrap_or_default();
+    // An extension has one path, and the body names the call.
+    let fault =
+        lock(&control).strike(&format!("{} {} {}", head.method, head.uri.path(), parse(&sent)["type"]));
     match fault {
         Some(Fault::FailBefore) => return StatusCode::SERVICE_UNAVAILABLE.into_response(),
         Some(Fault::RateLimit) => {
@@ -179,7 +182,6 @@ async fn intercept(
         }
         _ => {}
     }
-    let parse = |bytes: &[u8]| serde_json::from_slice::<Value>(bytes).unwrap_or_default();
     let headers: Value = (head.headers.iter())
         .filter(|(name, _)| **name != header::AUTHORIZATION)
         .map(|(name, value)| (name.as_str(), value.to_str().unwrap_or_default()))

@@ -4,6 +4,7 @@
 //!
 //! They share no code with the adapters that are tested against them.
 
+pub mod extension;
 pub mod harness;
 pub mod mail_catcher;
 pub mod meta;

@@ -11,6 +11,7 @@ use shop::email::EmailSender;
 use shop::providers::{MailSecurity, MailServer, StripeConnection};
 use shopnode_base::config::{Config, Mail};
 use shopnode_base::secrets::SealKey;
+use shopnode_telemetry::Metrics;
 
 use crate::configured;
 use crate::email::{Mailer, MailerConfig, Security};
@@ -33,6 +34,7 @@ pub struct Connections {
     stripe: Latest<StripeConnection, Stripe>,
     mailer: Latest<(Option<MailServer>, EmailSender), Mailer>,
     clients: adapters::Clients,
+    pub(crate) metrics: Option<Metrics>,
 }
 
 /// The client for the latest settings. Making one loads the system's CA certificates.
@@ -68,9 +70,16 @@ impl Connections {
             stripe: Latest(Mutex::default()),
             mailer: Latest(Mutex::default()),
             clients: adapters::Clients::default(),
+            metrics: None,
         };
         connections.mailer(None, EmailSender::default())?;
         Ok(connections)
+    }
+
+    /// Counts the calls to extensions.
+    #[must_use]
+    pub fn with_metrics(self, metrics: Metrics) -> Self {
+        Self { metrics: Some(metrics), ..self }
     }
 
     /// Returns the client with the stored key.

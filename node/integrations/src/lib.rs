@@ -13,6 +13,7 @@ pub mod checked;
 pub mod configured;
 pub mod connections;
 pub mod email;
+pub mod extension;
 pub mod guarded;
 pub mod meta;
 pub mod openid;

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 use reqwest::header::{HeaderValue, RETRY_AFTER};
-use reqwest::{Method, Url};
+use reqwest::{Method, RequestBuilder, Url};
 use shopnode_base::config::{Cidr, Config, Outbound};
 
 use crate::guarded::{GuardedClient, RequestError};
@@ -84,6 +84,16 @@ impl WebhookClient {
         Attempt { took: began.elapsed(), ..attempt }
     }
 
+    /// Begins a request that reaches only allowed addresses, and follows no redirect.
+    pub(crate) fn request(
+        &self,
+        url: &str,
+        headers: [(&'static str, String); 4],
+    ) -> Result<RequestBuilder, RequestError> {
+        let request = self.http.request(Method::POST, url.parse().map_err(|_| RequestError::InvalidUrl)?)?;
+        Ok(headers.into_iter().fold(request, |request, (name, value)| request.header(name, value)))
+    }
+
     async fn try_post(
         &self,
         url: &str,
@@ -91,9 +101,7 @@ impl WebhookClient {
         secret: Option<(&str, &[u8])>,
         body: Vec<u8>,
     ) -> Result<Attempt, RequestError> {
-        let request = self.http.request(Method::POST, url.parse().map_err(|_| RequestError::InvalidUrl)?)?;
-        let mut request =
-            headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
+        let mut request = self.request(url, headers)?;
         if let Some((name, value)) = secret
             && let Ok(mut value) = HeaderValue::from_bytes(value)
         {
@@ -127,7 +135,7 @@ impl WebhookClient {
     }
 }
 
-fn explain(error: RequestError) -> String {
+pub(crate) fn explain(error: RequestError) -> String {
     match error {
         RequestError::NotPublic => {
             "the host has no public address: to allow it, add its network to webhooks.allow_networks"

@@ -23,7 +23,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use secrecy::SecretString;
 use shopnode_base::config::Telemetry;
-use shopnode_fakes::{mail_catcher, meta, paypal, sandbox, sms_catcher};
+use shopnode_fakes::{extension, mail_catcher, meta, paypal, sandbox, sms_catcher};
 use tokio::net::TcpListener;
 
 use crate::node::shutdown::Shutdown;
@@ -116,6 +116,7 @@ async fn run(
         seeding: if seed::is_finished(home) { Seeding::Done } else { Seeding::Running },
         sandbox: stand_ins.sandbox.base_url(),
         paypal: stand_ins.paypal.server.base_url(),
+        extension: stand_ins.extension.server.base_url(),
         sms: stand_ins.sms.base_url(),
         meta: stand_ins.meta.base_url(),
         mail: format!("http://{}", stand_ins.mail.http_address()),
@@ -164,6 +165,7 @@ struct StandIns {
     paypal: paypal::Handle,
     mail: mail_catcher::Handle,
     sms: sms_catcher::Handle,
+    extension: extension::Handle,
     meta: meta::Handle,
 }
 
@@ -184,7 +186,10 @@ impl StandIns {
         let sms = sms_catcher::serve(internal().await?, settings::SMS_ACCOUNT.to_owned(), token)
             .context("cannot start the SMS catcher")?;
         let meta = meta::serve(internal().await?).context("cannot start the fake of Meta")?;
-        Ok(StandIns { sandbox, paypal, mail, sms, meta })
+        let shops = nodes.iter().map(|node| format!("http://{node}")).collect();
+        let extension =
+            extension::serve(internal().await?, shops).context("cannot start the fake extension")?;
+        Ok(StandIns { extension, sandbox, paypal, mail, sms, meta })
     }
 
     async fn stop(self) {

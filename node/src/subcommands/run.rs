@@ -229,6 +229,7 @@ fn gateway_app(node: &Arc<Node>) -> Result<App> {
             &node.config,
         )?)),
         connections: shopnode_integrations::connections::Connections::new(&node.config, node.seal.clone())?
+            .with_metrics(node.metrics.clone())
             .into(),
         backups: Arc::new(backup_service(node)?),
         outside_provider: configured::open_id(&node.config)?,

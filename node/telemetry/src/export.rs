@@ -139,7 +139,7 @@ impl Exporters {
 fn kind(name: &str) -> SpanKind {
     match name {
         "http.request" | "read.for_peer" | "forwarded" => SpanKind::Server,
-        "payment_provider_call" | "mail_send" => SpanKind::Client,
+        "payment_provider_call" | "extension_call" | "mail_send" => SpanKind::Client,
         _ => SpanKind::Internal,
     }
 }

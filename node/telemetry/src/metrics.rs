@@ -9,6 +9,7 @@ mod balance;
 mod cache;
 mod clock;
 mod commands;
+mod extensions;
 mod http;
 mod images;
 mod net;
@@ -33,6 +34,7 @@ pub use balance::{BalanceMetrics, Spilled};
 pub use cache::CacheMetrics;
 pub use clock::ClockMetrics;
 pub use commands::{CommandMetrics, CommandOutcome};
+pub use extensions::ExtensionMetrics;
 pub use http::HttpMetrics;
 pub use images::{ImageMetrics, ScaledOutcome};
 pub use net::NetMetrics;
@@ -67,6 +69,7 @@ pub struct Families {
     pub telemetry: TelemetryMetrics,
     pub tls: TlsMetrics,
     pub images: ImageMetrics,
+    pub extensions: ExtensionMetrics,
     pub cache: CacheMetrics,
     pub upstream: UpstreamMetrics,
 }
@@ -104,6 +107,7 @@ impl Metrics {
             telemetry: TelemetryMetrics::new(&register)?,
             tls: TlsMetrics::new(&register)?,
             images: ImageMetrics::new(&register)?,
+            extensions: ExtensionMetrics::new(&register)?,
             cache: CacheMetrics::new(&register)?,
             upstream: UpstreamMetrics::new(&register)?,
             registry: register.0,

@@ -60,6 +60,7 @@ const ROUTES: &[(&str, &str, Who, &str)] = &[
     ("POST", "/hooks/stripe", Who::Public, ""),
     ("POST", "/hooks/paypal", Who::Public, ""),
     ("GET", "/store/v1/payment-methods", Who::Public, ""),
+    ("POST", "/hooks/extensions/{name}", Who::Public, ""),
     ("POST", "/hooks/sandbox", Who::Public, ""),
     ("GET", "/store/v1/products", Who::Public, ""),
     ("GET", "/store/v1/products/{id_or_slug}", Who::Public, ""),

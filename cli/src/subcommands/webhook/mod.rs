@@ -166,15 +166,17 @@ impl Webhook {
             Self::Rotate { id, overlap } => {
                 let body = Payload::json(&WebhookRotation { overlap_seconds: overlap })?;
                 let answer = client.change(&op::RotateWebhookSecret.at([&id]), body).await?;
-                context.changed(&answer, |new: &WebhookSecret| {
-                    let until = ("previous secret expires", Cell::time(new.previous_secret_expires_at));
-                    let details = Table::details([("secret", Cell::text(new.secret.reveal())), until]);
-                    ("replaced the secret; it is not shown again".to_owned(), vec![details])
-                })
+                context.changed(&answer, rotated)
             }
             Self::Listen(verb) => verb.run(context).await,
         }
     }
+}
+
+pub(super) fn rotated(new: &WebhookSecret) -> (String, Vec<Table>) {
+    let until = ("previous secret expires", Cell::time(new.previous_secret_expires_at));
+    let details = Table::details([("secret", Cell::text(new.secret.reveal())), until]);
+    ("replaced the secret; it is not shown again".to_owned(), vec![details])
 }
 
 fn read_header(context: &Context, file: Option<PathBuf>) -> Result<Option<Private<String>>, Failure> {

@@ -235,6 +235,16 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "The label's `last_error` has the cause, and the shop keeps trying. If the carrier will not come back, look for the label's id in its dashboard, cancel the label there, and run `shopctl label cancel --force`.",
     ),
     page(
+        "connection_failing",
+        "Calls to a connected payment provider, carrier or extension fail",
+        "The finding quotes the last failure, and `shopctl connection get NAME` lists the others. The shop keeps trying its refunds and labels. To keep new orders away from it, run `shopctl connection set NAME --offered false`. The finding ends when the same kind of call succeeds, or after a day without one.",
+    ),
+    page(
+        "connection_test_mode",
+        "The storefront is open, but a connected payment provider is in test mode",
+        "Connect its live account, stop offering it, or protect the storefront with a password while you test. Do not ship orders that are marked as tests.",
+    ),
+    page(
         "meta_failing",
         "Purchases do not reach Meta",
         "The finding quotes the reason. If Meta refuses the token, generate a new one for the same pixel in Meta's Events Manager, and save it with `shopctl meta connect`. Purchases are retried for seven days, unless Meta has rejected them as invalid. The finding ends when Meta accepts one, or when the token is replaced or deleted.",

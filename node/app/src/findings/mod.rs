@@ -1,5 +1,6 @@
 //! Finds what needs an operator's attention. It combines the nodes' reports with the state, and stores nothing.
 
+mod connections;
 mod import_keys;
 mod labels;
 mod meta;
@@ -41,6 +42,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(app.read_local(move |view| Ok(import_keys::find(view, now)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(meta::find(view)?))?.value);
     findings.extend(app.read_local(move |view| Ok(labels::find(view, now)?)).await?.value);
+    findings.extend(app.read_now(|view| Ok(connections::find(view, now)?))?.value);
     findings.extend(private_files::find(app).await?);
     if app.providers().stripe {
         findings.extend(app.read_local(move |view| Ok(stripe::find(view, now)?)).await?.value);

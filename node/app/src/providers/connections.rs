@@ -8,6 +8,7 @@ use shop::{Actor, Code, detail, input};
 use shopnode_api_types::connections::{ConnectionPatch, ConnectionView};
 use shopnode_api_types::{Checks, IfMatch, Page};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
+use shopnode_integrations::extension;
 use storage::View;
 
 use super::{keyed, require_every_scope};
@@ -97,8 +98,15 @@ pub async fn update(
     }
     connection.is_offered = patch.offered.unwrap_or(connection.is_offered);
     connection.sees_personal_data = patch.personal_data.unwrap_or(connection.sees_personal_data);
-    if !connection.sees_personal_data && connection.adapter != "extension" {
-        checks.fail("/personal_data", detail!("this service needs the buyer's address"));
+    // A payment page returns to the order's link, which shows the buyer's address.
+    let has_effects = connection.payments.is_some() || connection.shipping.is_some();
+    if !connection.sees_personal_data
+        && (connection.is_offered && has_effects || connection.adapter != extension::ADAPTER)
+    {
+        checks.fail("/personal_data", detail!("payments and labels need the buyer's personal data"));
+    }
+    if connection.is_offered && connection.account.id.is_empty() {
+        checks.fail("/offered", "the extension's manifest has not been read: refresh the extension first");
     }
     match (&mut connection.advice, patch.on_failure) {
         (Some(advice), Some(on_failure)) => advice.on_failure = on_failure,

@@ -3,6 +3,7 @@
 
 pub mod connections;
 pub mod email;
+pub mod extensions;
 pub mod mail_server;
 pub mod meta;
 pub mod paypal;

@@ -1,5 +1,6 @@
 //! Settings for payments, email and Meta.
 
+mod connections;
 mod email;
 mod meta;
 mod offline_methods;
@@ -51,6 +52,10 @@ pub fn routes(routes: Routes) -> Routes {
             op::ConnectMeta,
         )
         .post("/console/settings/services/meta/token", meta::set_token, op::ConnectMeta)
+        .get(connections::LIST, connections::list, op::ListConnections)
+        .post(connections::LIST, connections::add, op::AddExtension)
+        .get("/console/settings/connections/{name}", connections::show, op::GetConnection)
+        .post("/console/settings/connections/{name}", connections::change, op::UpdateConnection)
         .get(EMAIL, email::show, op::GetEmailSettings)
         .post(EMAIL, email::save, op::PatchEmailSettings)
         .get("/console/settings/email/server", async || -> Response { see_other(EMAIL) }, op::PutMailServer)

@@ -72,13 +72,13 @@ fn sign_in(page: &Page) -> Value {
 }
 
 /// Responds to a form that makes a secret. A redirect could not show it. A reload sends the same key, and gets the same secret.
-fn with_secret(screen: Screen, form: &Form, made: Result<Value, Problem>) -> Response {
+pub(crate) fn with_secret(screen: Screen, form: &Form, made: Result<Value, Problem>) -> Response {
     match made {
         Ok(content) => screen.and(content).into_response(),
         Err(problem) => screen.with_form(form, Some(problem)).into_response(),
     }
 }
 
-fn unknown_action() -> Problem {
+pub(crate) fn unknown_action() -> Problem {
     Problem::new(Code::MalformedBody, "the form is damaged: load its page again")
 }

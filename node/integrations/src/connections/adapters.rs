@@ -13,6 +13,7 @@ use zeroize::Zeroizing;
 
 use super::Connections;
 use crate::carrier::Carrier;
+use crate::extension::{self, Extension};
 use crate::payment::HostedPayments;
 use crate::paypal::{self, PayPal};
 
@@ -34,6 +35,7 @@ impl Connections {
         ensure!(stored.payments.is_some(), "{} takes no payments", stored.name);
         match stored.adapter.as_str() {
             paypal::NAME => Ok(self.paypal(stored)?),
+            extension::ADAPTER => Ok(self.extension(stored)?),
             other => Err(anyhow!("this release has no payment adapter {other}")),
         }
     }
@@ -51,8 +53,16 @@ impl Connections {
     pub fn carrier(&self, stored: &Connection) -> Result<Arc<dyn Carrier>> {
         ensure!(stored.shipping.is_some(), "{} sells no labels", stored.name);
         match stored.adapter.as_str() {
+            extension::ADAPTER => Ok(self.extension(stored)?),
             other => Err(anyhow!("this release has no carrier adapter {other}")),
         }
+    }
+
+    /// # Errors
+    /// When the connection is no extension, and as [`Connections::client`].
+    pub fn extension(&self, stored: &Connection) -> Result<Arc<Extension>> {
+        ensure!(stored.adapter == extension::ADAPTER, "{} is no extension", stored.name);
+        self.client(stored, || Extension::new(self, stored))
     }
 
     /// Returns the client for this revision of a connection. `make` runs only if there is none.

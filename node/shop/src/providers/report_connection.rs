@@ -27,6 +27,13 @@ pub struct Failure {
     pub has_recovered: bool,
 }
 
+impl Failure {
+    /// Returns whether it still needs attention.
+    pub fn is_open(&self, now: Timestamp) -> bool {
+        !self.has_recovered && now.since(self.last_at) < FAILING_MILLIS
+    }
+}
+
 /// Records how a call has ended. [`Connection::report`] makes it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportConnection {
@@ -81,10 +88,7 @@ impl Connection {
 
     /// Returns the latest failure that no success has followed, with its kind of call.
     pub fn failing(&self, now: Timestamp) -> Option<(&String, &Failure)> {
-        let open = self
-            .failures
-            .iter()
-            .filter(|(_, it)| !it.has_recovered && now.since(it.last_at) < FAILING_MILLIS);
+        let open = self.failures.iter().filter(|(_, failure)| failure.is_open(now));
         open.max_by_key(|(_, failure)| failure.last_at)
     }
 }

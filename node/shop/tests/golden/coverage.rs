@@ -216,6 +216,7 @@ fn every_table_s_value_has_golden_bytes() {
         shop::guard::UsedTickets,
         shop::providers::StripeTable,
         shop::providers::health::StripeHealthTable,
+        shop::providers::ConnectionTable,
         shop::providers::MailServerTable,
         shop::meta::MetaAccountTable,
         shop::meta::Purchases,

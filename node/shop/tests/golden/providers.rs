@@ -1,9 +1,10 @@
-use shop::Timestamp;
 use shop::email::{EmailSender, EmailSettings, EmailSettingsRecord, EmailText};
 use shop::providers::health::{Refusal, StripeHealth};
 use shop::providers::{
-    MailSecurity, MailServer, MailServerRecord, StripeAccount, StripeConnection, StripeRecord,
+    Account, Connection, Failure, MailSecurity, MailServer, MailServerRecord, StripeAccount,
+    StripeConnection, StripeRecord,
 };
+use shop::{Currency, Timestamp, advice, label, payment};
 
 use crate::{check, value};
 
@@ -49,6 +50,36 @@ fn providers() {
         value("MailServerRecord", &MailServerRecord { server, updated_at: AT, revision: 300 }),
         value("EmailSettingsRecord", &EmailSettingsRecord { settings, updated_at: AT, revision: 300 }),
         value("StripeHealth", &health),
+        value("Connection", &extension()),
     ];
     check("providers", golden);
+}
+
+fn extension() -> Connection {
+    let account = Account { id: "org_1".into(), name: Some("Tea".into()), is_live: true };
+    let failure =
+        Failure { message: "No".into(), since: AT, last_at: AT.plus_millis(1), has_recovered: true };
+    Connection {
+        sees_personal_data: false,
+        settings: [("url".into(), "https://pay.example/".into())].into(),
+        sealed: vec![4; 5],
+        payments: Some(payment::Rules {
+            payment_key_seconds: 3_600,
+            refund_key_seconds: 7_200,
+            can_close: true,
+            shop_captures: false,
+            currencies: vec![payment::CurrencyRule { currency: Currency::EUR, minimum: 50, step: 1 }],
+        }),
+        shipping: Some(label::Rules {
+            key_lifetime_seconds: 600,
+            calls_per_minute: 100,
+            needs_house_number: true,
+            has_pickup_points: false,
+        }),
+        advice: Some(advice::AdviceSettings { shipping_rates: false, on_failure: advice::OnFailure::Reject }),
+        failures: [("payment.create".into(), failure)].into(),
+        revision: 300,
+        updated_at: AT,
+        ..Connection::new("pay".parse().expect("a slug"), "extension", "Pay", account)
+    }
 }

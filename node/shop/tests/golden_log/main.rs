@@ -16,6 +16,7 @@ mod audit;
 mod bought_cards;
 mod cancel_units;
 mod certificate;
+mod connections;
 mod copied_keys;
 mod corrections;
 mod customers;
@@ -104,6 +105,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_restore", restore::play),
     ("from7_sms", sms::play),
     ("from7_stripe", stripe::play),
+    ("from7_connections", connections::play),
     ("from7_indexes", indexes::play),
     ("from7_void", void::play),
     ("from7_answers", answers::play),

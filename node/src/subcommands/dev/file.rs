@@ -14,6 +14,9 @@ pub struct DevFile {
     /// The base URL of the fake of PayPal.
     #[serde(default)]
     pub paypal: String,
+    /// The URL of the fake extension.
+    #[serde(default)]
+    pub extension: String,
     /// The mail catcher's base URL.
     pub mail: String,
     /// The SMS catcher's base URL.

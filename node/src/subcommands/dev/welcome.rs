@@ -34,6 +34,7 @@ pub fn text(
     let _ = writeln!(text, "  SMS              {}", file.sms);
     let _ = writeln!(text, "  card processor   {}/sandbox/ledger", file.sandbox);
     let _ = writeln!(text, "  fake PayPal      {}/fake/", file.paypal);
+    let _ = writeln!(text, "  fake extension   {}/fake/", file.extension);
     let kept = if is_temporary { "deleted on exit; use --data DIR to keep it" } else { "kept" };
     for node in &file.nodes {
         let _ = writeln!(text, "  data             {} ({kept}; pid {})", node.data.display(), node.pid);
@@ -102,6 +103,7 @@ mod tests {
             }],
             sandbox: "http://127.0.0.1:1".to_owned(),
             paypal: String::new(),
+            extension: String::new(),
             mail: "http://127.0.0.1:2".to_owned(),
             sms: "http://127.0.0.1:3".to_owned(),
             meta: String::new(),

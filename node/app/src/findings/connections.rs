@@ -1,0 +1,38 @@
+//! Findings about connected payment providers, carriers and extensions.
+
+use shop::providers::connections;
+use shop::storefront::{Access, storefront};
+use shop::{Detail, Timestamp, detail};
+use shopnode_api_types::cluster::FindingView;
+use storage::{Fault, View};
+
+use super::rules::finding;
+
+pub fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
+    let mut findings = Vec::new();
+    for connection in connections(view)? {
+        let mut add = |code: &str, cause: Detail, since: Option<Timestamp>| {
+            let found = finding(code, None, cause, format!("shopctl connection get {}", connection.name));
+            findings.push(FindingView { subject: Some(connection.name.to_string()), since, ..found });
+        };
+        if let Some((call, failure)) = connection.failing(now) {
+            let cause = detail!(
+                "the call {call} to {title} failed: {message}",
+                call,
+                title = connection.title,
+                message = failure.message
+            );
+            add("connection_failing", cause, Some(failure.since));
+        }
+        let takes_test_money =
+            connection.is_offered && connection.payments.is_some() && !connection.account.is_live;
+        if takes_test_money && storefront(view)?.settings.access == Access::Open {
+            let cause = detail!(
+                "the storefront is open, but {title} is in test mode: its payments move no money",
+                title = connection.title
+            );
+            add("connection_test_mode", cause, None);
+        }
+    }
+    Ok(findings)
+}
