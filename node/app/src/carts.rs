@@ -21,6 +21,7 @@ use shopnode_gateway::{
 use storage::{ReadBytes, View};
 
 use super::orders::placing;
+use crate::pricing::advice::advise_order;
 use crate::pricing::quotes::quote;
 use crate::pricing::tax_services::apply_tax_services;
 
@@ -180,7 +181,7 @@ pub fn check_order(call: &Call, id: CartId, input: PlaceCartInput) -> Result<(),
     Ok(input.command(id, None, placing(call)).map(drop)?)
 }
 
-/// Places an order for the items in a cart, after calling the tax services that it needs.
+/// Places an order for the items in a cart, after calling the extensions and tax services that it needs.
 ///
 /// # Errors
 /// `not_found`, `precondition_failed`, and as [`Call::execute`].
@@ -194,6 +195,7 @@ pub async fn place_cart(
     let expected = optional_revision(&call.headers)?;
     let mut command = input.command(id, None, placing(call))?;
     command.checkout.ticket = ticket_for_order(call)?;
+    advise_order(call, &mut command).await?;
     apply_tax_services(call, &mut command).await?;
     let done = call.execute_if_match(expected, command, fingerprint, |command, expected| {
         if let Wanted::Cart { revision, .. } = &mut command.wanted {

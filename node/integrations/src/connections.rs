@@ -13,6 +13,7 @@ use shopnode_base::config::{Config, Mail};
 use shopnode_base::secrets::SealKey;
 use shopnode_telemetry::Metrics;
 
+use crate::advice::AdviceCache;
 use crate::configured;
 use crate::email::{Mailer, MailerConfig, Security};
 use crate::guarded::GuardedClient;
@@ -27,6 +28,7 @@ pub const STRIPE_WEBHOOK_SECRET: &str = "stripe webhook secret";
 pub struct Connections {
     pub config: Config,
     pub webhooks: Arc<WebhookClient>,
+    pub advice: AdviceCache,
     seal: Arc<SealKey>,
     /// The client with the key in the configuration file.
     pub configured_stripe: Option<Arc<Stripe>>,
@@ -61,6 +63,7 @@ impl Connections {
         let connections = Self {
             config: config.clone(),
             webhooks: Arc::new(WebhookClient::new(config)),
+            advice: AdviceCache::default(),
             seal,
             configured_stripe: key
                 .map(|key| configured::stripe(config, key, None))

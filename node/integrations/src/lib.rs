@@ -8,6 +8,7 @@
 //! call and with which key, and reports the result as a command.
 
 pub mod acme;
+pub mod advice;
 pub mod carrier;
 pub mod checked;
 pub mod configured;

@@ -1,7 +1,7 @@
 //! The services that a shopper waits for before an order is taxed. Stripe bills each calculation, and VIES blocks callers
 //! that ask too often. So results are cached, and quotes never take the place of orders.
 
-mod cache;
+pub(crate) mod cache;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -41,7 +41,7 @@ pub struct QuoteInput {
     /// Shorthand for `details.vat_id`.
     #[schema(value_type = Option<String>)]
     pub vat_id: Option<Private<String>>,
-    /// Only `vat_id` is used.
+    /// Only `vat_id` is used, and `language` for the advice of extensions.
     #[schema(value_type = BuyerDetails)]
     #[serde(default)]
     pub details: Private<BuyerDetails>,
@@ -60,7 +60,8 @@ pub struct QuoteInput {
     pub payment: Option<PaymentInput>,
 }
 
-/// A full or partial address. Only the country, region and postal code are used.
+/// A full or partial address. The country, region and postal code decide the price. An extension that may see personal data
+/// also gets the name, company, street and city.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PlaceInput {
@@ -158,6 +159,12 @@ impl QuoteInput {
             checks.fail("/vat_id", "vat_id differs from details.vat_id: send only one of them");
         }
         let vat_id = vat_id.or(of_details);
+        // Quotes have always ignored a wrong tag.
+        let language = self.details.reveal().language.as_deref().map(input::line).filter(|tag| {
+            let mut checks = Checks::new();
+            checks.language("/details/language", tag);
+            checks.finish().is_ok()
+        });
         let personal = Personal {
             recipients: Default::default(),
             pickup_point: None,
@@ -169,7 +176,7 @@ impl QuoteInput {
             shipping_address: self.shipping_address.map(|place| place.read(&mut checks, "/shipping_address")),
             billing_address: self.billing_address.map(|place| place.read(&mut checks, "/billing_address")),
             phone: None,
-            details: BuyerDetails { vat_id, ..BuyerDetails::default() },
+            details: BuyerDetails { vat_id, language, ..BuyerDetails::default() },
             internal: Default::default(),
         };
         let checkout = read_checkout(&mut checks, &self.codes, self.shipping_method);
@@ -199,7 +206,14 @@ impl PlaceInput {
             (self.region.as_deref().map(input::line), self.postal_code.as_deref().map(input::code));
         checks.optional_line(&member(pointer, "region"), region.as_deref(), 0..=200);
         checks.optional_line(&member(pointer, "postal_code"), postal_code.as_deref(), 0..=32);
-        Address { country, region, postal_code, ..Address::default() }
+        // An order would be rejected for a longer part, but quotes have always ignored it.
+        let [name, company, city, line1, line2] =
+            [self.name, self.company, self.city, self.line1, self.line2]
+                .map(|part| part.map(Private::into_inner).filter(|part| part.len() <= 1_000));
+        let [name, company, city] = [name, company, city].map(|part| part.as_deref().map(input::line));
+        let (name, city) = (name.unwrap_or_default(), city.unwrap_or_default());
+        let (line1, line2) = line1.map(|first| input::lines(&first, line2.as_deref())).unwrap_or_default();
+        Address { name, company, line1, line2, city, country, region, postal_code, ..Address::default() }
     }
 }
 

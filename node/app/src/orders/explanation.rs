@@ -1,6 +1,7 @@
 //! Explains an order's price in sentences. They come only from what the order has stored, so later rules do not change them.
 
 use shop::Money;
+use shop::advice::AdviceResult;
 use shop::ids::OrderId;
 use shop::order::{Line, Order, queries};
 use shop::pricing::promotion::{PromotionResult, PromotionStatus};
@@ -308,6 +309,13 @@ impl Writer<'_> {
                 "„{method}“ kostet für diese Bestellung {price}."
             ),
         }];
+        if let Some(AdviceResult { title, .. }) = self.pricing.live_rate() {
+            sentences.push(say!(
+                self,
+                "The extension “{title}” gave this rate at the checkout.",
+                "Die Erweiterung „{title}“ hat diesen Tarif an der Kasse genannt."
+            ));
+        }
         if charge.price > charge.standard_price && !charge.is_pickup {
             sentences.push(say!(
                 self,
@@ -342,6 +350,31 @@ impl Writer<'_> {
             ));
         }
         self.part(title, charge.total, sentences)
+    }
+
+    fn advice(&self, result: &AdviceResult) -> String {
+        let shipping = result.hidden_shipping_methods.iter().map(|name| name.as_str());
+        let hidden = Vec::from_iter(shipping.chain(result.hidden_payment_methods.iter().map(String::as_str)));
+        let (title, hidden) = (&result.title, hidden.join(", "));
+        if result.has_failed {
+            say!(
+                self,
+                "The extension “{title}” gave no valid response, so the order was placed without its advice.",
+                "Die Erweiterung „{title}“ hat nicht gültig geantwortet. Die Bestellung wurde ohne sie angenommen."
+            )
+        } else if hidden.is_empty() {
+            say!(
+                self,
+                "The extension “{title}” accepted the order.",
+                "Die Erweiterung „{title}“ hat die Bestellung zugelassen."
+            )
+        } else {
+            say!(
+                self,
+                "The extension “{title}” accepted the order, and hid these methods: {hidden}.",
+                "Die Erweiterung „{title}“ hat die Bestellung zugelassen und diese Versand- oder Zahlungsarten ausgeblendet: {hidden}."
+            )
+        }
     }
 
     fn total(&self) -> ExplainedPart {
@@ -384,6 +417,7 @@ impl Writer<'_> {
                 "VIES war nicht eingerichtet oder hat nicht geantwortet, daher zählte die USt-IdNr. nicht."
             ),
         }));
+        sentences.extend(self.pricing.advice.iter().map(|result| self.advice(result)));
         if order.refunding() > 0 {
             let [paid, refunded] = [order.captured(), order.refunding()].map(|minor| self.money(minor));
             sentences.push(say!(

@@ -29,6 +29,7 @@ use shopnode_gateway::{
 
 use crate::invoices::retention::{Erased, invoices_kept_until};
 use crate::payments::execute_refund;
+use crate::pricing::advice::advise_order;
 use crate::pricing::tax_services::apply_tax_services;
 
 pub fn order_not_found() -> Problem {
@@ -91,7 +92,7 @@ pub fn order_of(done: &CommandResult) -> Result<(OrderId, &Order), Problem> {
     }
 }
 
-/// Places an order, after calling the tax services that it needs.
+/// Places an order, after calling the extensions and tax services that it needs.
 ///
 /// # Errors
 /// `invalid_value`, a rejection by the tax provider, and as [`Call::execute`].
@@ -102,6 +103,7 @@ pub async fn place_order(
 ) -> Result<CommandResult, Problem> {
     let mut command = input.command(placing(call))?;
     command.checkout.ticket = ticket_for_order(call)?;
+    advise_order(call, &mut command).await?;
     apply_tax_services(call, &mut command).await?;
     call.execute(command, fingerprint).await
 }

@@ -1,5 +1,6 @@
 //! Promotions, quotes, calls to tax services, and simulations of pricing rules.
 
+pub(crate) mod advice;
 pub mod conversion;
 pub mod members;
 pub mod promotions;

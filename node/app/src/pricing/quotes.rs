@@ -12,6 +12,7 @@ use shopnode_gateway::{Call, Problem, ReadResult, Viewer};
 use shopnode_integrations::tax::Purpose;
 use storage::ReadBytes;
 
+use super::advice::advise_quote;
 use super::tax_services::{self, NoTax};
 use crate::orders::placing;
 
@@ -33,15 +34,17 @@ pub async fn quote_for_cart(
     cart: Option<CartId>,
 ) -> Result<ReadResult<QuoteView>, Problem> {
     let currency = input.currency;
-    let placing = placing(call);
+    let (placing, mut withheld) = (placing(call), None);
     // With the address anybody could find out who has bought here. Where the total itself depends on that, a shopper
     // cannot order without knowing it.
     if (placing.is_guest || placing.customer.is_some())
         && !call.app.read_now(|view| Ok(call.app.rules.get(view)?))?.value.depend_on_earlier_orders()
     {
-        input.email = None;
+        withheld = input.email.take();
     }
-    quote_order(call, input.order(placing)?, currency, cart).await
+    let mut order = input.order(placing)?;
+    advise_quote(call, &mut order, withheld).await?;
+    quote_order(call, order, currency, cart).await
 }
 
 pub(crate) async fn quote_order(
@@ -72,6 +75,16 @@ pub(crate) async fn quote_order(
 
 /// Prices an order from this node's state. SKUs are read as they are when it is placed.
 pub(crate) fn quote(call: &Call, view: &dyn ReadBytes, order: &PlaceOrder) -> Result<Priced, Halt> {
+    let (order, occasion) = prepare(call, view, order)?;
+    order.quote(view, &*call.app.rules.get(view)?, occasion)
+}
+
+/// Returns the order as apply would get it, if the caller may see prices.
+pub(super) fn prepare(
+    call: &Call,
+    view: &dyn ReadBytes,
+    order: &PlaceOrder,
+) -> Result<(PlaceOrder, Occasion), Halt> {
     if call.principal.is_guest() || call.principal.customer().is_some() {
         Viewer::read(view, &call.principal)?.hidden.require(Hidden::Prices)?;
     }
@@ -85,5 +98,5 @@ pub(crate) fn quote(call: &Call, view: &dyn ReadBytes, order: &PlaceOrder) -> Re
     }
     let (app, actor) = (&call.app, call.principal.actor());
     let occasion = Occasion { now: app.clock.now(), active_version: app.health.active_version(), actor };
-    order.quote(view, &*app.rules.get(view)?, occasion)
+    Ok((order, occasion))
 }

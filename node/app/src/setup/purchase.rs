@@ -164,6 +164,10 @@ impl<'a> Purchase<'a> {
         if self.sample.as_ref().is_some_and(|sample| !sample.needs_shipping) && methods.is_empty() {
             return Vec::new();
         }
+        // Live rates count as set up. Only a checkout asks for them.
+        if self.rules.has_live_rates() {
+            return Vec::new();
+        }
         if methods.is_empty() {
             return gap(detail!("the shop has no shipping method, so it ships to every country for free"));
         }

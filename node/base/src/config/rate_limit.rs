@@ -33,6 +33,8 @@ pub struct RateLimit {
     pub client_admin: RateLimitClass,
     /// Calculations at Stripe Tax for the quotes of all callers together. It ignores `enabled`.
     pub tax_quote: RateLimitClass,
+    /// Quotes of all callers together that ask extensions for advice. It ignores `enabled`.
+    pub advice_quote: RateLimitClass,
 }
 
 /// The limit of one class. `per_minute = 0` means no limit.
@@ -72,6 +74,7 @@ impl Default for RateLimit {
             client_order: RateLimitClass::default(),
             client_admin: RateLimitClass::default(),
             tax_quote: RateLimitClass::new(3, 200),
+            advice_quote: RateLimitClass::new(1_200, 1_200),
         }
     }
 }
@@ -91,6 +94,7 @@ impl RateLimit {
             ("client_order", self.client_order),
             ("client_admin", self.client_admin),
             ("tax_quote", self.tax_quote),
+            ("advice_quote", self.advice_quote),
         ];
         for (name, class) in classes {
             problems.range(&format!("rate_limit.{name}.per_minute"), class.per_minute, 0..=6_000_000);

@@ -110,10 +110,15 @@ impl Changes {
         if command.properties().erases {
             self.erasure.store(index, Ordering::Release);
         }
-        // With a mail server, pages link to customers' accounts. A product's page has the sizes of its files.
+        // With a mail server, pages link to customers' accounts. A product's page has the sizes of its files. With live
+        // rates, the checkout lists all countries.
         if let Command::Pricing(pricing::Command::SetTax(_) | pricing::Command::SetShipping(_))
         | Command::Catalog(catalog::Command::CompleteUpload(_))
-        | Command::Broker(broker::Command::SetMailServer(_)) = command
+        | Command::Broker(
+            broker::Command::SetMailServer(_)
+            | broker::Command::SetConnection(_)
+            | broker::Command::RemoveConnection(_),
+        ) = command
         {
             self.changed(STOREFRONT, index);
         }

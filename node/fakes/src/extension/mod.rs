@@ -3,6 +3,7 @@
 //!
 //! A fault of [`Server::inject`] can name a call, such as `refund.create`.
 
+mod advice;
 mod labels;
 mod pages;
 mod payments;
@@ -60,6 +61,7 @@ pub struct Fake {
     pub wrong: Vec<(&'static str, &'static str, Value)>,
     /// How long a payment can be paid.
     pub page_lifetime: Duration,
+    advice: Value,
     payments: Vec<payments::Record>,
     labels: Vec<labels::Record>,
     /// The position of what each key has created.
@@ -103,6 +105,7 @@ pub fn serve(listener: TcpListener, shops: Vec<String>) -> io::Result<Handle> {
         is_down: false,
         wrong: Vec::new(),
         page_lifetime: Duration::from_secs(3_600),
+        advice: Value::Null,
         payments: Vec::new(),
         labels: Vec::new(),
         keys: Keys::new(Duration::from_secs(KEY_SECONDS.into())),
@@ -111,7 +114,7 @@ pub fn serve(listener: TcpListener, shops: Vec<String>) -> io::Result<Handle> {
         base_url: format!("http://{}", listener.local_addr()?),
         shops,
     }));
-    let router = pages::routes().route("/", post(receive)).with_state(fake.clone());
+    let router = pages::routes().merge(advice::routes()).route("/", post(receive)).with_state(fake.clone());
     Ok(Handle { server: Server::start(listener, router)?, fake })
 }
 
@@ -175,6 +178,7 @@ impl Fake {
     fn execute(&mut self, request: Request) -> Option<Answer> {
         match request {
             Request::GetManifest(_) => Some(done(&self.manifest)),
+            Request::Advise(_) => self.manifest.advice.then(|| done(&self.advice)),
             other => self.payment_call(&other).or_else(|| self.shipping_call(&other)),
         }
     }

@@ -73,6 +73,8 @@ pub struct RateLimits {
     tax_lookup: Option<Keyed>,
     payment_hint: Option<Keyed>,
     provider_hint: Option<Keyed>,
+    advice_quote: Option<Keyed>,
+    advice_lookup: Option<Keyed>,
     withdrawal: Option<Keyed>,
     form: Option<Keyed>,
     download: Option<Keyed>,
@@ -89,6 +91,8 @@ const TAX_LOOKUP: RateLimitClass = RateLimitClass { per_minute: 1, burst: 20 };
 /// Look-ups that webhooks and returning browsers cause: of one payment, and at one connected provider.
 const PAYMENT_HINT: RateLimitClass = RateLimitClass { per_minute: 6, burst: 20 };
 const PROVIDER_HINT: RateLimitClass = RateLimitClass { per_minute: 1_200, burst: 200 };
+/// Quotes of one address that ask extensions for advice.
+const ADVICE_LOOKUP: RateLimitClass = RateLimitClass { per_minute: 10, burst: 40 };
 /// Withdrawals from one address without an order's token. Each sends an email to whomever it names.
 const WITHDRAWAL: RateLimitClass = RateLimitClass { per_minute: 1, burst: 5 };
 /// Sign-ups, back-in-stock requests and contact messages from one address.
@@ -121,6 +125,8 @@ impl RateLimits {
             payment_hint: Keyed::new("payment_hint", PAYMENT_HINT),
             provider_hint: Keyed::new("provider_hint", PROVIDER_HINT),
             tax_lookup: keyed("tax_lookup", TAX_LOOKUP),
+            advice_quote: Keyed::new("advice_quote", config.advice_quote),
+            advice_lookup: keyed("advice_lookup", ADVICE_LOOKUP),
             withdrawal: keyed("withdrawal", WITHDRAWAL),
             form: keyed("form", FORM),
             download: keyed("download", DOWNLOAD),
@@ -151,7 +157,7 @@ impl RateLimits {
     }
 
     /// Returns the limits by the numbers that nodes use for them in messages. Append only; never reorder.
-    fn numbered(&self) -> [Option<&Keyed>; 22] {
+    fn numbered(&self) -> [Option<&Keyed>; 24] {
         [
             &self.read,
             &self.write,
@@ -175,6 +181,8 @@ impl RateLimits {
             &self.download,
             &self.payment_hint,
             &self.provider_hint,
+            &self.advice_quote,
+            &self.advice_lookup,
         ]
         .map(Option::as_ref)
     }
@@ -261,6 +269,16 @@ impl RateLimits {
             limit.as_ref().map_or(Ok(()), |keyed| keyed.charge(caller).map(drop).map_err(refused))?;
         }
         Ok(())
+    }
+
+    /// Counts a quote that asks extensions for advice. Returns whether the shop's budget covers it.
+    pub fn charge_advice_quote(&self) -> bool {
+        self.advice_quote.as_ref().is_none_or(|keyed| keyed.charge(Caller::Everybody).is_ok())
+    }
+
+    /// Counts such a quote of a shopper. Returns whether the address has caused few so far.
+    pub fn charge_advice_lookup(&self, address: ClientAddress) -> bool {
+        self.advice_lookup.as_ref().is_none_or(|keyed| keyed.charge(address.into()).is_ok())
     }
 
     /// Counts a withdrawal that does not come from an order's page.

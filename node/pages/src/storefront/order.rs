@@ -420,6 +420,7 @@ impl Opened {
         let country = address.map(|address| address.country.as_str());
         let is_download = self.order.lines.iter().all(shop::order::Line::is_download);
         let offered = methods(&self.visit, &self.call, country, due, is_download)?;
+        let offered = super::checkout::advice::without_hidden(offered, self.order.pricing.as_deref());
         Ok(if self.order.owner.is_none() { offered } else { Vec::new() })
     }
 

@@ -316,7 +316,8 @@ impl Shipping {
             |method: &ShippingMethod| !method.zone.iter().any(|area| Some(area.country()) == home);
         let method = deliveries.clone().min_by_key(|method| (is_abroad(method), method.price.amount))?;
         let ShippingMethod { price, free_from, min_days, max_days, .. } = *method;
-        let is_estimate = !method.tiers.is_empty()
+        let is_estimate = visit.rules.takes_advice()
+            || !method.tiers.is_empty()
             || method.min_grams.or(method.max_grams).is_some()
             || deliveries.any(|other| other.zone != method.zone);
         Some(Shipping { price, free_from, min_days, max_days, is_estimate })

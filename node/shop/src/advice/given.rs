@@ -60,7 +60,7 @@ pub(crate) fn check(
     all: &[GivenAdvice],
     now: Timestamp,
 ) -> Result<(), Halt> {
-    for adviser in rules.offered_advisers() {
+    for adviser in &rules.advisers {
         let hash = cart.shown_to(adviser).hash()?;
         let is_current = |given: &GivenAdvice| {
             given.cart == hash
@@ -105,14 +105,14 @@ pub(crate) struct Advised<'a> {
 impl<'a> Advised<'a> {
     pub fn of(rules: &'a Rules, all: &'a [GivenAdvice]) -> Self {
         let (mut responses, mut rates) = (Vec::new(), Vec::new());
-        for adviser in rules.offered_advisers() {
+        for adviser in &rules.advisers {
             let Some(GivenAdvice { advice, .. }) = find(all, adviser) else { continue };
             responses.push((adviser, advice.as_ref()));
             rates.extend(
                 advice.iter().flat_map(|advice| &advice.rates).map(|rate| rate.method(&adviser.name)),
             );
         }
-        let is_awaited = responses.is_empty() && rules.offers_live_rates();
+        let is_awaited = responses.is_empty() && rules.has_live_rates();
         Self { responses, rates, is_awaited, has_live_rates: rules.has_live_rates() }
     }
 

@@ -28,12 +28,11 @@ pub enum OnFailure {
     Reject,
 }
 
-/// What pricing needs of a connection that gives advice.
+/// What pricing needs of an offered connection that gives advice.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Adviser {
     pub name: Slug,
     pub title: String,
-    pub is_offered: bool,
     pub sees_personal_data: bool,
     pub settings: AdviceSettings,
 }
@@ -41,34 +40,25 @@ pub struct Adviser {
 impl Adviser {
     pub(crate) fn all(read: &dyn ReadBytes) -> Result<Vec<Self>, Fault> {
         let of = |Connection { name, title, is_offered, sees_personal_data, advice, .. }| {
-            Some(Self { name, title, is_offered, sees_personal_data, settings: advice? })
+            Some(Self { name, title, sees_personal_data, settings: advice.filter(|_| is_offered)? })
         };
         Ok(connections(read)?.into_iter().filter_map(of).collect())
     }
 }
 
 impl Rules {
-    /// Returns the extensions that are asked, ordered by name.
-    pub fn offered_advisers(&self) -> impl Iterator<Item = &Adviser> {
-        self.advisers.iter().filter(|adviser| adviser.is_offered)
-    }
-
     pub fn takes_advice(&self) -> bool {
-        self.offered_advisers().next().is_some()
+        !self.advisers.is_empty()
     }
 
-    /// Returns whether an extension is asked for rates, which may serve any address.
-    pub fn offers_live_rates(&self) -> bool {
-        self.offered_advisers().any(|adviser| adviser.settings.shipping_rates)
-    }
-
-    /// Returns whether an extension has rates, even if it is switched off. An empty shipping table is then no free shipping.
+    /// Returns whether an extension has rates, which may serve any address. An empty shipping table is then no free shipping.
     pub fn has_live_rates(&self) -> bool {
         self.advisers.iter().any(|adviser| adviser.settings.shipping_rates)
     }
 }
 
-/// Call it before a connection is stored or removed. It rejects a change after which the shop would ship for free.
+/// Call it before a connection is stored or removed, with its settings if it is offered.
+/// It rejects a change after which the shop would ship for free.
 pub(crate) fn connection_changed(
     ctx: &mut Ctx<'_, '_>,
     name: &Slug,

@@ -8,6 +8,7 @@
 
 #![allow(clippy::expect_used, clippy::panic, reason = "all of this is a test: that is how it fails")]
 
+mod advice;
 mod answers;
 mod applications;
 mod apps;
@@ -134,6 +135,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_guard", guard::play),
     ("from7_releases", releases::play),
     ("from7_guests", guests::play),
+    ("from7_advice", advice::play),
     ("from7_hidden", hidden::play),
     ("from7_providers", providers::play),
     ("from7_meta", meta::play),

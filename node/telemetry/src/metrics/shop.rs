@@ -23,6 +23,7 @@ pub struct ShopMetrics {
     refund_failed_orders: IntGauge,
     pub tax_fallbacks: IntCounter,
     pub tax_estimates: IntCounter,
+    pub advice_skipped: IntCounter,
 }
 
 impl ShopMetrics {
@@ -90,6 +91,10 @@ impl ShopMetrics {
             tax_estimates: register.counter(
                 "tax_estimates_total",
                 "Calls to Stripe Tax and VIES that quotes skipped, because their budget was used up.",
+            )?,
+            advice_skipped: register.counter(
+                "advice_skipped_total",
+                "Quotes that did not ask extensions for advice, because their budget was used up.",
             )?,
             consumers_lost: register.counter(
                 "consumers_lost_total",

@@ -2,6 +2,7 @@
 
 mod access;
 mod added_order;
+mod advice;
 mod aliases;
 mod amounts;
 mod applications;

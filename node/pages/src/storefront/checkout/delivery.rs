@@ -25,7 +25,8 @@ impl Delivery {
     pub fn of(visit: &Visit, form: &Form, quote: &QuoteView) -> Delivery {
         let has_none = quote.obstacles.iter().any(|obstacle| obstacle.code == Code::NoDelivery.as_str());
         let has_input = fields::is_filled(form, MAIN) || form.optional("region").is_some();
-        let is_known = has_input && undecided_fields(quote).is_empty();
+        let awaits_rates = visit.rules.has_live_rates() && quote.pricing.advice.is_empty();
+        let is_known = has_input && undecided_fields(quote).is_empty() && !awaits_rates;
         let offers_pickup = quote.shipping_options.iter().any(|option| option.is_pickup);
         Delivery {
             has_choice: offers_pickup && ships(visit, quote.total.currency),
@@ -56,5 +57,6 @@ pub fn wants_pickup(visit: &Visit, form: &Form, currency: Currency) -> Option<bo
 
 fn ships(visit: &Visit, currency: Currency) -> bool {
     let mut methods = visit.rules.shipping.iter().flat_map(|table| &table.methods);
-    methods.any(|method| method.pickup_at.is_none() && method.price.currency == currency)
+    visit.rules.has_live_rates()
+        || methods.any(|method| method.pickup_at.is_none() && method.price.currency == currency)
 }

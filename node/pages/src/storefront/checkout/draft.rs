@@ -15,6 +15,7 @@ use shopnode_api_types::pricing::{CartQuery, PlaceInput, QuoteInput, QuoteView};
 use shopnode_app::pricing::quotes::quote_for_cart;
 use shopnode_gateway::Problem;
 
+use super::advice;
 use super::delivery::{self, Delivery};
 use super::fields::{self, BILLING, MAIN};
 use super::waiver::{self, Waiver};
@@ -96,7 +97,7 @@ impl Draft {
         let quote = loop {
             let quoted = Box::pin(quote_for_cart(
                 &call,
-                question.input(cart, &form, is_delivered),
+                advice::with_buyer(visit, &form, question.input(cart, &form, is_delivered)),
                 Some(cart.view.id),
             ))
             .await;
@@ -134,13 +135,16 @@ impl Draft {
         }
         let has_wrong_code = errors.iter().any(|(field, _)| field == "code");
         Ok(Some(Draft {
-            payment_methods: methods(
-                visit,
-                &cart.call,
-                Some(form.text("country")),
-                bill.due,
-                has_download && !is_delivered,
-            )?,
+            payment_methods: advice::without_hidden(
+                methods(
+                    visit,
+                    &cart.call,
+                    Some(form.text("country")),
+                    bill.due,
+                    has_download && !is_delivered,
+                )?,
+                Some(&quote.pricing),
+            ),
             shipping_methods: shipping_methods.collect(),
             waiver: has_download.then(|| Waiver::read(visit, &form, bill.total)),
             form: if has_wrong_code { form } else { form.with("code", "") },
@@ -248,6 +252,7 @@ impl Draft {
         if let Err(problem) = shopnode_app::carts::check_order(&cart.call, cart.view.id, input.clone()) {
             self.refuse(&problem);
         }
+        self.problem = self.problem.or(advice::problem(&self.quote));
         // The page has this field first.
         self.errors.sort_by_key(|(field, _)| field != "email");
         self.problem = self.problem.or(line_fields::problem(&self.filled, "fields")).or(match changed {
@@ -279,6 +284,7 @@ impl Draft {
                 ("guest_limit", None)
             }
             shop::Code::PaymentInProgress => ("earlier_payment", None),
+            shop::Code::AdviceUnavailable => ("advice_unavailable", None),
             shop::Code::RateLimited => ("too_often", None),
             _ if problem.status().is_server_error() => ("try_again", None),
             _ => ("refused", None),

@@ -168,11 +168,11 @@ fn country_field(
 }
 
 /// Returns the countries that the shop delivers to, or none if it takes any address. That includes a shop without shipping
-/// methods, and one that only offers pickup.
+/// methods, one that only offers pickup, and one with live rates.
 fn served_countries(visit: &Visit, currency: shop::Currency) -> BTreeSet<&str> {
     let methods = visit.rules.shipping.iter().flat_map(|table| &table.methods);
     let areas = methods.filter(|method| method.price.currency == currency).flat_map(|method| &method.zone);
-    if areas.clone().any(|area| area.is_everywhere()) {
+    if visit.rules.has_live_rates() || areas.clone().any(|area| area.is_everywhere()) {
         return BTreeSet::new();
     }
     areas.map(|area| area.country()).collect()

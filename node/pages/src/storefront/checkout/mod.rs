@@ -3,6 +3,7 @@
 //! A form names a revision of its cart, which becomes an order at most once. So a repeated request from any tab, to any node,
 //! cannot place another.
 
+pub(super) mod advice;
 mod delivery;
 mod draft;
 mod fields;
@@ -80,6 +81,9 @@ struct CheckoutPage<'a> {
     /// Present if the cart has a download.
     #[serde(skip_serializing_if = "Option::is_none")]
     waiver: Option<waiver::Waiver>,
+    /// Present if an extension prevents the order: its message, or that it has failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refusal: Option<String>,
     /// Why the order was not placed: the name of a text in `[problem]`.
     problem: Option<&'static str>,
     /// The names of the fields with an error, and of their texts in `[wrong]`.
@@ -287,6 +291,7 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
         bill: &draft.bill,
         is_estimate: draft.quote.tax_is_estimate,
         waiver: draft.waiver,
+        refusal: advice::message(visit, &draft.quote),
         problem: draft.problem,
         errors: &draft.errors,
     };
