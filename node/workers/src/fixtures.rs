@@ -10,9 +10,41 @@ use shop::order::{LineRequest, Personal, PlaceOrder, Wanted};
 use shop::payment::{Choice, Provider};
 use shop::user::Address;
 use shop::{Currency, Money, Private};
+use shopnode_auth::GuestTokens;
+use shopnode_base::config::{Config, Workers};
+use shopnode_cluster::peers::Condition;
+use shopnode_cluster::testing::Cluster;
+use shopnode_telemetry::Metrics;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
 use tracing::Dispatch;
 use tracing::level_filters::LevelFilter;
 use tracing::subscriber::DefaultGuard;
+
+use crate::WorkerContext;
+use crate::payments::connected::FindConnected;
+use crate::payments::{Payments, ReturnUrls};
+use crate::supervisor::Supervisor;
+
+/// Starts the payment worker of a cluster's first node, without a card processor.
+pub fn connected_payments(
+    cluster: &Cluster,
+    guests: GuestTokens,
+    clients: FindConnected,
+) -> AbortOnDropHandle<()> {
+    let replica = cluster.replica(1);
+    replica.peers.set_condition(|| Condition { works: true, unready: Vec::new(), ..Condition::starting() });
+    let settings = Workers { interval_ms: 100, ..Config::default().workers };
+    let context = WorkerContext::new(replica.clone(), cluster.clock(1), Metrics::new().unwrap(), settings);
+    let (applied, present) = (replica.host.applied(), replica.peers.watch());
+    let supervisor = Supervisor { context, node: 1, applied, present, stop: CancellationToken::new() };
+    let urls = ReturnUrls { public_base: "http://127.0.0.1".into(), has_upstream: false, guests };
+    AbortOnDropHandle::new(tokio::spawn(supervisor.run(Box::new(Payments::new(
+        Arc::new(|_| None),
+        clients,
+        urls,
+    )))))
+}
 
 /// An order of one unit of `TEA-1`, paid by card at the sandbox.
 pub fn order_by_card() -> PlaceOrder {

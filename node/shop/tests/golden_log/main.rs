@@ -17,6 +17,7 @@ mod audit;
 mod bought_cards;
 mod cancel_units;
 mod certificate;
+mod connected_payments;
 mod connections;
 mod copied_keys;
 mod corrections;
@@ -155,6 +156,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_gift_cards", gift_cards::play),
     ("from7_bought_cards", bought_cards::play),
     ("from7_downloads", downloads::play),
+    ("from7_connected_payments", connected_payments::play),
     ("from7_hosted", hosted::play),
     ("from7_failed_debit", hosted::play_failed_debit),
     ("from7_articles", articles::play),

@@ -1,0 +1,243 @@
+//! The payment worker of a real node, with a connected provider that remembers no key and sends no webhook.
+
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use shop::catalog::{self, CreateProduct};
+use shop::ids::{OrderId, PaymentId};
+use shop::inventory::CreateLocation;
+use shop::order::testing::{Desk, lines, sku};
+use shop::order::{self, Order, PlaceOrder, Status};
+use shop::payment::{
+    Choice, CurrencyRule, Dispute, DisputeStatus, Provider, RefundState, RequestRefund, Rules, State,
+};
+use shop::providers::{Account, Connection, RemoveConnection, SetConnection};
+use shop::{Actor, Command, Currency, Outcome, Timestamp};
+use shopnode_auth::GuestTokens;
+use shopnode_base::secrets::SealKey;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::testing::{Cluster, LIMIT, until};
+use shopnode_integrations::payment::{
+    Call, CallError, Capture, CreateSession, Hint, HostedPayments, NextAction, Observed, ObservedRefund,
+    ObservedSession, PaymentStatus, Refund, RefundStatus, Retrieve,
+};
+use shopnode_workers::fixtures::connected_payments;
+use tokio_util::task::AbortOnDropHandle;
+
+#[derive(Default)]
+struct Wallet(Mutex<Books>);
+
+#[derive(Default)]
+struct Books {
+    /// A payment's id is its position. The buyer approves each at once.
+    payments: Vec<Observed>,
+    captures: usize,
+    disputes: Vec<Dispute>,
+    /// Whether the next refund never arrives.
+    drops_refund: bool,
+    is_silent: bool,
+}
+
+impl Books {
+    fn payment(&mut self, id: &str) -> &mut Observed {
+        &mut self.payments[id.parse::<usize>().unwrap()]
+    }
+}
+
+impl Wallet {
+    fn books(&self) -> MutexGuard<'_, Books> {
+        self.0.lock().unwrap()
+    }
+}
+
+fn lost<T: 'static>() -> Call<'static, T> {
+    Box::pin(async { Err(CallError::Unknown { code: "connection_lost".into(), detail: String::new() }) })
+}
+
+/// Every capture and refund loses its response.
+impl HostedPayments for Wallet {
+    fn create_session<'a>(&'a self, request: &'a CreateSession) -> Call<'a, ObservedSession> {
+        assert!(request.email.is_none(), "it may not see personal data");
+        let mut books = self.books();
+        let (id, attempt) = (books.payments.len().to_string(), Some(request.attempt_id.clone()));
+        let payment = Observed::new(id, attempt, PaymentStatus::Authorized, request.amount);
+        books.payments.push(payment.clone().with_refunds(Vec::new()));
+        if books.is_silent {
+            return Box::pin(std::future::pending());
+        }
+        let next_action = NextAction::Redirect { url: "http://127.0.0.1/pay".into() };
+        Box::pin(async move {
+            Ok(Observed { status: PaymentStatus::RequiresAction { next_action }, ..payment }.into())
+        })
+    }
+
+    fn retrieve_session<'a>(&'a self, request: &'a Retrieve) -> Call<'a, ObservedSession> {
+        Box::pin(async move { Ok(self.retrieve(request).await?.into()) })
+    }
+
+    fn retrieve<'a>(&'a self, request: &'a Retrieve) -> Call<'a, Observed> {
+        Box::pin(async move { Ok(self.books().payment(&request.provider_id).clone()) })
+    }
+
+    fn capture<'a>(&'a self, request: &'a Capture) -> Call<'a, Observed> {
+        let mut books = self.books();
+        books.captures += 1;
+        let payment = books.payment(&request.provider_id);
+        (payment.status, payment.captured_minor) = (PaymentStatus::Captured, payment.amount.amount);
+        lost()
+    }
+
+    fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund> {
+        let mut books = self.books();
+        if !std::mem::take(&mut books.drops_refund) {
+            let refunds = &mut books.payment(&request.provider_id).refunds;
+            let (id, ours) = (refunds.len().to_string(), Some(request.refund_id.clone()));
+            refunds.push(ObservedRefund::new(id, ours, RefundStatus::Succeeded, request.amount));
+        }
+        lost()
+    }
+
+    fn disputes<'a>(&'a self, _: &'a Retrieve) -> Call<'a, Vec<Dispute>> {
+        Box::pin(async move { Ok(self.books().disputes.clone()) })
+    }
+
+    fn changed_since(&self, _: Timestamp) -> Call<'_, Vec<Hint>> {
+        Box::pin(
+            async move { Ok(self.books().disputes.iter().map(|_| Hint::Reference("0".into())).collect()) },
+        )
+    }
+}
+
+struct Node {
+    cluster: Cluster,
+    wallet: Arc<Wallet>,
+    silent: Arc<Wallet>,
+    worker: Option<AbortOnDropHandle<()>>,
+}
+
+impl Node {
+    async fn new() -> Self {
+        let cluster = Cluster::over_quic(1).await;
+        let mut node = Self { cluster, wallet: Arc::default(), silent: Arc::default(), worker: None };
+        node.silent.books().is_silent = true;
+        let desk = Desk::new();
+        let cup = catalog::sku(&desk.harness.view(), &sku("CUP-1")).unwrap().unwrap().product;
+        let content = catalog::product(&desk.harness.view(), cup).unwrap().unwrap().content();
+        node.run(CreateLocation { name: "Main".into() }.into()).await;
+        node.run(CreateProduct { content }.into()).await;
+        for name in ["wallet", "silent"] {
+            let mut connection =
+                Connection::new(name.parse().unwrap(), "extension", name, Account::default());
+            let currencies = vec![CurrencyRule { currency: Currency::EUR, minimum: 1, step: 1 }];
+            connection.payments = Some(Rules { shop_captures: true, currencies, ..Rules::default() });
+            connection.sees_personal_data = false;
+            node.run(SetConnection { if_revision: None, connection: Box::new(connection) }.into()).await;
+        }
+        node.work();
+        node
+    }
+
+    fn work(&mut self) {
+        let clients: [Arc<dyn HostedPayments>; 2] = [self.wallet.clone(), self.silent.clone()];
+        let guests =
+            GuestTokens::new(&SealKey::create(tempfile::tempdir().unwrap().path()).unwrap()).unwrap();
+        self.worker = Some(connected_payments(
+            &self.cluster,
+            guests,
+            Arc::new(move |stored| Ok(clients[usize::from(stored.title == "silent")].clone())),
+        ));
+    }
+
+    async fn stop(&mut self) {
+        self.worker = None;
+        self.cluster.stop(1).await;
+    }
+
+    async fn run(&self, command: Command) -> Outcome {
+        self.cluster.replica(1).proposer.run(Actor::System, command).await.unwrap().result.unwrap()
+    }
+
+    async fn place(&self, name: &str) -> OrderId {
+        let payment = Some(Choice { provider: Provider::Connected, method: name.into(), capture: None });
+        match self.run(PlaceOrder { payment, ..lines(&[("CUP-1", 4)]) }.into()).await {
+            Outcome::Order(order::Outcome::Order(id, _)) => id,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    async fn buy(&self) -> OrderId {
+        let id = self.place("wallet").await;
+        until("the order is paid", || self.order(id).status == Status::Open).await;
+        id
+    }
+
+    async fn refund(&self, id: OrderId, amount: i64, state: RefundState) {
+        self.run(RequestRefund { payment: PaymentId::of(id, 1), amount: Some(amount) }.into()).await;
+        let is_there = || self.order(id).refunds.iter().any(|it| (it.amount, it.state) == (amount, state));
+        until(&format!("the refund of {amount} is {state:?}"), is_there).await;
+    }
+
+    fn order(&self, id: OrderId) -> Order {
+        order::queries::get(&self.cluster.replica(1).store.view().in_scope(STORE), id).unwrap().unwrap()
+    }
+}
+
+#[tokio::test]
+async fn money_moves_once_although_responses_are_lost() {
+    let mut node = Node::new().await;
+    let id = node.buy().await;
+    let amount = shop::Money::new(50, Currency::EUR);
+    let in_dashboard = ObservedRefund::new("by-hand".into(), None, RefundStatus::Succeeded, amount);
+    node.wallet.books().payment("0").refunds.push(in_dashboard);
+    node.refund(id, 50, RefundState::Succeeded).await;
+    node.refund(id, 100, RefundState::Succeeded).await;
+    node.wallet.books().drops_refund = true;
+    node.refund(id, 200, RefundState::Unknown).await;
+
+    node.stop().await;
+    let status = DisputeStatus::NeedsResponse;
+    node.wallet.books().disputes.push(Dispute {
+        object: "d".into(),
+        status,
+        amount,
+        reason: "other".into(),
+        respond_by: None,
+    });
+    node.cluster.restart_with_clock(1, 11 * 60_000).await;
+    node.cluster.replica(1).ready(LIMIT).await.unwrap();
+    node.work();
+    until("the refund is sent again", || node.order(id).refunds[2].state == RefundState::Succeeded).await;
+    until("the dispute is found", || node.order(id).disputes().count() == 1).await;
+    let refunds = Vec::from_iter(node.wallet.books().payment("0").refunds.iter().map(|it| it.amount.amount));
+    assert_eq!(
+        (node.wallet.books().captures, refunds, node.order(id).is_test()),
+        (1, vec![50, 100, 200], true)
+    );
+
+    node.run(RemoveConnection { name: "wallet".parse().unwrap() }.into()).await;
+    node.refund(id, 300, RefundState::Failed).await;
+    assert_eq!(node.order(id).refunds[3].failure.as_deref(), Some("connection_removed"));
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_silent_or_wrong_provider_delays_only_its_own_payments() {
+    let mut node = Node::new().await;
+    for _ in 0..20 {
+        node.place("silent").await;
+    }
+    until("its calls hang", || node.silent.books().payments.len() >= 9).await;
+    node.buy().await;
+    assert!(node.silent.books().payments.len() < 20, "the others still wait");
+
+    let id = node.place("wallet").await;
+    until("the page exists", || node.wallet.books().payments.len() == 2).await;
+    node.wallet.books().payment("1").provider_id = "0".into();
+    let is_reported = || {
+        let stored =
+            shop::providers::connection(&node.cluster.replica(1).store.view().in_scope(STORE), "wallet");
+        stored.unwrap().unwrap().failures.values().any(|it| it.message.contains("is about another payment"))
+    };
+    until("the connection shows the failure", is_reported).await;
+    assert_ne!(node.order(id).attempts[0].state, State::Captured);
+    node.stop().await;
+}
