@@ -11,4 +11,5 @@ pub mod mail_catcher;
 pub mod meta;
 pub mod paypal;
 pub mod sandbox;
+pub mod sendcloud;
 pub mod sms_catcher;
