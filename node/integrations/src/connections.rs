@@ -29,6 +29,7 @@ pub struct Connections {
     pub config: Config,
     pub webhooks: Arc<WebhookClient>,
     pub advice: AdviceCache,
+    pub points: crate::point_cache::PointCache,
     seal: Arc<SealKey>,
     /// The client with the key in the configuration file.
     pub configured_stripe: Option<Arc<Stripe>>,
@@ -64,6 +65,7 @@ impl Connections {
             config: config.clone(),
             webhooks: Arc::new(WebhookClient::new(config)),
             advice: AdviceCache::default(),
+            points: Default::default(),
             seal,
             configured_stripe: key
                 .map(|key| configured::stripe(config, key, None))

@@ -20,6 +20,8 @@ pub mod meta;
 pub mod openid;
 pub mod payment;
 pub mod paypal;
+pub mod point_cache;
+pub mod sendcloud;
 pub mod sms;
 pub mod stripe;
 pub mod tax;

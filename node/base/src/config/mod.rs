@@ -27,6 +27,7 @@ mod rate_limit;
 mod secret_file;
 mod server;
 mod shipped;
+mod shipping;
 mod sign_in;
 mod tax;
 mod telemetry;
@@ -59,6 +60,7 @@ pub use rate_limit::{RateLimit, RateLimitClass};
 pub use secret_file::{SecretFile, SecretFileError};
 pub use server::{Cluster, Http, Node, is_loopback};
 pub use shipped::{SHIPPED, text_with};
+pub use shipping::Shipping;
 pub use sign_in::{SignIn, StaffSignIn};
 pub use tax::Tax;
 pub use telemetry::{LogFormat, Telemetry};
@@ -88,6 +90,7 @@ pub struct Config {
     pub mail: Mail,
     pub sms: Sms,
     pub tax: Tax,
+    pub shipping: Shipping,
     pub marketing: Marketing,
     pub sign_in: SignIn,
     pub staff_sign_in: StaffSignIn,
@@ -158,6 +161,7 @@ impl Config {
         self.mail.check(problems);
         self.sms.check(problems);
         self.tax.check(problems);
+        self.shipping.check(problems);
         self.marketing.check(problems);
         self.sign_in.check(problems);
         self.staff_sign_in.check(problems);

@@ -16,6 +16,7 @@ use crate::carrier::Carrier;
 use crate::extension::{self, Extension};
 use crate::payment::HostedPayments;
 use crate::paypal::{self, PayPal};
+use crate::sendcloud::{self, Sendcloud};
 
 /// More than a shop can have, so only removed connections fill it.
 const MAX_CLIENTS: usize = 64;
@@ -54,6 +55,9 @@ impl Connections {
         ensure!(stored.shipping.is_some(), "{} sells no labels", stored.name);
         match stored.adapter.as_str() {
             extension::ADAPTER => Ok(self.extension(stored)?),
+            sendcloud::NAME => {
+                Ok(self.client(stored, || Sendcloud::new(&self.config, self.credentials(stored)?))?)
+            }
             other => Err(anyhow!("this release has no carrier adapter {other}")),
         }
     }
