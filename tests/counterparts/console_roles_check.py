@@ -48,6 +48,7 @@ PARTS = [
     (r"settings/services/meta", "GET providers/meta", "PUT providers/meta"),
     (r"settings/waiting-room", "GET guard/rules", "PUT guard/waiting-room"),
     (r"settings/staff", "GET staff", "POST staff"),
+    (r"settings/shipping/sendcloud", "GET connections", "PUT providers/sendcloud"),
     (r"settings/connections", "GET connections", "POST extensions"),
     (r"settings/webhooks", "GET webhooks", "POST webhooks"),
     (r"settings/clients", "GET clients", "POST clients"),

@@ -51,6 +51,7 @@ mod returns;
 mod role;
 mod saved_view;
 mod search;
+mod sendcloud;
 mod service;
 mod settings;
 mod setup;
@@ -151,6 +152,8 @@ pub enum Noun {
     Paypal(paypal::Paypal),
     #[command(subcommand)]
     Meta(meta::Meta),
+    #[command(subcommand)]
+    Sendcloud(sendcloud::Sendcloud),
     #[command(subcommand)]
     Email(email::Email),
     #[command(subcommand)]
@@ -261,6 +264,7 @@ impl Noun {
             Self::Setup(verb) => verb.run(context).await,
             Self::Stripe(verb) => verb.run(context).await,
             Self::Paypal(verb) => verb.run(context).await,
+            Self::Sendcloud(verb) => verb.run(context).await,
             Self::Meta(verb) => verb.run(context).await,
             Self::Email(verb) => verb.run(context).await,
             Self::Theme(verb) => verb.run(context).await,

@@ -9,6 +9,7 @@ mod audit;
 mod backups;
 mod books;
 mod broker;
+mod carriers;
 mod carts;
 mod catalog;
 mod cluster;
@@ -69,6 +70,7 @@ fn table() -> Api {
     users::routes(&mut api);
     staff::routes(&mut api);
     stock::routes(&mut api);
+    carriers::routes(&mut api);
     carts::routes(&mut api);
     pricing::routes(&mut api);
     orders::routes(&mut api);

@@ -195,6 +195,7 @@ pub async fn place_cart(
     let expected = optional_revision(&call.headers)?;
     let mut command = input.command(id, None, placing(call))?;
     command.checkout.ticket = ticket_for_order(call)?;
+    crate::pickup_points::resolve_for_order(call, &mut command).await?;
     advise_order(call, &mut command).await?;
     apply_tax_services(call, &mut command).await?;
     let done = call.execute_if_match(expected, command, fingerprint, |command, expected| {

@@ -35,6 +35,7 @@ pub mod orders;
 pub mod passkeys;
 pub mod past_orders;
 pub mod payments;
+pub mod pickup_points;
 pub mod pricing;
 pub mod private_files;
 pub mod providers;

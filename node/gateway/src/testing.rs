@@ -367,6 +367,7 @@ impl<S: Site> Harness<S> {
     ) -> Self {
         let mut config = Config::default();
         config.rate_limit.enabled = false;
+        config.shipping.sendcloud_base_url = None;
         change(&mut config);
         let directory = tempfile::tempdir().unwrap();
         let seal = Arc::new(SealKey::create(directory.path()).unwrap());

@@ -11,6 +11,7 @@ mod access;
 mod articles;
 mod audit;
 mod backups;
+mod carriers;
 mod carts;
 mod catalog;
 mod cluster;
@@ -48,9 +49,9 @@ pub use declare::{Description, Header, Operation, ResponseDescription, Route, Ta
 pub use policy::{Access, Field, Media, Policy};
 
 pub use self::{
-    access::*, articles::*, audit::*, backups::*, carts::*, catalog::*, cluster::*, connections::*,
-    customers::*, design::*, downloads::*, drafts::*, events::*, files::*, gift_cards::*, guard::*,
-    invoices::*, labels::*, messages::*, oauth::*, orders::*, payments::*, pricing::*, private_files::*,
-    providers::*, reports::*, returns::*, staff::*, stock::*, storefront::*, subscribers::*, system::*,
-    telemetry::*, views::*, webhooks::*, withdrawals::*,
+    access::*, articles::*, audit::*, backups::*, carriers::*, carts::*, catalog::*, cluster::*,
+    connections::*, customers::*, design::*, downloads::*, drafts::*, events::*, files::*, gift_cards::*,
+    guard::*, invoices::*, labels::*, messages::*, oauth::*, orders::*, payments::*, pricing::*,
+    private_files::*, providers::*, reports::*, returns::*, staff::*, stock::*, storefront::*,
+    subscribers::*, system::*, telemetry::*, views::*, webhooks::*, withdrawals::*,
 };

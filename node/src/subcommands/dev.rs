@@ -23,7 +23,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use secrecy::SecretString;
 use shopnode_base::config::Telemetry;
-use shopnode_fakes::{extension, mail_catcher, meta, paypal, sandbox, sms_catcher};
+use shopnode_fakes::{extension, mail_catcher, meta, paypal, sandbox, sendcloud, sms_catcher};
 use tokio::net::TcpListener;
 
 use crate::node::shutdown::Shutdown;
@@ -64,6 +64,7 @@ async fn serve(arguments: &DevArguments) -> Result<()> {
         sandbox_url: stand_ins.sandbox.base_url(),
         paypal_url: stand_ins.paypal.server.base_url(),
         smtp: stand_ins.mail.smtp_address(),
+        sendcloud_url: stand_ins.sendcloud.server.base_url(),
         sms_url: stand_ins.sms.base_url(),
         meta_url: stand_ins.meta.base_url(),
         secrets: &secrets,
@@ -117,6 +118,7 @@ async fn run(
         sandbox: stand_ins.sandbox.base_url(),
         paypal: stand_ins.paypal.server.base_url(),
         extension: stand_ins.extension.server.base_url(),
+        sendcloud: stand_ins.sendcloud.server.base_url(),
         sms: stand_ins.sms.base_url(),
         meta: stand_ins.meta.base_url(),
         mail: format!("http://{}", stand_ins.mail.http_address()),
@@ -164,6 +166,7 @@ struct StandIns {
     sandbox: sandbox::Handle,
     paypal: paypal::Handle,
     mail: mail_catcher::Handle,
+    sendcloud: sendcloud::Handle,
     sms: sms_catcher::Handle,
     extension: extension::Handle,
     meta: meta::Handle,
@@ -189,7 +192,11 @@ impl StandIns {
         let shops = nodes.iter().map(|node| format!("http://{node}")).collect();
         let extension =
             extension::serve(internal().await?, shops).context("cannot start the fake extension")?;
-        Ok(StandIns { extension, sandbox, paypal, mail, sms, meta })
+        let sendcloud = sendcloud::serve(internal().await?).context("cannot start the fake of Sendcloud")?;
+        if let Some(node) = nodes.first() {
+            sendcloud.set_webhook_url(format!("http://{node}/hooks/sendcloud"));
+        }
+        Ok(StandIns { extension, sendcloud, sandbox, paypal, mail, sms, meta })
     }
 
     async fn stop(self) {

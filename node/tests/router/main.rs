@@ -55,6 +55,7 @@ mod reads;
 mod reports;
 mod rights;
 mod search;
+mod sendcloud;
 mod setup;
 mod sign_in;
 mod sms;

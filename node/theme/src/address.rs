@@ -72,6 +72,13 @@ pub fn lines(address: &Address, texts: &Texts) -> Vec<String> {
     lines.into_iter().flatten().filter(|line| !line.is_empty()).map(str::to_owned).collect()
 }
 
+/// Returns the lines of a pickup point, with the recipient's post number.
+pub fn point_lines(point: &shop::order::PickupPoint, texts: &Texts) -> Vec<String> {
+    let number =
+        point.post_number.iter().map(|number| format!("{} {number}", texts.get("field", "post_number")));
+    lines(&point.address(), texts).into_iter().chain(number).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::AddressFormat;

@@ -39,6 +39,7 @@ static BUILT_IN_THEME: LazyLock<Arc<Theme>> = LazyLock::new(|| {
             own_sections: BTreeSet::new(),
             files_without_fields: Vec::new(),
             lacks_waiver: false,
+            lacks_pickup_points: false,
         }
     }))
 });
@@ -61,6 +62,8 @@ pub struct Theme {
     pub files_without_fields: Vec<&'static str>,
     /// Whether the theme has its own checkout without the box for downloads.
     pub lacks_waiver: bool,
+    /// Whether it has its own checkout without the list of pickup points.
+    pub lacks_pickup_points: bool,
 }
 
 /// Returns whether the theme has its own copy of a page, and neither that nor one of the theme's parts mentions `value`.
@@ -98,6 +101,7 @@ impl Theme {
         let (mut locales, mut declared) = (Locales::default(), Vec::new());
         let files_without_design = warnings::files_without_design(|path| own.get(path).map(Vec::as_slice));
         let files_without_fields = files_without_fields(&own);
+        let lacks_pickup_points = lacks(&own, "pages/checkout.html", "pickup_points");
         let lacks_waiver = lacks(&own, "pages/checkout.html", "waiver");
         let kind_of = |path: &String| Some(path.strip_prefix("sections/")?.rsplit_once('.')?.0.to_owned());
         let own_sections = BTreeSet::from_iter(own.keys().filter_map(kind_of));
@@ -146,6 +150,7 @@ impl Theme {
             own_sections,
             files_without_fields,
             lacks_waiver,
+            lacks_pickup_points,
             version: hash.finalize().iter().take(6).map(|byte| format!("{byte:02x}")).collect(),
         })
     }

@@ -82,6 +82,8 @@ const ROUTES: &[(&str, &str, Who, &str)] = &[
     ("POST", "/store/v1/contact-messages", Who::Public, ""),
     ("POST", "/store/v1/carts", Who::Public, ""),
     ("POST", "/store/v1/quotes", Who::Public, ""),
+    ("GET", "/store/v1/pickup-points", Who::Public, ""),
+    ("POST", "/hooks/sendcloud", Who::Public, ""),
     ("POST", "/store/v1/gift-cards/balance", Who::Public, ""),
     ("POST", "/store/v1/customers", Who::Public, ""),
     // A bank sends customers to this page without credentials. It shows the order's status, and no personal

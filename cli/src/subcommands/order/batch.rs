@@ -9,7 +9,6 @@ use shopnode_api_types::{Page, Reference};
 use shopnode_files::tracking_list;
 use shopnode_operations::{self as op, Operation};
 
-use super::address_line;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -92,7 +91,8 @@ impl Pack {
             for slip in &list.slips {
                 let items =
                     Vec::from_iter(slip.items.iter().map(|item| format!("{} × {}", item.quantity, item.sku)));
-                let address = slip.shipping_address.as_ref().map(|address| address_line(address.reveal()));
+                let address =
+                    super::view::destination(slip.shipping_address.as_ref(), slip.pickup_point.as_ref());
                 slips.row(vec![
                     Cell::number(slip.number),
                     Cell::text(items.join(", ")),

@@ -29,9 +29,21 @@ pub fn list(orders: &[OrderView]) -> Table {
     table
 }
 
+/// Says where a parcel goes.
+pub fn destination(
+    address: Option<&shop::Private<shop::user::Address>>,
+    point: Option<&shop::Private<Box<shop::order::PickupPoint>>>,
+) -> Option<String> {
+    let address = address?.reveal();
+    let Some(shop::Private(point)) = point else { return Some(address_line(address)) };
+    let number =
+        point.post_number.as_ref().map(|number| format!(" (post number {number})")).unwrap_or_default();
+    Some(format!("{}{number} at the pickup point {point}", address.name))
+}
+
 /// Makes the tables of one order in full.
 pub fn one(order: &OrderView) -> Vec<Table> {
-    let address = order.shipping_address.as_ref().map(|address| address_line(address.reveal()));
+    let address = destination(order.shipping_address.as_ref(), order.pickup_point.as_ref());
     let offline = order.payment_attempt.as_ref().and_then(|attempt| attempt.offline.as_ref());
     let details = Table::details([
         ("number", Cell::number(order.number)),

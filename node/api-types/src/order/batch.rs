@@ -88,6 +88,10 @@ pub struct PackingSlip {
     pub created_at: Timestamp,
     #[schema(value_type = Option<Address>)]
     pub shipping_address: Option<Private<Address>>,
+    /// Where the parcel goes instead of `shipping_address`. Omitted for other deliveries.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<shop::order::PickupPoint>)]
+    pub pickup_point: Option<Private<Box<shop::order::PickupPoint>>>,
     #[schema(value_type = Option<Address>)]
     pub billing_address: Option<Private<Address>>,
     /// The title of the shipping method.

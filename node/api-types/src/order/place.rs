@@ -16,6 +16,7 @@ use utoipa::ToSchema;
 use crate::line_field::read_values;
 use crate::payment::gift_card::read_recipient;
 use crate::payment::{PaymentInput, Providers};
+use crate::pickup_point::PickupPointInput;
 use crate::pricing::read_checkout;
 use crate::user::read_buyer_details;
 use crate::user::{read_email, read_phone, read_recipient_address};
@@ -121,6 +122,9 @@ pub struct PlaceOrderInput {
     /// One of the quote's `shipping_options`. Defaults to the cheapest delivery.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub shipping_method: Option<Slug>,
+    /// Required if the shipping option has `needs_point`, and otherwise not allowed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pickup_point: Option<PickupPointInput>,
     /// Whether the buyer has expressly agreed to get the order's downloads at once, and acknowledged losing the right of
     /// withdrawal for them. Without it they are still delivered, and the right remains. Requires active version 10.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
@@ -152,6 +156,7 @@ impl PlaceOrderInput {
             payment: self.payment,
             codes: self.codes,
             shipping_method: self.shipping_method,
+            pickup_point: self.pickup_point,
             waive_withdrawal: self.waive_withdrawal,
             phone: self.phone,
             checkout_fields: self.checkout_fields,
@@ -192,6 +197,9 @@ pub struct PlaceCartInput {
     /// One of the quote's `shipping_options`. Defaults to the cheapest delivery.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub shipping_method: Option<Slug>,
+    /// Required if the shipping option has `needs_point`, and otherwise not allowed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pickup_point: Option<PickupPointInput>,
     /// Whether the buyer has expressly agreed to get the order's downloads at once, and acknowledged losing the right of
     /// withdrawal for them. Without it they are still delivered, and the right remains. Requires active version 10.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
@@ -228,6 +236,7 @@ impl PlaceCartInput {
             payment: self.payment,
             codes: self.codes,
             shipping_method: self.shipping_method,
+            pickup_point: self.pickup_point,
             waive_withdrawal: self.waive_withdrawal,
             phone: self.phone,
             checkout_fields: self.checkout_fields,
@@ -248,6 +257,7 @@ struct Buyer {
     payment: Option<PaymentInput>,
     codes: Vec<String>,
     shipping_method: Option<Slug>,
+    pickup_point: Option<PickupPointInput>,
     waive_withdrawal: bool,
     phone: Option<Private<String>>,
     checkout_fields: LineFieldValues,
@@ -273,6 +283,7 @@ impl Buyer {
         let phone = self.phone.map(|typed| read_phone(&mut checks, "/phone", typed.reveal(), country));
         let details = read_buyer_details(self.details.into_inner(), &mut checks);
         let mut checkout = read_checkout(&mut checks, &self.codes, self.shipping_method);
+        let pickup_point = self.pickup_point.map(|chosen| chosen.read(&mut checks));
         checkout.waives_withdrawal = self.waive_withdrawal;
         checks.finish()?;
         let customer = placing.customer_for(self.customer_id)?;
@@ -284,7 +295,7 @@ impl Buyer {
             checkout,
             personal: Private(Personal {
                 recipients: Default::default(),
-                pickup_point: None,
+                pickup_point,
                 fields: OrderFields::entered(read_values(self.checkout_fields)),
                 email,
                 shipping_address,

@@ -112,6 +112,10 @@ pub struct OrderView {
     pub email: Option<Private<String>>,
     #[schema(value_type = Option<Address>)]
     pub shipping_address: Option<Private<Address>>,
+    /// Where the parcel goes instead of `shipping_address`. Omitted for other deliveries.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<shop::order::PickupPoint>)]
+    pub pickup_point: Option<Private<Box<shop::order::PickupPoint>>>,
     #[schema(value_type = Option<Address>)]
     pub billing_address: Option<Private<Address>>,
     /// The token for reading and paying the order. Returned only when a guest places the order.
@@ -215,6 +219,7 @@ impl OrderView {
             customer_id: order.customer,
             cart_id: order.cart,
             email: personal.map(|personal| Private(personal.email.clone())),
+            pickup_point: personal.and_then(|personal| personal.pickup_point.clone()).map(Private),
             shipping_address: address(personal.map(|personal| &personal.shipping_address)),
             billing_address: address(personal.map(|personal| &personal.billing_address)),
             order_token: None,

@@ -16,6 +16,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::promotion::read_code;
 use crate::order::{LineInput, Placing};
 use crate::payment::PaymentInput;
+use crate::pickup_point::PickupPointInput;
 use crate::user::{AddressWarning, read_email, read_vat_id};
 use crate::{Checks, item, member};
 
@@ -30,6 +31,9 @@ pub struct QuoteInput {
     pub shipping_address: Option<PlaceInput>,
     pub billing_address: Option<PlaceInput>,
     pub shipping_method: Option<Slug>,
+    /// Required if the shipping option has `needs_point`, and otherwise not allowed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pickup_point: Option<PickupPointInput>,
     #[schema(max_items = 5)]
     #[serde(default)]
     pub codes: Vec<String>,
@@ -167,7 +171,7 @@ impl QuoteInput {
         });
         let personal = Personal {
             recipients: Default::default(),
-            pickup_point: None,
+            pickup_point: self.pickup_point.map(|chosen| chosen.read(&mut checks)),
             fields: None,
             email: self
                 .email
@@ -232,6 +236,7 @@ impl CartQuery {
                 ..PlaceInput::default()
             }),
             billing_address: None,
+            pickup_point: None,
             shipping_method,
             codes: codes.map(str::to_owned).collect(),
             customer_id,

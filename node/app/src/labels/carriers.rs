@@ -11,7 +11,7 @@ use shopnode_api_types::label::{CarrierServiceView, CarrierServicesQuery};
 use shopnode_gateway::{Call, Problem};
 use shopnode_integrations::carrier::{Carrier, Service};
 
-fn unavailable(error: impl Display) -> Problem {
+pub(crate) fn unavailable(error: impl Display) -> Problem {
     let detail = detail!("the carrier is unavailable: {cause}", cause = error.to_string());
     Problem::new(Code::CarrierUnavailable, detail)
 }

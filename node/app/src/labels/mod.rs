@@ -15,6 +15,7 @@ use shopnode_api_types::order::{MAX_BATCH, ShipmentError};
 use shopnode_api_types::{Checks, item};
 use shopnode_gateway::{App, Call, CommandResult, Problem};
 
+pub(crate) use self::carriers::unavailable;
 pub use self::carriers::{carrier_of, list_services};
 pub use self::list::{find_label, list_labels};
 use crate::names::{Place, resolve};

@@ -103,6 +103,7 @@ pub async fn place_order(
 ) -> Result<CommandResult, Problem> {
     let mut command = input.command(placing(call))?;
     command.checkout.ticket = ticket_for_order(call)?;
+    crate::pickup_points::resolve_for_order(call, &mut command).await?;
     advise_order(call, &mut command).await?;
     apply_tax_services(call, &mut command).await?;
     call.execute(command, fingerprint).await

@@ -125,6 +125,7 @@ fn slip(order_id: OrderId, order: &Order, items: Vec<PackedItem>) -> PackingSlip
         order_id,
         number: order.number,
         created_at: order.created_at,
+        pickup_point: personal.and_then(|personal| personal.pickup_point.clone()).map(Private),
         shipping_address: personal.and_then(|personal| personal.shipping_address.clone()).map(Private),
         billing_address: personal.and_then(|personal| personal.billing_address.clone()).map(Private),
         method: charge.map(|charge| charge.title.clone().unwrap_or_else(|| charge.method.to_string())),

@@ -53,6 +53,7 @@ pub(crate) async fn quote_order(
     currency: Currency,
     cart: Option<CartId>,
 ) -> Result<ReadResult<QuoteView>, Problem> {
+    crate::pickup_points::resolve(call, &mut order).await?;
     let asking = call.clone();
     let no_tax = Box::pin(tax_services::call_services(call, &mut order, &Purpose::Quote, cart)).await?;
     let lines = if let Wanted::Lines { lines, .. } = &order.wanted { lines.len() } else { usize::MAX };

@@ -126,11 +126,28 @@ pub async fn update(
 /// `forbidden`, `not_found`, a conflict while unfinished work needs it, and as [`Call::execute`].
 pub async fn remove(call: &Call, name: Slug) -> Result<CommandResult, Problem> {
     require_every_scope(call)?;
+    require_no_method(call, &name).await?;
     let old = call.app.connection(name.as_str());
     let done = call.execute(RemoveConnection { name }, call.no_body()).await?;
     // A repeated request removes nothing, and the name may be in use again.
     super::paypal::remove_webhook(&call.app, old.filter(|_| !done.replayed)).await;
     Ok(done)
+}
+
+/// A method with pickup points would vanish from the checkout. Apply allows it, so that a restore can repeat a removal.
+async fn require_no_method(call: &Call, name: &Slug) -> Result<(), Problem> {
+    let rules = call.read_records(|view| Ok(call.app.rules.get(view)?)).await?.value;
+    let mut methods = rules.shipping.iter().flat_map(|table| &table.methods);
+    let Some(method) =
+        methods.find(|it| it.service.as_ref().is_some_and(|service| service.connection == *name))
+    else {
+        return Ok(());
+    };
+    let detail = detail!(
+        "the shipping method {method} uses this carrier: change or remove that method first",
+        method = method.name.to_string()
+    );
+    Err(Problem::new(Code::Conflict, detail))
 }
 
 /// Records how a request's call to a service has ended: see [`Connection::report`]. The request continues if that fails.

@@ -7,6 +7,7 @@ pub mod extensions;
 pub mod mail_server;
 pub mod meta;
 pub mod paypal;
+pub mod sendcloud;
 pub mod stripe;
 pub mod stripe_webhook;
 

@@ -6,6 +6,7 @@ mod meta;
 mod offline_methods;
 mod payments;
 mod paypal;
+mod sendcloud;
 mod texts;
 
 use axum::response::Response;
@@ -45,6 +46,9 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/console/settings/payments/new", offline_methods::add, op::PatchSettings)
         .get("/console/settings/payments/methods/{id}", offline_methods::show, op::GetSettings)
         .post("/console/settings/payments/methods/{id}", offline_methods::save, op::PatchSettings)
+        .get(sendcloud::PATH, sendcloud::show, op::ListConnections)
+        .get(sendcloud::KEYS, async || -> Response { see_other(sendcloud::PATH) }, op::ConnectSendcloud)
+        .post(sendcloud::KEYS, sendcloud::save, op::ConnectSendcloud)
         .get(META, meta::show, op::GetMeta)
         .get(
             "/console/settings/services/meta/token",

@@ -1,5 +1,6 @@
 //! Settings of the shop, tax, shipping, staff, API clients and webhooks.
 
+mod carrier_services;
 mod clients;
 mod general;
 pub mod prices;

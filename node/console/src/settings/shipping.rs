@@ -18,7 +18,7 @@ use shopnode_gateway::{Call, Problem};
 use shopnode_theme::format::decimal;
 use storage::Read;
 
-use super::{check_revision, is_saved};
+use super::{carrier_services, check_revision, is_saved};
 use crate::kit::{Form, Page, Screen, done};
 
 #[derive(Serialize, Deserialize)]
@@ -70,7 +70,8 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
         "table": record(&table, Typing::of(&page)), "currencies": currencies, "currency": currency(&page),
         "home": page.settings.country,
     });
-    Ok(page.show("settings/shipping.html", content))
+    let services = carrier_services::content(&page.call, &table).await?;
+    Ok(page.show("settings/shipping.html", content).and(services))
 }
 
 fn currency(page: &Page) -> Currency {
@@ -97,6 +98,9 @@ pub async fn save(page: Page, form: Form) -> Response {
 fn record(table: &ShippingTable, Typing { sign, unit }: Typing) -> Value {
     let mut record = json!(table);
     for (at, method) in table.methods.iter().enumerate() {
+        if let Some(service) = &method.service {
+            record["methods"][at]["service"] = carrier_services::write(service).into();
+        }
         for (step, tier) in method.tiers.iter().enumerate() {
             let amount = decimal(Money::new(tier.from, method.price.currency));
             record["methods"][at]["tiers"][step]["from"] = match (method.basis, sign) {
@@ -135,6 +139,9 @@ fn table(mut record: Value, typing: Typing) -> Result<ShippingTable, Problem> {
                 None if all.len() == 1 && method["title"].is_null() => method["name"] = json!("standard"),
                 None => checks.fail(format!("/methods/{at}/title"), detail!("fill in this field")),
             }
+        }
+        if let Some(service) = method["service"].as_str().map(carrier_services::read) {
+            method["service"] = service;
         }
         read_steps(method, &format!("/methods/{at}"), typing, &mut checks);
     }

@@ -79,6 +79,9 @@ columns! {
     "withdrawal_waived_at" => order.withdrawal_waived_at.map_or_else(Cell::default, |at| Cell::time(at, &context.zone)),
     "evidence_billing_country" => text(order.location_evidence.as_ref().and_then(|it| it.billing_country.as_ref())),
     "evidence_card_country" => text(order.location_evidence.as_ref().and_then(|it| it.card_country.as_ref())),
+    "pickup_point_id" [CustomersRead] => text(order.pickup_point().map(|point| &point.id)),
+    "pickup_point" [CustomersRead] => text(order.pickup_point().map(ToString::to_string).as_ref()),
+    "post_number" [CustomersRead] => text(order.pickup_point().and_then(|point| point.post_number.as_ref())),
 }
 
 fn list(items: impl Iterator<Item = String>) -> Cell {

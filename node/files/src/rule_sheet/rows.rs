@@ -74,6 +74,9 @@ impl Row for ShippingMethod {
         ("max_days", "/max_days", Whole),
         ("tax_category", "/tax_category", Word),
         ("pickup_address", "/pickup_address", Text),
+        ("carrier", "/service/connection", Word),
+        ("service", "/service/code", Text),
+        ("needs_point", "/service/needs_point", Truth),
     ];
 
     fn check(&mut self, checks: &mut Checks) {

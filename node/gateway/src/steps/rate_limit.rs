@@ -71,6 +71,9 @@ pub struct RateLimits {
     ticket: Option<Keyed>,
     tax_quote: Option<Keyed>,
     tax_lookup: Option<Keyed>,
+    point_lookup: Option<Keyed>,
+    point_search: Option<Keyed>,
+    point_check: Option<Keyed>,
     payment_hint: Option<Keyed>,
     provider_hint: Option<Keyed>,
     advice_quote: Option<Keyed>,
@@ -93,6 +96,11 @@ const PAYMENT_HINT: RateLimitClass = RateLimitClass { per_minute: 6, burst: 20 }
 const PROVIDER_HINT: RateLimitClass = RateLimitClass { per_minute: 1_200, burst: 200 };
 /// Quotes of one address that ask extensions for advice.
 const ADVICE_LOOKUP: RateLimitClass = RateLimitClass { per_minute: 10, burst: 40 };
+/// Calls to a carrier about pickup points: for one address, and the searches and checks of the whole shop. They leave most
+/// of the carrier's own limits to labels.
+const POINT_LOOKUP: RateLimitClass = RateLimitClass { per_minute: 6, burst: 20 };
+const POINT_SEARCH: RateLimitClass = RateLimitClass { per_minute: 300, burst: 100 };
+const POINT_CHECK: RateLimitClass = RateLimitClass { per_minute: 30, burst: 30 };
 /// Withdrawals from one address without an order's token. Each sends an email to whomever it names.
 const WITHDRAWAL: RateLimitClass = RateLimitClass { per_minute: 1, burst: 5 };
 /// Sign-ups, back-in-stock requests and contact messages from one address.
@@ -127,6 +135,9 @@ impl RateLimits {
             tax_lookup: keyed("tax_lookup", TAX_LOOKUP),
             advice_quote: Keyed::new("advice_quote", config.advice_quote),
             advice_lookup: keyed("advice_lookup", ADVICE_LOOKUP),
+            point_lookup: keyed("point_lookup", POINT_LOOKUP),
+            point_search: Keyed::new("point_search", POINT_SEARCH),
+            point_check: Keyed::new("point_check", POINT_CHECK),
             withdrawal: keyed("withdrawal", WITHDRAWAL),
             form: keyed("form", FORM),
             download: keyed("download", DOWNLOAD),
@@ -157,7 +168,7 @@ impl RateLimits {
     }
 
     /// Returns the limits by the numbers that nodes use for them in messages. Append only; never reorder.
-    fn numbered(&self) -> [Option<&Keyed>; 24] {
+    fn numbered(&self) -> [Option<&Keyed>; 27] {
         [
             &self.read,
             &self.write,
@@ -183,6 +194,9 @@ impl RateLimits {
             &self.provider_hint,
             &self.advice_quote,
             &self.advice_lookup,
+            &self.point_lookup,
+            &self.point_search,
+            &self.point_check,
         ]
         .map(Option::as_ref)
     }
@@ -279,6 +293,18 @@ impl RateLimits {
     /// Counts such a quote of a shopper. Returns whether the address has caused few so far.
     pub fn charge_advice_lookup(&self, address: ClientAddress) -> bool {
         self.advice_lookup.as_ref().is_none_or(|keyed| keyed.charge(address.into()).is_ok())
+    }
+
+    /// Counts a search for pickup points, or the check of one, for the shopper and for the shop.
+    ///
+    /// # Errors
+    /// `rate_limited` after too many.
+    pub fn charge_point_lookup(&self, shopper: Option<ClientAddress>, is_check: bool) -> Result<(), Problem> {
+        if let Some((keyed, address)) = self.point_lookup.as_ref().zip(shopper) {
+            keyed.charge(address.into()).map_err(refused)?;
+        }
+        let shared = if is_check { &self.point_check } else { &self.point_search };
+        shared.as_ref().map_or(Ok(()), |keyed| keyed.charge(Caller::Everybody).map(drop).map_err(refused))
     }
 
     /// Counts a withdrawal that does not come from an order's page.

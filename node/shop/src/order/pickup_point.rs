@@ -35,6 +35,13 @@ impl PickupPoint {
     }
 }
 
+impl std::fmt::Display for PickupPoint {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { name, line1, postal_code, city, country, .. } = self;
+        write!(f, "{name}, {line1}, {postal_code} {city}, {country}")
+    }
+}
+
 impl Order {
     pub fn pickup_point(&self) -> Option<&PickupPoint> {
         self.personal.as_ref()?.reveal().pickup_point.as_deref()

@@ -24,6 +24,9 @@ pub struct DevFile {
     /// The base URL of the fake of Meta's Conversions API.
     #[serde(default)]
     pub meta: String,
+    /// The base URL of the fake of Sendcloud.
+    #[serde(default)]
+    pub sendcloud: String,
     /// The `HOST:PORT` of the first node for Kafka consumers, which learn the others from it.
     #[serde(default)]
     pub kafka: String,

@@ -20,6 +20,7 @@ pub struct Settings<'a> {
     pub paypal_url: String,
     pub smtp: SocketAddr,
     pub sms_url: String,
+    pub sendcloud_url: String,
     pub meta_url: String,
     pub secrets: &'a Secrets,
 }
@@ -86,6 +87,7 @@ impl Settings<'_> {
             ("payments.paypal.base_url", Value::from(self.paypal_url.as_str())),
             ("mail.smtp_url", Value::from(format!("smtp://{}", self.smtp))),
             ("sms.base_url", Value::from(self.sms_url.as_str())),
+            ("shipping.sendcloud_base_url", Value::from(self.sendcloud_url.as_str())),
             ("marketing.meta_base_url", Value::from(self.meta_url.as_str())),
         ])
     }

@@ -35,6 +35,7 @@ pub fn text(
     let _ = writeln!(text, "  card processor   {}/sandbox/ledger", file.sandbox);
     let _ = writeln!(text, "  fake PayPal      {}/fake/", file.paypal);
     let _ = writeln!(text, "  fake extension   {}/fake/", file.extension);
+    let _ = writeln!(text, "  fake Sendcloud   {}", file.sendcloud);
     let kept = if is_temporary { "deleted on exit; use --data DIR to keep it" } else { "kept" };
     for node in &file.nodes {
         let _ = writeln!(text, "  data             {} ({kept}; pid {})", node.data.display(), node.pid);
@@ -106,6 +107,7 @@ mod tests {
             extension: String::new(),
             mail: "http://127.0.0.1:2".to_owned(),
             sms: "http://127.0.0.1:3".to_owned(),
+            sendcloud: String::new(),
             meta: String::new(),
             console_url: "http://127.0.0.1:4/secret".to_owned(),
             kafka: "127.0.0.1:9092".to_owned(),

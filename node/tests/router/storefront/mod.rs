@@ -32,6 +32,7 @@ mod menu;
 mod meta;
 mod paypal;
 mod pickup_address;
+mod pickup_points;
 mod postal_codes;
 mod quick_order;
 mod releases;

@@ -203,7 +203,7 @@ const loadList = latest();
 addEventListener("change", ({ target }) => {
   const { form, name } = /** @type {HTMLInputElement} */ (target);
   if (form?.matches("[data-change]")) form.requestSubmit();
-  if (form?.dataset.checkout && /(country|region|postal_code|delivery|shipping_method|vat_id)$/.test(name)) updateCheckout(form).catch(() => {});
+  if (form?.dataset.checkout && /(country|region|postal_code|delivery|shipping_method|pickup_point|vat_id)$/.test(name)) updateCheckout(form).catch(() => {});
   if (form?.matches("[data-filters]")) {
     const chosen = [...fields(form)].filter(([, value]) => value).map(([name, value]) => [name.replace("[]", ""), value]);
     const url = `${form.action}?${new URLSearchParams(chosen)}`;

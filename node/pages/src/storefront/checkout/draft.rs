@@ -18,6 +18,7 @@ use shopnode_gateway::Problem;
 use super::advice;
 use super::delivery::{self, Delivery};
 use super::fields::{self, BILLING, MAIN};
+use super::points::{self, Points};
 use super::waiver::{self, Waiver};
 use crate::form::Form;
 use crate::storefront::cart::OwnCart;
@@ -37,6 +38,7 @@ pub struct Draft {
     pub quote: QuoteView,
     pub bill: Bill,
     pub shipping_methods: Vec<ShippingChoice>,
+    pub points: Option<Points>,
     pub payment_methods: Vec<PaymentMethod>,
     /// The checkout fields, once the shopper has tried to order.
     pub filled: Filled,
@@ -94,7 +96,7 @@ impl Draft {
         let mut question = Question::read(visit, &form, cart)?;
         let call = cart.call.local();
         // Each round drops at least one of the question's few parts.
-        let quote = loop {
+        let mut quote = loop {
             let quoted = Box::pin(quote_for_cart(
                 &call,
                 advice::with_buyer(visit, &form, question.input(cart, &form, is_delivered)),
@@ -102,7 +104,7 @@ impl Draft {
             ))
             .await;
             match quoted {
-                Ok(quote) if !question.drop_unusable(&quote.value) => break quote.value,
+                Ok(quote) if !question.drop_unusable(visit, &quote.value) => break quote.value,
                 Err(problem) if !question.drop_invalid(&problem) => {
                     let has_price = cart.priced(visit).await?.quote.is_some();
                     return if has_price { Err(problem) } else { Ok(None) };
@@ -110,6 +112,21 @@ impl Draft {
                 _ => {}
             }
         };
+        let mut points = None;
+        if quote.pricing.shipping.as_ref().is_some_and(|charge| charge.needs_point()) {
+            if quote
+                .shipping_options
+                .iter()
+                .any(|option| option.needs_point && points::can_offer(visit, option))
+            {
+                let input = question.input(cart, &form, is_delivered);
+                let read = Box::pin(Points::read(visit, cart, &form, input, &mut quote)).await?;
+                question.errors.extend(read.is_refused.then(|| (points::FIELD.to_owned(), "point_refused")));
+                points = Some(read);
+            } else {
+                question.errors.push(("shipping_method".to_owned(), "no_delivery"));
+            }
+        }
         let quote = net_quote(visit, &cart.view, &quote).await?.unwrap_or(quote);
         let mut bill = Bill::of_quote(visit, &quote);
         for (code, balance) in question.codes.iter().filter_map(|code| Some((code, code.balance?))) {
@@ -118,7 +135,8 @@ impl Draft {
         let chosen = quote.pricing.shipping.as_ref().map(|charge| &charge.method);
         // Shoppers would count the days from today.
         let ships_now = cart.view.items.iter().all(|item| item.ships_from.is_none());
-        let shipping_methods = quote.shipping_options.iter().map(|option| ShippingChoice {
+        let offered = quote.shipping_options.iter().filter(|option| points::can_offer(visit, option));
+        let shipping_methods = offered.map(|option| ShippingChoice {
             value: option.method.clone(),
             title: method_title(visit, option.title.as_deref(), option.is_pickup),
             price: option.price,
@@ -146,6 +164,7 @@ impl Draft {
                 Some(&quote.pricing),
             ),
             shipping_methods: shipping_methods.collect(),
+            points,
             waiver: has_download.then(|| Waiver::read(visit, &form, bill.total)),
             form: if has_wrong_code { form } else { form.with("code", "") },
             currency,
@@ -206,6 +225,10 @@ impl Draft {
         if chosen.as_ref().is_some_and(|method| method.as_str() != form.text("shipping_method")) {
             errors.push(("shipping_method".to_owned(), "shipping_method"));
         }
+        let point = self.points.as_ref().filter(|points| !points.is_refused).map(Points::input);
+        if let Some(Err(field)) = point {
+            errors.push((field.to_owned(), field));
+        }
         let cards = self.codes.iter().filter(|code| code.balance.is_some()).zip(&self.bill.gift_cards);
         let cards = cards.filter(|(_, taken)| taken.amount.amount != 0);
         let mut payments: Vec<_> = cards
@@ -231,6 +254,7 @@ impl Draft {
             payment: (!payments.is_empty()).then(|| payments.remove(0)),
             codes: promotion_codes(&self.codes),
             shipping_method: chosen,
+            pickup_point: point.and_then(Result::ok),
             waive_withdrawal: self.waiver.is_some_and(|waiver| waiver.is_given),
             is_pickup: self.delivery.is_pickup,
             checkout_fields: line_fields::values(form),
@@ -311,6 +335,10 @@ fn field_at(pointer: &str, is_delivered: bool) -> (String, &'static str) {
         "billing_address" if is_delivered => format!("{BILLING}{}", second.unwrap_or("country")),
         "billing_address" | "shipping_address" | "details" => second.unwrap_or("country").to_owned(),
         "codes" => "code".to_owned(),
+        points::FIELD if second == Some(points::POST_NUMBER) => {
+            return (points::POST_NUMBER.to_owned(), points::POST_NUMBER);
+        }
+        points::FIELD => return (first.to_owned(), "point_refused"),
         _ => first.to_owned(),
     };
     let own = ["email", "phone", "postal_code", "vat_id", "code"]
@@ -377,8 +405,13 @@ impl Question {
 
     /// Drops a code that does not apply, or a shipping method that the address does not have or the shopper no longer wants.
     /// Returns whether there was one.
-    fn drop_unusable(&mut self, quote: &QuoteView) -> bool {
-        let is_offered = |method: &Slug| quote.shipping_options.iter().any(|option| option.method == *method);
+    fn drop_unusable(&mut self, visit: &Visit, quote: &QuoteView) -> bool {
+        let is_offered = |method: &Slug| {
+            quote
+                .shipping_options
+                .iter()
+                .any(|option| option.method == *method && points::can_offer(visit, option))
+        };
         if self.shipping_method.take_if(|method| !is_offered(method)).is_some() {
             return true;
         }

@@ -7,6 +7,7 @@ pub(super) mod advice;
 mod delivery;
 mod draft;
 mod fields;
+mod points;
 mod saved;
 mod waiver;
 
@@ -69,6 +70,9 @@ struct CheckoutPage<'a> {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     checkout_fields: Vec<FieldInput>,
     shipping_methods: &'a [ShippingChoice],
+    /// Present if the chosen method delivers to a pickup point.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pickup_points: Option<&'a points::Points>,
     shipping_error: Option<&'static str>,
     payment_methods: &'a [PaymentMethod],
     payment: Option<&'a str>,
@@ -281,6 +285,7 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
         note: Field::of(&draft, "note", "off").prepared(visit)?,
         checkout_fields: FieldInput::of_checkout(visit, &draft.form, &draft.filled),
         shipping_methods: &draft.shipping_methods,
+        pickup_points: draft.points.as_ref(),
         shipping_error: error("shipping_method"),
         payment_methods: &draft.payment_methods,
         payment: draft.payment().map(|method| method.value.as_str()),

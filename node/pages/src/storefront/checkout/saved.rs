@@ -9,6 +9,7 @@ use shopnode_app::pricing::members;
 use shopnode_gateway::{Call, Problem};
 
 use super::fields::{BILLING, MAIN};
+use super::points;
 use crate::form::Form;
 use crate::storefront::cart::OwnCart;
 use crate::storefront::line_fields;
@@ -38,6 +39,11 @@ fn input(form: &Form) -> CheckoutInput {
         let most = if name == "note" { MAX_NOTE_CHARS } else { MAX_CHARS };
         if let Some(value) = form.optional(&name) {
             input.fields.insert(name, value.chars().take(most).collect());
+        }
+    }
+    for name in [points::FIELD, points::POST_NUMBER, points::SEARCH] {
+        if let Some(value) = form.optional(name) {
+            input.fields.insert(name.to_owned(), value.chars().take(MAX_CHARS).collect());
         }
     }
     for (name, value) in line_fields::inputs(form).filter(|(_, value)| !value.is_empty()) {
@@ -79,6 +85,8 @@ fn of_order(order: &Order) -> Form {
         ("email", Some(personal.email)),
         ("vat_id", personal.details.vat_id),
         ("purchase_order", personal.details.purchase_order),
+        (points::FIELD, order.pickup_point().map(|point| point.id.clone())),
+        (points::POST_NUMBER, order.pickup_point().and_then(|point| point.post_number.clone())),
         ("note", personal.details.note),
         ("shipping_method", shipping.map(|charge| charge.method.as_str().to_owned())),
     ];

@@ -6,7 +6,9 @@ use crate::ctx::Ctx;
 use crate::outcome::Outcome;
 use crate::pricing::rules;
 use crate::pricing::shipping::{Shipping, ShippingTable};
+use crate::providers::connection;
 use crate::rejection::Halt;
+use crate::{Code, Rejection, detail};
 
 /// Replaces the shipping table. Orders keep their method and its price.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,9 +22,32 @@ impl Execute for SetShipping {
         let mut table = ShippingTable { revision: before.revision, ..self.table.clone() };
         if table != before {
             table.revision = super::next_revision(before.revision, self.table.revision)?;
+            check_services(ctx, &table, &before)?;
             ctx.tx.put::<Shipping>(&(), &table)?;
             rules::changed(ctx)?;
         }
         Ok(Outcome::Done)
     }
+}
+
+/// Checks only new services, so that the table stays editable when a carrier has changed.
+fn check_services(ctx: &Ctx<'_, '_>, table: &ShippingTable, before: &ShippingTable) -> Result<(), Halt> {
+    for (at, method) in table.methods.iter().enumerate() {
+        let Some(service) = &method.service else { continue };
+        if before.methods.iter().any(|old| old.service == method.service) {
+            continue;
+        }
+        let detail = match connection(&*ctx.tx, service.connection.as_str())?.and_then(|found| found.shipping)
+        {
+            None => detail!("no connected carrier has this name: connect it first"),
+            Some(rules) if service.needs_point && !rules.has_pickup_points => {
+                detail!("this carrier has no pickup points")
+            }
+            Some(_) => continue,
+        };
+        return Err(
+            Rejection::at(Code::InvalidValue, format!("/methods/{at}/service/connection"), detail).into()
+        );
+    }
+    Ok(())
 }

@@ -170,6 +170,9 @@ impl Facts<'_> {
                 lines.extend(self.order.pickup_address().map(str::to_owned));
                 ("pickup_location", lines)
             }
+            Delivery::Shipping if self.order.pickup_point().is_some() => {
+                ("pickup_location", address::point_lines(self.order.pickup_point()?, &self.frame.texts))
+            }
             Delivery::Shipping => (
                 "shipping_address",
                 address::lines(self.personal.shipping_address.as_ref()?, &self.frame.texts),

@@ -1,0 +1,35 @@
+//! Sendcloud, and the pickup points of any carrier.
+
+use shop::user::Scope::{OrdersPlace, SettingsWrite};
+use shopnode_api_types::connections::ConnectionView;
+use shopnode_api_types::payment::Received;
+use shopnode_api_types::pickup_point::{NearbyPointView, PickupPointsQuery};
+use shopnode_api_types::sendcloud::SendcloudInput;
+
+use crate::declare::operations;
+use crate::input::{Json, Query, Raw};
+use crate::policy::WEBHOOK_BYTES;
+use crate::schema::List;
+use crate::{Media, Policy};
+
+operations! { "settings":
+    /// Checks Sendcloud's keys, and stores them as the connection `sendcloud`.
+    ///
+    /// Requires the scope `*` and active version 10.
+    ConnectSendcloud: PUT "/admin/v1/providers/sendcloud", Policy::staff(SettingsWrite).recent(),
+        (Json<SendcloudInput>) -> 200 "The connection": ConnectionView;
+}
+
+operations! { "store":
+    /// Lists the pickup points of a shipping method near a postal code.
+    ///
+    /// If the carrier does not respond, the status is 503: offer home delivery.
+    ListPickupPoints: GET "/store/v1/pickup-points", Policy::guest_or(OrdersPlace),
+        (Query<PickupPointsQuery>) -> 200 "At most 8 points, nearest first": List<NearbyPointView>;
+}
+
+operations! { "hooks":
+    /// Receives a webhook from Sendcloud, which prompts a look-up of the parcel.
+    SendcloudWebhook: POST "/hooks/sendcloud", Policy::open().reads(Media::Any, Some(WEBHOOK_BYTES)),
+        (Raw = "An event, signed in `Sendcloud-Signature`") -> 200 "The signature is valid": Received;
+}
