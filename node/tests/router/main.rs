@@ -36,6 +36,7 @@ mod import_files;
 mod import_people;
 mod import_sale_rules;
 mod imports;
+mod labels;
 mod limits;
 mod lists;
 mod media;

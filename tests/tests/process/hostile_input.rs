@@ -428,6 +428,7 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
             bad_amounts(&amount),
         ),
         post_if_any(format!("/admin/v1/orders/{order}/fulfilments"), 201, parcel.clone(), cases),
+        post("/admin/v1/labels", 200, batch.clone(), no_orders.clone()),
         post("/admin/v1/fulfilments", 200, batch.clone(), no_orders),
     ];
     for (path, body) in [
@@ -439,6 +440,9 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
         (format!("/admin/v1/orders/{paid}/fulfilments"), &parcel),
         (format!("/admin/v1/fulfilments/ful_{NONE}/deliver"), &json!({})),
         (format!("/admin/v1/fulfilments/{order}/deliver"), &json!({})),
+        (format!("/admin/v1/orders/ord_{NONE}/labels"), &json!({})),
+        (format!("/admin/v1/labels/lbl_{NONE}/cancel"), &json!({})),
+        (format!("/admin/v1/labels/lbl_{NONE}/refresh"), &json!({})),
         (format!("/admin/v1/refunds/{order}/mark-sent"), &json!({})),
         (format!("/admin/v1/orders/ord_{NONE}/notes"), &json!({"text": "Call first"})),
         (format!("/admin/v1/orders/ord_{NONE}/remind"), &json!({})),
@@ -772,6 +776,8 @@ async fn bad_bodies_of_money_staff_and_people_are_refused_and_change_nothing() -
 const WANT_A_KEY: &[&str] = &[
     "adjust_order",
     "adjust_stock",
+    "buy_label",
+    "buy_labels",
     "cancel_order",
     "cancel_own_order",
     "cancel_withdrawn_items",
@@ -830,6 +836,8 @@ const WANT_NONE: &[&str] = &[
     "decline_business_application",
     "add_order_note",
     "approve_return",
+    "cancel_label",
+    "refresh_label",
     "cancel_own_return",
     "cancel_return",
     "change_products",

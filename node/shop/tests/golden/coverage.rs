@@ -94,6 +94,8 @@ fn every_table_s_value_has_golden_bytes() {
         shop::webhook::Deliveries,
         shop::settings::SettingsTable,
         shop::lease::Leases,
+        shop::label::LabelWork,
+        shop::label::LabelsByTime,
         shop::job::Jobs,
         user::Clients,
         user::ApiKeys,

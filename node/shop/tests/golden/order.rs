@@ -294,6 +294,16 @@ fn orders() {
             notify: true,
         })),
         tell(Event::EmailResent(EmailResent { order_id: ORDER, number: 1001, original_seq: Some(5) })),
+        tell(Event::Label(
+            shop::label::Change::Tracked,
+            shop::label::Changed {
+                order_id: ORDER,
+                number: 1001,
+                label_id: shop::ids::LabelId::of(ORDER, 2),
+                parcel_status: Some(shop::label::ParcelStatus::Delivered),
+            },
+        )),
+        tell(Event::FulfilmentCanceled(Shipped { order_id: ORDER, number: 1001, fulfilment_id, units: 2 })),
         value("Order with a reason", &Order { cancel_reason: reason, ..open.clone() }),
         value("Notes", &Notes { last_id: 3, notes: vec![note] }),
         value("ViewQuery", &shop::views::ViewQuery("country=DE".into())),

@@ -40,6 +40,7 @@ mod invoices;
 mod kept_carts;
 mod kept_errors;
 mod keys;
+mod labels;
 mod languages;
 mod ledger;
 mod line_fields;
@@ -164,6 +165,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_services", services::play),
     ("from7_receivables", receivables::play),
     ("from7_languages", languages::play),
+    ("from7_labels", labels::play),
     ("from7_ledger", ledger::play),
     ("from7_payments", payments::play),
     ("from7_applications", applications::play),

@@ -11,6 +11,7 @@ mod erasure;
 mod gift_cards;
 mod internal;
 mod invoices;
+mod labels;
 mod large_order;
 mod late_payments;
 mod limits;

@@ -1,0 +1,137 @@
+//! From active version 10, labels are bought from a carrier that loses calls, and are canceled and tracked.
+
+use shop::cluster::RaiseActiveVersion;
+use shop::ids::{LabelId, OrderId};
+use shop::inventory::{self, UpdateLocation};
+use shop::label::{
+    Bought, CancelLabel, Cancellation, IN_FLIGHT_MILLIS, Label, ParcelStatus, Progress, Purchase,
+    RefreshLabel, Report, ReportLabel, RequestLabel, Rules, State, Street,
+};
+use shop::order::{Tracking, queries};
+use shop::providers::{Account, Connection, SetConnection};
+use shop::{Private, Timestamp};
+
+use crate::Entry;
+use crate::script::{DAY_MILLIS, Player, fence, fill, lines, order, pay, placed, set_up};
+
+pub fn play() -> Vec<Entry> {
+    let mut player = Player::new();
+    set_up(&mut player);
+    fill(&mut player);
+    for to in [8, 9, 10] {
+        player.ok(RaiseActiveVersion { to, program: "0.4.0".into() });
+    }
+    let place = order(lines(&[("sencha-1", 3)]), None);
+    let id = inventory::queries::locations(&player.view()).expect("locations").locations[0].id;
+    let address = place.personal.reveal().shipping_address.clone();
+    player.ok(UpdateLocation { id, if_revision: 0, name: "Main".into(), address, is_closed: false });
+    let order = placed(Ok(player.ok(place)));
+    pay(&mut player, order);
+    without_keys(&mut player, LabelId::of(order, 1));
+    with_keys(&mut player, LabelId::of(order, 2));
+    never_arrives(&mut player, LabelId::of(order, 3));
+    player.into_entries()
+}
+
+/// A carrier that would sell a second label is not asked again while the first call may be in flight.
+fn without_keys(player: &mut Player, label: LabelId) {
+    connect(player, 0);
+    request(player, label.order());
+    assert_eq!(absent(player, label).calls.purchases, 1);
+    report(player, label, Report::NotSent("rate limit".into()));
+    assert_eq!(absent(player, label).calls.purchases, 2);
+    report(player, label, Report::Error("timeout".into()));
+    assert_eq!(absent(player, label).calls.purchases, 2);
+    player.now_ms += IN_FLIGHT_MILLIS;
+    assert_eq!(absent(player, label).calls.purchases, 3);
+    player.refused(ReportLabel { fence: fence(), label, purchases: 2, report: Report::Spent }, "conflict");
+    player.ok(CancelLabel { label, force: false });
+    assert_eq!(absent(player, label).state, State::Canceling);
+    player.now_ms += IN_FLIGHT_MILLIS;
+    assert_eq!(absent(player, label).state, State::Canceled);
+}
+
+/// The repetition is refused, but the first call succeeds. The parcel then leaves despite a queued cancellation.
+fn with_keys(player: &mut Player, label: LabelId) {
+    connect(player, 3_600);
+    request(player, label.order());
+    absent(player, label);
+    assert_eq!(absent(player, label).calls.purchases, 2);
+    let refused = Report::Answered(Purchase::Refused(Private("no credit".into())));
+    assert_eq!(report(player, label, refused).state, State::Requested);
+    report(player, label, Report::Found(Purchase::Pending));
+    assert_eq!(report(player, label, Report::Found(bought(label))).fulfilment, Some(1));
+    for (result, fulfilment) in
+        [(Cancellation::Refused(Private("busy".into())), Some(1)), (Cancellation::Queued, None)]
+    {
+        player.ok(CancelLabel { label, force: false });
+        assert_eq!(report(player, label, Report::Cancellation(result)).fulfilment, fulfilment);
+    }
+    report(player, label, Report::Tracked(Progress::CancellationFailed));
+    let delivered = report(
+        player,
+        label,
+        Report::Tracked(Progress::Parcel { status: ParcelStatus::Delivered, at: None }),
+    );
+    assert_eq!((delivered.state, delivered.fulfilment), (State::Bought, Some(2)));
+}
+
+fn never_arrives(player: &mut Player, label: LabelId) {
+    request(player, label.order());
+    absent(player, label);
+    report(player, label, Report::Answered(bought(label)));
+    player.now_ms += 45 * DAY_MILLIS;
+    let moving = Report::Tracked(Progress::Parcel { status: ParcelStatus::InTransit, at: None });
+    assert_eq!(report(player, label, moving).calls.due_at, None);
+    player.ok(RefreshLabel { label });
+    assert!(stored(player, label).calls.due_at.is_some());
+    assert_eq!(report(player, label, Report::Disconnected).calls.due_at, None);
+    player.ok(CancelLabel { label, force: true });
+}
+
+fn connect(player: &mut Player, key_lifetime_seconds: u32) {
+    let mut connection =
+        Connection::new("post".parse().expect("a slug"), "extension", "Post", Account::default());
+    connection.shipping = Some(Rules {
+        key_lifetime_seconds,
+        calls_per_minute: 60,
+        needs_house_number: true,
+        has_pickup_points: false,
+    });
+    player.ok(SetConnection { if_revision: None, connection: Box::new(connection) });
+}
+
+fn request(player: &mut Player, order: OrderId) {
+    player.ok(RequestLabel {
+        order,
+        connection: "post".parse().ok(),
+        service: Some("parcel".into()),
+        lines: vec![(0, 1)],
+        weight_grams: Some(500),
+        street: Some(Private(Street { name: "Main St".into(), house_number: "1a".into() })),
+        ignore_pickup_point: false,
+        allow_test_label: true,
+        batch: Some("morning".into()),
+    });
+}
+
+fn bought(label: LabelId) -> Purchase {
+    let tracking = Some(Tracking { carrier: "Post".into(), number: "123".into(), url: None });
+    Purchase::Bought(Bought { id: label.ordinal().to_string(), tracking })
+}
+
+fn stored(player: &Player, label: LabelId) -> Label {
+    let order = queries::get(&player.view(), label.order()).expect("no fault").expect("the order");
+    order.label(label).expect("the label").clone()
+}
+
+fn report(player: &mut Player, label: LabelId, report: Report) -> Label {
+    let purchases = stored(player, label).calls.purchases;
+    player.ok(ReportLabel { fence: fence(), label, purchases, report });
+    stored(player, label)
+}
+
+fn absent(player: &mut Player, label: LabelId) -> Label {
+    let now = Timestamp::from_millis(player.now_ms);
+    report(player, label, Report::Absent(now))
+}
