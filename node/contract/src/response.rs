@@ -127,7 +127,14 @@ pub(crate) fn require_id(id: &str, field: &str, max_bytes: usize) -> Result<(), 
 }
 
 pub(crate) fn require_url(url: &str, field: &str, max_bytes: usize) -> Result<(), Violation> {
-    require(url.starts_with("https://") || url.starts_with("http://"), field, "an https URL")?;
+    let (scheme, rest) = url.split_once("://").unwrap_or_default();
+    let authority = rest.split('/').next().unwrap_or_default();
+    let host = authority
+        .rsplit_once(':')
+        .filter(|(_, port)| port.parse::<u16>().is_ok())
+        .map_or(authority, |(host, _)| host);
+    let is_local = scheme == "http" && matches!(host, "localhost" | "127.0.0.1" | "[::1]");
+    require((scheme == "https" && !host.is_empty()) || is_local, field, "an https URL")?;
     require_id(url, field, max_bytes)
 }
 
