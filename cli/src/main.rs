@@ -32,6 +32,7 @@ use crate::failure::Failure;
 use crate::interrupt::Interrupt;
 use crate::output::{Format, Output};
 use crate::subcommands::Noun;
+use crate::subcommands::extension::Extension;
 use crate::target::{Environment, TargetArgs};
 
 /// Manage a shop that runs on shopnode
@@ -46,7 +47,7 @@ use crate::target::{Environment, TargetArgs};
     disable_help_subcommand = true,
     after_help = "Data goes to stdout, messages to stderr.\n\
                   Exit codes: 0 success, 1 rejected or failed, 2 usage error, 3 unreachable, 4 outcome unknown \
-                  (retry with the printed --idempotency-key), 5 `doctor` has findings."
+                  (retry with the printed --idempotency-key), 5 `doctor` or `extension check` has findings."
 )]
 struct Arguments {
     #[command(subcommand)]
@@ -117,6 +118,7 @@ fn run(arguments: Arguments) -> Result<(), Failure> {
         Noun::Logout(verb) => {
             return runtime()?.block_on(verb.run(&arguments.target, &environment, &output));
         }
+        Noun::Extension(Extension::Authoring(verb)) => return runtime()?.block_on(verb.run(&output)),
         Noun::Documents { directory } => {
             return documents::write(&Arguments::command(), "1", &directory)
                 .map_err(|error| Failure::Failed(format!("cannot write {}: {error}", directory.display())));

@@ -8,13 +8,14 @@ use shopnode_api_types::connections::{ConnectionView, ExtensionCreated, Extensio
 use shopnode_api_types::webhook::WebhookRotation;
 use shopnode_operations::{self as op, Operation};
 
+use super::extension_check::Authoring;
 use super::{connection, input, webhook};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table};
 
-/// Add extensions; `shopctl connection` lists, changes and removes them
+/// Add and test extensions; `shopctl connection` lists, changes and removes them
 #[derive(Debug, clap::Subcommand)]
 pub enum Extension {
     /// Add an extension, and print its signing secret
@@ -43,12 +44,15 @@ pub enum Extension {
         #[arg(long, value_name = "SECONDS")]
         overlap: Option<u32>,
     },
+    #[command(flatten)]
+    Authoring(Authoring),
 }
 
 impl Extension {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let client = &context.client;
         match self {
+            Self::Authoring(verb) => verb.run(&context.output).await,
             Self::Add { name, url, personal_data, secret_file } => {
                 let secret = secret_file
                     .map(|file| input::secret(context, &file, "Signing secret"))

@@ -39,7 +39,7 @@ pub struct Listen {
     events: Vec<String>,
 }
 
-fn receiver(typed: &str) -> Result<Url, String> {
+pub fn receiver(typed: &str) -> Result<Url, String> {
     let url = if typed.contains("://") { typed.to_owned() } else { format!("http://{typed}") };
     let url = Url::parse(&url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
     url.ok_or_else(|| "expected a URL such as http://localhost:3000/hooks".to_owned())
@@ -98,7 +98,7 @@ fn key() -> Result<Vec<u8>, Failure> {
 }
 
 #[expect(clippy::disallowed_methods, reason = "the receiver compares it with its own clock")]
-fn now() -> Timestamp {
+pub fn now() -> Timestamp {
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     Timestamp::from_millis(since.as_millis() as u64)
 }

@@ -1,6 +1,6 @@
 //! `shopctl webhook`: the endpoints to which the shop sends events.
 
-mod listen;
+pub(super) mod listen;
 
 use std::path::PathBuf;
 
