@@ -25,6 +25,7 @@ mod document;
 mod emails;
 mod errors;
 mod exports;
+mod extensions;
 mod find;
 mod findings;
 mod guard;

@@ -3,19 +3,24 @@
 
 use shop::advice::AdviceSettings;
 use shop::catalog::Slug;
+use shop::ids::PaymentId;
+use shop::order::Orders;
+use shop::payment::queries::attempt;
 use shop::providers::{Account, Connection};
 use shop::{Code, Private, detail, input};
 use shopnode_api_types::connections::{ConnectionView, ExtensionCreated, ExtensionInput, ExtensionRefresh};
 use shopnode_api_types::webhook::{WebhookRotation, WebhookSecret, secret_text};
 use shopnode_contract::manifest::{GetManifest, Manifest};
+use shopnode_contract::payment::FindPayment;
 use shopnode_contract::{Callback, Response, signature};
 use shopnode_gateway::{Call, CommandResult, Problem};
 use shopnode_integrations::extension::{ADAPTER, Extension, SigningKeys, URL};
-use shopnode_integrations::payment::Hint;
+use storage::Read;
 
 use super::connections::{begin, not_found, save, seal, unusable};
 use super::permit;
 use crate::clients::minted;
+use crate::payments::hints::{Hint, hint};
 use crate::webhooks::overlap_millis;
 
 /// The built-in connections and ways to pay.
@@ -124,7 +129,8 @@ pub async fn rotate_secret(
 pub async fn take_callback(call: &Call, name: &str, body: &[u8]) -> Result<(), Problem> {
     let connection =
         call.app.connection(name).filter(|found| found.adapter == ADAPTER).ok_or_else(not_found)?;
-    if !call.app.connections.extension(&connection).map_err(unusable)?.has_signed(&call.headers, body) {
+    let client = call.app.connections.extension(&connection).map_err(unusable)?;
+    if !client.has_signed(&call.headers, body) {
         return Err(Problem::new(
             Code::WebhookSignature,
             "the callback has no recent signature by the extension's secret",
@@ -134,7 +140,7 @@ pub async fn take_callback(call: &Call, name: &str, body: &[u8]) -> Result<(), P
     match serde_json::from_slice(body).map_err(|_| Problem::new(Code::MalformedBody, expected))? {
         Callback::Payment { key } => {
             if let Ok(id) = key.parse() {
-                crate::payments::hints::hint(call, name, Hint::Attempt(id)).await?;
+                payment_changed(call, name, &client, id).await?;
             }
         }
         Callback::Label { key } => {
@@ -144,6 +150,21 @@ pub async fn take_callback(call: &Call, name: &str, body: &[u8]) -> Result<(), P
         }
     }
     Ok(())
+}
+
+async fn payment_changed(call: &Call, name: &str, client: &Extension, id: PaymentId) -> Result<(), Problem> {
+    let order = call.read_records(|view| Ok(view.get::<Orders>(&id.order())?)).await?.value;
+    if order.is_some_and(|order| attempt(&order, id).is_some()) {
+        return hint(call, name, Hint::Attempt(id)).await;
+    }
+    // A restore has lost the attempt, but its page could still be paid.
+    let find = FindPayment { key: id.to_string() };
+    call.app.rate_limits.charge_payment_hint(name, &find.key)?;
+    match client.call(&find, None).await {
+        Ok(Response::Done { data }) => hint(call, name, Hint::Reference(data.id)).await,
+        Ok(Response::Refused { .. }) => Ok(()),
+        _ => Err(Problem::new(Code::ProviderUnavailable, "the payment could not be looked up")),
+    }
 }
 
 async fn stored(call: &Call, name: &str) -> Result<Connection, Problem> {

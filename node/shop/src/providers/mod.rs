@@ -20,7 +20,7 @@ use crate::time::Timestamp;
 pub use connection::{Account, Connection, ConnectionTable, connection, connections};
 pub use health::ReportStripe;
 pub use report_connection::{Failure, ReportConnection};
-pub use set_connection::{RemoveConnection, SetConnection, require_unused};
+pub use set_connection::{RemoveConnection, SetConnection};
 pub use set_mail_server::SetMailServer;
 pub use set_stripe::SetStripe;
 

@@ -61,7 +61,7 @@ impl Execute for RemoveConnection {
 }
 
 /// Rejects a change that would strand unfinished work. Another account would not know its keys, and could do it twice.
-pub fn require_unused(read: &dyn ReadBytes, old: &Connection, new: Option<&Connection>) -> Result<(), Halt> {
+fn require_unused(read: &dyn ReadBytes, old: &Connection, new: Option<&Connection>) -> Result<(), Halt> {
     let kept = new.filter(|new| old.is_same_account(new));
     if old.payments.is_some() && kept.is_none_or(|kept| kept.payments.is_none()) {
         crate::payment::require_no_payment(read, old)?;

@@ -41,12 +41,7 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
                 .and_then(|now| of_connection(&now, Some(*later)))
         }
         Command::Broker(broker::Command::RemoveConnection(remove)) => {
-            match providers::connection(state, remove.name.as_str())? {
-                Some(now) if providers::require_unused(state, &now, None).is_err() => {
-                    of_connection(&now, None)
-                }
-                _ => Some(remove.into()),
-            }
+            providers::connection(state, remove.name.as_str())?.and_then(|now| of_connection(&now, None))
         }
         // Only a removal, or a new secret for the same account: another one would get the shop's money or its emails.
         Command::Broker(broker::Command::SetStripe(set)) => {
@@ -82,7 +77,7 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
 }
 
 /// Takes new credentials for the same account, and what was switched off. An account that the shop has left is no longer
-/// offered, but stays for its unfinished work.
+/// offered, but stays for the work that was unfinished at the restored moment.
 fn of_connection(now: &Connection, later: Option<Connection>) -> Option<Command> {
     let mut connection = Box::new(now.clone());
     connection.sees_personal_data &= later.as_ref().is_none_or(|later| later.sees_personal_data);

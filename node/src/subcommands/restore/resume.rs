@@ -129,9 +129,6 @@ fn subject(command: &Command) -> Option<String> {
             let state = if set.connection.is_offered { "" } else { " (now not offered)" };
             format!("connection {}{state}", set.connection.name)
         }
-        Command::Broker(shop::broker::Command::RemoveConnection(remove)) => {
-            format!("connection {}", remove.name)
-        }
         Command::Subscriber(_) => "subscribers".to_owned(),
         _ => "shop".to_owned(),
     };

@@ -172,6 +172,32 @@ fn a_provider_gets_a_new_secret_but_no_other_account() {
 }
 
 #[test]
+fn a_connection_gets_a_new_secret_or_is_no_longer_offered() {
+    let name = || "pay".parse().unwrap();
+    let connection = |id: &str, secret: u8, is_offered: bool| {
+        let account = providers::Account { id: id.into(), name: None, is_live: true };
+        providers::Connection {
+            sealed: vec![secret],
+            is_offered,
+            ..providers::Connection::new(name(), "extension", "Pay", account)
+        }
+    };
+    let set = |id, secret, is_offered| {
+        Command::from(providers::SetConnection {
+            if_revision: None,
+            connection: Box::new(connection(id, secret, is_offered)),
+        })
+    };
+    let state = |is_offered| {
+        State::empty().with::<providers::ConnectionTable>("pay".into(), connection("ours", 1, is_offered))
+    };
+    state(false).check(set("ours", 2, true), Some(set("ours", 2, false)));
+    state(true).check(set("theirs", 2, true), Some(set("ours", 1, false)));
+    state(true).check(providers::RemoveConnection { name: name() }.into(), Some(set("ours", 1, false)));
+    State::empty().check(set("ours", 1, true), None);
+}
+
+#[test]
 fn an_app_keeps_only_what_both_versions_allow() {
     let set = |uris: &str, is_trusted: bool| {
         let uris = Vec::from_iter(uris.split(' ').map(String::from));
