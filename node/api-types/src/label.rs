@@ -199,6 +199,22 @@ pub struct LabelsQuery {
     pub order: Option<Reference<OrderId>>,
 }
 
+/// The query of `GET /admin/v1/label-file`. It has either `labels` or `orders`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct LabelFileQuery {
+    /// Up to 250 label ids, separated by commas.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub labels: Option<String>,
+    /// Order ids or numbers, separated by commas. Returns the labels of their parcels that the carrier does not have yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub orders: Option<String>,
+    /// Returns the customs forms instead of the labels.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub customs: Option<bool>,
+}
+
 /// The query of `GET /admin/v1/carrier-services`.
 #[derive(Debug, Clone, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields)]

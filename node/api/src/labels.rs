@@ -20,6 +20,9 @@ pub fn routes(api: &mut Api) {
     });
     api.add(op::ListLabels, async |call, query| labels::list_labels(&call, query).await?.answer());
     api.add(op::GetLabel, async |call, id| labels::find_label(&call, id).await?.answer());
+    api.add(op::PrintLabels, async |call, query| {
+        labels::print::print_labels(&call, query).await?.into_file()
+    });
     api.add(op::CancelLabel, async |call, (id, body)| {
         let (done, label) =
             labels::cancel_label(&call, id, body.value.unwrap_or_default(), body.fingerprint).await?;

@@ -2,16 +2,16 @@
 
 use shop::ids::{LabelId, OrderId};
 use shop::user::Scope::{OrdersRead, OrdersWrite};
-use shopnode_api_types::Empty;
 use shopnode_api_types::label::{
-    CancelLabelInput, CarrierServiceView, CarrierServicesQuery, LabelInput, LabelResult, LabelView,
-    LabelsInput, LabelsQuery,
+    CancelLabelInput, CarrierServiceView, CarrierServicesQuery, LabelFileQuery, LabelInput, LabelResult,
+    LabelView, LabelsInput, LabelsQuery,
 };
+use shopnode_api_types::{Empty, Problem};
 
 use crate::Policy;
 use crate::declare::operations;
 use crate::input::{Id, Json, MaybeJson, Named, Query};
-use crate::schema::List;
+use crate::schema::{List, PDF, PROBLEM};
 
 operations! { "orders":
     /// Requests a shipping label for one parcel.
@@ -36,6 +36,13 @@ operations! { "orders":
     /// Returns a label.
     GetLabel: GET "/admin/v1/labels/{id}", Policy::only(OrdersRead),
         (Id<LabelId>) -> 200 "The label": LabelView;
+
+    /// Returns up to 250 labels as one PDF, in the order in which they are named.
+    ///
+    /// The files are fetched from the carrier. If any cannot be included, there is no PDF, and `errors` names each. The status is
+    /// 503 if a retry can help.
+    PrintLabels: GET "/admin/v1/label-file", Policy::only(OrdersRead).download(),
+        (Query<LabelFileQuery>) -> 200 "The file": String as PDF, 409 "A label has no usable file": Problem as PROBLEM;
 
     /// Cancels a label.
     ///

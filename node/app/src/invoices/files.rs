@@ -23,7 +23,7 @@ const MAX_ARCHIVED: usize = 50_000;
 const DOCUMENTS_PER_READ: usize = 500;
 
 /// Runs work on a blocking thread, once this node has a place for it.
-pub(super) async fn render<T: Send + 'static>(
+pub(crate) async fn render<T: Send + 'static>(
     call: &Call,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Problem> {
@@ -42,7 +42,7 @@ pub(super) fn document(app: &App, invoice: Invoice) -> Result<Document, Problem>
     Ok(app.read_now(|view| Ok(Document::read(view, invoice)?))?.value)
 }
 
-fn not_rendered(error: impl std::fmt::Display) -> Problem {
+pub(crate) fn not_rendered(error: impl std::fmt::Display) -> Problem {
     tracing::error!(%error, "a document cannot be rendered");
     Problem::new(Code::Internal, "the document cannot be rendered")
 }

@@ -2,6 +2,7 @@
 
 mod carriers;
 mod list;
+pub mod print;
 
 use std::time::{Duration, Instant};
 
