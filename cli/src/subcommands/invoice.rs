@@ -276,7 +276,7 @@ async fn in_path(context: &Context, given: &Reference<InvoiceId>) -> Result<Stri
     found.data.first().map(|view| view.id.to_string()).ok_or_else(missing)
 }
 
-async fn save(
+pub(super) async fn save(
     context: &Context,
     file: PathBuf,
     target: &Target,

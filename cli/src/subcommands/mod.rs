@@ -29,6 +29,7 @@ mod import;
 mod input;
 mod invoice;
 mod job;
+mod label;
 mod language;
 mod leader;
 mod location;
@@ -122,6 +123,8 @@ pub enum Noun {
     Order(order::Order),
     #[command(subcommand)]
     Draft(draft::Draft),
+    #[command(subcommand)]
+    Label(label::Label),
     #[command(subcommand)]
     Withdrawal(withdrawal::Withdrawal),
     #[command(subcommand)]
@@ -251,6 +254,7 @@ impl Noun {
             Self::Shipping(verb) => verb.run(context).await,
             Self::Order(verb) => verb.run(context).await,
             Self::Draft(verb) => verb.run(context).await,
+            Self::Label(verb) => verb.run(context).await,
             Self::Withdrawal(verb) => verb.run(context).await,
             Self::Subscriber(verb) => verb.run(context).await,
             Self::Return(verb) => verb.run(context).await,

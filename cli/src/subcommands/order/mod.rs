@@ -35,7 +35,7 @@ use shopnode_operations::{self as op, Operation};
 
 pub use self::fields::{field_values, parse_field};
 pub use self::filters::OrderFilters;
-pub use self::ship::parse_line;
+pub use self::ship::{parse_line, shipping_doubts};
 pub use self::view::address_line;
 pub use self::warnings::Confirm;
 use super::payment;

@@ -45,12 +45,8 @@ pub struct Ship {
 impl Ship {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let id = self.id.to_string();
-        if !self.yes
-            && let Ok(order) = context.client.get(&op::GetOrder.at([&id]), &()).await
-        {
-            let mut doubts = warnings::sentences(&order.body, |warning| warning.code != Warning::REFUNDED);
-            let refunded = output::read(&order.body).ok().filter(is_fully_refunded);
-            doubts.extend(refunded.map(|order| format!("order {} has been fully refunded", order.number)));
+        if !self.yes {
+            let doubts = shipping_doubts(context, &id).await;
             if !doubts.is_empty() {
                 context.doubt(&doubts.join("; "), "Ship it anyway?").await?;
             }
@@ -67,6 +63,15 @@ impl Ship {
             (sentence, view::changed(order))
         })
     }
+}
+
+/// Returns why the shop might not get or keep the money for an order.
+pub async fn shipping_doubts(context: &Context, id: &str) -> Vec<String> {
+    let Ok(order) = context.client.get(&op::GetOrder.at([&id]), &()).await else { return Vec::new() };
+    let mut doubts = warnings::sentences(&order.body, |warning| warning.code != Warning::REFUNDED);
+    let refunded = output::read(&order.body).ok().filter(is_fully_refunded);
+    doubts.extend(refunded.map(|order| format!("order {} has been fully refunded", order.number)));
+    doubts
 }
 
 pub fn parse_line(text: &str) -> Result<FulfilmentLineInput, String> {

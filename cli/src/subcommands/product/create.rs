@@ -142,7 +142,7 @@ pub struct Variant {
     file: Option<PathBuf>,
 }
 
-fn weight(typed: &str) -> Result<u32, String> {
+pub fn weight(typed: &str) -> Result<u32, String> {
     grams(typed, WeightUnit::G, Decimal::Point).map_err(|detail| detail.to_string())
 }
 
