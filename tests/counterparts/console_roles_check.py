@@ -22,6 +22,7 @@ from playwright.sync_api import APIResponse, Playwright, sync_playwright
 PARTS = [
     (r"orders/.*/(refund|adjust|capture|mark-paid|refund-sent)$", "GET orders", "POST payments/{id}/refunds"),
     (r"orders|jobs|exports/order", "GET orders", "POST orders/{id}/fulfilments"),
+    (r"labels", "GET labels", "POST labels"),
     (r"returns", "GET returns", "POST returns/{id}/approve"),
     (r"withdrawals", "GET withdrawals", "POST withdrawals/{id}/resolve"),
     (r"(exports/)?subscribers", "GET subscribers", "POST unsubscriptions"),
@@ -66,6 +67,7 @@ COMMANDS = [
     (r"catalog\.", "POST products"),
     (r"return\.update_settings", "PATCH return-settings"),
     (r"return\.", "POST returns/{id}/approve"),
+    (r"label\.", "POST labels"),
     (r"withdrawal\.", "POST withdrawals/{id}/resolve"),
     (r"storefront\.set_services", "PATCH settings"),
     (r"broker\.set_waiting_room", "PUT guard/waiting-room"),

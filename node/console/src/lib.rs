@@ -11,6 +11,7 @@ mod home;
 mod imports;
 mod invoices;
 mod kit;
+mod labels;
 mod line_fields;
 mod order_changes;
 mod orders;
@@ -40,6 +41,7 @@ pub fn routes(routes: Routes) -> Routes {
         imports::routes,
         invoices::routes,
         kit::routes,
+        labels::routes,
         line_fields::routes,
         order_changes::routes,
         orders::routes,

@@ -21,7 +21,7 @@ use super::list::{self, PER_PAGE};
 use crate::kit::{Form, Page, Screen, done, with_keyed};
 
 /// Returns the orders in `orders`, or with `all` the first that match the list's filters.
-async fn selected(page: &Page) -> Result<Vec<OrderId>, Problem> {
+pub async fn selected(page: &Page) -> Result<Vec<OrderId>, Problem> {
     if page.parameter("all").is_none() {
         return named(page, page.parameter("orders").unwrap_or_default()).await;
     }
@@ -39,7 +39,7 @@ async fn selected(page: &Page) -> Result<Vec<OrderId>, Problem> {
     Ok(ids)
 }
 
-async fn named(page: &Page, names: &str) -> Result<Vec<OrderId>, Problem> {
+pub async fn named(page: &Page, names: &str) -> Result<Vec<OrderId>, Problem> {
     if names.is_empty() { Ok(Vec::new()) } else { named_orders(&page.call, names).await }
 }
 

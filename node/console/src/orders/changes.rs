@@ -1,7 +1,7 @@
 //! The forms of an order that move no money.
 
 use axum::response::Response;
-use serde_json::json;
+use serde_json::{Value, json};
 use shop::ids::{FulfilmentId, OrderId};
 use shop::order::{DeleteNote, DeliverFulfilment, ResendEmail, Tracking};
 use shop::private::Private;
@@ -30,37 +30,43 @@ fn tracking(form: &Form, url: &str) -> Result<Option<Tracking>, Problem> {
     }
 }
 
+/// Takes the lines that have units out of a form's JSON.
+pub fn take_lines(typed: &mut Value) -> Result<Vec<FulfilmentLineInput>, Problem> {
+    let rows = typed["lines"].as_array_mut().map(std::mem::take).unwrap_or_default();
+    let mut lines = Vec::new();
+    for row in rows.into_iter().filter(|row| !row["quantity"].is_null() && row["quantity"] != 0) {
+        let field = format!("/lines/@{}/quantity", row["line"]);
+        let wrong = |_| Problem::at(Code::InvalidValue, field, detail!("enter a whole number"));
+        lines.push(from_value::<FulfilmentLineInput>(row).map_err(wrong)?);
+    }
+    if lines.is_empty() {
+        return Err(Problem::new(Code::InvalidValue, detail!("choose at least one item")));
+    }
+    Ok(lines)
+}
+
+/// Lines without units were left out, so the positions in an error are not those of the form.
+pub fn at_typed_line(problem: Problem, lines: &[FulfilmentLineInput]) -> Problem {
+    let is_wrong =
+        |at: &usize| problem.errors().iter().any(|error| error.pointer == format!("/lines/{at}/quantity"));
+    match (0..lines.len()).find(is_wrong) {
+        Some(at) => {
+            let field = format!("/lines/@{}/quantity", lines[at].line);
+            Problem::at(Code::InvalidValue, field, detail!("fewer units are left to ship"))
+        }
+        None => problem,
+    }
+}
+
 pub async fn ship(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
     let shipped = async {
-        let mut typed = form.json()?;
-        let rows = typed["lines"].as_array_mut().map(std::mem::take).unwrap_or_default();
-        let mut lines = Vec::new();
-        for row in rows.into_iter().filter(|row| !row["quantity"].is_null() && row["quantity"] != 0) {
-            let field = format!("/lines/@{}/quantity", row["line"]);
-            let wrong = |_| Problem::at(Code::InvalidValue, field, detail!("enter a whole number"));
-            lines.push(from_value::<FulfilmentLineInput>(row).map_err(wrong)?);
-        }
-        if lines.is_empty() {
-            return Err(Problem::new(Code::InvalidValue, detail!("choose at least one item")));
-        }
+        let lines = take_lines(&mut form.json()?)?;
         let input = FulfilmentInput {
             lines: Some(lines.clone()),
             tracking: tracking(&form, form.text("tracking/url"))?,
         };
         let executed = async { form.call.execute(input.command(id)?, form.fingerprint).await };
-        // Lines without units were left out, so the positions in an error are not those of the form.
-        executed.await.map_err(|problem| {
-            let is_wrong = |at: &usize| {
-                problem.errors().iter().any(|error| error.pointer == format!("/lines/{at}/quantity"))
-            };
-            match (0..lines.len()).find(is_wrong) {
-                Some(at) => {
-                    let field = format!("/lines/@{}/quantity", lines[at].line);
-                    Problem::at(Code::InvalidValue, field, detail!("fewer units are left to ship"))
-                }
-                None => problem,
-            }
-        })?;
+        executed.await.map_err(|problem| at_typed_line(problem, &lines))?;
         Ok("shipped")
     };
     submit(page, id, &form, shipped).await

@@ -25,7 +25,7 @@ use storage::{Fault, Read, View};
 use crate::kit::{Form, Page, Screen, done, with_keyed};
 use crate::line_fields::can_correct;
 
-fn get(view: &View<'_>, id: OrderId) -> Result<Order, Problem> {
+pub fn get(view: &View<'_>, id: OrderId) -> Result<Order, Problem> {
     queries::get(view, id)?.ok_or_else(|| Problem::new(Code::NotFound, "no order has this id"))
 }
 
@@ -55,7 +55,7 @@ pub(super) fn payable(order: &Order) -> Option<i64> {
 }
 
 /// Runs a form's change, and returns to the order with a confirmation. `change` yields the key of its text.
-pub(super) async fn submit(
+pub async fn submit(
     page: Page,
     id: OrderId,
     form: &Form,
@@ -120,6 +120,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "payable": payable(&order),
             "has_link": has_order_pages && order.payable_until().is_ok(),
             "returns": crate::returns::of_order(view, id, &order)?,
+            "labels": crate::labels::card(view, id, &order),
             "carriers": carriers(view)?,
             "withdrawals": shopnode_app::withdrawals::of_order(view, id, now)?,
             "is_held": shop::withdrawal::may_ship(view, id, &order)?.iter().all(|units| *units == 0),
