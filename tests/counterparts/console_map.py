@@ -45,7 +45,7 @@ def starts() -> list[str]:
     unwanted = api("POST", "/admin/v1/products", {"title": "Unwanted", "slug": name, "variants": [{"sku": name}]})
     return ["", "/search?q=tea", "/search?q=zzzzzz", "/orders?q=zzzzzz", "/orders?view=to_ship", f"/orders/print?orders={some}",
             f"/orders/ship?orders={some}", f"/drafts/{draft['id']}/payment", f"/products/change?ids={guest['lines'][0]['product_id']}",
-            f"/orders/{sent['id']}/return", "/orders/past", "/customers/guest?email=gus@example.com", "/customers/privacy?email=gus@example.com",
+            f"/orders/{sent['id']}/return", "/orders/past", "/labels", "/customers/guest?email=gus@example.com", "/customers/privacy?email=gus@example.com",
             f"/products/delete?ids={unwanted['id']},{guest['lines'][0]['product_id']}",
             *(f"/orders/{order}" for order in orders.values())]
 

@@ -58,7 +58,8 @@ struct Planned {
 #[derive(Default)]
 struct Control {
     waiting: Vec<Planned>,
-    held: usize,
+    /// The clients that wait.
+    held: Vec<Option<SocketAddr>>,
     released: CancellationToken,
     traffic: VecDeque<Value>,
 }
@@ -108,7 +109,12 @@ impl Server {
 
     /// Returns how many responses were held since the last release.
     pub fn held(&self) -> usize {
-        lock(&self.control).held
+        lock(&self.control).held.len()
+    }
+
+    /// Returns the address of the first client whose response is held.
+    pub fn held_client(&self) -> Option<SocketAddr> {
+        *lock(&self.control).held.first()?
     }
 
     /// Sends the held responses, and drops the faults that still wait.
@@ -136,17 +142,17 @@ impl Control {
     }
 
     fn counts(&self) -> Value {
-        json!({"waiting": self.waiting.len(), "held": self.held})
+        json!({"waiting": self.waiting.len(), "held": self.held.len()})
     }
 
-    fn hold(&mut self) -> CancellationToken {
-        self.held += 1;
+    fn hold(&mut self, client: Option<SocketAddr>) -> CancellationToken {
+        self.held.push(client);
         self.released.clone()
     }
 
     fn release(&mut self) {
         self.waiting.clear();
-        self.held = 0;
+        self.held.clear();
         std::mem::take(&mut self.released).cancel();
     }
 
@@ -196,7 +202,7 @@ async fn intercept(
     match fault {
         Some(Fault::LoseResponse) => return disconnect.now().await,
         Some(Fault::Hold) => {
-            let released = lock(&control).hold();
+            let released = lock(&control).hold(disconnect.client);
             released.cancelled().await;
         }
         _ => {}

@@ -6,7 +6,7 @@
 
 pub mod extension;
 pub mod harness;
-mod label_pdf;
+pub mod label_pdf;
 pub mod mail_catcher;
 pub mod meta;
 pub mod paypal;

@@ -11,7 +11,7 @@ use crate::pages::Browser;
 const SHIPPING: &str = "/console/settings/shipping";
 
 #[track_caller]
-fn has(page: &str, parts: &[&str]) {
+pub fn has(page: &str, parts: &[&str]) {
     for part in parts {
         assert!(page.contains(part), "{part}: {page}");
     }

@@ -39,7 +39,11 @@ pub fn shop(has_mail: bool) -> Harness {
 
 /// Returns the browser of a new owner, and the next code of their app.
 pub async fn owner<'a>(harness: &'a Harness, email: &str) -> (Browser<'a>, String) {
-    let invitation = invited(harness, email, "owner").await;
+    member(harness, email, "owner").await
+}
+
+pub async fn member<'a>(harness: &'a Harness, email: &str, role: &str) -> (Browser<'a>, String) {
+    let invitation = invited(harness, email, role).await;
     let secret = URL_SAFE_NO_PAD.decode(&invitation).unwrap();
     let totp = harness.app.keys.staff.next_totp(&Sha256::digest(secret)).to_vec();
     let [code, next] = [0, 30].map(|later| code_at(&totp, harness.app.clock.now_ms() / 1_000 + later));

@@ -18,6 +18,7 @@ mod console_controls;
 mod console_design;
 mod console_errors;
 mod console_forms;
+mod console_labels;
 mod consumer_groups;
 mod content;
 mod credentials;

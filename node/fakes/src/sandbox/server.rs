@@ -1,5 +1,6 @@
 //! Accepts connections. A handler can close its connection without a response, which simulates a lost response.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,12 +18,15 @@ const HEADER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Closes the connection of a request.
 #[derive(Clone, Default)]
-pub(crate) struct Disconnect(Arc<Notify>);
+pub(crate) struct Disconnect {
+    wanted: Arc<Notify>,
+    pub(crate) client: Option<SocketAddr>,
+}
 
 impl Disconnect {
     /// Closes the connection without a response. Never returns: the request ends with its connection.
     pub(crate) async fn now<T>(&self) -> T {
-        self.0.notify_one();
+        self.wanted.notify_one();
         std::future::pending().await
     }
 }
@@ -53,7 +57,7 @@ pub(crate) async fn accept(listener: TcpListener, router: Router, stop: Cancella
 }
 
 async fn serve_connection(stream: TcpStream, router: Router, stop: CancellationToken) {
-    let disconnect = Disconnect::default();
+    let disconnect = Disconnect { wanted: Arc::default(), client: stream.peer_addr().ok() };
     let service = TowerToHyperService::new(router.layer(Extension(disconnect.clone())));
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
@@ -61,7 +65,7 @@ async fn serve_connection(stream: TcpStream, router: Router, stop: CancellationT
         .serve_connection(TokioIo::new(stream), service);
     tokio::select! {
         () = stop.cancelled() => {}
-        () = disconnect.0.notified() => {}
+        () = disconnect.wanted.notified() => {}
         // Errors of a client's connection are ignored.
         _ = connection => {}
     }

@@ -1,0 +1,172 @@
+//! Staff buy, print and cancel labels in the console, with the fake of Sendcloud.
+
+use std::sync::atomic::Ordering;
+
+use serde_json::{Value, json};
+use shopnode_documents::{Joined, NotJoined};
+use shopnode_fakes::harness::Fault;
+use shopnode_fakes::label_pdf::label_pdf;
+use shopnode_fakes::sendcloud::{self, HOME, Handle, PUBLIC_KEY, SECRET_KEY};
+use shopnode_gateway::testing::TestResponse;
+
+use crate::Harness;
+use crate::console_controls::has;
+use crate::console_forms::{api, member};
+use crate::labels::work;
+use crate::pages::{Browser, harness_with};
+
+/// Returns a shop with an order of two units to each street, and the pages of the orders.
+async fn shop(streets: &[&str]) -> (Harness, Handle, Vec<String>) {
+    let fake = sendcloud::serve(tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap()).unwrap();
+    let harness =
+        harness_with(|config| config.shipping.sendcloud_base_url = fake.server.base_url().parse().ok());
+    harness.core.active_version.store(shop::VERSIONS.most, Ordering::Relaxed);
+    let address = |line1| json!({"name": "Eve", "line1": line1, "city": "Berlin", "postal_code": "10115", "country": "DE"});
+    let price = json!({"amount": 500, "currency": "EUR"});
+    let variant = json!({"sku": "TEA", "prices": [price], "details": {"weight_grams": 250}});
+    let method = json!({"name": "post", "zone": ["DE"], "price": price, "service": {"connection": "sendcloud", "code": HOME}});
+    for (line, body) in [
+        ("PATCH /admin/v1/settings", json!({"manual_payments": true})),
+        ("PATCH /admin/v1/storefront", json!({"identity": {"address": address("Kai 7")}})),
+        ("PUT /admin/v1/providers/sendcloud", json!({"public_key": PUBLIC_KEY, "secret_key": SECRET_KEY})),
+        ("PUT /admin/v1/shipping", json!({"methods": [method]})),
+        ("POST /admin/v1/locations", json!({"name": "Main"})),
+        ("POST /admin/v1/products", json!({"title": "Tea", "status": "published", "variants": [variant]})),
+        ("POST /admin/v1/stock/set", json!({"sku": "TEA", "on_hand": 10})),
+    ] {
+        api(&harness, line, body).await;
+    }
+    let mut pages = Vec::new();
+    for street in streets {
+        let order = json!({
+            "currency": "EUR", "email": "eve@example.com", "payment": {"provider": "manual"},
+            "lines": [{"sku": "TEA", "quantity": 2}], "shipping_address": address(*street),
+        });
+        let order = api(&harness, "POST /store/v1/orders", order).await;
+        pages.push(format!("/console/orders/{}", order["id"].as_str().unwrap()));
+    }
+    (harness, fake, pages)
+}
+
+/// Returns the rest of the first attribute after `start`.
+#[track_caller]
+fn after(page: &str, start: &str) -> String {
+    let (_, rest) = page.split_once(start).unwrap_or_else(|| panic!("{start}: {page}"));
+    rest.split('"').next().unwrap().replace("&quot;", "\"").replace("&#x2f;", "/").replace("&amp;", "&")
+}
+
+/// Sends a page's form with its hidden fields. Those that are not typed keep their first values.
+async fn send(browser: &mut Browser<'_>, page: &str, name: &str, typed: &[(&str, &str)]) -> TestResponse {
+    let form = page.split("<form ").find(|form| form.contains(&format!("id=\"form-{name}\""))).unwrap();
+    let hidden = form
+        .split("type=\"hidden\"")
+        .skip(1)
+        .map(|field| (after(field, "name=\""), after(field, "value=\"")));
+    let hidden = Vec::from_iter(hidden);
+    let pairs =
+        hidden.iter().map(|(name, value)| (name.as_str(), value.as_str())).chain(typed.iter().copied());
+    browser.send(&after(form, "action=\""), &Vec::from_iter(pairs)).await
+}
+
+fn print_link(page: &str) -> String {
+    let path = "/console/labels/print?labels=";
+    format!("{path}{}", after(page, path))
+}
+
+/// Returns the numbers of the orders whose labels a PDF has, in its sequence.
+fn printed(fake: &Handle, response: &TestResponse) -> String {
+    assert_eq!(response.header("content-type"), "application/pdf", "{}", response.text);
+    let (file, parcels) = (String::from_utf8_lossy(&response.bytes), fake.parcels());
+    let bought = parcels.iter().filter(|it| it.is_bought());
+    let mut found = Vec::from_iter(
+        bought.filter_map(|it| file.find(&it.tracking_number()).zip(it.request["order_number"].as_str())),
+    );
+    found.sort_unstable();
+    Vec::from_iter(found.into_iter().map(|(_, number)| number)).join(",")
+}
+
+#[tokio::test]
+async fn a_batch_names_each_refusal_and_prints_in_the_order_of_its_slips() {
+    let (harness, fake, orders) = shop(&["Weg 1", "Weg 999", "Am Hof", "Weg 4"]).await;
+    let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+    let page = packer.page("/console/labels/new?orders=1004,1003,1002,1001").await;
+    let mut typed = Vec::from(["1004", "1003", "1002", "1001"].map(|number| ("orders", number)));
+    let page = send(&mut packer, &page, "labels", &typed).await.text;
+    has(&page, &["Nothing was changed", "no clear house number"]);
+    api(&harness, "POST /admin/v1/orders/1004/cancel", json!({})).await;
+    typed.extend([("rows/%3D1003/street", "Am Hof"), ("rows/%3D1001/weight_grams", "1.2 kg")]);
+    let batch = send(&mut packer, &page, "labels", &typed).await.header("location").to_owned();
+    has(&packer.page(&batch).await, &["0 of 4 bought", "data-progress"]);
+    work(&harness).await;
+    assert_eq!(send(&mut packer, &page, "labels", &typed).await.header("location"), batch);
+    has(&packer.page(&batch).await, &["2 orders have no label", "house number", "The order is canceled."]);
+
+    let page = packer.page(&format!("{}/label", orders[1])).await;
+    has(&page, &["The last label was not bought."]);
+    let fixed = [("house_number", "99"), ("lines/@0/quantity", "1")];
+    assert_eq!(send(&mut packer, &page, "label", &fixed).await.header("location"), orders[1]);
+    work(&harness).await;
+    let page = packer.page(&batch).await;
+    has(&page, &["3 of 4 bought", "print?orders=1003,1002,1001&"]);
+    assert_eq!(printed(&fake, &packer.open(&print_link(&page)).await), "1003,1002,1001");
+    let labels = api(&harness, "GET /admin/v1/labels?state=bought", Value::Null).await;
+    let mut grams = [0, 1, 2].map(|at| labels["data"][at]["weight_grams"].as_u64().unwrap());
+    grams.sort_unstable();
+    assert_eq!((grams, fake.parcels().len()), ([250, 500, 1_200], 4));
+    has(&packer.page("/console/labels").await, &[batch.split('&').next().unwrap()]);
+
+    let (mut reader, _) = member(&harness, "al@example.com", "accountant").await;
+    assert!(!reader.page(&orders[1]).await.contains("Cancel label"));
+    let own = ["label", "cancel-label", "refresh-label"].map(|verb| format!("{}/{verb}", orders[1]));
+    for path in own.iter().map(String::as_str).chain(["/console/labels/new"]) {
+        assert_eq!(reader.send(path, &[("_key", "1")]).await.status, 403, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn a_label_without_a_file_is_named_and_nothing_is_printed() {
+    let (harness, fake, orders) = shop(&["Weg 1", "Weg 2"]).await;
+    api(&harness, "POST /admin/v1/labels", json!({"orders": [{"order": "1001"}, {"order": "1002"}]})).await;
+    work(&harness).await;
+    let print =
+        async |query: &str| harness.admin(&format!("GET /admin/v1/label-file?{query}"), &[], "").await;
+    let second = fake.parcels().into_iter().find(|it| it.request["order_number"] == "1002").unwrap();
+    let fail = || fake.server.inject(&format!("/{}/documents", second.id), Fault::FailBefore);
+    fail();
+    assert_eq!(printed(&fake, &print("orders=1002,1001").await), "1002,1001");
+    (0..2).for_each(|_| fail());
+    has(&print("orders=1001,1002").await.expect(503)["errors"].to_string(), &["order 1002"]);
+    for (query, status) in [("", 400), ("labels=1001", 400), ("orders=1001&customs=true", 409)] {
+        assert_eq!(print(query).await.status, status, "{query}");
+    }
+
+    let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+    let page = packer.page(&orders[1]).await;
+    assert_eq!(send(&mut packer, &page, "cancel_label1", &[]).await.status, 303);
+    work(&harness).await;
+    has(&packer.page(&orders[1]).await, &["A label was canceled.", "To pack (2)", "Buy label"]);
+    has(&packer.page(&print_link(&page)).await, &["Nothing was printed"]);
+    let page = packer.page("/console/labels/print?orders=1002,1001").await;
+    has(&page, &["1 file is missing", "#1002"]);
+    assert_eq!(printed(&fake, &packer.open(&print_link(&page)).await), "1001");
+}
+
+#[test]
+fn a_carriers_file_is_joined_whole_and_without_its_scripts_or_not_at_all() {
+    let good = String::from_utf8(label_pdf(&["BARCODE".to_owned()])).unwrap();
+    let mut joined = Joined::new(1 << 20);
+    for (part, damaged) in [
+        (good.as_str(), "<html>Sign in</html>"),
+        ("/Contents 5", "/Contents 9"),
+        ("/Count 1", "/Count 2"),
+        ("/Kids [3", "/Kids [2"),
+        ("/Helvetica", &"[".repeat(100_000)),
+    ] {
+        assert_eq!(joined.add(good.replace(part, damaged).as_bytes()), Err(NotJoined::Unreadable), "{part}");
+    }
+    assert_eq!(Joined::new(100).add(good.as_bytes()), Err(NotJoined::Full));
+    let inherited = good.replace("/MediaBox [0 0 298 420]", "/AA << /O << /S /JavaScript /JS (alert) >> >>");
+    joined.add(inherited.replace("/Count", "/MediaBox [0 0 288 432] /Count").as_bytes()).unwrap();
+    let file = String::from_utf8_lossy(&joined.finish().unwrap()).into_owned();
+    assert_eq!(["BARCODE", "288 432", "alert"].map(|text| file.matches(text).count()), [1, 1, 0], "{file}");
+}
