@@ -6,6 +6,7 @@ mod os;
 mod platform;
 mod providers;
 mod scenario;
+mod services;
 mod simulation;
 mod trade;
 
@@ -26,18 +27,21 @@ use crate::scenario::{Counts, DestinationFault, Fault, Plan};
 use crate::simulation::in_parallel;
 
 /// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
-const BUGS: [(&str, &[&str], u64); 18] = [
+const BUGS: [(&str, &[&str], u64); 21] = [
     ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
     ("apply-reads-the-clock", &["digests_agree", "no_gaps", "fresh_reads", "repeated_keys"], 10),
     ("archive-not-checked", &["claim_restorable"], 10),
     ("cancellation-not-refunded", &["money_conserved"], 10),
+    ("capture-without-stock", &["captures_held"], 10),
     ("charge-under-new-key", &["one_charge"], 10),
     ("gift-card-not-credited", &["gift_cards_conserved"], 10),
     ("held-code-not-counted", &["codes_conserved"], 10),
     ("held-units-not-counted", &["limits_hold"], 10),
     ("key-applied-twice", &["repeated_keys"], 10),
+    ("label-bought-twice", &["one_label"], 10),
     ("lost-charge-not-reported", &["charges_accounted"], 10),
     ("read-model-skips-changes", &["read_model_agrees"], 10),
+    ("refund-after-key-lapsed", &["one_charge"], 10),
     ("refund-paid-twice", &["one_charge"], 10),
     ("refund-under-new-key", &["one_charge"], 10),
     ("rejection-takes-a-number", &["no_gaps"], 10),
@@ -165,13 +169,14 @@ fn replay_command(seed: u64, bug: Option<&str>) -> String {
 
 fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> Result<()> {
     let (totals, began) = (Mutex::new(Counts::new()), Instant::now());
-    let actions = trade::ACTIONS.into_iter().chain(trade::INCIDENTS).map(|(action, _)| action);
+    let actions =
+        trade::ACTIONS.into_iter().chain(trade::INCIDENTS).chain(trade::CONNECTED).map(|(action, _)| action);
     let datagrams = os::Traffic::default().counts().map(|(fate, _)| fate);
     let required: Vec<String> = Fault::ALL
         .map(Fault::name)
         .into_iter()
         .chain(DestinationFault::ALL.map(DestinationFault::name))
-        .chain(actions.chain(trade::CONSEQUENCES).map(str::to_owned))
+        .chain(actions.chain(trade::CONSEQUENCES).chain(trade::CONNECTED_RESULTS).map(str::to_owned))
         .chain(datagrams)
         .collect();
     // Whether a fault has an effect depends on the code, so a few more seeds may have to make up for one.
@@ -298,6 +303,7 @@ fn on_processes(
         seed: options.seed,
         nodes: options.nodes.into(),
         is_old: false,
+        connects: false,
         heals_each,
         disasters: Vec::new(),
     };

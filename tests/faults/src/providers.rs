@@ -1,7 +1,8 @@
-//! The card processor and the mail server. Nodes reach them through relays on their own loopback address.
+//! The card processor, the mail server and the connected services. Nodes reach them through relays on their own loopback address.
 
 use std::net::SocketAddr;
 use std::path::Path;
+use std::rc::Rc;
 
 use anyhow::Result;
 use serde_json::Value;
@@ -12,8 +13,12 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
 use crate::platform::{MACHINES, Platform};
+use crate::services::Services;
 
 const CARD_PORT: u16 = 4242;
+const PAYPAL_PORT: u16 = 4243;
+const SENDCLOUD_PORT: u16 = 4244;
+pub const EXTENSION_PORT: u16 = 4245;
 const MAIL_PORT: u16 = 2525;
 const KEY: &str = "sk_test_faults";
 const WEBHOOK_SECRET: &str = "whsec_faults";
@@ -21,6 +26,7 @@ const WEBHOOK_SECRET: &str = "whsec_faults";
 pub struct Providers {
     pub cards: Api,
     pub mail: Api,
+    pub services: Rc<Services>,
     /// During an outage, the relays close all connections.
     pub is_down: watch::Sender<bool>,
     /// The sections of a node's configuration that name them.
@@ -30,15 +36,23 @@ pub struct Providers {
 
 impl Providers {
     /// `home` gets the files with their secrets.
-    pub async fn start(platform: &impl Platform, home: &Path) -> Result<Providers> {
+    pub async fn start(platform: &impl Platform, home: &Path, seed: u64) -> Result<Providers> {
         let any = || TcpListener::bind("127.0.0.1:0");
         let webhook_urls = (0..MACHINES).map(|machine| webhook_url(platform, machine)).collect();
         let options =
             sandbox::Options { webhook_urls, webhook_secret: WEBHOOK_SECRET.into(), api_key: KEY.into() };
         let (cards, mail) =
             (sandbox::serve(any().await?, options)?, mail_catcher::serve(any().await?, any().await?)?);
+        let nodes = (0..MACHINES).map(|machine| format!("http://{}", platform.addresses(machine).0));
+        let services = Rc::new(Services::start(seed, nodes.collect()).await?);
         let is_down = watch::Sender::new(false);
-        for (port, to) in [(CARD_PORT, cards.address()), (MAIL_PORT, mail.smtp_address())] {
+        for (port, to) in [
+            (CARD_PORT, cards.address()),
+            (MAIL_PORT, mail.smtp_address()),
+            (PAYPAL_PORT, services.paypal.server.address()),
+            (SENDCLOUD_PORT, services.sendcloud.server.address()),
+            (EXTENSION_PORT, services.extension.server.address()),
+        ] {
             for listener in platform.listen(port)? {
                 tokio::spawn(relay(listener, to, is_down.subscribe()));
             }
@@ -49,11 +63,15 @@ impl Providers {
         let configuration = format!(
             "payments.timeout_ms = 3000\n\
              payments.sandbox = {{ enabled = true, base_url = 'http://127.0.0.1:{CARD_PORT}', key_file = {key_file:?}, webhook_secret_file = {secret_file:?} }}\n\
+             payments.paypal.base_url = 'http://127.0.0.1:{PAYPAL_PORT}'\n\
+             shipping.sendcloud_base_url = 'http://127.0.0.1:{SENDCLOUD_PORT}'\n\
+             webhooks.allow_networks = ['127.0.0.1/32']\n\
              mail = {{ smtp_url = 'smtp://127.0.0.1:{MAIL_PORT}', smtp_tls = 'none', hello_name = 'shop.example' }}\n"
         );
         Ok(Providers {
             cards: Api::new(&cards.base_url(), None)?,
             mail: Api::new(&format!("http://{}", mail.http_address()), None)?,
+            services,
             is_down,
             configuration,
             _servers: (cards, mail),

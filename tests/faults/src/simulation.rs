@@ -25,6 +25,9 @@ const FAULTS_PER_SEED: usize = 6;
 const SEEDS_PER_DISASTER: u64 = 3;
 /// The planted bugs that only a restore reveals.
 const BUGS_OF_RESTORES: [&str; 2] = ["archive-not-checked", "lost-charge-not-reported"];
+/// The planted bugs that only the connected services reveal.
+const BUGS_OF_SERVICES: [&str; 3] =
+    ["capture-without-stock", "label-bought-twice", "refund-after-key-lapsed"];
 /// A seed takes seconds of CPU time, but may wait long for them at a low priority. It is checked this often, and ended if it
 /// hangs or spins: if it has not run since the last check, or has used this much CPU time.
 const REAL_LIMIT: Duration = Duration::from_secs(200);
@@ -163,6 +166,10 @@ fn place(line: &mut Writer<'_>) -> std::fmt::Result {
     write!(line, "{:9.3} m{machine}", now.as_secs_f64())
 }
 
+fn connects(bug: Option<&str>) -> bool {
+    bug.is_none_or(|bug| BUGS_OF_SERVICES.contains(&bug))
+}
+
 /// Returns a plan with only the nodes and faults that a planted bug needs.
 fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
     use Fault::{Crash, OddWebhooks, PowerCut, Restart, SlowDisk};
@@ -174,7 +181,17 @@ fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
         "unknown-reported-as-failed" => (3, [SlowDisk, Restart].repeat(3), None),
         _ => (1, vec![OddWebhooks, OddWebhooks, Crash], None),
     };
-    (Plan { seed, disasters: Vec::from_iter(disaster), nodes, is_old: false, heals_each: false }, faults)
+    (
+        Plan {
+            seed,
+            disasters: Vec::from_iter(disaster),
+            nodes,
+            is_old: false,
+            connects: connects(bug),
+            heals_each: false,
+        },
+        faults,
+    )
 }
 
 fn full_plan(seed: u64, bug: Option<&str>, random: &mut Random) -> (Plan, Vec<Fault>) {
@@ -190,7 +207,17 @@ fn full_plan(seed: u64, bug: Option<&str>, random: &mut Random) -> (Plan, Vec<Fa
         .cycle()
         .skip((seed / SEEDS_PER_DISASTER * 2) as usize % DestinationFault::ALL.len());
     let disasters = disasters.take(if has_disasters { 2 } else { 0 }).collect();
-    (Plan { seed, disasters, nodes, is_old: faults.contains(&Fault::Upgrade), heals_each: false }, faults)
+    (
+        Plan {
+            seed,
+            disasters,
+            nodes,
+            is_old: faults.contains(&Fault::Upgrade),
+            connects: connects(bug),
+            heals_each: false,
+        },
+        faults,
+    )
 }
 
 async fn play(seed: u64, bug: Option<&str>, is_short: bool, home: &Path) -> Result<Counts> {

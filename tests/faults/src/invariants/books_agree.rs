@@ -33,7 +33,11 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
     let (mut sold, mut invoiced, mut real) = (Rates::default(), Rates::default(), Vec::new());
     for order in &evidence.orders {
         let records = all.remove(text(order, "id")).unwrap_or_default();
-        check_order(order, &records)?;
+        let had_label = evidence
+            .labels
+            .iter()
+            .any(|label| label["order_id"] == order["id"] && label["carrier_id"].is_string());
+        check_order(order, &records, had_label)?;
         let is_test = history.separates_test_orders && order["is_test"] == true;
         ensure!(
             records.is_test.is_none_or(|own| own == is_test),
@@ -50,7 +54,7 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
     check_books(evidence, &real, &invoiced)
 }
 
-fn check_order(order: &Value, records: &Records) -> Result<()> {
+fn check_order(order: &Value, records: &Records, had_label: bool) -> Result<()> {
     let (funds, is_sale) = (Funds::of(order, None), matches!(text(order, "status"), "open" | "completed"));
     ensure!(records.money == funds.kept() + funds.owed, "there are {funds:?}, but {records:?} for {order}");
     let is_written_off = each(order, "adjustments").any(|adjustment| adjustment["reason"] == "write_off");
@@ -72,7 +76,10 @@ fn check_order(order: &Value, records: &Records) -> Result<()> {
     let is_right = if due == 0 || each(order, "fulfilments").next().is_some() {
         records.documents == records.ledger
     } else {
-        edits(order) > 0 || records.documents.0.is_empty()
+        // The invoice stays when a label is canceled.
+        edits(order) > 0
+            || records.documents.0.is_empty()
+            || (had_label && records.documents == records.ledger)
     };
     ensure!(is_right, "the documents differ from the ledger: {records:?} for {order}");
     Ok(())

@@ -1,4 +1,4 @@
-//! Everything that the shop and the card processor show at one moment.
+//! Everything that the shop and its providers show at one moment.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,6 +7,8 @@ use serde_json::{Value, json};
 use shopnode_tests::Api;
 
 use super::{each, number};
+use crate::providers::Providers;
+use crate::services::Sold;
 use crate::trade::{LIMIT, LIMITED, STOCK, text};
 
 const TAXES: &str = "SELECT 'ledger', order_id, percent, net, tax FROM order_taxes UNION ALL
@@ -18,8 +20,10 @@ pub struct Evidence {
     pub orders: Vec<Value>,
     pub emails: Vec<Value>,
     pub jobs: Vec<Value>,
-    /// The card processor's entries for each order.
+    /// The payment providers' entries for each order.
     pub ledger: BTreeMap<String, Vec<Value>>,
+    pub labels: Vec<Value>,
+    pub sold_labels: Vec<Sold>,
     pub returns: Vec<Value>,
     pub withdrawals: Vec<Value>,
     pub invoices: Vec<Value>,
@@ -47,14 +51,15 @@ pub struct Evidence {
 
 impl Evidence {
     /// Reads the parts that show unfinished work.
-    pub async fn begin(shop: &Api, cards: &Api) -> Result<Evidence> {
+    pub async fn begin(shop: &Api, providers: &Providers) -> Result<Evidence> {
         let mut evidence = Evidence { last_seq: last_seq(shop).await?, ..Evidence::default() };
         (evidence.orders, evidence.emails) =
             (list(shop, "orders").await?, list(shop, "notifications").await?);
         evidence.jobs = list(shop, "jobs").await?;
         let (mut after, mut orders) = (json!(0), BTreeMap::new());
         while !after.is_null() {
-            let mut page = cards.get(&format!("/sandbox/ledger?after={after}")).await?.expect(200)?;
+            let mut page =
+                providers.cards.get(&format!("/sandbox/ledger?after={after}")).await?.expect(200)?;
             for entry in each(&page, "data") {
                 // A refund from the dashboard names only its payment.
                 let of_payment = orders
@@ -65,6 +70,10 @@ impl Evidence {
             }
             after = page["next_after"].take();
         }
+        for entry in providers.services.ledger()? {
+            evidence.ledger.entry(text(&entry["metadata"], "order").to_owned()).or_default().push(entry);
+        }
+        (evidence.labels, evidence.sold_labels) = (list(shop, "labels").await?, providers.services.labels());
         Ok(evidence)
     }
 
@@ -130,7 +139,7 @@ impl Evidence {
         refunds
     }
 
-    /// Returns the card processor's entries of these kinds for an order.
+    /// Returns the providers' entries of these kinds for an order.
     pub fn entries(&self, order: &Value, kinds: &[&str]) -> Vec<&Value> {
         let entries = self.ledger.get(text(order, "id")).into_iter().flatten();
         entries.filter(|entry| kinds.contains(&text(entry, "kind"))).collect()

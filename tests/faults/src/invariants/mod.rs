@@ -3,6 +3,7 @@
 //! Clients call `check` while faults strike. `check_at_rest` runs when everything has healed and settled.
 
 mod books_agree;
+mod captures_held;
 pub mod charges_accounted;
 pub mod claim_restorable;
 mod codes_conserved;
@@ -17,6 +18,7 @@ pub mod no_gaps;
 pub mod no_write_lost;
 pub mod one_charge;
 pub mod one_email;
+pub mod one_label;
 pub mod one_leader;
 pub mod outcomes_resolved;
 mod read_model_agrees;
@@ -33,9 +35,11 @@ use crate::trade::{ADDED_BY_EDITS, History, LIMITED};
 type Check = fn(&Evidence, &History) -> Result<()>;
 
 pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
-    let checks: [(&str, Check); 10] = [
+    let checks: [(&str, Check); 12] = [
         ("no_write_lost", no_write_lost::check_at_rest),
         ("repeated_keys", repeated_keys::check_at_rest),
+        ("captures_held", captures_held::check_at_rest),
+        ("one_label", one_label::check_at_rest),
         ("money_conserved", money_conserved::check_at_rest),
         ("stock_conserved", stock_conserved::check_at_rest),
         ("gift_cards_conserved", gift_cards_conserved::check_at_rest),

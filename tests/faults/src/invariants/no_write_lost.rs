@@ -41,9 +41,18 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
     let orders: BTreeMap<&str, &Value> =
         evidence.orders.iter().map(|order| (text(order, "id"), order)).collect();
     let order = |id: &str| orders.get(id).copied().unwrap_or(&Value::Null);
-    let records =
-        [&evidence.orders, &evidence.returns, &evidence.withdrawals, &evidence.gift_cards, &evidence.jobs];
-    let known: BTreeSet<&str> = records.into_iter().flatten().flat_map(ids).collect();
+    let records = [
+        &evidence.orders,
+        &evidence.returns,
+        &evidence.withdrawals,
+        &evidence.gift_cards,
+        &evidence.jobs,
+        &evidence.labels,
+    ];
+    // A canceled label takes its shipment off the order.
+    let unshipped = evidence.events.iter().filter(|event| event["type"] == "shopnode.fulfilment.canceled.v1");
+    let unshipped = unshipped.map(|event| text(&event["data"], "fulfilment_id"));
+    let known: BTreeSet<&str> = records.into_iter().flatten().flat_map(ids).chain(unshipped).collect();
     for write in history.acknowledged.iter().filter(|write| write.request.action != "cart") {
         let id = text(&write.response, "id");
         ensure!(ids(&write.response).iter().all(|id| known.contains(id)), "this is lost: {write:?}");

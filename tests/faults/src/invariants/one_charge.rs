@@ -1,4 +1,4 @@
-//! By the card processor's ledger, no order is charged twice, and no refund is paid twice. Clients pay again only what is still open.
+//! By the providers' ledgers, no order is charged twice, and no refund is paid twice. Clients pay again only what is still open.
 
 use std::collections::BTreeSet;
 
@@ -11,10 +11,12 @@ use crate::trade::text;
 pub fn check(evidence: &Evidence) -> Result<()> {
     for order in &evidence.orders {
         let charges = evidence.entries(order, &["charge", "authorization"]);
+        // The buyer can pay on a page that the shop has given up. `money_conserved` checks that this is refunded.
+        let by_buyer = charges.iter().filter(|entry| entry["shop_captures"] == false).count();
         // Each edit can leave a balance, which is a payment of its own.
         let is_once = [&charges, &evidence.entries(order, &["capture"])]
             .iter()
-            .all(|entries| entries.len() <= 1 + edits(order) && are_distinct(entries));
+            .all(|entries| entries.len() <= 1 + edits(order) + by_buyer && are_distinct(entries));
         ensure!(is_once, "one_charge: {order} has the charges {charges:?}");
         let refunds = evidence.entries(order, &["refund"]);
         ensure!(are_distinct(&refunds), "one_charge: a refund is paid twice: {refunds:?}");

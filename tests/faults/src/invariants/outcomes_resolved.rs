@@ -1,4 +1,4 @@
-//! Without faults, every payment, refund, dispute, email and job comes to an end.
+//! Without faults, every payment, refund, dispute, label, email and job comes to an end.
 
 use anyhow::{Result, ensure};
 
@@ -8,12 +8,21 @@ use crate::trade::{History, text};
 /// Fails while something is unfinished.
 pub fn check(evidence: &Evidence, history: &History) -> Result<()> {
     for order in &evidence.orders {
-        let cards = each(order, "payment_attempts").filter(|payment| payment["provider"] == "sandbox");
+        let cards = each(order, "payment_attempts")
+            .filter(|payment| matches!(text(payment, "provider"), "sandbox" | "connected"));
         let charged =
             cards.filter(|payment| number(payment, "authorized") + number(payment, "captured") > 0).count();
         let mut is_disputed = false;
         for payment in each(order, "payment_attempts") {
+            let has = |kind| {
+                evidence
+                    .entries(order, &[kind])
+                    .iter()
+                    .any(|entry| entry["payment_intent"] == payment["provider_object"])
+            };
             let is_done = match text(payment, "status") {
+                status if payment["provider"] == "connected" && has("charge") => status == "captured",
+                "requires_action" | "authorized" if has("approval") => false,
                 // A dead order still has to release the money.
                 "authorized" => is_alive(order),
                 "captured" | "voided" | "canceled" | "declined" => true,
@@ -57,7 +66,9 @@ pub fn check(evidence: &Evidence, history: &History) -> Result<()> {
         }
     }
     let email = evidence.emails.iter().find(|email| email["status"] != "sent");
-    let waiting = email.or(evidence.jobs.iter().find(|job| job["status"] == "running"));
+    let label =
+        evidence.labels.iter().find(|label| matches!(text(label, "state"), "requested" | "canceling"));
+    let waiting = email.or(label).or(evidence.jobs.iter().find(|job| job["status"] == "running"));
     ensure!(waiting.is_none(), "outcomes_resolved: this is unfinished: {waiting:?}");
     Ok(())
 }

@@ -12,7 +12,7 @@ use shopnode_tests::backups::files_in;
 
 use super::{Fault, Scenario};
 use crate::disk::{Command, DESTINATION, Disks, Failing};
-use crate::invariants::{Evidence, charges_accounted, claim_restorable};
+use crate::invariants::{Evidence, charges_accounted, claim_restorable, one_label};
 use crate::os;
 use crate::platform::Platform;
 use crate::trade::{self, STOCK, text};
@@ -67,6 +67,7 @@ impl<P: Platform> Scenario<P> {
         let (reduced, retried) =
             (self.buy("automatic").await?, self.place("card_declined", "automatic").await?);
         self.wait_for(&path_of(&retried), |order| order["payment_attempt"]["status"] == "declined").await?;
+        let (connected, label) = (self.buy_connected().await?, self.trade.label(500));
         self.wait(CLAIM_AGE).await?;
         self.claim(|archive| archive["unsaved_since"].is_null()).await?;
         self.say(fault.name());
@@ -98,6 +99,7 @@ impl<P: Platform> Scenario<P> {
             json!({}),
         )
         .await?;
+        self.reduce_and_label(connected.as_ref(), &label).await?;
         self.buy("automatic").await?;
         self.wait_between(0, 500).await?;
         self.restore(passphrase).await.with_context(|| format!("claim_restorable: the claim was {claim}"))?;
@@ -106,13 +108,17 @@ impl<P: Platform> Scenario<P> {
         // Before or after the comparison with the processor.
         self.wait_between(0, 500).await?;
         self.write(&cancel, one_unit).await?;
+        self.reduce_and_label(connected.as_ref(), &label).await?;
         let (shop, mut accounted) = (self.trade.any_node()?, Ok(()));
         for _ in 0..10 {
             self.wait(Duration::from_secs(1)).await?;
-            let evidence = Evidence::begin(&shop, &self.providers.cards).await?;
+            let evidence = Evidence::begin(&shop, &self.providers).await?;
             claim_restorable::check(&claim, &orders, &evidence)?;
-            let refunds = evidence.entries(&reduced, &["refund"]);
-            anyhow::ensure!(refunds.len() <= 1, "one_charge: a lost refund is paid again: {refunds:?}");
+            one_label::check(&evidence)?;
+            for order in connected.iter().chain([&reduced]) {
+                let refunds = evidence.entries(order, &["refund"]);
+                anyhow::ensure!(refunds.len() <= 1, "one_charge: a lost refund is paid again: {refunds:?}");
+            }
             accounted = charges_accounted::check(&evidence, &self.findings().await?);
             if accounted.is_ok() {
                 break;
@@ -205,6 +211,28 @@ impl<P: Platform> Scenario<P> {
         self.recover().await
     }
 
+    /// Returns an order once it is paid at a connected provider, if the shop has one.
+    async fn buy_connected(&mut self) -> Result<Option<Value>> {
+        if !self.trade.is_connected.get() {
+            return Ok(None);
+        }
+        let order = self.place_with(self.trade.connected_payment()).await?;
+        let path = path_of(&order);
+        self.wait_for(&path, |order| order["payment_attempt"]["status"] == "requires_action").await?;
+        let waiting = self.insist(Method::GET, &path, Value::Null).await?.json();
+        self.providers.services.pay(text(&waiting["payment_attempt"]["next_action"], "url"));
+        self.wait_for(&path, |order| order["status"] == "open").await?;
+        Ok(Some(order))
+    }
+
+    /// Refunds one of the order's units, and buys a label for the other.
+    async fn reduce_and_label(&mut self, order: Option<&Value>, label: &Value) -> Result<()> {
+        let Some(path) = order.map(path_of) else { return Ok(()) };
+        self.write(&format!("{path}/cancel"), json!({"lines": [{"line": 0, "quantity": 1}]})).await?;
+        self.write(&format!("{path}/labels"), label.clone()).await?;
+        self.wait_for(&path, |order| order["fulfilments"][0].is_object()).await
+    }
+
     /// Returns an order once its card is charged or authorized.
     async fn buy(&mut self, capture: &str) -> Result<Value> {
         let order = self.place("card_ok", capture).await?;
@@ -213,7 +241,10 @@ impl<P: Platform> Scenario<P> {
     }
 
     async fn place(&mut self, method: &str, capture: &str) -> Result<Value> {
-        let payment = json!({"provider": "sandbox", "method": method, "capture": capture});
+        self.place_with(json!({"provider": "sandbox", "method": method, "capture": capture})).await
+    }
+
+    async fn place_with(&mut self, payment: Value) -> Result<Value> {
         let order =
             trade::order(&self.trade.name("late"), json!([{"sku": STOCK[0].0, "quantity": 2}]), payment);
         self.write("/store/v1/orders", order).await

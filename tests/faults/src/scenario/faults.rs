@@ -15,6 +15,8 @@ use crate::platform::{MACHINES, Noise, Platform};
 const LITTLE_ROOM: u64 = CAPACITY >> 10;
 /// The least time of an `fsync` while all disks stall.
 const STALL: Duration = Duration::from_secs(4);
+/// How long PayPal remembers the key of a capture.
+const PAYPAL_KEYS: Duration = Duration::from_secs(6 * 3_600);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
@@ -103,6 +105,7 @@ impl<P: Platform> Scenario<P> {
         self.providers
             .control(json!({"faults": [{"fault": "drop_after", "on": "refund", "times": 4}]}))
             .await?;
+        self.providers.services.lose_responses();
         let has_struck = self.cause(fault, machine).await?;
         self.trade.count(&fault.name(), has_struck.into());
         self.wait_between(300, 2_500).await
@@ -144,6 +147,11 @@ impl<P: Platform> Scenario<P> {
                 self.cut_power(&self.members())?;
                 let length = self.millis(31 * 60_000, 90 * 60_000);
                 self.platform.skip(length);
+                // Only once, because the shop's own idempotency keys last a day.
+                if self.connects && self.began.elapsed() < PAYPAL_KEYS && self.random.chance(500) {
+                    self.platform.skip(PAYPAL_KEYS);
+                    self.trade.count("blackout beyond PayPal's keys", 1);
+                }
             }
             Fault::SlowDisk if is_up => {
                 let time =
@@ -204,6 +212,7 @@ impl<P: Platform> Scenario<P> {
                     json!({"fault": self.pick(kinds), "on": on, "times": self.random.between(1, 2), "delay_ms": 5_000})
                 };
                 let faults = [fault(), fault(), fault(), fault()];
+                self.providers.services.disturb(&mut self.random);
                 self.providers
                     .control(json!({"faults": faults, "latency_ms": self.random.below(600)}))
                     .await?;
@@ -250,6 +259,7 @@ impl<P: Platform> Scenario<P> {
                     self.insist(Method::POST, "/admin/v1/cluster/upgrade/finalize", json!({})).await?.status
                         != 200;
                 self.trade.has_ledger.set(!self.is_old);
+                self.connect().await?;
                 return Ok(!self.is_old);
             }
             _ => return Ok(false),

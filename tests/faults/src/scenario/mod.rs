@@ -1,5 +1,6 @@
 //! One run: a cluster sells while faults strike. Then everything heals, the shop must settle, and its promises are checked.
 
+mod connected;
 mod disaster;
 mod faults;
 mod operator;
@@ -21,7 +22,7 @@ pub use self::faults::Fault;
 use self::operator::Slot;
 use crate::disk::Disks;
 use crate::invariants::{
-    self, Evidence, digests_agree, no_write_lost, one_charge, one_email, outcomes_resolved,
+    self, Evidence, digests_agree, no_write_lost, one_charge, one_email, one_label, outcomes_resolved,
 };
 use crate::platform::{MACHINES, Platform};
 use crate::providers::Providers;
@@ -43,6 +44,8 @@ pub struct Plan {
     pub nodes: usize,
     /// Whether the shop begins at the active version of the last release.
     pub is_old: bool,
+    /// Whether the shop connects the services, once it can. Their unknown outcomes take minutes, which needs simulated time.
+    pub connects: bool,
     /// Whether everything heals after each fault, so that faults never overlap.
     pub heals_each: bool,
     /// With any, the shop makes backups. At the end each strikes, all machines are lost, and the shop is restored.
@@ -60,6 +63,7 @@ struct Scenario<P> {
     /// The one machine whose files may be damaged. With more, a majority could be lost.
     suspect: Option<usize>,
     is_old: bool,
+    connects: bool,
     /// The number of acknowledged writes that were read back.
     verified: usize,
     began: Instant,
@@ -73,12 +77,16 @@ pub async fn run<P: Platform>(
     plan: Plan,
     mut next_fault: impl FnMut(&Counts) -> Option<Fault>,
 ) -> Result<Counts> {
-    let (mut random, mut providers) = (Random::new(plan.seed), Providers::start(&platform, home).await?);
+    let (mut random, mut providers) =
+        (Random::new(plan.seed), Providers::start(&platform, home, plan.seed).await?);
     let passphrase = home.join("passphrase");
     if !plan.disasters.is_empty() {
         providers.configuration += &disaster::configure(&disks, &passphrase)?;
     }
-    let (trade, admin) = (Trade::new(random.fork(), providers.cards.clone()), providers.cards.clone());
+    let (trade, admin) = (
+        Trade::new(random.fork(), providers.cards.clone(), providers.services.clone()),
+        providers.cards.clone(),
+    );
     let (slots, suspect, verified) = Default::default();
     let (is_old, began) = (plan.is_old, Instant::now());
     let mut scenario = Scenario {
@@ -91,6 +99,7 @@ pub async fn run<P: Platform>(
         slots,
         suspect,
         is_old,
+        connects: plan.connects,
         verified,
         began,
     };
@@ -149,6 +158,7 @@ impl<P: Platform> Scenario<P> {
         self.trade.has_ledger.set(!self.is_old);
         if !self.is_old {
             self.trade.release_limited().await?;
+            self.connect().await?;
         }
         for machine in 1..nodes {
             self.add(machine).await?;
@@ -222,10 +232,11 @@ impl<P: Platform> Scenario<P> {
         let (began, mut calm_order) = (Instant::now(), None);
         let evidence = loop {
             self.recover().await?;
-            let evidence = Evidence::begin(&self.trade.any_node()?, &self.providers.cards).await;
+            let evidence = Evidence::begin(&self.trade.any_node()?, &self.providers).await;
             // A second charge may keep the shop from settling, so this does not wait for that.
             if let Ok(evidence) = &evidence {
                 one_charge::check(evidence)?;
+                one_label::check(evidence)?;
             }
             match (self.complete(evidence, calm_order.as_ref()).await, &calm_order) {
                 (Ok(evidence), Some(_)) => break evidence,
@@ -251,6 +262,7 @@ impl<P: Platform> Scenario<P> {
         for order in evidence.orders.iter().filter(|order| order["customer_id"].is_string()) {
             self.trade.count(&format!("{} limited order", text(order, "status")), 1);
         }
+        self.count_connected(&evidence);
         self.trade.count("invoice", evidence.invoices.len() as u64);
         let tests = evidence.invoices.iter().filter(|document| document["is_test"] == true);
         self.trade.count("separate test document", tests.count() as u64);

@@ -114,6 +114,7 @@ impl<P: Platform> Scenario<P> {
     pub(super) async fn heal(&mut self) -> Result<()> {
         self.platform.heal()?;
         self.providers.is_down.send_replace(false);
+        self.providers.services.heal();
         // A prompt webhook would repair most lost responses before the shop repeats its call.
         let delay_ms = if self.random.chance(750) { 2_000 } else { 0 };
         let webhooks = json!({"mode": "deliver", "order": "in_order", "copies": 1, "delay_ms": delay_ms});

@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use shopnode_tests::api::answer;
 
-use super::{Acknowledged, INCIDENTS, PATIENCE, Request, Trade, text};
+use super::{Acknowledged, CONNECTED, INCIDENTS, PATIENCE, Request, Trade, text};
 use crate::invariants::repeated_keys;
 
 /// The products, with their stock at the start. One often runs out.
@@ -51,9 +51,11 @@ pub(super) fn euros(cents: u64) -> Value {
 impl Trade {
     pub(super) async fn act(&self) -> Result<()> {
         let incidents = if self.has_ledger.get() { INCIDENTS.as_slice() } else { &[] };
+        let connected = if self.is_connected.get() { CONNECTED.as_slice() } else { &[] };
         let weighted: Vec<_> = ACTIONS
             .iter()
             .chain(incidents)
+            .chain(connected)
             .flat_map(|(action, weight)| (0..*weight).map(|_| *action))
             .collect();
         let action = self.pick(&weighted).unwrap_or_default();
@@ -115,6 +117,7 @@ impl Trade {
                 ("/admin/v1/imports".to_owned(), json!(format!("{head}\n{name},Tea,size,1 kg,{name},4.99\n")))
             }
             "repeated key" => return self.repeat().await,
+            _ if connected.iter().any(|(name, _)| *name == action) => return self.use_service(action).await,
             _ if id.is_empty() => return Ok(()),
             "payment" => (format!("/store/v1/orders/{id}/payment-attempts"), self.card()),
             "hosted payment" => return self.pay_at_the_processor().await,

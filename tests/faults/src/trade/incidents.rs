@@ -172,7 +172,7 @@ impl Trade {
     }
 
     /// Returns null if the node does not serve the request.
-    async fn look_at(&self, path: &str) -> Result<Value> {
+    pub(super) async fn look_at(&self, path: &str) -> Result<Value> {
         Ok(self.try_get(path, &[]).await?.map(|response| response.json()).unwrap_or_default())
     }
 

@@ -1,6 +1,7 @@
 //! Clients that use the shop through its HTTP API, and remember what it has told them.
 
 mod actions;
+mod connected;
 mod incidents;
 mod limited;
 mod reads;
@@ -19,9 +20,11 @@ use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::sleep;
 
 pub use self::actions::{ACTIONS, ADDED_BY_EDITS, STOCK, order};
+pub use self::connected::{CONNECTED, CONNECTED_RESULTS};
 pub use self::incidents::{CONSEQUENCES, INCIDENTS};
 pub use self::limited::{LIMIT, LIMITED};
 use crate::invariants::no_write_lost;
+use crate::services::Services;
 
 const BUYERS: usize = 5;
 const READERS: usize = 2;
@@ -38,6 +41,8 @@ pub struct Trade {
     pub history: RefCell<History>,
     /// Whether the shop has reached active version 10.
     pub has_ledger: Cell<bool>,
+    pub is_connected: Cell<bool>,
+    services: Rc<Services>,
     /// The card processor.
     cards: Api,
     random: RefCell<Random>,
@@ -97,9 +102,18 @@ impl Acknowledged {
 }
 
 impl Trade {
-    pub fn new(random: Random, cards: Api) -> Rc<Trade> {
-        let (nodes, history, has_ledger, is_over) = Default::default();
-        Rc::new(Trade { nodes, history, has_ledger, cards, random: RefCell::new(random), is_over })
+    pub fn new(random: Random, cards: Api, services: Rc<Services>) -> Rc<Trade> {
+        let (nodes, history, has_ledger, is_connected, is_over) = Default::default();
+        Rc::new(Trade {
+            nodes,
+            history,
+            has_ledger,
+            is_connected,
+            services,
+            cards,
+            random: RefCell::new(random),
+            is_over,
+        })
     }
 
     /// Starts the clients. They end after [`Trade::finish`], when each of their requests has an outcome.
