@@ -16,7 +16,8 @@ use crate::services::EXTENSION;
 pub const CONNECTED: [(&str, u64); 5] =
     [("connected order", 12), ("late payment", 5), ("label", 12), ("label cancellation", 4), ("delivery", 3)];
 /// What the records must show in a run.
-pub const CONNECTED_RESULTS: [&str; 10] = [
+pub const CONNECTED_RESULTS: [&str; 11] = [
+    "abandoned page",
     "captured payment at paypal",
     "captured payment at acme",
     "refund at paypal",
@@ -81,6 +82,9 @@ impl Trade {
             if self.chance(60) {
                 self.change("cancellation", id, "cancel", json!({})).await?;
             } else {
+                self.post("abandoned page", &format!("/store/v1/orders/{id}/cancel-payment"), json!({}))
+                    .await?;
+                self.await_attempt(id, "canceled").await?;
                 self.post("payment", &format!("/store/v1/orders/{id}/payment-attempts"), self.card()).await?;
             }
             sleep(Duration::from_millis(self.between(0, 400))).await;
