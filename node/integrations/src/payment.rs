@@ -146,6 +146,11 @@ impl IdempotencyKey {
         if namesakes == 0 { Self::of(call) } else { IdempotencyKey(format!("{call}:{namesakes}")) }
     }
 
+    /// Returns the count with which [`IdempotencyKey::of_refund`] has made this key, unless it was 0.
+    pub(crate) fn namesakes(&self) -> Option<&str> {
+        self.0.split(':').nth(3)
+    }
+
     /// Returns the key of the `time`-th confirmation of the payment that a call created.
     pub fn of_confirmation(call: &shop::payment::Call, time: u16) -> Self {
         IdempotencyKey(format!("{call}:confirm:{time}"))

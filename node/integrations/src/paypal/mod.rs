@@ -94,7 +94,11 @@ impl HostedPayments for PayPal {
         self.within_deadline(async move {
             let (order, id) = (self.order(&request.provider_id).await?, &request.refund_id);
             let path = format!("/v2/payments/captures/{}/refund", path_id(text(&capture_of(&order)["id"]))?);
-            let body = json!({"amount": write_money(request.amount)?, "invoice_id": id, "custom_id": id});
+            // A refund that a restore has lost may have used this id.
+            let invoice_id =
+                request.key.namesakes().map_or_else(|| id.clone(), |count| format!("{id}-{count}"));
+            let body =
+                json!({"amount": write_money(request.amount)?, "invoice_id": invoice_id, "custom_id": id});
             match self.post(&path, &body, Some(&request.key)).await {
                 // It was made before. If it counted as failed, staff would refund again.
                 Err(error) if error.code() == "duplicate_invoice_id" => {
