@@ -227,10 +227,14 @@ impl Observer<'_> {
         else {
             return quarantine(ctx, Mismatch::Unclaimed, &stranger);
         };
+        // A worker that lists refunds before it sends one must learn that this one has changed nothing.
+        let is_listing = self.account.connection.is_some() && self.source != Source::Webhook;
         let unplaced = |ctx: &mut Ctx<'_, '_>, why| match &report.payment {
             // This is how staff have resolved its payment.
             Some((_, object))
-                if report.status != RefundStatus::Failed && is_resolved(ctx, self.account, object)? =>
+                if !is_listing
+                    && report.status != RefundStatus::Failed
+                    && is_resolved(ctx, self.account, object)? =>
             {
                 Ok(Outcome::Payment(payment::Outcome::NothingNew))
             }

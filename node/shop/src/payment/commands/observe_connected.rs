@@ -7,6 +7,7 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::PaymentId;
 use crate::lease::Fence;
+use crate::order::Status;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::connected::{self, Shown, give_up, is_restored, note_try};
@@ -103,7 +104,7 @@ impl ObserveConnected {
         }
         if is_paid && attempt.captured == 0 && (attempt.is_test || report.is_test) {
             // Test money neither pays a real order nor takes it out of the books. As a surplus, it is only refunded.
-            let is_real = order.captured() > 0
+            let is_real = (order.captured() > 0 || order.status == Status::Open)
                 && !order.is_test()
                 && test_money::is_separate(&*ctx.tx, ctx.active_version)?;
             if is_real && !order.is_paid() {
