@@ -152,13 +152,19 @@ impl HostedPayments for Checked {
 }
 
 async fn in_time<T>(call: Call<'_, T>) -> Result<T, CallError> {
-    match tokio::time::timeout(DEADLINE, call).await {
-        Ok(Err(CallError::NotDone { mut code, detail, .. })) => {
+    // Unlike `timeout`, this does not poll an overdue call, which could send its request after a pause of the process.
+    let result = tokio::select! {
+        biased;
+        () = tokio::time::sleep(DEADLINE) => None,
+        result = call => Some(result),
+    };
+    match result {
+        Some(Err(CallError::NotDone { mut code, detail, .. })) => {
             tidy(&mut code);
             Err(CallError::NotDone { code, detail, observed: None })
         }
-        Ok(result) => result,
-        Err(_) => Err(CallError::Unknown {
+        Some(result) => result,
+        None => Err(CallError::Unknown {
             code: codes::TIMEOUT.to_owned(),
             detail: "no response in time".to_owned(),
         }),

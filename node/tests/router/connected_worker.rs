@@ -119,6 +119,9 @@ impl Node {
         let cluster = Cluster::over_quic(1).await;
         let mut node = Self { cluster, wallet: Arc::default(), silent: Arc::default(), worker: None };
         node.silent.books().is_silent = true;
+        for to in node.cluster.replica(1).host.active_version() + 1..=shop::VERSIONS.most {
+            node.run(shop::cluster::RaiseActiveVersion { to, program: "0.4.0".into() }.into()).await;
+        }
         let desk = Desk::new();
         let cup = catalog::sku(&desk.harness.view(), &sku("CUP-1")).unwrap().unwrap().product;
         let content = catalog::product(&desk.harness.view(), cup).unwrap().unwrap().content();

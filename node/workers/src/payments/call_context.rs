@@ -22,7 +22,9 @@ pub(super) struct CallContext {
     pub was_refund_sent: bool,
     /// Whether the provider's id of the call's refund is still unknown.
     pub is_refund_unseen: bool,
+    /// When the order was read: by the shop's clock, and by the wall clock, which also runs while the machine is suspended.
     pub read_at: Timestamp,
+    pub read_at_us: u64,
     /// The provider's id of the payment.
     pub payment: Option<String>,
     /// The provider's ids of the order's refunds.
@@ -62,6 +64,7 @@ impl CallContext {
         });
         CallContext {
             read_at: now,
+            read_at_us: shopnode_base::clock::wall_us(),
             is_refund_unseen: refund.is_some_and(|refund| refund.object.is_none()),
             connection: attempt.and_then(|attempt| attempt.connection()).map(str::to_owned),
             can_close: rules.is_none_or(|rules| rules.can_close),

@@ -19,9 +19,11 @@ pub(super) fn of_connection(
     now: Timestamp,
 ) -> Option<ReportConnection> {
     let is_failure = |error: &&CallError| match error {
-        // Other refusals are about one payment. A new page has no buyer yet who could be at fault.
+        // Other refusals are about one payment. If the buyer is at fault, a capture is declined, not refused.
         CallError::NotDone { code, .. } => {
-            kind == START_PAYMENT || code == codes::CONNECT || code == codes::UNAUTHORIZED
+            matches!(kind, START_PAYMENT | "payment.capture")
+                || code == codes::CONNECT
+                || code == codes::UNAUTHORIZED
         }
         _ => !matches!(error.code(), codes::RATE_LIMITED | codes::IN_PROGRESS),
     };

@@ -259,8 +259,9 @@ impl Work<'_> {
 
     /// Fails after a long pause of this node. Another node may have found the call absent since, and sent it again.
     pub(super) fn check_not_stalled(&self) -> Result<(), CallError> {
-        let is_stalled =
-            self.is_connected() && self.context.now().since(self.call_context.read_at) >= STALLED_MILLIS;
+        let wall_ms = shopnode_base::clock::wall_us().saturating_sub(self.call_context.read_at_us) / 1_000;
+        let is_stalled = self.is_connected()
+            && self.context.now().since(self.call_context.read_at).max(wall_ms) >= STALLED_MILLIS;
         if is_stalled { Err(unknown("the worker has stalled")) } else { Ok(()) }
     }
 
