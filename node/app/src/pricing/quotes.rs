@@ -43,6 +43,7 @@ pub async fn quote_for_cart(
         withheld = input.email.take();
     }
     let mut order = input.order(placing)?;
+    crate::pickup_points::resolve(call, &mut order).await?;
     advise_quote(call, &mut order, withheld).await?;
     quote_order(call, order, currency, cart).await
 }
@@ -53,7 +54,6 @@ pub(crate) async fn quote_order(
     currency: Currency,
     cart: Option<CartId>,
 ) -> Result<ReadResult<QuoteView>, Problem> {
-    crate::pickup_points::resolve(call, &mut order).await?;
     let asking = call.clone();
     let no_tax = Box::pin(tax_services::call_services(call, &mut order, &Purpose::Quote, cart)).await?;
     let lines = if let Wanted::Lines { lines, .. } = &order.wanted { lines.len() } else { usize::MAX };
