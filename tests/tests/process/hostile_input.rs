@@ -912,6 +912,7 @@ const WANT_NONE: &[&str] = &[
     "run_sql_query",
     // A provider's webhook has the same effect however often it comes.
     "sandbox_webhook",
+    "sendcloud_webhook",
     "send_heartbeat",
     "send_test_email",
     "show_invitation",

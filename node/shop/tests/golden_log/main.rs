@@ -53,6 +53,7 @@ mod passkeys;
 mod past_orders;
 mod payments;
 mod phone_customers;
+mod pickup_points;
 mod places;
 mod pricing;
 mod private_files;
@@ -151,6 +152,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_findings", findings::play),
     ("from7_pricing", pricing::play),
     ("from7_tax_transactions", tax_transactions::play),
+    ("from7_pickup_points", pickup_points::play),
     ("from7_places", places::play),
     ("from7_discounts", discounts::play),
     ("from7_copied_keys", copied_keys::play),

@@ -120,6 +120,10 @@ async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
     seen.push(super::line_fields::add(&mut other, "Augusta", &[]).await);
     super::line_fields::add(&mut other, "Ada", &[("check-wrap", "on")]).await;
     seen.extend([other.get("/cart").await, other.get("/checkout").await]);
+    super::pickup_points::offer_points(shop).await;
+    seen.push(
+        other.post("/checkout/update", &[("shipping_method", "point"), ("postal_code", "10115")]).await,
+    );
     shop.admin("PATCH /admin/v1/storefront", json!({"access": "password"})).await;
     seen.push(browser.post("/password", &[("password", "wrong")]).await);
     seen
@@ -127,7 +131,12 @@ async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
 
 #[tokio::test]
 async fn the_examples_have_what_the_pages_get() {
-    let shop = Shop::with(|config| config.mail.smtp_url = "smtp://127.0.0.1:1".parse().ok()).await;
+    let carrier = super::pickup_points::fake().await;
+    let shop = Shop::with(|config| {
+        config.mail.smtp_url = "smtp://127.0.0.1:1".parse().ok();
+        config.shipping.sendcloud_base_url = carrier.server.base_url().parse().ok();
+    })
+    .await;
     shop.sell(json!({"title": "Bare", "variants": [{"sku": "BARE", "prices": [euros(100)]}]})).await;
     super::fields::add_fields(&shop).await;
     let templates = BUILT_IN.iter().map(|(path, _)| *path).filter(|path| path.starts_with("pages/"));
@@ -136,7 +145,7 @@ async fn the_examples_have_what_the_pages_get() {
             (
                 path,
                 format!(
-                    r#"{{"template": "{path}", "shop": {{{{ shop|json }}}}, "page": {{{{ page|json }}}} }}"#
+                    r#"{{"template": "{path}", "shop": {{{{ shop|json }}}}, "page": {{{{ page|json }}}} }}{{# pickup_points #}}"#
                 ),
             )
         })

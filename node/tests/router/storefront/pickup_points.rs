@@ -13,17 +13,24 @@ use super::{Shop, euros, has};
 const METHOD: (&str, &str) = ("shipping_method", "point");
 const CONNECT: &str = "PUT /admin/v1/providers/sendcloud";
 
+pub(super) async fn fake() -> Handle {
+    sendcloud::serve(tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap()).unwrap()
+}
+
 async fn open() -> (Shop, Handle) {
-    let fake = sendcloud::serve(tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap()).unwrap();
+    let fake = fake().await;
     let shop = Shop::with(|config| {
         config.shipping.sendcloud_base_url = fake.server.base_url().parse().ok();
-        config.rate_limit.enabled = true;
-        config.rate_limit.order.burst = 100;
+        (config.rate_limit.enabled, config.rate_limit.order.burst) = (true, 100);
     })
     .await;
+    offer_points(&shop).await;
+    (shop, fake)
+}
+
+pub(super) async fn offer_points(shop: &Shop) {
     shop.admin(CONNECT, json!({"public_key": PUBLIC_KEY, "secret_key": format!(" {SECRET_KEY}\n")})).await;
     shop.admin("PUT /admin/v1/shipping", methods(TO_POINT)).await;
-    (shop, fake)
 }
 
 fn methods(code: &str) -> Value {
@@ -205,4 +212,18 @@ async fn keys_webhooks_services_and_searches_are_checked() {
         statuses.push(search(&shop, "DE", &code.to_string()).await.status.as_u16());
     }
     assert!(statuses.contains(&429) && statuses.ends_with(&[200]), "{statuses:?}");
+}
+
+#[tokio::test]
+async fn an_older_checkout_offers_no_pickup_points() {
+    let (shop, _fake) = open().await;
+    let number = shop.push(&[("pages/checkout.html", "{{ page.shipping_methods|json }}")]);
+    shop.harness.run(shop::storefront::PublishTheme { number: Some(number) });
+    let mut browser = shop.browser();
+    browser.add_tea().await;
+    let offered = browser.post("/checkout/update", &[METHOD]).await.json();
+    assert_eq!(
+        json!([offered[0]["value"], offered[0]["is_chosen"], offered[1]]),
+        json!(["post", true, null])
+    );
 }
