@@ -65,7 +65,7 @@ fn is_traffic(metric: &Metric) -> bool {
 }
 
 fn is_payment(metric: &Metric) -> bool {
-    !["mail", "sms"].iter().any(|other| label(metric, "kind").starts_with(other))
+    !["mail", "sms", "label"].iter().any(|other| label(metric, "kind").starts_with(other))
 }
 
 /// All metrics at one moment.
