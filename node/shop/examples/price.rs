@@ -39,6 +39,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let rules = Rules {
         kept: Default::default(),
         advisers: Vec::new(),
+        expects_live_rates: false,
         collections: Default::default(),
         tax: from_value(json!({"home": "DE", "prices_include_tax": true, "one_stop_shop": true}))?,
         shipping: from_value(

@@ -168,6 +168,11 @@ impl<'a> Purchase<'a> {
         if self.rules.has_live_rates() {
             return Vec::new();
         }
+        if methods.is_empty() && self.rules.expects_live_rates {
+            return gap(detail!(
+                "the shop has no shipping method, and its extension for live rates is switched off"
+            ));
+        }
         if methods.is_empty() {
             return gap(detail!("the shop has no shipping method, so it ships to every country for free"));
         }

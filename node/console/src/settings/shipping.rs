@@ -62,8 +62,8 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     }
     let connected = page.call.app.connected();
     let live_rates = Vec::from_iter(connected.iter().filter_map(|it| {
-        let on_failure = it.advice.filter(|advice| it.is_offered && advice.shipping_rates)?.on_failure;
-        Some(json!({"name": it.name, "title": it.title, "on_failure": on_failure}))
+        let on_failure = it.advice.filter(|advice| advice.has_offered_rates)?.on_failure;
+        Some(json!({"name": it.name, "title": it.title, "offered": it.is_offered, "on_failure": on_failure}))
     }));
     let content = json!({
         "live_rates": live_rates,

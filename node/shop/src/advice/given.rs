@@ -77,7 +77,7 @@ pub(crate) fn check(
 
 /// Tells staff the way out if only a live rate could deliver their draft.
 pub(crate) fn explain_to_staff(order: &PlaceOrder, rules: &Rules, mut priced: Priced) -> Priced {
-    if matches!(order.wanted, Wanted::Agreed(_)) && rules.has_live_rates() {
+    if matches!(order.wanted, Wanted::Agreed(_)) && rules.expects_live_rates {
         for obstacle in priced.obstacles.iter_mut().filter(|obstacle| obstacle.code == Code::NoDelivery) {
             let detail = detail!(
                 "a draft has no live rates: enter a price for shipping, or choose a method that serves the address"
@@ -96,8 +96,8 @@ fn find<'a>(all: &'a [GivenAdvice], adviser: &Adviser) -> Option<&'a GivenAdvice
 pub(crate) struct Advised<'a> {
     responses: Vec<(&'a Adviser, Option<&'a Advice>)>,
     pub rates: Vec<ShippingMethod>,
-    /// As [`Rules::has_live_rates`].
-    pub has_live_rates: bool,
+    /// As [`Rules::expects_live_rates`].
+    pub expects_live_rates: bool,
     /// Whether an extension has rates, but was not asked.
     pub is_awaited: bool,
 }
@@ -113,7 +113,7 @@ impl<'a> Advised<'a> {
             );
         }
         let is_awaited = responses.is_empty() && rules.has_live_rates();
-        Self { responses, rates, is_awaited, has_live_rates: rules.has_live_rates() }
+        Self { responses, rates, is_awaited, expects_live_rates: rules.expects_live_rates }
     }
 
     pub fn hides(&self, method: &ShippingMethod) -> bool {

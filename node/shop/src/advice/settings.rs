@@ -1,7 +1,6 @@
 //! Which extensions are asked, and what their failure means.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, ReadBytes};
 use utoipa::ToSchema;
 
 use crate::catalog::Slug;
@@ -15,6 +14,10 @@ pub struct AdviceSettings {
     /// Whether the extension has declared that it offers shipping rates.
     pub shipping_rates: bool,
     pub on_failure: OnFailure,
+    /// Set once its rates are offered, and kept while it is switched off. A shop without shipping methods then does not
+    /// ship for free.
+    #[serde(default)]
+    pub has_offered_rates: bool,
 }
 
 /// What happens to an order if the extension does not respond in time, or its response is invalid.
@@ -38,11 +41,9 @@ pub struct Adviser {
 }
 
 impl Adviser {
-    pub(crate) fn all(read: &dyn ReadBytes) -> Result<Vec<Self>, Fault> {
-        let of = |Connection { name, title, is_offered, sees_personal_data, advice, .. }| {
-            Some(Self { name, title, sees_personal_data, settings: advice.filter(|_| is_offered)? })
-        };
-        Ok(connections(read)?.into_iter().filter_map(of).collect())
+    pub(crate) fn of(connection: Connection) -> Option<Self> {
+        let Connection { name, title, is_offered, sees_personal_data, advice, .. } = connection;
+        Some(Self { name, title, sees_personal_data, settings: advice.filter(|_| is_offered)? })
     }
 }
 
@@ -51,30 +52,43 @@ impl Rules {
         !self.advisers.is_empty()
     }
 
-    /// Returns whether an extension has rates, which may serve any address. An empty shipping table is then no free shipping.
+    /// Returns whether an extension has rates, which may serve any address.
     pub fn has_live_rates(&self) -> bool {
         self.advisers.iter().any(|adviser| adviser.settings.shipping_rates)
     }
 }
 
-/// Call it before a connection is stored or removed, with its settings if it is offered.
-/// It rejects a change after which the shop would ship for free.
+impl Connection {
+    pub fn has_offered_rates(&self) -> bool {
+        self.advice.is_some_and(|advice| advice.has_offered_rates)
+    }
+}
+
+/// Call it before a connection is stored or removed. It rejects a change after which the shop would ship for free. Switching
+/// an extension off is no such change, because an emergency or a restore must be able to do that.
 pub(crate) fn connection_changed(
     ctx: &mut Ctx<'_, '_>,
     name: &Slug,
-    new: Option<AdviceSettings>,
+    new: Option<&mut Connection>,
 ) -> Result<(), Halt> {
-    let rules = ctx.rules.get(&*ctx.tx)?;
-    let keeps_rates = new.is_some_and(|new| new.shipping_rates)
-        || rules.advisers.iter().any(|other| other.name != *name && other.settings.shipping_rates)
-        || rules.shipping.as_ref().is_some_and(|table| !table.methods.is_empty());
-    if rules.has_live_rates() && !keeps_rates {
+    let all = connections(&*ctx.tx)?;
+    let old = all.iter().find(|old| old.name == *name).and_then(|old| old.advice);
+    let had_rates = old.is_some_and(|old| old.has_offered_rates);
+    let new = new.and_then(|new| {
+        let advice = new.advice.as_mut()?;
+        advice.has_offered_rates = advice.shipping_rates && (new.is_offered || had_rates);
+        Some(*advice)
+    });
+    let keeps_rates = new.is_some_and(|new| new.has_offered_rates)
+        || all.iter().any(|other| other.name != *name && other.has_offered_rates())
+        || ctx.rules.get(&*ctx.tx)?.shipping.as_ref().is_some_and(|table| !table.methods.is_empty());
+    if had_rates && !keeps_rates {
         let detail = detail!(
             "without this extension's rates the shop would ship for free: add a shipping method first"
         );
         return Err(Rejection::new(Code::Conflict, detail).into());
     }
-    if new.is_some() || rules.advisers.iter().any(|old| old.name == *name) {
+    if old.or(new).is_some() {
         pricing::rules_changed(ctx)?;
     }
     Ok(())

@@ -104,7 +104,7 @@ impl Agreement {
         let method = checkout.shipping_method.as_ref();
         let mut rules = Rules { kept: self.kept.clone(), ..shop.clone() };
         // An exchange has its own price of shipping, even if that is nothing.
-        rules.advisers.retain(|_| self.replaced.is_none());
+        rules.expects_live_rates &= self.replaced.is_none();
         if let Some(discount) = &self.discount {
             rules.automatic = Vec::from_iter(discount.promotion());
         }

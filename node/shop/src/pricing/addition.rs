@@ -31,7 +31,7 @@ pub(crate) fn add_lines(
     });
     let destination = pickup.or(shipping.as_ref());
     let has_goods = lines.iter().any(|(_, record)| record.details.needs_shipping);
-    if has_goods && destination.is_none() && (methods().next().is_some() || rules.has_live_rates()) {
+    if has_goods && destination.is_none() && (methods().next().is_some() || rules.expects_live_rates) {
         return refuse("the order has no shipping address, so only items without shipping can be added");
     }
     let terms = match Shopper::of(read, order.owner, order.customer) {

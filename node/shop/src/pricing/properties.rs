@@ -57,6 +57,7 @@ fn priced(lines: &[(i64, u32)], promotions: &[Promotion], flags: [bool; 4], plac
     let rules = Rules {
         kept: Default::default(),
         advisers: Vec::new(),
+        expects_live_rates: false,
         collections: Default::default(),
         tax: from_value(tax).unwrap(),
         shipping: from_value(shipping).unwrap(),

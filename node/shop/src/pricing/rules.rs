@@ -12,6 +12,7 @@ use super::tax::{Tax, TaxTable};
 use super::{Checkout, KeptPrice, LazyCollections};
 use crate::advice::Adviser;
 use crate::ctx::Ctx;
+use crate::providers::{Connection, connections};
 use crate::table;
 use crate::time::Timestamp;
 
@@ -39,6 +40,8 @@ pub struct Rules {
     /// The prices that lines of an exchange or an edit take over, by position. The shop's own rules have none.
     pub kept: BTreeMap<usize, KeptPrice>,
     pub advisers: Vec<Adviser>,
+    /// Whether an extension offers rates, or did until it was switched off. An empty table is then no free shipping.
+    pub expects_live_rates: bool,
 }
 
 impl Rules {
@@ -79,13 +82,15 @@ impl Rules {
         for entry in read.scan::<AutomaticPromotions>(Span::all()) {
             automatic.extend(read.get::<Promotions>(&entry?.0)?);
         }
+        let connections = connections(read)?;
         Ok(Self {
             tax: read.get::<Tax>(&())?,
             shipping: read.get::<Shipping>(&())?,
             automatic,
             collections: LazyCollections::default(),
             kept: BTreeMap::new(),
-            advisers: Adviser::all(read)?,
+            expects_live_rates: connections.iter().any(Connection::has_offered_rates),
+            advisers: connections.into_iter().filter_map(Adviser::of).collect(),
         })
     }
 }

@@ -37,7 +37,7 @@ impl Execute for SetConnection {
         let same = old.filter(|old| old.is_same_account(&new) && old.sealed == new.sealed);
         new.failures = same.map(|old| old.failures).unwrap_or_default();
         (new.revision, new.updated_at) = (revision + 1, ctx.now);
-        crate::advice::connection_changed(ctx, &new.name, new.advice.filter(|_| new.is_offered))?;
+        crate::advice::connection_changed(ctx, &self.connection.name, Some(&mut new))?;
         ctx.tx.put::<ConnectionTable>(&new.name.to_string(), &new)?;
         Ok(Outcome::Done)
     }

@@ -76,7 +76,11 @@ fn extension() -> Connection {
             needs_house_number: true,
             has_pickup_points: false,
         }),
-        advice: Some(advice::AdviceSettings { shipping_rates: false, on_failure: advice::OnFailure::Reject }),
+        advice: Some(advice::AdviceSettings {
+            shipping_rates: false,
+            on_failure: advice::OnFailure::Reject,
+            has_offered_rates: true,
+        }),
         failures: [("payment.create".into(), failure)].into(),
         revision: 300,
         updated_at: AT,

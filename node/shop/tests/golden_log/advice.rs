@@ -16,7 +16,7 @@ use crate::script::{Player, fill, lines, order, placed, set_up};
 
 fn connect(on_failure: OnFailure, is_offered: bool) -> SetConnection {
     let new = Connection::new("rates".parse().expect("a slug"), "extension", "Rates", Account::default());
-    let advice = Some(AdviceSettings { shipping_rates: true, on_failure });
+    let advice = Some(AdviceSettings { shipping_rates: true, on_failure, has_offered_rates: false });
     SetConnection { if_revision: None, connection: Box::new(Connection { advice, is_offered, ..new }) }
 }
 
@@ -52,6 +52,8 @@ pub fn play() -> Vec<Entry> {
     player.sender = Some((Actor::System, None));
     let sku = "sencha-1".parse().expect("a SKU");
     player.ok(SetStock { sku, location: None, on_hand: 100, if_on_hand: None });
+    player.ok(connect(OnFailure::Continue, false));
+    player.ok(costs(1099, unadvised()));
     player.ok(connect(OnFailure::Continue, true));
     let rate = |amount: i64| {
         json!({
@@ -84,11 +86,12 @@ pub fn play() -> Vec<Entry> {
     let remove = RemoveConnection { name: "rates".parse().expect("a slug") };
     player.refused(advised(&player, json!({})), "no_delivery");
     player.refused(remove.clone(), "conflict");
-    player.refused(connect(OnFailure::Continue, false), "conflict");
+    player.ok(connect(OnFailure::Continue, false));
+    player.refused(unadvised(), "no_delivery");
+    player.refused(remove.clone(), "conflict");
 
     let post = json!({"name": "post", "zone": ["DE"], "price": {"amount": 490, "currency": "EUR"}});
     player.ok(SetShipping { table: from_value(json!({"methods": [post]})).expect("a table") });
-    player.ok(connect(OnFailure::Continue, false));
     player.ok(costs(1589, unadvised()));
     player.ok(connect(OnFailure::Continue, true));
     player.refused(unadvised(), "advice_unavailable");

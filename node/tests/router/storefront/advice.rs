@@ -199,6 +199,8 @@ async fn the_merchant_chooses_what_a_failure_means() {
     assert_eq!(place(&shop, "a", json!({})).await.expect(503)["code"], "advice_unavailable");
     fake.fake().set_advice(rates(json!({})));
     assert_eq!(place(&shop, "a", json!({})).await.expect(201)["shipping"], euros(238));
+    update(&shop, json!({"offered": false})).await;
+    assert_eq!(place(&shop, "b", json!({})).await.json()["code"], "no_delivery");
 }
 
 #[tokio::test]

@@ -55,7 +55,7 @@ impl<'a> Delivery<'a> {
         let shipped = || basket.items.iter().filter(|item| item.details.needs_shipping);
         let units = shipped().map(|item| i64::from(item.quantity)).sum();
         let own = table.map_or(&[][..], |table| table.methods.as_slice());
-        if units == 0 || (own.is_empty() && !advised.has_live_rates) {
+        if units == 0 || (own.is_empty() && !advised.expects_live_rates) {
             return Self::default();
         }
         let grams = shipped()
@@ -196,7 +196,7 @@ impl<'a> Delivery<'a> {
         let (pointer, detail) = if advised.is_awaited {
             let detail = "live rates are only in the quotes and orders of a complete address";
             ("/shipping_method", detail.to_owned())
-        } else if is_in_a_zone || advised.has_live_rates {
+        } else if is_in_a_zone || advised.expects_live_rates {
             let names = list(self.methods.iter().map(|method| method.name.to_string()).collect());
             (
                 "/shipping_method",
