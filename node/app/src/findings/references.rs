@@ -4,6 +4,7 @@ use shop::Timestamp;
 use shop::catalog::{Categories, OldSlugs, Products, ProductsBySlug, Skus, Slug};
 use shop::pricing::promotion::{Promotion, Promotions};
 use shop::pricing::shipping::{Shipping, ShippingTable};
+use shop::providers::{Connection, connections};
 use shop::storefront::{Pages, redirect, storefront};
 use shop::version::WHOLE_COLLECTIONS_SINCE;
 use shopnode_api_types::cluster::FindingView;
@@ -68,7 +69,10 @@ fn missing_in(
         }
     }
     let is_gone = |name: &&Slug| shipping.methods.iter().all(|method| method.name != **name);
-    Ok(promotion.shipping_methods.iter().find(is_gone).map(|name| format!("the shipping method {name}")))
+    let Some(name) = promotion.shipping_methods.iter().find(is_gone) else { return Ok(None) };
+    // Only an extension knows the names of its rates.
+    let may_be_live = connections(view)?.iter().any(Connection::has_offered_rates);
+    Ok((!may_be_live).then(|| format!("the shipping method {name}")))
 }
 
 fn leads_nowhere(view: &View<'_>, url: &str) -> Result<bool, Fault> {
