@@ -8,14 +8,14 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use http::StatusCode;
 use http::header::{
-    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue, LOCATION, REFERRER_POLICY,
+    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue, REFERRER_POLICY,
     X_CONTENT_TYPE_OPTIONS,
 };
 use sha2::{Digest, Sha256};
 use shop::ids::OrderId;
 use shop::order::{Order, Status, queries};
 use shop::payment::{Provider, State};
-use shopnode_app::payments::returning::{look_up_session, remembered_page};
+use shopnode_app::payments::returning::look_up_session;
 use shopnode_gateway::{Call, OwnErrorBody, Problem};
 use shopnode_operations as op;
 
@@ -49,11 +49,6 @@ async fn show(call: Call, id: String) -> Result<Response, Problem> {
         let page = render(&shop, "Unknown order", "No order was found for this link.", None);
         return Ok(respond(StatusCode::NOT_FOUND, page));
     };
-    if let Some(page) = remembered_page(&call, id).and_then(|path| HeaderValue::from_str(path).ok()) {
-        let mut response = respond(StatusCode::SEE_OTHER, String::new());
-        response.headers_mut().insert(LOCATION, page);
-        return Ok(response);
-    }
     let newer = look_up_session(&call, id, &order).await;
     let order = newer.unwrap_or(order);
     let status = PageStatus::of(&order);

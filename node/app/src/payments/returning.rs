@@ -1,12 +1,10 @@
 //! Asks the provider for the result when a shopper returns from its page before the webhook has arrived.
 
-use http::HeaderValue;
 use shop::Actor;
 use shop::ids::{OrderId, PaymentId};
 use shop::order::{Order, queries};
 use shop::payment::{ObserveSession, PaymentStatus, Provider, Source, State};
 use shop::providers::health::StripeSignal;
-use shopnode_gateway::cookies::{PAYING, cookie, set_cookie};
 use shopnode_gateway::{Call, ClientAddress};
 use shopnode_workers::payments::translate::session;
 
@@ -52,17 +50,4 @@ pub async fn look_up_session(call: &Call, order_id: OrderId, order: &Order) -> O
     }
     let done = call.execute_further_as(Actor::Provider, command).await.ok()?;
     call.read_after(done.index, move |view| Ok(queries::get(view, order_id)?)).await.ok()?.value
-}
-
-/// Returns a cookie with the path of the order's page, if the provider does not get that path.
-pub fn remember_page(call: &Call, order: &Order, path: &str) -> Option<HeaderValue> {
-    call.app.connection(order.open_attempt()?.1.connection()?).filter(|it| !it.sees_personal_data)?;
-    set_cookie(PAYING, path, 60 * 60).ok()
-}
-
-/// Returns the path of the order's page, if this browser has [remembered](remember_page) it.
-pub fn remembered_page(call: &Call, id: OrderId) -> Option<&str> {
-    let path = cookie(&call.headers, PAYING)?;
-    let is_plain = path.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/-_".contains(&byte));
-    (is_plain && !path.contains("//") && path.contains(&format!("/orders/{id}/"))).then_some(path)
 }

@@ -49,8 +49,6 @@ pub const STAFF_PASS: &str = "__Host-shop-staff-pass";
 pub const LANGUAGE: &str = "__Host-shop-language";
 /// The cookie with the discount codes of a link, until the checkout keeps them with the cart.
 pub const DISCOUNT: &str = "__Host-shop-discount";
-/// The cookie with the link of an order that is being paid at a provider that must not get that link.
-pub const PAYING: &str = "__Host-shop-paying";
 
 /// The cookies that a storefront behind this node neither sees nor sets.
 pub const OWN: [&str; 10] =

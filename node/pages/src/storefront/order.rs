@@ -20,7 +20,7 @@ use shopnode_app::invoices::documents_for;
 use shopnode_app::invoices::files::pdf_of;
 use shopnode_app::orders::waiting::wait_while;
 use shopnode_app::orders::{cancel_order, cancel_payment, pay_order};
-use shopnode_app::payments::returning::{look_up_session, remember_page};
+use shopnode_app::payments::returning::look_up_session;
 use shopnode_auth::ORDER_TOKEN;
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_theme::{PaymentDue, address};
@@ -36,7 +36,7 @@ use super::wholesale::net_order;
 use super::{line_fields, returns};
 use crate::form::Form;
 use crate::progress::progress;
-use crate::response::{see_other, with_cookie};
+use crate::response::see_other;
 
 /// How long a request waits for the payment provider.
 const PROVIDER_WAIT: Duration = Duration::from_secs(5);
@@ -267,7 +267,6 @@ pub async fn continue_payment(visit: Visit, call: Call, link: Link) -> Result<Re
     if let Ok(refresh) = HeaderValue::try_from(format!("{after_s}; url={url}")) {
         response.headers_mut().insert(REFRESH, refresh);
     }
-    let response = with_cookie(remember_page(&call, &opened.order, &opened.url()), response);
     purchase::expect(&visit, &opened, response)
 }
 

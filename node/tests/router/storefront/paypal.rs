@@ -348,26 +348,3 @@ async fn a_dispute_reaches_the_order_and_its_money_counts_once() {
     it.act(&sale, Action::Refund).await;
     assert_eq!(it.get(&format!("orders/{}", sale.attempt.order())).await["payment_status"], "refunded");
 }
-
-#[tokio::test]
-async fn the_browser_keeps_a_link_that_the_provider_may_not_have() {
-    let it = Connected::open().await;
-    let mut connection = Box::new(it.shop.harness.app.connection("paypal").unwrap());
-    connection.sees_personal_data = false;
-    it.shop.harness.run(shop::providers::SetConnection { if_revision: None, connection });
-    let sale = it.order().await;
-    let left = it.shop.harness.call(&format!("GET {}/pay", sale.path), &[], "").await;
-    let kept = left.header("set-cookie").split(';').next().unwrap().to_owned();
-    let back = format!("GET /store/v1/orders/{}/return", sale.attempt.order());
-    assert_eq!(
-        it.shop.harness.call(&back, &[&format!("cookie: {kept}")], "").await.header("location"),
-        sale.path
-    );
-
-    let before = it.fake.server.traffic().len();
-    let elsewhere = kept.replace("=/", "=//elsewhere/");
-    for _ in 0..40 {
-        assert_eq!(it.shop.harness.call(&back, &[&format!("cookie: {elsewhere}")], "").await.status, 200);
-    }
-    assert!((20..40).contains(&(it.fake.server.traffic().len() - before)), "look-ups are limited");
-}

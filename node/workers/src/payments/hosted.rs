@@ -33,18 +33,16 @@ pub struct ReturnUrls {
 }
 
 impl ReturnUrls {
-    /// Returns the URL of the order's page, or of the return page if the shop does not serve its storefront. The order's
-    /// page shows personal data, so only a provider that may see it gets that URL.
+    /// Returns the URL of the order's page, or of the return page if the shop does not serve its storefront.
     fn of(
         &self,
         view: &View<'_>,
         order: OrderId,
         generation: u32,
         language: Language,
-        is_trusted: bool,
     ) -> Result<String, Fault> {
         let storefront = storefront(view)?.settings;
-        let path = if storefront.access == Access::Off || self.has_upstream || !is_trusted {
+        let path = if storefront.access == Access::Off || self.has_upstream {
             return_path(order)
         } else {
             let locale = Locale { language: Some(language), currency: None };
@@ -73,8 +71,7 @@ fn request(
     let personal = order.personal.as_ref().map(|personal| &personal.0);
     let tag = personal.and_then(|personal| personal.details.language.clone());
     let texts = texts_of(view, order)?;
-    let is_trusted = connection.is_none_or(|it| it.sees_personal_data);
-    let personal = personal.filter(|_| is_trusted);
+    let personal = personal.filter(|_| connection.is_none_or(|it| it.sees_personal_data));
     let mut purchase = Purchase::default();
     if connection.is_some() {
         let address = personal.and_then(|personal| personal.shipping_address.clone());
@@ -93,13 +90,7 @@ fn request(
         title: texts.say("order", "number", &[("number", &order.number.to_string())]),
         email: personal.map(|personal| Private(personal.email.clone())),
         language: tag,
-        return_url: Private(urls.of(
-            view,
-            call.payment.order(),
-            order.link_generation,
-            texts.language,
-            is_trusted,
-        )?),
+        return_url: Private(urls.of(view, call.payment.order(), order.link_generation, texts.language)?),
         expires_at_s: seconds(sent.session_expires_at()),
         purchase,
         traceparent: None,
