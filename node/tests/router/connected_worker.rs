@@ -126,7 +126,11 @@ impl Node {
         let cup = catalog::sku(&desk.harness.view(), &sku("CUP-1")).unwrap().unwrap().product;
         let content = catalog::product(&desk.harness.view(), cup).unwrap().unwrap().content();
         node.run(CreateLocation { name: "Main".into() }.into()).await;
-        node.run(CreateProduct { content }.into()).await;
+        node.run(
+            CreateProduct { content: catalog::Content { category: None, category_title: None, ..content } }
+                .into(),
+        )
+        .await;
         for name in ["wallet", "silent"] {
             let mut connection =
                 Connection::new(name.parse().unwrap(), "extension", name, Account::default());

@@ -12,7 +12,6 @@ mod catalog_changes;
 mod certificate;
 mod clients;
 mod commerce;
-mod connected_rules;
 mod connected_worker;
 mod console_controls;
 mod console_design;

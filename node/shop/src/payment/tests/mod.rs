@@ -3,6 +3,7 @@
 mod adopt;
 mod by_state;
 mod cancel;
+mod connected;
 mod deadline;
 mod failed_refunds;
 mod hosted;

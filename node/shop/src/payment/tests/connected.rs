@@ -1,19 +1,19 @@
 //! Attempts at connected providers.
 
-use shop::actor::Caller;
-use shop::ids::{OrderId, PaymentId, RefundId};
-use shop::order::testing::{Desk, dashboard_refund, fence, lines, report};
-use shop::order::{CancelOrder, ExpireOrder, PlaceOrder, Status};
-use shop::payment::PaymentStatus::{Authorized, Canceled, Captured, Declined, Processing, RequiresAction};
-use shop::payment::{
+use crate::actor::Caller;
+use crate::ids::{OrderId, PaymentId, RefundId};
+use crate::order::testing::{Desk, dashboard_refund, fence, lines, report};
+use crate::order::{CancelOrder, ExpireOrder, PlaceOrder, Status};
+use crate::payment::PaymentStatus::{Authorized, Canceled, Captured, Declined, Processing, RequiresAction};
+use crate::payment::{
     self, Attempt, Call, CancelAttempt, CaptureMode, Choice, CurrencyRule, Dispute, DisputeStatus,
     MarkSending, ObserveConnected, OpenAttempt, Operation, PaymentStatus, Provider, RefundCause,
     RefundReport, RefundState, Report, ReportAbsent, ReportNoAnswer, RequestRefund, Rules, Source, State,
     Step, WATCH_MILLIS, next_step,
 };
-use shop::providers::{Account, Connection, RemoveConnection, SetConnection};
-use shop::restore::RecordRestore;
-use shop::{Code, Currency, Money, Outcome, VERSIONS};
+use crate::providers::{Account, Connection, RemoveConnection, SetConnection};
+use crate::restore::RecordRestore;
+use crate::{Code, Currency, Money, Outcome, VERSIONS};
 
 const MINUTE: u64 = 60_000;
 /// At this connection the shop captures.
