@@ -192,6 +192,14 @@ operations! { "store":
         Policy::guest_or(OrdersPlace).key_required().looks_at(&[Field::OrderToken]),
         (Id<OrderId>, Json<PaymentInput>) -> 201 "The attempt": AttemptView;
 
+    /// Gives up the payment that waits on a provider's page, so that the order can be paid in another way.
+    ///
+    /// Retrieve the order until that payment has ended. If the customer has paid by then, the payment counts. Any other
+    /// unfinished payment is rejected with `payment_in_progress`.
+    CancelOwnPayment: POST "/store/v1/orders/{id}/cancel-payment",
+        Policy::guest_or(OrdersPlace).key_required().looks_at(&[Field::OrderToken]),
+        (Id<OrderId>, MaybeJson<Empty>) -> 200 "The updated order": OrderView;
+
     /// Cancels one of the caller's own orders, if nothing has shipped.
     ///
     /// Any amount paid is refunded.

@@ -780,6 +780,7 @@ const WANT_A_KEY: &[&str] = &[
     "buy_labels",
     "cancel_order",
     "cancel_own_order",
+    "cancel_own_payment",
     "cancel_withdrawn_items",
     "capture_payment",
     "change_stock",

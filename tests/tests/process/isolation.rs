@@ -95,6 +95,7 @@ const ROUTES: &[(&str, &str, Who, &str)] = &[
     ("GET", "/store/v1/downloads/{token}/{name}", Who::Public, ""),
     ("GET", "/store/v1/orders/{id}/invoices", Who::Owner, ""),
     ("GET", "/store/v1/orders/{id}/invoices/{invoice_id}/pdf", Who::Owner, ""),
+    ("POST", "/store/v1/orders/{id}/cancel-payment", Who::Owner, "{}"),
     ("POST", "/store/v1/orders/{id}/payment-attempts", Who::Owner, r#"{"provider": "manual"}"#),
     ("POST", "/store/v1/orders/{id}/cancel", Who::Owner, "{}"),
     ("GET", "/store/v1/orders/{id}/returns", Who::Owner, ""),

@@ -9,7 +9,9 @@ use shopnode_api_types::order::{OrderView, OwnOrdersQuery};
 use shopnode_api_types::payment::AttemptView;
 use shopnode_api_types::user::AddressWarning;
 use shopnode_api_types::{Cursor, Page, Sort};
-use shopnode_app::orders::{VisibleOrder, cancel_order, find_order, order_of, pay_order, place_order};
+use shopnode_app::orders::{
+    VisibleOrder, cancel_order, cancel_payment, find_order, order_of, pay_order, place_order,
+};
 use shopnode_gateway::{Call, Problem, unexpected};
 use shopnode_operations as op;
 
@@ -41,6 +43,11 @@ pub fn routes(api: &mut Api) {
             }
             other => Err(unexpected(other)),
         }
+    });
+    api.add(op::CancelOwnPayment, async |call, (order, _)| {
+        let done = cancel_payment(&call, order).await?;
+        let (id, order) = order_of(&done)?;
+        done.answer(StatusCode::OK, &OrderView::of(id, order))
     });
     api.add(op::CancelOwnOrder, async |call, (order, body)| {
         let done = cancel_order(&call, order, body.fingerprint).await?;

@@ -24,8 +24,8 @@ use crate::payments::hints::{Hint, hint};
 use crate::webhooks::overlap_millis;
 
 /// The built-in connections and ways to pay.
-const RESERVED_NAMES: [&str; 8] =
-    ["card", "connected", "invoice", "manual", "paypal", "sandbox", "sendcloud", "stripe"];
+const RESERVED_NAMES: [&str; 9] =
+    ["card", "connected", "exchange", "invoice", "manual", "paypal", "sandbox", "sendcloud", "stripe"];
 
 /// Adds an extension that provides nothing until it is refreshed. A repeated request gets the same secret again.
 ///

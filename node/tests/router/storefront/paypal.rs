@@ -348,3 +348,21 @@ async fn a_dispute_reaches_the_order_and_its_money_counts_once() {
     it.act(&sale, Action::Refund).await;
     assert_eq!(it.get(&format!("orders/{}", sale.attempt.order())).await["payment_status"], "refunded");
 }
+
+#[tokio::test]
+async fn returns_cause_few_look_ups_and_the_buyer_can_give_the_page_up() {
+    let it = Connected::open().await;
+    let sale = it.order().await;
+    let (order, before) =
+        (format!("/store/v1/orders/{}", sale.attempt.order()), it.fake.server.traffic().len());
+    for _ in 0..40 {
+        assert_eq!(it.shop.harness.call(&format!("GET {order}/return"), &[], "").await.status, 200);
+    }
+    assert!((20..40).contains(&(it.fake.server.traffic().len() - before)));
+
+    let token = format!("shopnode-order-token: {}", sale.path.rsplit('/').next().unwrap());
+    let (line, key) =
+        (format!("POST {order}/cancel-payment"), "idempotency-key: 7b1e4f0a-52c3-4d9e-8a61-3f0c9d2b5e74");
+    let view = it.shop.harness.call(&line, &[&token, key], "").await.expect(200);
+    assert_eq!([&view["status"], &view["payment_attempt"]["status"]], ["pending_payment", "canceled"]);
+}
