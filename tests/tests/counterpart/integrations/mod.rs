@@ -1,5 +1,6 @@
-//! Other systems' clients follow a shop: webhook receivers, Kafka consumers and PostgreSQL.
+//! Other systems' clients follow a shop: webhook receivers, Kafka consumers and PostgreSQL. Extensions serve one.
 
+mod extensions;
 mod guide;
 mod kafka;
 mod postgres;
