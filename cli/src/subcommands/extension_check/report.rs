@@ -51,7 +51,10 @@ impl Report {
             None => (json!({"name": name, "result": "passed"}), format!("passed   {name}")),
             Some(Stop::Violation { problem, fix }) => (
                 json!({"name": name, "result": "failed", "problem": problem, "fix": fix}),
-                format!("FAILED   {name}: {problem}\n         fix: {fix}"),
+                format!(
+                    "FAILED   {name}: {}\n         fix: {fix}",
+                    problem.trim_start_matches(&format!("{name}: "))
+                ),
             ),
             Some(Stop::Skipped(reason)) => (
                 json!({"name": name, "result": "skipped", "reason": reason}),
