@@ -73,7 +73,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
     let content = json!({
         "to_ship": to_ship?, "unpaid": unpaid?, "payment_problems": payment_problems?, "low_stock": low_stock?,
         "sales": sales?, "newest": newest?, "findings": findings?.map(crate::system::keyed_findings), "checklist": checklist?, "sample": sample?.flatten().map(|sample| sample.path),
-        "returns": returns?, "has_sandbox": page.call.app.providers().sandbox,
+        "returns": returns?, "has_sandbox": has_sandbox(&page),
         "withdrawals": withdrawals?, "restored_at": restored_at, "has_applications": has_applications?,
         "can_skip": page.call.app.health.active_version() >= COUNTRY_SINCE,
         "hidden_from_public": page.settings.hidden_from_public,
@@ -130,4 +130,10 @@ async fn has_many_orders(page: &Page) -> Result<bool, Problem> {
 async fn newest_orders(page: &Page) -> Result<Value, Problem> {
     let query = OrdersQuery { limit: Limit::new(NEWEST_ORDERS), ..OrdersQuery::default() };
     Ok(json!(list_orders(&page.call, query).await?.value.data))
+}
+
+/// Returns whether the checkout offers a provider's sandbox.
+fn has_sandbox(page: &Page) -> bool {
+    let providers = page.call.app.providers();
+    providers.has_test_connection || (providers.sandbox && !providers.has_live_connection)
 }
