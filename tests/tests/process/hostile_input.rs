@@ -912,6 +912,7 @@ const WANT_NONE: &[&str] = &[
     "rotate_signing_key",
     "run_sql_query",
     // A provider's webhook has the same effect however often it comes.
+    "paypal_webhook",
     "sandbox_webhook",
     "sendcloud_webhook",
     "send_heartbeat",

@@ -64,6 +64,7 @@ pub struct Refund {
     pub amount: Money,
     /// `COMPLETED`, unless a test changes it.
     pub status: &'static str,
+    pub created_s: i64,
 }
 
 #[derive(Clone, Serialize)]
@@ -71,7 +72,9 @@ pub struct Dispute {
     pub id: String,
     pub stage: &'static str,
     pub outcome: Option<&'static str>,
+    pub amount: Money,
     /// Seconds since 1970.
+    pub created_s: i64,
     pub updated_s: i64,
 }
 
@@ -106,6 +109,10 @@ impl Order {
     pub fn refunded(&self) -> i64 {
         let counted = self.refunds.iter().filter(|it| matches!(it.status, "COMPLETED" | "PENDING"));
         counted.map(|refund| refund.amount.amount).sum()
+    }
+
+    fn rest(&self) -> Money {
+        Money::new(self.captured() - self.refunded(), self.amount.currency)
     }
 
     pub(super) fn actions(&self) -> &'static [Action] {
@@ -173,6 +180,7 @@ impl Account {
             custom_id: request["custom_id"].as_str().unwrap_or(&order.custom_id).to_owned(),
             amount,
             status: "COMPLETED",
+            created_s: Timestamp::now().as_second(),
         };
         order.refunds.push(refund.clone());
         self.store(order, "PAYMENT.CAPTURE.REFUNDED", &objects::refund(&refund));
@@ -187,7 +195,9 @@ impl Account {
         event: &str,
     ) {
         let (id, updated_s) = (format!("PP-D-{}", order.id), Timestamp::now().as_second());
-        order.dispute = Some(Dispute { id, stage, outcome, updated_s });
+        let (amount, created_s) =
+            order.dispute.as_ref().map_or((order.rest(), updated_s), |it| (it.amount, it.created_s));
+        order.dispute = Some(Dispute { id, stage, outcome, amount, created_s, updated_s });
         self.store(order, &format!("CUSTOMER.DISPUTE.{event}"), &objects::dispute(order, true));
     }
 
@@ -203,7 +213,7 @@ impl Account {
             Action::Settle => self.capture(&mut order, "COMPLETED"),
             Action::Deny => self.capture(&mut order, "DECLINED"),
             Action::Refund => {
-                let rest = Money::new(order.captured() - order.refunded(), order.amount.currency);
+                let rest = order.rest();
                 self.refund(&mut order, rest, &Value::Null);
             }
             Action::Dispute => self.dispute(&mut order, stage, None, "CREATED"),

@@ -30,6 +30,10 @@ fn money(money: Money) -> Value {
     json!({"currency_code": code, "value": text.split(ends).next()})
 }
 
+fn time(seconds: i64) -> String {
+    Timestamp::from_second(seconds).unwrap_or_default().to_string()
+}
+
 pub(super) fn order(order: &Order, base_url: &str) -> Value {
     let (id, mut unit) = (&order.id, order.request["purchase_units"][0].clone());
     let mut links = vec![json!({"rel": "self", "href": format!("{base_url}/v2/checkout/orders/{id}")})];
@@ -62,8 +66,11 @@ pub(super) fn capture(order: &Order) -> Value {
 }
 
 pub(super) fn refund(refund: &Refund) -> Value {
-    let Refund { id, invoice_id, custom_id, amount, status } = refund;
-    json!({"id": id, "status": status, "amount": money(*amount), "invoice_id": invoice_id, "custom_id": custom_id})
+    let Refund { id, invoice_id, custom_id, amount, status, created_s } = refund;
+    json!({
+        "id": id, "status": status, "amount": money(*amount), "invoice_id": invoice_id, "custom_id": custom_id,
+        "create_time": time(*created_s),
+    })
 }
 
 /// A list shows neither the transaction nor the outcome.
@@ -71,11 +78,10 @@ pub(super) fn dispute(order: &Order, has_details: bool) -> Value {
     let Some((dispute, capture)) = order.dispute.as_ref().zip(order.capture.as_ref()) else {
         return Value::Null;
     };
-    let time = |seconds| Timestamp::from_second(seconds).unwrap_or_default().to_string();
     let mut shown = json!({
         "dispute_id": dispute.id, "reason": "MERCHANDISE_OR_SERVICE_NOT_RECEIVED", "status": "RESOLVED",
-        "dispute_amount": money(order.amount), "dispute_life_cycle_stage": dispute.stage,
-        "update_time": time(dispute.updated_s),
+        "dispute_amount": money(dispute.amount), "dispute_life_cycle_stage": dispute.stage,
+        "create_time": time(dispute.created_s), "update_time": time(dispute.updated_s),
     });
     match dispute.outcome {
         None => {

@@ -302,6 +302,18 @@ async fn a_token_is_kept_until_it_is_refused_and_each_failure_has_its_kind() {
 }
 
 #[tokio::test]
+async fn an_earlier_refund_does_not_settle_a_dispute_over_the_rest() {
+    let it = Connected::open().await;
+    let sale = it.paid_order().await;
+    it.refund(&sale, 1, 1_000).await.unwrap();
+    it.fake.account().orders.get_mut(&sale.id).unwrap().refunds[0].created_s -= 60;
+    it.act(&sale, Action::Dispute).await;
+    it.act(&sale, Action::Lose).await;
+    let dispute = it.get(&format!("payments/{}", sale.attempt)).await["disputes"][0].take();
+    assert_eq!(json!([dispute["status"], dispute["amount"]["amount"]]), json!(["lost", 290]));
+}
+
+#[tokio::test]
 async fn a_dispute_reaches_the_order_and_its_money_counts_once() {
     let it = Connected::open().await;
     let mut hints = Vec::new();
