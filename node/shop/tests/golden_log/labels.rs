@@ -1,5 +1,6 @@
 //! From active version 10, labels are bought from a carrier that loses calls, and are canceled and tracked.
 
+use shop::catalog::UpsertProducts;
 use shop::cluster::RaiseActiveVersion;
 use shop::ids::{LabelId, OrderId};
 use shop::inventory::{self, UpdateLocation};
@@ -7,12 +8,12 @@ use shop::label::{
     Bought, CancelLabel, Cancellation, IN_FLIGHT_MILLIS, Label, ParcelStatus, Progress, Purchase,
     RefreshLabel, Report, ReportLabel, RequestLabel, Rules, State, Street,
 };
-use shop::order::{Tracking, queries};
+use shop::order::{PlaceOrder, Tracking, queries};
 use shop::providers::{Account, Connection, SetConnection};
 use shop::{Private, Timestamp};
 
 use crate::Entry;
-use crate::script::{DAY_MILLIS, Player, fence, fill, lines, order, pay, placed, set_up};
+use crate::script::{DAY_MILLIS, Player, content, fence, fill, lines, order, placed, set_up};
 
 pub fn play() -> Vec<Entry> {
     let mut player = Player::new();
@@ -21,12 +22,12 @@ pub fn play() -> Vec<Entry> {
     for to in [8, 9, 10] {
         player.ok(RaiseActiveVersion { to, program: "0.4.0".into() });
     }
-    let place = order(lines(&[("sencha-1", 3)]), None);
+    player.ok(UpsertProducts { products: vec![content("sencha", 0)] });
+    let place = PlaceOrder { payment: None, ..order(lines(&[("sencha-1", 3)]), None) };
     let id = inventory::queries::locations(&player.view()).expect("locations").locations[0].id;
     let address = place.personal.reveal().shipping_address.clone();
     player.ok(UpdateLocation { id, if_revision: 0, name: "Main".into(), address, is_closed: false });
     let order = placed(Ok(player.ok(place)));
-    pay(&mut player, order);
     without_keys(&mut player, LabelId::of(order, 1));
     with_keys(&mut player, LabelId::of(order, 2));
     never_arrives(&mut player, LabelId::of(order, 3));
