@@ -242,7 +242,9 @@ async fn a_silent_or_wrong_provider_delays_only_its_own_payments() {
     let is_reported = || {
         let stored =
             shop::providers::connection(&node.cluster.replica(1).store.view().in_scope(STORE), "wallet");
-        stored.unwrap().unwrap().failures.values().any(|it| it.message.contains("is about another payment"))
+        let failures = stored.unwrap().unwrap().failures;
+        assert!(!failures.contains_key("payment.capture"), "one lost response is no finding");
+        failures.values().any(|it| it.message.contains("is about another payment"))
     };
     until("the connection shows the failure", is_reported).await;
     assert_ne!(node.order(id).attempts[0].state, State::Captured);

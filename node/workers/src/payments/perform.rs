@@ -474,7 +474,13 @@ impl Work<'_> {
         if let Some(signals) = &self.signals {
             signals.note_call(kind, self.call_context.hosted.is_some(), result.as_ref().err());
         }
-        if let Some(connection) = &self.connection {
+        // A look-up usually settles one lost response. No such call would then follow to end the finding.
+        let is_first_loss = self.call_context.tries == 0
+            && !self.call_context.was_refund_sent
+            && result
+                .as_ref()
+                .is_err_and(|error| matches!(error.code(), codes::CONNECTION_LOST | codes::TIMEOUT));
+        if let Some(connection) = self.connection.as_ref().filter(|_| !is_first_loss) {
             let report = health::of_connection(connection, kind, result.as_ref().err(), self.context.now());
             self.health_reports.lock().unwrap_or_else(PoisonError::into_inner).extend(report);
         }
