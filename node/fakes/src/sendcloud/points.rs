@@ -33,6 +33,7 @@ pub(super) async fn search(uri: Uri) -> Result<Response, Refusal> {
         "precision": is_known.then_some("postal_code"),
         "formatted_address": is_known.then_some(&postal_code),
     });
+    let geocoding = Some(geocoding).filter(|_| !postal_code.is_empty());
     let results = Value::from_iter(POINTS.iter().enumerate().filter_map(nearby));
     Ok(data(StatusCode::OK, json!({"results": results, "geocoding": geocoding})))
 }

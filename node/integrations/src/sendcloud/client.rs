@@ -64,7 +64,7 @@ impl Sendcloud {
     /// Returns whether Sendcloud accepts the keys.
     pub async fn accepts_keys(&self) -> Result<bool, CarrierError> {
         let response = self.get(&["shipments"], &[("page_size", "1")]).await?;
-        if response.is_unauthorized() { Ok(false) } else { response.data().map(|_| true) }
+        if response.is_unauthorized() { Ok(false) } else { response.shipments().map(|_| true) }
     }
 
     pub(super) async fn get(&self, path: &[&str], query: &[(&str, &str)]) -> Result<Response, CarrierError> {
@@ -125,6 +125,14 @@ impl Response {
     pub fn data(&self) -> Result<Value, CarrierError> {
         let data = self.json().get_mut("data").map(Value::take);
         data.filter(|_| (200..300).contains(&self.status)).ok_or_else(|| self.unexpected())
+    }
+
+    /// Returns a list of shipments. Its schema allows no empty list, so Sendcloud's own 404 counts as one too.
+    pub fn shipments(&self) -> Result<Vec<Value>, CarrierError> {
+        if self.status == 404 && self.reasons().is_some() {
+            return Ok(Vec::new());
+        }
+        serde_json::from_value(self.data()?).map_err(|_| self.unexpected())
     }
 
     /// Returns the messages of a failure. They can quote an address.

@@ -76,9 +76,9 @@ impl Carrier for Sendcloud {
         Box::pin(async move {
             let reference = reference.to_string();
             let response = self.get(&["shipments"], &[("external_reference_id", &reference)]).await?;
-            match response.data()?.as_array().map(Vec::as_slice) {
-                Some([]) => Ok(None),
-                Some([found]) if found["external_reference_id"] == reference => {
+            match response.shipments()?.as_slice() {
+                [] => Ok(None),
+                [found] if found["external_reference_id"] == reference => {
                     shipment::purchase(found).map(Some).ok_or_else(|| response.unexpected())
                 }
                 _ => Err(response.unexpected()),
