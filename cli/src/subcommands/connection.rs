@@ -65,16 +65,15 @@ impl Connection {
 }
 
 fn list(connections: &[ConnectionView]) -> Table {
-    let mut table = Table::new(&["NAME", "TITLE", "PROVIDES", "MODE", "OFFERED", "FAILING SINCE"]);
+    let mut table = Table::new(&["NAME", "TITLE", "PROVIDES", "MODE", "OFFERED", "LAST FAILURE"]);
     for connection in connections {
-        let failing = connection.failures.values().filter(|failure| !failure.has_recovered);
         table.row(vec![
             Cell::of(&connection.name),
             Cell::text(&connection.title),
             provides(connection),
             mode(connection),
             Cell::of(connection.offered),
-            Cell::maybe(failing.map(|failure| failure.since).min()),
+            Cell::maybe(connection.failures.values().map(|failure| failure.last_at).max()),
         ]);
     }
     table

@@ -224,8 +224,10 @@ async fn personal_data_is_sent_only_if_it_is_shared() {
     let shop = Shop::connected().await;
     assert_eq!(shop.pointer(UPDATE, json!({"personal_data": false})).await, "/personal_data");
     shop.send(UPDATE, json!({"personal_data": false, "offered": false})).await.expect(200);
-    assert!(matches!(shop.client().create_session(&session()).await, Err(CallError::NotDone { .. })));
+    let with_email = CreateSession { email: Some(Private("ada@example.com".into())), ..session() };
+    assert!(matches!(shop.client().create_session(&with_email).await, Err(CallError::NotDone { .. })));
     assert!(shop.acme.fake().payments().is_empty());
+    shop.client().create_session(&session()).await.unwrap();
     assert_eq!(shop.client().point("point", "2:DE:10115").await.unwrap().unwrap().name, "Acme Kiosk 2");
 }
 
@@ -256,6 +258,7 @@ async fn an_invalid_response_is_unknown_and_names_its_field() {
     for failure in [Some("data.amount is wrong"), None] {
         shop.harness.run(report(failure).unwrap());
         assert_eq!(report(failure), None, "it is no longer news");
+        assert_eq!(app.connection("acme").unwrap().failing(app.clock.now().plus_millis(300_000)), None);
         assert_eq!(shop.text("/admin/v1/cluster/findings").await.contains("data.amount"), failure.is_some());
         assert!(shop.text("/console/settings/connections/acme").await.contains("data.amount"));
     }

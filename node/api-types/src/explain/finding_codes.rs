@@ -237,7 +237,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "connection_failing",
         "Calls to a connected payment provider, carrier or extension fail",
-        "The finding quotes the last failure, and `shopctl connection get NAME` lists the others. The shop keeps trying its refunds and labels. To keep new orders away from it, run `shopctl connection set NAME --offered false`. The finding ends when the same kind of call succeeds, or after a day without one.",
+        "The finding quotes the last failure, and `shopctl connection get NAME` lists the others. The shop keeps trying its refunds and labels. To keep new orders away from it, run `shopctl connection set NAME --offered false`. The finding ends when the same kind of call succeeds, five minutes after a single failure, or a day after the last of several.",
     ),
     page(
         "connection_test_mode",

@@ -12,6 +12,8 @@ use crate::{Ctx, Halt, Outcome, Timestamp};
 const RECORD_EVERY_MILLIS: u64 = 60 * 1_000;
 /// Some calls are rare, so no success may come to end their failure.
 const FAILING_MILLIS: u64 = 24 * 60 * 60 * 1_000;
+/// A failure that does not repeat is usually a lost response, which a look-up has settled.
+const SINGLE_MILLIS: u64 = 5 * 60 * 1_000;
 const MAX_MESSAGE_CHARS: usize = 300;
 
 /// The last failure of one kind of call.
@@ -30,7 +32,8 @@ pub struct Failure {
 impl Failure {
     /// Returns whether it still needs attention.
     pub fn is_open(&self, now: Timestamp) -> bool {
-        !self.has_recovered && now.since(self.last_at) < FAILING_MILLIS
+        let lasts = if self.since == self.last_at { SINGLE_MILLIS } else { FAILING_MILLIS };
+        !self.has_recovered && now.since(self.last_at) < lasts
     }
 }
 
