@@ -15,12 +15,13 @@ use shop::providers::connection;
 use shop::{Command, Timestamp};
 use shopnode_integrations::carrier::CarrierError;
 use shopnode_integrations::connections::Connections;
+use shopnode_telemetry::adopt;
 use storage::{Read, Span};
 use tokio::task::{Id, JoinSet};
 use tracing::{Instrument, warn};
 
 pub use self::call::{Host, Job};
-use crate::context::{WorkerContext, WorkerError};
+use crate::context::{WorkerContext, WorkerError, trace_of_order};
 use crate::supervisor::{Fences, Pass, Reconciler};
 
 /// The most calls of one lane that run at once.
@@ -96,7 +97,10 @@ async fn run(
     let advanced = async {
         let job = context.job(label)?;
         let kind = job.kind();
-        let result = job.advance(&context, &connections, fence).await?;
+        let trace = context.read_blocking(|view| trace_of_order(view, label.order()))?;
+        let span = tracing::info_span!("label", order = %label.order(), trace_id = tracing::field::Empty);
+        adopt(&span, trace.as_ref());
+        let result = job.advance(&context, &connections, fence).instrument(span).await?;
         context.metrics.shop.effect(kind, if result.is_ok() { "ok" } else { "failed" });
         anyhow::Ok(result)
     };
