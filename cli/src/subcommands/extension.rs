@@ -23,7 +23,7 @@ pub enum Extension {
         /// Letters, digits and hyphens, e.g. mollie
         name: String,
         url: String,
-        /// Send it names, street addresses, email addresses and phone numbers. Labels need them
+        /// Send it names, street addresses, email addresses and phone numbers. Payments and labels need them
         #[arg(long)]
         personal_data: bool,
         /// File with a secret that the extension already has (- for stdin)

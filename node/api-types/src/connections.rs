@@ -63,7 +63,7 @@ pub struct ConnectionPatch {
     /// 1 to 60 characters.
     pub title: Option<String>,
     pub offered: Option<bool>,
-    /// Only an extension that sells no labels can be offered without.
+    /// A connection that takes payments or sells labels cannot be offered without.
     pub personal_data: Option<bool>,
     /// Only for an extension that gives advice.
     pub on_failure: Option<OnFailure>,
@@ -77,7 +77,7 @@ pub struct ExtensionInput {
     pub name: String,
     /// Gets every call. The rules for webhook endpoints apply, and it has no query.
     pub url: String,
-    /// Whether it gets names, street addresses, email addresses and phone numbers. Labels need them.
+    /// Whether it gets names, street addresses, email addresses and phone numbers. Payments and labels need them.
     #[serde(default)]
     pub personal_data: bool,
     /// A signing secret that the extension already has: `whsec_` and 24 to 64 bytes in Base64. By default, the shop generates one.

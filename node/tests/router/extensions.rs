@@ -224,10 +224,8 @@ async fn personal_data_is_sent_only_if_it_is_shared() {
     let shop = Shop::connected().await;
     assert_eq!(shop.pointer(UPDATE, json!({"personal_data": false})).await, "/personal_data");
     shop.send(UPDATE, json!({"personal_data": false, "offered": false})).await.expect(200);
-    let with_email = CreateSession { email: Some(Private("ada@example.com".into())), ..session() };
-    assert!(matches!(shop.client().create_session(&with_email).await, Err(CallError::NotDone { .. })));
+    assert!(matches!(shop.client().create_session(&session()).await, Err(CallError::NotDone { .. })));
     assert!(shop.acme.fake().payments().is_empty());
-    shop.client().create_session(&session()).await.unwrap();
     assert_eq!(shop.client().point("point", "2:DE:10115").await.unwrap().unwrap().name, "Acme Kiosk 2");
 }
 

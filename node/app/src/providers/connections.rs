@@ -98,9 +98,12 @@ pub async fn update(
     }
     connection.is_offered = patch.offered.unwrap_or(connection.is_offered);
     connection.sees_personal_data = patch.personal_data.unwrap_or(connection.sees_personal_data);
-    let sells_labels = connection.is_offered && connection.shipping.is_some();
-    if !connection.sees_personal_data && (sells_labels || connection.adapter != extension::ADAPTER) {
-        checks.fail("/personal_data", detail!("this connection needs the buyer's name and address"));
+    // A payment page returns to the order's link, which shows the buyer's address.
+    let has_effects = connection.payments.is_some() || connection.shipping.is_some();
+    if !connection.sees_personal_data
+        && (connection.is_offered && has_effects || connection.adapter != extension::ADAPTER)
+    {
+        checks.fail("/personal_data", detail!("payments and labels need the buyer's personal data"));
     }
     if connection.is_offered && connection.account.id.is_empty() {
         checks.fail("/offered", "the extension's manifest has not been read: refresh the extension first");

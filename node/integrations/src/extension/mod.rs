@@ -25,8 +25,8 @@ use crate::webhooks::{WebhookClient, explain};
 pub const ADAPTER: &str = "extension";
 /// The setting that has the extension's URL.
 pub const URL: &str = "url";
-/// The fields of the contract that identify a buyer.
-const PERSONAL_FIELDS: [&str; 6] = ["company", "email", "line1", "line2", "name", "phone"];
+/// The fields of the contract that identify a buyer. `return_url` opens the order's page.
+const PERSONAL_FIELDS: [&str; 7] = ["company", "email", "line1", "line2", "name", "phone", "return_url"];
 
 /// An extension's sealed credentials.
 #[derive(Serialize, Deserialize)]
