@@ -26,6 +26,8 @@ use tokio::time::Instant;
 use crate::harness::{Server, lock};
 
 pub const PUBLIC_KEY: &str = "sendcloud-public";
+/// Another key of the same account, with the same secret.
+pub const SECOND_PUBLIC_KEY: &str = "sendcloud-public-2";
 pub const SECRET_KEY: &str = "sendcloud-secret";
 /// Home delivery, whose labels are canceled at once.
 pub const HOME: &str = "dhl_de:paket";
@@ -158,8 +160,13 @@ impl Account {
 }
 
 async fn admit(State(account): State<Shared>, request: Request, next: Next) -> Response {
-    let expected = format!("Basic {}", STANDARD.encode(format!("{PUBLIC_KEY}:{SECRET_KEY}")));
-    if request.headers().get(header::AUTHORIZATION).is_none_or(|given| *given != expected) {
+    let accepted = [PUBLIC_KEY, SECOND_PUBLIC_KEY]
+        .map(|key| format!("Basic {}", STANDARD.encode(format!("{key}:{SECRET_KEY}"))));
+    if request
+        .headers()
+        .get(header::AUTHORIZATION)
+        .is_none_or(|given| accepted.iter().all(|known| given != known))
+    {
         return Refusal::new(401, "authentication_failed", "Invalid username/password.").into_response();
     }
     let charged = lock(&account).charge(request.method().is_safe());

@@ -227,3 +227,28 @@ async fn an_older_checkout_offers_no_pickup_points() {
         json!(["post", true, null])
     );
 }
+
+#[tokio::test]
+async fn a_label_goes_to_the_point_and_outlasts_a_change_of_keys() {
+    let (shop, fake) = open().await;
+    let [_, locker, ..] = near(&shop, "DE", "10115").await;
+    let order =
+        place(&shop, 0, Some("point"), json!({"id": locker, "post_number": "123456"})).await.expect(201);
+    let path = format!("POST /admin/v1/orders/{}", order["id"].as_str().unwrap());
+    shop.admin(&format!("{path}/mark-paid"), json!({})).await;
+    shop.admin(&format!("{path}/labels"), json!({"weight_grams": 300})).await;
+    crate::labels::work(&shop.harness).await;
+    let sent = &fake.parcels()[0].request;
+    assert_eq!([&sent["to_service_point"]["id"], &sent["to_address"]["po_box"]], [locker.as_str(), "123456"]);
+
+    shop.admin(CONNECT, json!({"public_key": sendcloud::SECOND_PUBLIC_KEY, "secret_key": SECRET_KEY})).await;
+    let (body, signature) = fake.set_status(fake.parcels()[0].id, "COLLECTED_BY_CUSTOMER").unwrap();
+    let before = shop.harness.core.applied_now();
+    shop.harness
+        .call("POST /hooks/sendcloud", &[&format!("sendcloud-signature: {signature}")], &body)
+        .await
+        .expect(200);
+    assert_eq!(shop.harness.core.applied_now(), before + 1, "the webhook schedules a look-up");
+    crate::labels::work(&shop.harness).await;
+    assert_eq!(shop.orders().await[0]["fulfilment_status"], "delivered");
+}
