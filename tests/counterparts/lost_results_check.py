@@ -18,7 +18,7 @@ def set_up() -> None:
     api("PUT", "/admin/v1/providers/sendcloud", {"public_key": public_key, "secret_key": secret_key})
     api("PATCH", "/admin/v1/storefront", {"languages": ["en"], "identity": {"address": ADDRESS | {"name": "Harbour Tea", "country": "DE"}}})
     service = {"connection": "sendcloud", "code": code, "needs_point": True}
-    api("PUT", "/admin/v1/shipping", {"methods": [{"name": "point", "zone": ["DE"], "price": {"amount": 490, "currency": "EUR"}, "service": service}]})
+    api("PUT", "/admin/v1/shipping", {"methods": [{"name": "point", "zone": ["DE"], "price": {"amount": 1690, "currency": "EUR"}, "service": service}]})
     variant = {"sku": "TEA", "prices": [{"amount": 1200, "currency": "EUR"}]}
     api("POST", "/admin/v1/products", {"title": "Tea", "slug": "tea", "status": "published", "variants": [variant]})
     api("POST", "/admin/v1/stock/set", {"sku": "TEA", "on_hand": 5})
@@ -34,8 +34,7 @@ def lose_result(page: Page) -> None:
 
 def buy(page: Page) -> None:
     page.goto(f"{SHOP}/products/tea")
-    page.locator("main [name=quantity]").fill("2")
-    page.locator("main .action button").last.click()
+    page.locator("main .action button").click()
     page.locator("a[href$='/checkout']").filter(visible=True).first.click()
     for name, text in ({"email": ADA} | ADDRESS).items():
         page.locator(f"#{name}").fill(text)

@@ -12,6 +12,7 @@ use shopnode_api_types::order::OrderView;
 use shopnode_api_types::{Reference, from_value};
 use shopnode_app::labels::{buy_labels, list_labels};
 use shopnode_gateway::Problem;
+use shopnode_theme::format::encoded;
 
 use super::order::{card, draft, rejection};
 use super::services::{carriers, with_service};
@@ -41,12 +42,16 @@ pub async fn buy(page: Page, form: Form) -> Response {
         let ticked = Vec::from_iter(form.all("orders")).join(",");
         let inputs = inputs(&form, named(&page, &ticked).await?).await?;
         let results = buy_labels(&form.call, inputs, form.fingerprint).await?;
+        let mut errors = results.iter().filter_map(|it| it.error.as_ref());
+        if let Some(error) = errors.clone().find(|it| it.code == Code::OutcomeUnknown.as_str()) {
+            return Err(Problem::new(Code::OutcomeUnknown, &error.detail));
+        }
         let Some(batch) = results.iter().find_map(|it| it.label.as_ref()?.batch.as_ref()) else {
-            let first = results.iter().find_map(|it| Some(it.error.as_ref()?.detail.clone()));
+            let first = errors.next().map(|it| it.detail.clone());
             return Err(Problem::new(Code::Conflict, first.unwrap_or_else(|| Code::Conflict.title().into())));
         };
-        // Without `orders`, the page would not know their sequence, nor those that were rejected.
-        let orders = Vec::from_iter(results.iter().map(|it| it.order.as_str())).join(",");
+        // Without `orders`, the page would not know their sequence, nor those that got no label.
+        let orders = encoded(form.text("_listed"));
         Ok(format!("/console/labels/batch?batch={batch}&orders={orders}"))
     };
     form.submit(bought, async { screen(&page, named(&page, form.text("_listed")).await?).await }).await
@@ -59,7 +64,7 @@ async fn inputs(form: &Form, ids: Vec<OrderId>) -> Result<Vec<OrderLabelInput>, 
     }
     let mut typed = form.json()?;
     let rows = typed.as_object_mut().and_then(|all| all.remove("rows")).unwrap_or_default();
-    let (shared, now) = (with_service(form, from_value(typed)?)?, form.call.app.clock.now());
+    let (shared, now) = (with_service(from_value(typed)?)?, form.call.app.clock.now());
     let checked = form.call.read(move |view| {
         let (mut inputs, mut errors) = (Vec::new(), Vec::new());
         for id in ids {

@@ -79,7 +79,7 @@ pub async fn buy(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Respons
     let bought = async {
         let mut typed = form.json()?;
         let lines = take_lines(&mut typed)?;
-        let mut input = with_service(&form, LabelInput { lines: Some(lines.clone()), ..from_value(typed)? })?;
+        let mut input = with_service(LabelInput { lines: Some(lines.clone()), ..from_value(typed)? })?;
         // The page's street must not replace one that a colleague has corrected since.
         let is_typed = form.changes()?.iter().any(|it| matches!(it.name, "street" | "house_number"));
         if !is_typed && input.house_number.is_some() {

@@ -9,7 +9,7 @@ use shopnode_api_types::label::{CarrierServicesQuery, LabelInput};
 use shopnode_app::labels::list_services;
 use shopnode_gateway::Problem;
 
-use crate::kit::{Form, Page, keyed, malformed};
+use crate::kit::{Page, keyed, malformed};
 
 /// A form also works without the list, with the service of the shipping method.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -38,9 +38,11 @@ async fn carrier(page: &Page, connection: &Connection, country: Option<&str>) ->
     })
 }
 
-/// Returns `input` with the carrier and the service that the form has chosen.
-pub(super) fn with_service(form: &Form, input: LabelInput) -> Result<LabelInput, Problem> {
-    let Some((connection, code)) = form.text("service").split_once('/') else { return Ok(input) };
+/// Splits a form's `service` into the carrier and the code.
+pub(super) fn with_service(input: LabelInput) -> Result<LabelInput, Problem> {
+    let Some((connection, code)) = input.service.as_deref().and_then(|it| it.split_once('/')) else {
+        return Ok(input);
+    };
     let connection = Some(connection.parse().map_err(|_| malformed())?);
     Ok(LabelInput { connection, service: Some(code.to_owned()), ..input })
 }
