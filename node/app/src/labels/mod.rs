@@ -22,8 +22,8 @@ pub use self::list::{find_label, list_labels};
 use crate::names::{Place, resolve};
 use crate::orders;
 
-/// Commands that are proposed together share a write to the log.
-const BATCH_SIZE: usize = 50;
+/// Commands that are proposed together share a write to the log. Too many would miss their deadline on a busy node.
+const BATCH_SIZE: usize = 10;
 const HINT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Requests a label for an order.
