@@ -209,7 +209,9 @@ impl<P: Platform> Scenario<P> {
         let ((http, cluster), data) = (self.platform.addresses(machine), self.disks.data(machine));
         let configuration = format!(
             "node.name = 'machine-{machine}'\nhttp.listen = '{http}'\nhttp.stop_delay_ms = 0\ncluster.listen = '{cluster}'\n\
-             rate_limit.enabled = false\noutbound.enabled = false\nstorage.recent_mb = {}\n{}",
+             rate_limit.enabled = false\noutbound.enabled = {}\nstorage.recent_mb = {}\n{}",
+            // An extension needs it. Only the simulation has one, and its sockets reach nothing else.
+            self.connects,
             // With little room for recent records, they soon move to segments.
             [1, 64][self.random.below(2) as usize],
             self.providers.configuration
