@@ -16,6 +16,9 @@ pub const MAX_VALUE_BYTES: usize = 1 << 20;
 /// The most that decoding one value may allocate, in bytes. A malicious length cannot ask for more.
 const MAX_DECODED_BYTES: usize = 16 << 20;
 
+/// How much of a value's end is searched for its appendix.
+const MAX_GUESSED_BYTES: usize = 2_048;
+
 /// The room with which an encoding begins. Growing to the size of an order would cost more than writing it.
 const USUAL_BYTES: usize = 512;
 
@@ -73,17 +76,24 @@ pub fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, Fault> {
 /// Decodes what [`encode`] wrote. Left-over bytes are an error, as is a length that asks for more than 16
 /// MiB.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Fault> {
+    // Added fields take no bytes in place, so a value ends at the same byte under any appendix. That proves a guess.
+    if let Some((appendix, length)) = guess_appendix(bytes)
+        && let (Ok((value, rest)), unknown) = read_with(bytes, appendix)
+        && rest.len() == length
+        && unknown.is_empty()
+    {
+        return Ok(value);
+    }
     let what = std::any::type_name::<T>();
     let (value, rest) = decode_front(bytes)?;
     if rest.is_empty() {
         return Ok(value);
     }
-    // Only the first pass finds where the appendix begins, so a value that has one is read twice.
     let appendix = match read::<Appendix>(rest) {
         Ok((appendix, [])) if !appendix.is_empty() => appendix,
         _ => return Err(Fault::corrupt(what, format!("{} trailing bytes", rest.len()))),
     };
-    let (read, unknown) = since::walk(appendix, || read(bytes));
+    let (read, unknown) = read_with(bytes, appendix);
     let (value, _) = read?;
     match unknown.last_key_value() {
         Some(((version, _), _)) => {
@@ -95,7 +105,32 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Fault> {
 
 /// Decodes a value without an appendix from the front of `bytes`, and returns it and the bytes after it.
 pub fn decode_front<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, &[u8]), Fault> {
-    since::walk(Appendix::new(), || read(bytes)).0
+    read_with(bytes, Appendix::new()).0
+}
+
+/// Also returns the fields of the appendix that the type does not have.
+fn read_with<T: DeserializeOwned>(bytes: &[u8], appendix: Appendix) -> (Result<(T, &[u8]), Fault>, Appendix) {
+    since::walk(appendix, || read(bytes))
+}
+
+/// Returns the longest end of `bytes` that looks like an appendix, and its length. Nothing marks where an appendix
+/// begins, so without a guess, a value is read once to find its end, and again with its added fields.
+fn guess_appendix(bytes: &[u8]) -> Option<(Appendix, usize)> {
+    let end = &bytes[bytes.len().saturating_sub(MAX_GUESSED_BYTES)..];
+    let versions = end.iter().enumerate().skip(1).filter(|(_, byte)| since::is_version(**byte));
+    let tail = versions.map(|(at, _)| &end[at - 1..]).find(|tail| is_like_appendix(tail))?;
+    let Ok((appendix, [])) = read(tail) else { return None };
+    Some((appendix, tail.len()))
+}
+
+/// Follows the lengths of the fields without allocating.
+fn is_like_appendix(bytes: &[u8]) -> bool {
+    let [count @ 1..=250, fields @ ..] = bytes else { return false };
+    let rest = (0..*count).try_fold(fields, |rest, _| {
+        let (_, used) = bincode::borrow_decode_from_slice::<(u32, u32, &[u8]), _>(rest, CONFIG).ok()?;
+        rest.get(used..).filter(|_| since::is_version(rest[0]))
+    });
+    rest.is_some_and(<[u8]>::is_empty)
 }
 
 #[doc(hidden)]

@@ -32,7 +32,12 @@ struct Walk {
 }
 
 /// One more than the highest version that a field can name. Raise it when a release needs more.
-const VERSIONS: usize = 32;
+const VERSIONS: usize = 12;
+
+/// Returns whether a field can name this version. The first ones came with version 9.
+pub(crate) fn is_version(byte: u8) -> bool {
+    (9..VERSIONS).contains(&usize::from(byte))
+}
 
 thread_local! {
     static WALK: RefCell<Option<Walk>> = const { RefCell::new(None) };
@@ -220,6 +225,32 @@ mod tests {
         let newer = encode(&ten(Some(1), vec![Ten::default()])).unwrap();
         assert_eq!(decode::<Nine>(&newer).unwrap_err().code(), "storage_newer_kind");
         assert!(decode::<Released>(&encode(&nine(Some(1))).unwrap()).is_err());
+    }
+
+    #[test]
+    fn text_that_looks_like_an_appendix_stays_text() {
+        // The second one would take the real appendix for the content of its field.
+        for (name, note) in [("\x01\x09\x00\x02\x01\x07", None), ("\x01\x09\x00\x06", Some(3))] {
+            let value = Nine { name: name.into(), ..nine(note) };
+            assert_eq!(decode::<Nine>(&encode(&value).unwrap()).unwrap(), value);
+        }
+    }
+
+    #[test]
+    fn a_value_is_read_once_unless_its_appendix_is_long() {
+        thread_local!(static READS: std::cell::Cell<u32> = const { std::cell::Cell::new(0) });
+        struct Counted;
+        impl<'de> Deserialize<'de> for Counted {
+            fn deserialize<D: serde::Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
+                READS.set(READS.get() + 1);
+                Ok(Counted)
+            }
+        }
+        for (parts, reads) in [(0, 1), (2, 1), (100, 1), (1_000, 2)] {
+            let value = ten(Some(1), (0..parts).map(|_| ten(None, vec![])).collect());
+            let (Counted, read): (_, Ten) = decode(&encode(&value).unwrap()).unwrap();
+            assert_eq!((read, READS.take()), (value, reads));
+        }
     }
 
     #[test]
