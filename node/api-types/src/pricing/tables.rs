@@ -98,8 +98,10 @@ pub(super) fn check_shipping_table(table: &ShippingTable, checks: &mut Checks, p
         }
         let is_mixed =
             |other: &ShippingMethod| other.name == method.name && other.needs_point() != method.needs_point();
-        if table.methods[..at].iter().any(is_mixed) {
-            let detail = detail!("delivery to a pickup point and home delivery need different method names");
+        if checks.is_clean() && table.methods[..at].iter().any(is_mixed) {
+            let detail = detail!(
+                "one method cannot mix pickup points and home delivery: add a method with another name"
+            );
             checks.fail(format!("{methods}/{at}/name"), detail);
         }
     }
