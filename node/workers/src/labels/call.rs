@@ -122,7 +122,9 @@ impl Job {
         Ok(match (&self.label.carrier_id, &self.restored) {
             (Some(id), _) if self.label.is_settled() => Report::Tracked(carrier.track(id).await?),
             (Some(id), _) => Report::Cancellation(carrier.cancel(id).await?),
-            (None, _) if storage::planted!("label-bought-twice") => Report::Absent(now),
+            (None, _) if storage::planted!("label-bought-twice") && self.label.state == State::Requested => {
+                Report::Absent(now)
+            }
             (None, Some(known)) => self.find_lost(carrier, known).await?.unwrap_or(Report::Absent(now)),
             (None, None) => carrier.find(self.id).await?.map_or(Report::Absent(now), Report::Found),
         })

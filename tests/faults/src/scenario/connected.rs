@@ -38,7 +38,7 @@ impl<P: Platform> Scenario<P> {
 
     pub(super) fn count_connected(&self, evidence: &Evidence) {
         for order in &evidence.orders {
-            self.trade.count("live rate", (order["shipping"]["title"] == "Live").into());
+            self.trade.count("live rate", (order["pricing"]["shipping"]["title"] == "Live").into());
             self.trade.count(
                 "refund of a second payment",
                 each(order, "refunds").filter(|refund| refund["cause"] == "paid_twice").count() as u64,

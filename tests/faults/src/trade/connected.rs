@@ -14,7 +14,7 @@ use crate::services::EXTENSION;
 
 /// The actions, with their weights.
 pub const CONNECTED: [(&str, u64); 5] =
-    [("connected order", 12), ("late payment", 5), ("label", 12), ("label cancellation", 4), ("delivery", 3)];
+    [("connected order", 12), ("late payment", 5), ("label", 12), ("label cancellation", 3), ("delivery", 5)];
 /// What the records must show in a run.
 pub const CONNECTED_RESULTS: [&str; 11] = [
     "abandoned page",
@@ -95,6 +95,7 @@ impl Trade {
             self.count("pending capture", 1);
         } else if self.services.pay(url) && self.await_attempt(id, "captured").await?.is_some() {
             self.change("goodwill", id, "refunds", json!({"amount": euros(self.between(1, 600))})).await?;
+            self.change("label", id, "labels", self.label(500)).await?;
         }
         Ok(())
     }
