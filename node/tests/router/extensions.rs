@@ -186,14 +186,14 @@ async fn no_call_goes_to_an_unlisted_network_through_a_redirect_or_from_a_rehear
 }
 
 #[tokio::test]
-async fn both_secrets_work_until_the_overlap_ends() {
+async fn old_secrets_work_until_the_overlap_ends() {
     let shop = Shop::connected().await;
     assert_eq!(shop.call_back(SECRET, 3_600_000).await, 400);
-    let mut old = SECRET.to_owned();
-    for (overlap_seconds, old_works) in [(3_600, true), (0, false)] {
+    let (first, mut old) = (SECRET.to_owned(), SECRET.to_owned());
+    for (overlap_seconds, old_works) in [(3_600, true), (3_600, true), (0, false)] {
         let rotated = shop.send(ROTATE, json!({"overlap_seconds": overlap_seconds})).await.expect(200);
         let new = rotated["secret"].as_str().unwrap().to_owned();
-        for (secret, works) in [(&old, old_works), (&new, true)] {
+        for (secret, works) in [(&first, old_works), (&old, old_works), (&new, true)] {
             shop.acme.fake().secret.clone_from(secret);
             assert_eq!(shop.client().services("DE", None).await.is_ok(), works);
             assert_eq!(shop.call_back(secret, 0).await, if works { 200 } else { 400 });

@@ -26,6 +26,8 @@ use crate::webhooks::overlap_millis;
 /// The built-in connections and ways to pay.
 const RESERVED_NAMES: [&str; 9] =
     ["card", "connected", "exchange", "invoice", "manual", "paypal", "sandbox", "sendcloud", "stripe"];
+/// Each adds a signature to every call.
+const MAX_REPLACED_KEYS: usize = 4;
 
 /// Adds an extension that provides nothing until it is refreshed. A repeated request gets the same secret again.
 ///
@@ -48,7 +50,7 @@ pub async fn add(
         None => minted(call, fingerprint)?.to_vec(),
     };
     let secret = input.secret.is_none().then(|| Private(secret_text(&current)));
-    seal(call, &mut connection, &SigningKeys { current, previous: None })?;
+    seal(call, &mut connection, &SigningKeys { current, replaced: Vec::new() })?;
     Ok((save(call, connection, fingerprint).await?.0, ExtensionCreated { name, secret }))
 }
 
@@ -113,9 +115,16 @@ pub async fn rotate_secret(
 ) -> Result<(CommandResult, WebhookSecret), Problem> {
     let (mut connection, overlap_millis) = (stored(call, name).await?, overlap_millis(rotation)?);
     let old: SigningKeys = call.app.connections.credentials(&connection).map_err(unusable)?;
-    let previous =
-        (overlap_millis > 0).then(|| (old.current, call.app.clock.now().plus_millis(overlap_millis)));
-    let keys = SigningKeys { current: minted(call, fingerprint)?.to_vec(), previous };
+    let now = call.app.clock.now();
+    let end = now.plus_millis(overlap_millis);
+    // Whoever has lost a new secret rotates again, while the extension still has the one before it.
+    let replaced = std::iter::once((old.current, end))
+        .chain(old.replaced)
+        .map(|(key, expires_at)| (key, expires_at.min(end)))
+        .filter(|(_, expires_at)| now < *expires_at)
+        .take(MAX_REPLACED_KEYS)
+        .collect();
+    let keys = SigningKeys { current: minted(call, fingerprint)?.to_vec(), replaced };
     seal(call, &mut connection, &keys)?;
     let (done, _) = save(call, connection, fingerprint).await?;
     let previous_secret_expires_at = done.at.plus_millis(overlap_millis);

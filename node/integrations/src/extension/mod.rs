@@ -32,8 +32,9 @@ const PERSONAL_FIELDS: [&str; 7] = ["company", "email", "line1", "line2", "name"
 #[derive(Serialize, Deserialize)]
 pub struct SigningKeys {
     pub current: Vec<u8>,
-    /// The key before a rotation, and when it expires.
-    pub previous: Option<(Vec<u8>, Timestamp)>,
+    /// The keys that rotations have replaced, newest first, and when each expires.
+    #[serde(default)]
+    pub replaced: Vec<(Vec<u8>, Timestamp)>,
 }
 
 pub struct Extension {
@@ -163,7 +164,7 @@ impl Extension {
     }
 
     fn keys(&self) -> Vec<&Vec<u8>> {
-        let previous = self.keys.previous.iter().filter(|(_, expires_at)| now() < *expires_at);
+        let previous = self.keys.replaced.iter().filter(|(_, expires_at)| now() < *expires_at);
         [&self.keys.current].into_iter().chain(previous.map(|(key, _)| key)).collect()
     }
 
