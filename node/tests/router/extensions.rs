@@ -8,12 +8,13 @@ use serde_json::{Value, json};
 use shop::ids::{LabelId, OrderId, PaymentId, RefundId};
 use shop::{Currency, Money, Private};
 use shopnode_base::config::Config;
+use shopnode_contract::advice::Advise;
 use shopnode_contract::signature;
 use shopnode_fakes::extension::{self, Handle, SECRET};
 use shopnode_fakes::harness::Fault;
 use shopnode_gateway::testing::TestResponse;
 use shopnode_integrations::carrier::{Carrier, CarrierError};
-use shopnode_integrations::extension::Extension;
+use shopnode_integrations::extension::{Extension, ExtensionError};
 use shopnode_integrations::payment::{
     CallError, CaptureMode, CreateSession, HostedPayments, IdempotencyKey, Operation, Purchase, Refund,
     Retrieve,
@@ -316,4 +317,14 @@ async fn calls_without_a_response_are_limited_and_pause_only_their_own_kind() {
     for _ in 0..2 {
         point().await.unwrap();
     }
+}
+
+#[tokio::test]
+async fn a_rush_of_checkouts_is_not_denied_advice() {
+    let shop = Shop::connected().await;
+    let (client, request) = (shop.client(), Advise::example().unwrap());
+    shop.acme.fake().delay = Duration::from_secs(3_600);
+    tokio::time::pause();
+    let results = futures::future::join_all((0..60).map(|_| client.call(&request, None))).await;
+    assert!(results.iter().all(|result| matches!(result, Err(ExtensionError::Unknown(_)))));
 }

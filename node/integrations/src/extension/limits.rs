@@ -5,12 +5,16 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use shopnode_contract::Call as _;
+use shopnode_contract::advice::Advise;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout};
 
 use super::ExtensionError;
 
 const MAX_RUNNING: usize = 32;
+/// Every order needs advice and cannot wait for a retry, and live rates often take a second.
+const MAX_RUNNING_ADVICE: usize = 128;
 const MAX_WAIT: Duration = Duration::from_millis(500);
 /// The breaker opens after so many calls in a row without a response.
 const MAX_FAILURES: u32 = 5;
@@ -56,7 +60,8 @@ impl Limits {
     }
 
     fn with<T>(&self, kind: &'static str, then: impl FnOnce(&mut Limit) -> T) -> T {
-        let new = || Limit { permits: Arc::new(Semaphore::new(MAX_RUNNING)), failures: 0, pause: None };
+        let most = if kind == Advise::TYPE { MAX_RUNNING_ADVICE } else { MAX_RUNNING };
+        let new = || Limit { permits: Arc::new(Semaphore::new(most)), failures: 0, pause: None };
         then(self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(kind).or_insert_with(new))
     }
 }
