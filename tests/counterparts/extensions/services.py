@@ -208,7 +208,7 @@ class EasyPost(Service):
 
     def public(self, name: str) -> Reply:
         """The start of a label's file, which is a PNG by default."""
-        return 200, b"%PDF-1.4\n" if self.shipments[name].get("options", {}).get("label_format") == "PDF" else b"\x89PNG"
+        return 200, b"%PDF-1.4\n%%EOF\n" if self.shipments[name].get("options", {}).get("label_format") == "PDF" else b"\x89PNG"
 
     def error(self, status: int, code: str, message: str) -> Reply:
         return status, {"error": {"code": code, "message": message, "errors": []}}

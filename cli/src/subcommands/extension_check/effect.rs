@@ -11,7 +11,7 @@ use super::requests::rejects_strangers;
 pub const POLL: Duration = Duration::from_millis(500);
 pub const MAX_PENDING: Duration = Duration::from_secs(60);
 /// A shorter lifetime could end between two calls.
-const MIN_KEY_SECONDS: u32 = 60;
+pub const MIN_KEY_SECONDS: u32 = 60;
 const REMEMBER: &str = "store each key with its ID before you respond, and return the same object for it";
 const LOCK: &str = "lock the key while you work on it, and let other calls wait or respond with pending";
 
@@ -111,7 +111,7 @@ async fn accepted<E: Effect>(probe: &Probe, call: &E, fix: &'static str) -> Chec
     result.map_err(|refusal| Stop::violation(format!("a repeated key was refused with {refusal}"), fix))
 }
 
-async fn repeat<E: Effect>(probe: &Probe, call: &E, first: &E::Output) -> Checked {
+pub async fn repeat<E: Effect>(probe: &Probe, call: &E, first: &E::Output) -> Checked {
     same::<E>(first, &accepted(probe, call, REMEMBER).await?, REMEMBER)?;
     is_found(probe, call, first, REMEMBER).await
 }

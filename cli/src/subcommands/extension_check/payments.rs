@@ -64,11 +64,12 @@ pub async fn check(
     if report.add("payment.pay", pay(probe, rules, call, &payment.id, wait).await).is_none() {
         return report.skip("refund", "refunds need a paid payment");
     }
-    effect::check(probe, report, &refund(part), rules.key_lifetime_seconds).await;
+    let refunds = effect::check(probe, report, &refund(part), rules.key_lifetime_seconds).await;
     report.add(
         "refund.excess",
         refuses(probe, &refund(money(10 * call.amount.amount)), "more was refunded than was paid").await,
     );
+    report.add("payment.refunds", lists_refunds(probe, call, &payment.id, refunds.len()).await);
     report.add("payment.final", stays_paid(probe, rules, call, &payment.id).await);
 }
 
@@ -120,6 +121,16 @@ async fn pay(probe: &Probe, rules: &PaymentRules, call: &CreatePayment, id: &str
         }
     }
     Err(Stop::Skipped("the payment was not paid in time".to_owned()))
+}
+
+async fn lists_refunds(probe: &Probe, call: &CreatePayment, id: &str, made: usize) -> Checked {
+    let by_id = probe.get(&GetPayment { id: id.to_owned() }).await?;
+    let by_key = probe.get(&FindPayment { key: call.key.clone() }).await?;
+    ensure(
+        by_id.refunds.len() >= made && by_key.refunds.len() >= made,
+        "a look-up of the payment lacks refunds",
+        "return all refunds, each with its key, from both payment.get and payment.find",
+    )
 }
 
 async fn stays_paid(probe: &Probe, rules: &PaymentRules, call: &CreatePayment, id: &str) -> Checked {

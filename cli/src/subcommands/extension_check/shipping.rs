@@ -81,9 +81,12 @@ pub async fn check(
     let Some(((call, label), others)) = made.split_first() else { return };
     report.add("label.get", probe.get(&GetLabel { id: label.id.clone() }).await);
     let document = |kind| GetDocument { id: label.id.clone(), kind };
-    report.add("label.document", probe.get(&document(DocumentKind::Label)).await);
+    report.add("label.document", is_whole(probe, &document(DocumentKind::Label)).await);
     report.add("label.customs", probe.ask(&document(DocumentKind::Customs)).await);
-    report.add("label.cancel", cancel(probe, call, label).await);
+    let is_canceled = report.add("label.cancel", cancel(probe, call, label).await).is_some();
+    if is_canceled && rules.key_lifetime_seconds >= effect::MIN_KEY_SECONDS {
+        report.add("label.repeat_canceled", effect::repeat(probe, call, label).await);
+    }
     for (_, label) in others {
         // This only tidies up the test account.
         let _ = probe.ask(&CancelLabel { id: label.id.clone() }).await;
@@ -120,6 +123,15 @@ async fn point(probe: &Probe, rules: &ShippingRules, parcel: BuyLabel) -> Checke
     )?;
     let post_number = listed.needs_post_number.then(|| "12345678".to_owned());
     Ok(BuyLabel { pickup_point: Some(PickupPoint { post_number, ..listed }), ..parcel })
+}
+
+async fn is_whole(probe: &Probe, call: &GetDocument) -> Checked {
+    let pdf = probe.get(call).await?.bytes();
+    ensure(
+        pdf.windows(5).any(|bytes| bytes == b"%%EOF"),
+        "the PDF file is cut off: it has no %%EOF",
+        "read the service's whole response before you encode it",
+    )
 }
 
 async fn refuses(probe: &Probe, call: &BuyLabel) -> Checked {
