@@ -5,7 +5,8 @@
     EASYPOST_API_KEY   a test key (EZTK...) or a production key
     EASYPOST_FROM_ZIP  the ZIP code from which rates are quoted
 
-Parcels are rated by weight alone, because the shop has no dimensions.
+Parcels are rated by weight alone, because the shop has no dimensions. A cart with an item without a weight gets no rates.
+Name your own shipping method `backup`: it is hidden whenever there are live rates.
 """
 
 import base64
@@ -110,7 +111,8 @@ def advise(data: Json) -> Json:
         to_address={"zip": address["postal_code"][:5], "country": "US"},
         parcel=to_parcel(sum(line["weight_grams"] * line["quantity"] for line in lines)),
     )
-    return {"rates": [describe_rate(rate) for rate in by_service(rates).values() if rate.currency == cart["subtotal"]["currency"]]}
+    offered = [describe_rate(rate) for rate in by_service(rates).values() if rate.currency == cart["subtotal"]["currency"]]
+    return {"rates": offered, "hidden_shipping_methods": ["backup"] if offered else []}
 
 
 def retrieve(shipment_id: str) -> Shipment:

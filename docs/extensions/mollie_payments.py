@@ -3,9 +3,10 @@
 
     MOLLIE_API_URL      https://api.mollie.com
     MOLLIE_API_KEY      test_... or live_...
-    MOLLIE_WEBHOOK_URL  optional: the public URL of this server's /webhook
+    MOLLIE_WEBHOOK_URL  optional: the public URL of this server's /webhook. Without it, the shop misses refunds in Mollie's dashboard
+                        until it next refunds that payment
 
-It sends no order lines, so Mollie offers no pay-later methods such as Klarna.
+It sends no order lines, so Mollie offers no pay-later methods such as Klarna. It reports no chargebacks.
 """
 
 import hashlib

@@ -1,6 +1,7 @@
 """What every extension needs: signatures, the three kinds of response, and keys that survive a restart.
 
-Run one process, behind a proxy that terminates TLS.
+Run one process, because the locks are in memory. http.server is not hardened, so keep it behind a proxy that terminates TLS
+and limits requests. The log has the service's messages, which can quote a buyer.
 
     EXTENSION_SECRET    the signing secret
     EXTENSION_DATABASE  the SQLite file with the keys; back it up
@@ -93,6 +94,9 @@ def dispatch(manifest: Json, calls: Mapping[str, Callable[[Json], Json]], body: 
     try:
         return 200, {"status": "done", "data": calls[request["type"]](request["data"])}
     except Refused as refusal:
+        # Of a payment or a refund, the shop keeps only the code.
+        if refusal.code != "not_found":
+            log.warning("refused %s: %r", request["type"], refusal)
         return 200, {"status": "refused", "code": refusal.code, "message": refusal.message}
     except Pending:
         return 200, {"status": "pending"}
