@@ -12,7 +12,7 @@ use shop::catalog::FilledField;
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::Invoice;
 use shop::order::{Deliveries, Order, Status, Tracking, queries};
-use shop::payment::{Attempt, NextAction, Provider, State, is_wanted};
+use shop::payment::{Attempt, NextAction, Provider, RefundCause, State, is_wanted};
 use shop::{Code, Money, Timestamp};
 use shopnode_api_types::order::LineInput;
 use shopnode_api_types::settings::time_zone;
@@ -141,6 +141,9 @@ struct OrderPage {
     lines: Vec<Line>,
     bill: Bill,
     refunded: Option<Money>,
+    /// Whether a refund returns an overpayment. Omitted otherwise.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    was_overpaid: bool,
     /// Null after the personal data was erased.
     email: Option<String>,
     /// Empty unless the order is picked up.
@@ -550,6 +553,7 @@ impl Opened {
             bill,
             refunded: Some(Money::new(order.refunding(), order.currency))
                 .filter(|refunded| refunded.amount > 0),
+            was_overpaid: order.refunds.iter().any(|refund| refund.cause == RefundCause::PaidTwice),
             email: personal.map(|personal| personal.email.clone()),
             pickup_place: pickup_place(visit, order),
             shipping_address: written(personal.and_then(|personal| personal.shipping_address.as_ref()))

@@ -237,6 +237,19 @@ async fn only_a_completed_capture_confirms_the_order() {
 }
 
 #[tokio::test]
+async fn the_order_page_explains_the_refund_of_a_second_payment() {
+    let it = Connected::open().await;
+    let (sale, explanation) = (it.order().await, "We received more than the total");
+    let order = sale.attempt.order();
+    it.shop.admin(&format!("POST /store/v1/orders/{order}/cancel-payment"), json!({})).await;
+    it.shop.admin(&format!("POST /admin/v1/orders/{order}/mark-paid"), json!({})).await;
+    assert!(!it.shop.browser().page(&sale.path).await.contains(explanation));
+    assert!(it.fake.act(&sale.id, Action::Approve));
+    it.record(&it.capture(&sale).await.unwrap());
+    has(&it.shop.browser().page(&sale.path).await, &["Refunded", explanation]);
+}
+
+#[tokio::test]
 async fn amounts_have_paypals_decimals_and_a_refused_address_is_left_out() {
     let it = Connected::open().await;
     for (currency, value, city) in [("EUR", "123.00", "Berlin"), ("HUF", "123", "Pest"), ("JPY", "12300", "")]
