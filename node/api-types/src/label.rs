@@ -23,7 +23,7 @@ pub struct LabelInput {
     /// The units in the parcel. Defaults to all unshipped goods.
     pub lines: Option<Vec<FulfilmentLineInput>>,
     /// Defaults to the weight of the units in the catalog.
-    #[schema(minimum = 1, maximum = 1000000)]
+    #[schema(minimum = 10, maximum = 1000000)]
     pub weight_grams: Option<u32>,
     /// The street without the house number. It replaces the first line of the address, on this label only.
     pub street: Option<String>,
@@ -45,6 +45,9 @@ impl LabelInput {
         checks.optional_line("/house_number", house_number.as_deref(), 1..=20);
         if street.is_none() && house_number.is_some() {
             checks.fail("/street", detail!("enter the street too, without the house number"));
+        }
+        if self.weight_grams.is_some_and(|grams| grams < 10) {
+            checks.fail("/weight_grams", detail!("a parcel weighs at least 10 g: check the unit"));
         }
         if let Some(lines) = &self.lines {
             check_lines(&mut checks, lines);

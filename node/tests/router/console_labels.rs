@@ -170,3 +170,13 @@ fn a_carriers_file_is_joined_whole_and_without_its_scripts_or_not_at_all() {
     let file = String::from_utf8_lossy(&joined.finish().unwrap()).into_owned();
     assert_eq!(["BARCODE", "288 432", "alert"].map(|text| file.matches(text).count()), [1, 1, 0], "{file}");
 }
+
+#[tokio::test]
+async fn kilograms_without_their_unit_do_not_become_grams() {
+    let (harness, _fake, orders) = shop(&["Weg 1"]).await;
+    let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+    let page = packer.page(&format!("{}/label", orders[0])).await;
+    for (weight, error) in [("12,5", "add the unit"), ("2", "check the unit")] {
+        has(&send(&mut packer, &page, "label", &[("weight_grams", weight)]).await.text, &[error]);
+    }
+}

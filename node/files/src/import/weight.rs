@@ -62,6 +62,9 @@ pub fn grams(typed: &str, default: WeightUnit, sign: Decimal) -> Result<u32, Det
             )
             .into());
         }
+        if name.is_empty() && unit == WeightUnit::G && value.fract() > 0.0 {
+            return Err(detail!("this could mean grams or kilograms: add the unit, like 1.5 kg").into());
+        }
         sum += value * factor(unit);
     }
     if sum.round() > f64::from(u32::MAX) { Err(wrong()) } else { Ok(sum.round() as u32) }
