@@ -2,13 +2,18 @@
 
 use crate::label::Street;
 
+const PARTS_OF_A_HOUSE: &[&str] =
+    &["apt", "apartment", "flat", "floor", "room", "unit", "suite", "whg", "wohnung", "etage", "top", "bus"];
+
 impl Street {
     /// Returns `None` unless the line has one number, at its start or its end.
     pub fn split(line: &str) -> Option<Self> {
-        // Many type `Hauptstr.5`.
+        // Many type `Hauptstr.5` or `Hauptweg5`, but `Q7` is a name.
         let first_digit = line.find(|c: char| c.is_ascii_digit())?;
         let (before, after) = line.split_at(first_digit);
-        let line = if before.ends_with('.') { format!("{before} {after}") } else { line.to_owned() };
+        let letters = before.chars().rev().take_while(|c| c.is_alphabetic()).count();
+        let line =
+            if before.ends_with('.') || letters > 3 { format!("{before} {after}") } else { line.to_owned() };
         let words = Vec::from_iter(line.split([' ', ',', '\u{a0}']).filter(|word| !word.is_empty()));
         let is_ordinal = |word: &str| ["bis", "ter"].iter().any(|known| word.eq_ignore_ascii_case(known));
         let is_letter = |word: &str| word.len() == 1 && word.bytes().all(|c| c.is_ascii_alphabetic());
@@ -18,13 +23,16 @@ impl Street {
                 words.split_at(words.len() - 2)
             }
             [number, next, ..] if is_number(number) && is_ordinal(next) => (&words[2..], &words[..2]),
+            // In Dutch, `2e Jan Steenstraat` is the second street of that name.
+            [first, ..] if first.ends_with('e') => return None,
             // The letter in `12 N Main St` could belong to either part.
             [number, next, ..] if is_number(number) && !is_letter(next) => (&words[1..], &words[..1]),
             _ => return None,
         };
         let last = name.last()?.trim_end_matches('.').to_ascii_lowercase();
-        let is_other_number =
-            ["apt", "apartment", "flat", "unit", "suite", "whg", "top", "bus"].contains(&&*last);
+        // Berlin has streets such as `Straße 70`.
+        let is_other_number = PARTS_OF_A_HOUSE.contains(&&*last)
+            || (name.len() == 1 && ["straße", "strasse", "str"].contains(&&*last));
         let name = name.join(" ");
         (!is_other_number && !name.contains(|c: char| c.is_ascii_digit()))
             .then(|| Self { name, house_number: number.join(" ") })

@@ -280,6 +280,7 @@ async fn a_batch_has_a_result_for_each_order_and_buys_nothing_twice() {
 fn only_a_clear_house_number_is_split_off() {
     for (line, expected) in [
         ("Hauptstr.5a", "Hauptstr.|5a"),
+        ("Hauptstraße5", "Hauptstraße|5"),
         ("Am Markt 12 b", "Am Markt|12 b"),
         ("Via Roma, 12/3", "Via Roma|12/3"),
         ("12 bis rue de la Paix", "rue de la Paix|12 bis"),
@@ -292,6 +293,10 @@ fn only_a_clear_house_number_is_split_off() {
     }
     for line in [
         "Kade 1a1",
+        "1e Jan Steenstraat",
+        "Rose Cottage, Floor 2",
+        "Straße 70",
+        "Q7",
         "Rose Cottage",
         "5",
         "12 Main St Apt 4",
