@@ -191,7 +191,7 @@ impl Buy {
         }
         let mut doubts = Vec::new();
         for order in if self.yes { &[][..] } else { &self.orders[..] } {
-            doubts.extend(shipping_doubts(context, &order.to_string()).await);
+            doubts.extend(shipping_doubts(context, &order.to_string(), true).await);
         }
         if !doubts.is_empty() {
             context.doubt(&doubts.join("; "), "Buy anyway?").await?;

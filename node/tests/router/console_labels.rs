@@ -15,13 +15,26 @@ use crate::console_forms::{api, member};
 use crate::labels::work;
 use crate::pages::{Browser, harness_with};
 
+fn address(line1: &str) -> Value {
+    json!({"name": "Eve", "line1": line1, "city": "Berlin", "postal_code": "10115", "country": "DE"})
+}
+
+/// Places an order of two units, with these fields replaced.
+async fn place(harness: &Harness, fields: Value) -> Value {
+    let mut order = json!({
+        "currency": "EUR", "email": "eve@example.com", "payment": {"provider": "manual"},
+        "lines": [{"sku": "TEA", "quantity": 2}], "shipping_address": address("Weg 1"),
+    });
+    order.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    api(harness, "POST /store/v1/orders", order).await
+}
+
 /// Returns a shop with an order of two units to each street, and the pages of the orders.
 async fn shop(streets: &[&str]) -> (Harness, Handle, Vec<String>) {
     let fake = sendcloud::serve(tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap()).unwrap();
     let harness =
         harness_with(|config| config.shipping.sendcloud_base_url = fake.server.base_url().parse().ok());
     harness.core.active_version.store(shop::VERSIONS.most, Ordering::Relaxed);
-    let address = |line1| json!({"name": "Eve", "line1": line1, "city": "Berlin", "postal_code": "10115", "country": "DE"});
     let price = json!({"amount": 500, "currency": "EUR"});
     let variant = json!({"sku": "TEA", "prices": [price], "details": {"weight_grams": 250}});
     let method = json!({"name": "post", "zone": ["DE"], "price": price, "service": {"connection": "sendcloud", "code": HOME}});
@@ -38,11 +51,7 @@ async fn shop(streets: &[&str]) -> (Harness, Handle, Vec<String>) {
     }
     let mut pages = Vec::new();
     for street in streets {
-        let order = json!({
-            "currency": "EUR", "email": "eve@example.com", "payment": {"provider": "manual"},
-            "lines": [{"sku": "TEA", "quantity": 2}], "shipping_address": address(*street),
-        });
-        let order = api(&harness, "POST /store/v1/orders", order).await;
+        let order = place(&harness, json!({"shipping_address": address(street)})).await;
         pages.push(format!("/console/orders/{}", order["id"].as_str().unwrap()));
     }
     (harness, fake, pages)
@@ -179,4 +188,20 @@ async fn kilograms_without_their_unit_do_not_become_grams() {
     for (weight, error) in [("12,5", "add the unit"), ("2", "check the unit")] {
         has(&send(&mut packer, &page, "label", &[("weight_grams", weight)]).await.text, &[error]);
     }
+}
+
+#[tokio::test]
+async fn an_order_with_cash_on_delivery_has_a_warning_until_it_is_paid() {
+    let (harness, _fake, _) = shop(&[]).await;
+    let cash = json!({"id": "cash", "kind": "cash_on_delivery", "title": "Cash"});
+    api(&harness, "PATCH /admin/v1/settings", json!({"offline_methods": [cash]})).await;
+    place(&harness, json!({"payment": {"provider": "manual", "method": "cash"}})).await;
+    let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+    let mut form = async || {
+        let page = packer.page("/console/labels/new?orders=1001").await;
+        ["collect the money", "#1001\" checked"].map(|text| page.contains(text))
+    };
+    assert_eq!(form().await, [true, false]);
+    api(&harness, "POST /admin/v1/orders/1001/mark-paid", json!({})).await;
+    assert_eq!(form().await, [false, true]);
 }

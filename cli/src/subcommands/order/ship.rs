@@ -1,5 +1,6 @@
 //! `shopctl order ship`: records the shipment of an order, or of a part of it.
 
+use serde_json::Value;
 use shop::ids::OrderId;
 use shop::order::Tracking;
 use shop::payment::Warning;
@@ -46,7 +47,7 @@ impl Ship {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let id = self.id.to_string();
         if !self.yes {
-            let doubts = shipping_doubts(context, &id).await;
+            let doubts = shipping_doubts(context, &id, false).await;
             if !doubts.is_empty() {
                 context.doubt(&doubts.join("; "), "Ship it anyway?").await?;
             }
@@ -66,12 +67,22 @@ impl Ship {
 }
 
 /// Returns why the shop might not get or keep the money for an order.
-pub async fn shipping_doubts(context: &Context, id: &str) -> Vec<String> {
+pub async fn shipping_doubts(context: &Context, id: &str, buys_label: bool) -> Vec<String> {
     let Ok(order) = context.client.get(&op::GetOrder.at([&id]), &()).await else { return Vec::new() };
     let mut doubts = warnings::sentences(&order.body, |warning| warning.code != Warning::REFUNDED);
     let refunded = output::read(&order.body).ok().filter(is_fully_refunded);
     doubts.extend(refunded.map(|order| format!("order {} has been fully refunded", order.number)));
+    if buys_label && output::read::<Value>(&order.body).is_ok_and(|order| awaits_cash(&order)) {
+        doubts.push(format!(
+            "order {id} is cash on delivery, but the label does not tell the carrier to collect the money"
+        ));
+    }
     doubts
+}
+
+fn awaits_cash(order: &Value) -> bool {
+    let mut attempts = order["payment_attempts"].as_array().into_iter().flatten();
+    attempts.any(|it| it["status"] == "created" && it["offline"]["kind"] == "cash_on_delivery")
 }
 
 pub fn parse_line(text: &str) -> Result<FulfilmentLineInput, String> {
