@@ -77,6 +77,11 @@ async fn send(browser: &mut Browser<'_>, page: &str, name: &str, typed: &[(&str,
     browser.send(&after(form, "action=\""), &Vec::from_iter(pairs)).await
 }
 
+fn slips_link(page: &str) -> String {
+    let path = "/console/orders/print?labels=";
+    format!("{path}{}", after(page, path))
+}
+
 fn print_link(page: &str) -> String {
     let path = "/console/labels/print?labels=";
     format!("{path}{}", after(page, path))
@@ -116,7 +121,10 @@ async fn a_batch_names_each_refusal_and_prints_in_the_order_of_its_slips() {
     assert_eq!(send(&mut packer, &page, "label", &fixed).await.header("location"), orders[1]);
     work(&harness).await;
     let page = packer.page(&batch).await;
-    has(&page, &["3 of 4 bought", "print?orders=1003,1002,1001&"]);
+    has(&page, &["3 of 4 bought"]);
+    let slips = packer.page(&slips_link(&page)).await;
+    let numbers = slips.split("Packing slip #").skip(1).map(|rest| &rest[..4]);
+    assert_eq!(Vec::from_iter(numbers), ["1003", "1002", "1001"]);
     assert_eq!(printed(&fake, &packer.open(&print_link(&page)).await), "1003,1002,1001");
     let labels = api(&harness, "GET /admin/v1/labels?state=bought", Value::Null).await;
     let mut grams = [0, 1, 2].map(|at| labels["data"][at]["weight_grams"].as_u64().unwrap());
@@ -204,4 +212,15 @@ async fn an_order_with_cash_on_delivery_has_a_warning_until_it_is_paid() {
     assert_eq!(form().await, [true, false]);
     api(&harness, "POST /admin/v1/orders/1001/mark-paid", json!({})).await;
     assert_eq!(form().await, [false, true]);
+}
+
+#[tokio::test]
+async fn the_slip_of_a_label_lists_its_own_parcel() {
+    let (harness, _fake, _) = shop(&[]).await;
+    let order = place(&harness, json!({"lines": [{"sku": "TEA", "quantity": 4}]})).await;
+    api(&harness, "POST /admin/v1/orders/1001/labels", json!({"lines": [{"line": 0, "quantity": 3}]})).await;
+    work(&harness).await;
+    let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+    let page = packer.page(&format!("/console/orders/{}", order["id"].as_str().unwrap())).await;
+    has(&packer.page(&slips_link(&page)).await, &["<strong>3</strong>"]);
 }

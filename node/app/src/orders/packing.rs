@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use shop::catalog::{Sku, product};
-use shop::ids::{LocationId, OrderId};
+use shop::ids::{LabelId, LocationId, OrderId};
 use shop::order::{Deliveries, Delivery, Line, Order, Status, queries};
 use shop::user::Scope;
 use shop::{Code, Private, inventory};
@@ -59,18 +59,10 @@ pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<P
         let mut picks = BTreeMap::<(LocationId, Sku), Pick>::new();
         let (mut slips, mut skipped) = (Vec::new(), Vec::new());
         for id in ids {
-            let missing = || Problem::new(Code::NotFound, format!("there is no order {id}"));
-            let order = queries::get(view, id)?.ok_or_else(missing)?;
+            let order = get(view, id)?;
             let mut items = Vec::new();
             for (position, line, quantity) in to_pack(view, &order)? {
-                let item = PackedItem {
-                    sku: line.current_sku(view)?,
-                    title: line.title.clone(),
-                    options: (!line.options.is_empty()).then(|| line.options.clone()),
-                    fields: order.line_fields(position).to_vec(),
-                    image: if sees_images { image_of(view, line)? } else { None },
-                    quantity,
-                };
+                let item = item(view, &order, position, quantity, sees_images)?;
                 for from in line.allocations.iter().filter(|from| from.outstanding() > 0) {
                     let pick = picks.entry((from.location, item.sku.clone())).or_insert_with(|| Pick {
                         location: locations
@@ -97,6 +89,57 @@ pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<P
         Ok(PackingList { picks: picks.into_values().collect(), slips, skipped })
     })
     .await
+}
+
+/// Returns the packing slips of the parcels of labels, whose ids are separated by commas.
+///
+/// # Errors
+/// `invalid_parameter`, and as [`packing_list`].
+pub async fn label_slips(call: &Call, labels: &str) -> Result<ReadResult<PackingList>, Problem> {
+    let ids: Option<Vec<LabelId>> = labels.split(',').map(|id| id.parse().ok()).collect();
+    let invalid =
+        || Problem::new(Code::InvalidParameter, format!("labels: expected up to {MAX_BATCH} label ids"));
+    let ids = ids.filter(|ids| ids.len() <= MAX_BATCH).ok_or_else(invalid)?;
+    let sees_images = call.principal.has(Scope::CatalogRead);
+    call.read(move |view| {
+        let (mut slips, mut skipped) = (Vec::new(), Vec::new());
+        for id in ids {
+            let order = get(view, id.order())?;
+            let label = order.label(id)?;
+            if label.state != shop::label::State::Bought {
+                skipped.push(order.number);
+                continue;
+            }
+            let items = label.lines.iter().map(|&(at, units)| item(view, &order, at, units, sees_images));
+            let mut slip = slip(id.order(), &order, items.collect::<Result<_, Fault>>()?);
+            slip.pickup_point = slip.pickup_point.filter(|_| label.to_pickup_point);
+            slips.push(slip);
+        }
+        Ok(PackingList { picks: Vec::new(), slips, skipped })
+    })
+    .await
+}
+
+fn get(view: &View<'_>, id: OrderId) -> Result<Order, Problem> {
+    queries::get(view, id)?.ok_or_else(|| Problem::new(Code::NotFound, format!("there is no order {id}")))
+}
+
+fn item(
+    view: &View<'_>,
+    order: &Order,
+    position: u16,
+    quantity: u32,
+    sees_images: bool,
+) -> Result<PackedItem, Fault> {
+    let line = &order.lines[usize::from(position)];
+    Ok(PackedItem {
+        sku: line.current_sku(view)?,
+        title: line.title.clone(),
+        options: (!line.options.is_empty()).then(|| line.options.clone()),
+        fields: order.line_fields(position).to_vec(),
+        image: if sees_images { image_of(view, line)? } else { None },
+        quantity,
+    })
 }
 
 /// Returns the goods that are left to ship. Once all have shipped, it returns those of the latest shipment.

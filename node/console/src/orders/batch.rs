@@ -10,7 +10,7 @@ use shop::{Code, Detail, detail};
 use shopnode_api_types::order::{MAX_BATCH, OrderView, OrdersQuery, ShipmentInput, ShipmentResult};
 use shopnode_api_types::{Limit, Reference};
 use shopnode_app::lists::list_orders;
-use shopnode_app::orders::packing::{named_orders, packing_list};
+use shopnode_app::orders::packing::{label_slips, named_orders, packing_list};
 use shopnode_app::orders::shipments::ship_orders;
 use shopnode_files::tracking_list;
 use shopnode_gateway::Problem;
@@ -44,7 +44,10 @@ pub async fn named(page: &Page, names: &str) -> Result<Vec<OrderId>, Problem> {
 }
 
 pub async fn print(page: Page) -> Result<Screen, Problem> {
-    let list = packing_list(&page.call, selected(&page).await?).await?.value;
+    let list = match page.parameter("labels") {
+        Some(labels) => label_slips(&page.call, labels).await?.value,
+        None => packing_list(&page.call, selected(&page).await?).await?.value,
+    };
     let seller = page.call.app.read_now(|view| Ok(storefront(view)?.settings.identity))?.value;
     Ok(page.show("orders/print.html", json!({"list": list, "seller": seller})))
 }
