@@ -121,7 +121,7 @@ async fn a_batch_names_each_refusal_and_prints_in_the_order_of_its_slips() {
     assert_eq!(send(&mut packer, &page, "label", &fixed).await.header("location"), orders[1]);
     work(&harness).await;
     let page = packer.page(&batch).await;
-    has(&page, &["3 of 4 bought"]);
+    has(&page, &["3 of 4 bought", "packed them yet: #1002<"]);
     let slips = packer.page(&slips_link(&page)).await;
     let numbers = slips.split("Packing slip #").skip(1).map(|rest| &rest[..4]);
     assert_eq!(Vec::from_iter(numbers), ["1003", "1002", "1001"]);
