@@ -284,7 +284,7 @@ pub fn pickup_area(visit: &Visit, name: &Slug) -> Option<String> {
 
 /// Returns the lines that say where an order is picked up. There are none if it is not.
 pub fn pickup_place(visit: &Visit, order: &Order) -> Vec<String> {
-    if let Some(point) = order.pickup_point() {
+    if let Some(point) = order.delivery_point() {
         return shopnode_theme::address::point_lines(point, &visit.frame.texts);
     }
     let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());

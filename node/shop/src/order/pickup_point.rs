@@ -47,6 +47,22 @@ impl Order {
         self.personal.as_ref()?.reveal().pickup_point.as_deref()
     }
 
+    /// Returns the buyer's point, unless staff have sent the latest parcel to the shipping address instead.
+    pub fn delivery_point(&self) -> Option<&PickupPoint> {
+        let latest = self.labels.iter().rfind(|label| label.fulfilment.is_some());
+        self.pickup_point().filter(|_| latest.is_none_or(|label| label.to_pickup_point))
+    }
+
+    /// Returns the address to which the goods are sent, under the recipient's name.
+    pub fn delivery_address(&self) -> Option<Address> {
+        let own = self.personal.as_ref()?.reveal().shipping_address.clone();
+        let own = own.filter(|_| self.pickup().is_none())?;
+        Some(match self.delivery_point() {
+            Some(point) => Address { name: own.name, line2: Some(point.name.clone()), ..point.address() },
+            None => own,
+        })
+    }
+
     /// Returns the service that the shipping method had when the order was placed.
     pub fn carrier_service(&self) -> Option<&CarrierService> {
         self.pricing.as_ref()?.shipping.as_ref()?.service.as_ref()

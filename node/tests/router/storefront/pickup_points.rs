@@ -9,6 +9,7 @@ use shopnode_gateway::testing::TestResponse;
 use shopnode_workers::email::testing::emails;
 
 use super::{Shop, euros, has};
+use crate::console_forms::api;
 
 const METHOD: (&str, &str) = ("shipping_method", "point");
 const CONNECT: &str = "PUT /admin/v1/providers/sendcloud";
@@ -251,4 +252,26 @@ async fn a_label_goes_to_the_point_and_outlasts_a_change_of_keys() {
     assert_eq!(shop.harness.core.applied_now(), before + 1, "the webhook schedules a look-up");
     crate::labels::work(&shop.harness).await;
     assert_eq!(shop.orders().await[0]["fulfilment_status"], "delivered");
+}
+
+#[tokio::test]
+async fn the_customer_and_the_payment_provider_learn_where_the_parcel_really_goes() {
+    let (shop, _fake) = open().await;
+    let [kiosk, ..] = near(&shop, "DE", "20095").await;
+    let placed = place(&shop, 0, Some("point"), json!({"id": kiosk})).await.expect(201);
+    let (id, view) = (placed["id"].as_str().unwrap(), || shop.harness.core.store().view().in_scope(STORE));
+    let stored = shop::order::queries::get(&view(), id.parse().unwrap()).unwrap().unwrap();
+    let to = stored.delivery_address().unwrap();
+    assert_eq!([to.name, to.line1], ["Ada", "Marktplatz 7"]);
+
+    let sender =
+        json!({"name": "Tea", "line1": "Kai 7", "city": "Kiel", "postal_code": "24103", "country": "DE"});
+    let home = json!({"weight_grams": 500, "service": HOME, "ignore_pickup_point": true});
+    api(&shop.harness, "PATCH /admin/v1/storefront", json!({"identity": {"address": sender}})).await;
+    api(&shop.harness, &format!("POST /admin/v1/orders/{id}/mark-paid"), json!({})).await;
+    api(&shop.harness, &format!("POST /admin/v1/orders/{id}/labels"), home).await;
+    crate::labels::work(&shop.harness).await;
+    let sent = emails(&view(), shop.harness.app.clock.now());
+    let text = &sent.iter().find(|it| it.text.contains("on its way")).unwrap().text;
+    assert!(text.contains("Weg 3") && !text.contains("Kiosk"), "{text}");
 }

@@ -74,11 +74,10 @@ fn request(
     let personal = personal.filter(|_| connection.is_none_or(|it| it.sees_personal_data));
     let mut purchase = Purchase::default();
     if connection.is_some() {
-        let address = personal.and_then(|personal| personal.shipping_address.clone());
         purchase = Purchase {
             shop_name: settings::settings(view)?.store_name,
             order_number: order.number,
-            shipping_address: address.filter(|_| order.pickup().is_none()).map(Private),
+            shipping_address: personal.and(order.delivery_address()).map(Private),
         };
     }
     let request = CreateSession {

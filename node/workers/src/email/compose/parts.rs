@@ -170,7 +170,7 @@ impl Facts<'_> {
                 lines.extend(self.order.pickup_address().map(str::to_owned));
                 ("pickup_location", lines)
             }
-            Delivery::Shipping if self.order.pickup_point().is_some() => {
+            Delivery::Shipping if self.order.delivery_point().is_some() => {
                 ("pickup_location", address::point_lines(self.order.pickup_point()?, &self.frame.texts))
             }
             Delivery::Shipping => (
