@@ -3,11 +3,14 @@
 use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
+use shopnode_base::terms::STORE;
+use shopnode_cluster::services::Core;
 use shopnode_documents::{Joined, NotJoined};
 use shopnode_fakes::harness::Fault;
 use shopnode_fakes::label_pdf::label_pdf;
 use shopnode_fakes::sendcloud::{self, HOME, Handle, PUBLIC_KEY, SECRET_KEY};
 use shopnode_gateway::testing::TestResponse;
+use shopnode_workers::email::testing::emails;
 
 use crate::Harness;
 use crate::console_controls::has;
@@ -166,6 +169,11 @@ async fn a_label_without_a_file_is_named_and_nothing_is_printed() {
     let page = packer.page("/console/labels/print?orders=1002,1001").await;
     has(&page, &["1 file is missing", "#1002"]);
     assert_eq!(printed(&fake, &packer.open(&print_link(&page)).await), "1001");
+
+    api(&harness, "POST /admin/v1/orders/1002/labels", json!({})).await;
+    work(&harness).await;
+    let sent = emails(&harness.core.store().view().in_scope(STORE), harness.app.clock.now());
+    assert_eq!(sent.iter().filter(|it| it.text.contains("We have canceled an earlier")).count(), 1);
 }
 
 #[test]

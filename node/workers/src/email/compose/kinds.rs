@@ -123,6 +123,12 @@ impl Facts<'_> {
         };
         let lead = self.say(&format!("{event}_{share}"), &[]);
         let mut page = self.begin(&format!("{partly}{event}"), self.order.totals.total, lead);
+        // A label that is used despite its cancellation ships again with its own number.
+        let mut others = self.order.labels.iter().filter(|label| label.fulfilment.is_none());
+        if matches!(so_far, [.., before, _] if before.is_canceled()) && others.any(|it| it.tracking.is_some())
+        {
+            page.paragraphs.push(self.say("shipped_again", &[]));
+        }
         self.ask_for_payment(&mut page);
         let [these, others] = [true, false].map(|is_wanted| {
             self.units(|position, _| {
