@@ -41,7 +41,7 @@ impl<P: Platform> Scenario<P> {
             self.trade.count("live rate", (order["pricing"]["shipping"]["title"] == "Live").into());
             self.trade.count(
                 "refund of a second payment",
-                each(order, "refunds").filter(|refund| refund["cause"] == "paid_twice").count() as u64,
+                each(order, "refunds").filter(|refund| refund["reason"] == "paid_twice").count() as u64,
             );
             for payment in
                 each(order, "payment_attempts").filter(|payment| payment["provider"] == "connected")
