@@ -181,6 +181,9 @@ struct Shipment {
 struct LeavePage<'a> {
     head: Head,
     url: &'a str,
+    /// Whether a connected provider has yet to create its page. Omitted otherwise.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    may_change_payment: bool,
 }
 
 /// A line of which the shopper can choose up to `quantity` units.
@@ -262,10 +265,12 @@ pub async fn continue_payment(visit: Visit, call: Call, link: Link) -> Result<Re
         None if awaits_provider_page(&opened.order, visit.now) => (here.as_str(), RELOAD_AFTER_S),
         None => return purchase::expect(&visit, &opened, opened.redirect("")),
     };
+    let may_change_payment =
+        after_s > 0 && opened.order.open_attempt().is_some_and(|(_, attempt)| attempt.connection().is_some());
     let mut response = visit.personal(
         StatusCode::OK,
         "pages/pay.html",
-        &LeavePage { head: visit.head(&opened.path), url },
+        &LeavePage { head: visit.head(&opened.path), url, may_change_payment },
     )?;
     if let Ok(refresh) = HeaderValue::try_from(format!("{after_s}; url={url}")) {
         response.headers_mut().insert(REFRESH, refresh);

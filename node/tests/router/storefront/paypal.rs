@@ -12,11 +12,12 @@ use shopnode_fakes::harness::{Fault, Keys};
 use shopnode_fakes::paypal::{Action, CLIENT_ID, Handle, SECRET, serve};
 use shopnode_integrations::payment::{
     CallError, Capture, CaptureMode, CreateSession, Hint, HostedPayments, IdempotencyKey, Observed,
-    ObservedRefund, Operation, PaymentStatus, Purchase, Refund, Retrieve, codes,
+    ObservedRefund, Operation, PaymentStatus, Purchase, Refund, RefundStatus, Retrieve, codes,
 };
 use shopnode_workers::payments::translate;
 
 use super::{Shop, between, has};
+use crate::console_forms::member;
 
 const CONNECT: &str = "PUT /admin/v1/providers/paypal";
 
@@ -390,4 +391,16 @@ async fn returns_cause_few_look_ups_and_the_buyer_can_give_the_page_up() {
         (format!("POST {order}/cancel-payment"), "idempotency-key: 7b1e4f0a-52c3-4d9e-8a61-3f0c9d2b5e74");
     let view = it.shop.harness.call(&line, &[&token, key], "").await.expect(200);
     assert_eq!([&view["status"], &view["payment_attempt"]["status"]], ["pending_payment", "canceled"]);
+}
+
+#[tokio::test]
+async fn a_buyer_can_choose_again_while_paypal_creates_no_page() {
+    let it = Connected::open().await;
+    let mut browser = it.shop.browser();
+    browser.add_tea().await;
+    let page = browser.page("/checkout").await;
+    let placed = browser.check_out("/checkout", &page, &[("payment", "connected:paypal")]).await;
+    it.shop.harness.app.waiting_buyers.forget_permits(usize::MAX);
+    let waiting = browser.get(placed.header("location")).await;
+    has(&waiting.text, &["/change-payment\"", "Choose another payment method"]);
 }
