@@ -404,3 +404,16 @@ async fn a_buyer_can_choose_again_while_paypal_creates_no_page() {
     let waiting = browser.get(placed.header("location")).await;
     has(&waiting.text, &["/change-payment\"", "Choose another payment method"]);
 }
+
+#[tokio::test]
+async fn staff_see_why_a_refund_failed() {
+    let it = Connected::open().await;
+    let sale = it.paid_order().await;
+    it.act(&sale, Action::Refund).await;
+    let mut seen = it.retrieve(&sale).await.unwrap();
+    seen.refunds[0].status = RefundStatus::Failed { code: "insufficient_funds".into() };
+    it.record(&seen);
+    let (mut staff, _) = member(&it.shop.harness, "al@example.com", "accountant").await;
+    let page = staff.open(&format!("/console/orders/{}", sale.attempt.order())).await;
+    has(&page.text, &["Reason: insufficient funds."]);
+}
