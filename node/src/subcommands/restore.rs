@@ -225,7 +225,7 @@ impl Restoring {
             false => {
                 "the nodes of the old cluster must never serve again: both clusters would charge cards and send \
                  email\nthe node reconciles payments with the card processor; `shopctl doctor` then lists what \
-                 is left to you\nif PayPal or an extension takes payments, compare its latest ones with the orders yourself"
+                 is left to you"
             }
         }
     }
@@ -249,6 +249,13 @@ impl Restoring {
         prepared.lines.extend(
             incomplete.iter().map(|key| format!("warning: the file {key} is incomplete: upload it again")),
         );
+        let connections = shop::providers::connections(&store.view().in_scope(STORE))?;
+        for connection in connections.iter().filter(|it| it.payments.is_some()) {
+            let (title, moment) = (&connection.title, prepared.moment);
+            prepared.lines.push(format!(
+                "compare the payments and refunds at {title} since {moment} with your orders: the shop cannot list them"
+            ));
+        }
         prepared.seal = match self.is_rehearsal {
             true => {
                 change(&store, |tx| shop::restore::forget_secrets(tx, SystemClock::start().now()))?;

@@ -250,3 +250,21 @@ async fn a_silent_or_wrong_provider_delays_only_its_own_payments() {
     assert_ne!(node.order(id).attempts[0].state, State::Captured);
     node.stop().await;
 }
+
+#[tokio::test]
+async fn an_open_order_gets_the_refund_that_a_restore_has_lost() {
+    let mut node = Node::new().await;
+    let id = node.buy().await;
+    let moment = node.order(id).created_at;
+    node.run(shop::restore::RecordRestore { moment, report: String::new() }.into()).await;
+    node.stop().await;
+    let (ours, amount) = (shop::ids::RefundId::of(id, 1).to_string(), shop::Money::new(50, Currency::EUR));
+    let refund = ObservedRefund::new("lost".into(), Some(ours), RefundStatus::Succeeded, amount);
+    node.wallet.books().payment("0").refunds.push(refund);
+
+    node.cluster.restart_with_clock(1, 11 * 60_000).await;
+    node.cluster.replica(1).ready(LIMIT).await.unwrap();
+    node.work();
+    until("the refund is found", || node.order(id).refunds.iter().any(|it| it.amount == 50)).await;
+    node.stop().await;
+}

@@ -95,6 +95,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "The shop is reading the processor's payments, refunds and disputes. If this finding stays, the log has the cause. A restricted key must be able to read all three.",
     ),
     page(
+        "payments_to_compare",
+        "A connected provider may have payments that the restored shop does not know",
+        "The shop cannot list them, so compare the provider's activity with `shopctl payment list`. Refund a payment that has no order at the provider, or enter the order again. The finding ends 25 hours after the restore.",
+    ),
+    page(
         "payment_unmatched",
         "A payment provider has a payment or refund that is on no order",
         "Look it up at the provider. For an order that a restore has lost, refund the payment there or enter the order again. Then run `shopctl payment resolve ID`.",

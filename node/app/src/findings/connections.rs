@@ -1,10 +1,11 @@
 //! Findings about connected payment providers, carriers and extensions.
 
 use shop::providers::connections;
+use shop::restore::LastRestore;
 use shop::storefront::{Access, storefront};
 use shop::{Detail, Timestamp, detail};
 use shopnode_api_types::cluster::FindingView;
-use storage::{Fault, View};
+use storage::{Fault, Read, View};
 
 use super::rules::finding;
 
@@ -32,6 +33,19 @@ pub fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, Fault> 
                 title = connection.title
             );
             add("connection_test_mode", cause, None);
+        }
+        if connection.payments.is_some()
+            && connection.account.is_live
+            && let Some(restore) = view.get::<LastRestore>(&())?.filter(|restore| restore.is_recent(now))
+        {
+            let cause = detail!(
+                "the shop was restored: compare the payments and refunds at {title} since {moment} with your orders",
+                title = connection.title,
+                moment = restore.moment.to_string()
+            );
+            let found = finding("payments_to_compare", None, cause, "shopctl backup report");
+            let subject = Some(connection.name.to_string());
+            findings.push(FindingView { subject, since: Some(restore.at), ..found });
         }
     }
     Ok(findings)

@@ -32,6 +32,13 @@ pub struct Restore {
 
 storage::versioned!(Restore, 1);
 
+impl Restore {
+    /// Returns whether the time for comparing payments with the providers still runs.
+    pub fn is_recent(&self, now: Timestamp) -> bool {
+        now < self.at.plus_millis(SECOND_LOOK_MILLIS)
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reconciliation {
     /// The shop may lack the payments and refunds from this time on.

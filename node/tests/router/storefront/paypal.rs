@@ -417,3 +417,13 @@ async fn staff_see_why_a_refund_failed() {
     let page = staff.open(&format!("/console/orders/{}", sale.attempt.order())).await;
     has(&page.text, &["Reason: insufficient funds."]);
 }
+
+#[tokio::test]
+async fn a_restore_asks_for_a_comparison_with_paypal() {
+    let it = Connected::open().await;
+    assert!(!it.get("cluster/findings").await.to_string().contains("payments_to_compare"));
+    let moment = it.shop.harness.app.clock.now().minus_millis(60_000);
+    it.shop.harness.run(shop::restore::RecordRestore { moment, report: String::new() });
+    let cause = format!("at PayPal since {moment}");
+    has(&it.get("cluster/findings").await.to_string(), &["payments_to_compare", cause.as_str()]);
+}

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use shop::Timestamp;
 use shop::ids::PaymentId;
-use shop::order::Orders;
+use shop::order::queries::{Filter, list};
+use shop::order::{Orders, Status, payment_id};
 use shop::payment::{ObserveConnected, RefundState, RefundStatus, Report, Source, State, queries};
 use shop::providers::{Connection, connections};
 use shop::restore::LastRestore;
@@ -27,6 +28,7 @@ const FIRST_SWEEP_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
 /// Sweeps overlap by this much, because clocks differ and lists lag.
 const OVERLAP_MILLIS: u64 = 60 * 60 * 1_000;
 const MAX_SWEPT: usize = 10_000;
+const MAX_RESTORED_ORDERS: usize = 1_000;
 
 /// Returns the client of a connection, or why it has none.
 pub type FindConnected = Arc<dyn Fn(&Connection) -> Result<Arc<dyn HostedPayments>, String> + Send + Sync>;
@@ -138,15 +140,31 @@ async fn keep_sweeping(context: WorkerContext, clients: FindConnected, name: Str
     {
         since = since.min(restore.moment);
     }
+    let mut is_first = true;
     loop {
         let began_at = context.wall_time();
-        match sweep(&context, &clients, &name, since.minus_millis(OVERLAP_MILLIS)).await {
-            Ok(true) => since = began_at,
+        match sweep(&context, &clients, &name, since.minus_millis(OVERLAP_MILLIS), is_first).await {
+            Ok(true) => (since, is_first) = (began_at, false),
             Ok(false) => {}
             Err(error) => warn!(connection = name, %error, "cannot record the changes at a payment provider"),
         }
         tokio::time::sleep(SWEEP_EVERY).await;
     }
+}
+
+/// Returns the payments of the open orders that a recent restore has brought back. Staff would ship one whose refund is
+/// lost, and a provider need not list refunds.
+fn restored_payments(view: &View<'_>, now: Timestamp) -> Result<Vec<Hint>, Fault> {
+    let mut hints = Vec::new();
+    if let Some(restore) = view.get::<LastRestore>(&())?.filter(|restore| restore.is_recent(now)) {
+        let (status, until) = (Some(Status::Open), Some(restore.at));
+        let filter = Filter { status, until, newest_first: true, ..Filter::default() };
+        for (id, order) in list(view, filter, None, MAX_RESTORED_ORDERS)?.items {
+            let paid = order.attempts.iter().enumerate().filter(|(_, attempt)| attempt.captured > 0);
+            hints.extend(paid.map(|(position, _)| Hint::Attempt(payment_id(id, position))));
+        }
+    }
+    Ok(hints)
 }
 
 /// Returns whether all changes were read.
@@ -155,16 +173,21 @@ async fn sweep(
     clients: &FindConnected,
     name: &str,
     since: Timestamp,
+    is_first: bool,
 ) -> Result<bool, WorkerError> {
     let Some(connection) = context.read_blocking(|view| shop::providers::connection(view, name))? else {
         return Ok(false);
     };
     let Ok(client) = clients(&connection) else { return Ok(false) };
     let provider = Checked { client: Ok(client.clone()), attempt: None };
-    let (hints, mut failure) = match provider.changed_since(since).await {
+    let (mut hints, mut failure) = match provider.changed_since(since).await {
         Ok(hints) => (hints, None),
         Err(error) => (Vec::new(), Some(error)),
     };
+    if is_first {
+        let now = context.now();
+        hints.extend(context.read(move |view| restored_payments(view, now)).await?);
+    }
     for hint in hints.into_iter().take(MAX_SWEPT) {
         let Some(reread) = context.read_blocking(|view| Reread::of(view, name, hint))? else { continue };
         let mut found = Vec::new();
