@@ -71,6 +71,9 @@ pub trait Health: Send + Sync + 'static {
     /// Returns the version of the rules by which commands are applied.
     fn active_version(&self) -> u32;
 
+    /// Returns the time that a command would get now. It is ahead of this node's clock after any node's clock was ahead.
+    fn shop_time(&self) -> shop::Timestamp;
+
     /// Returns the time since this node last heard from its leader or, if it leads, from a majority. `None` before
     /// the first contact.
     fn silence(&self) -> Option<Duration>;

@@ -59,6 +59,8 @@ pub struct Direct {
     clock: SystemClock,
     /// How far the time in the log is behind the clock, in milliseconds.
     pub behind_ms: AtomicU64,
+    /// How far it is ahead, as after a wrong clock.
+    pub ahead_ms: AtomicU64,
     /// The first version, until a test raises it.
     pub active_version: AtomicU32,
     /// The error that a test wants as the answer to every command.
@@ -83,7 +85,7 @@ impl Direct {
         shop.1 += 1;
         let entry = EntryInfo {
             index: shop.1,
-            now_ms: self.clock.now_ms() - self.behind_ms.load(Ordering::Relaxed),
+            now_ms: self.shop_time().millis() - self.behind_ms.load(Ordering::Relaxed),
             seed: random().unwrap(),
             active_version: self.active_version.load(Ordering::Relaxed),
         };
@@ -184,6 +186,10 @@ impl Health for Direct {
 
     fn refuses_data(&self) -> bool {
         *self.refuse.lock().unwrap() == Some(Unavailable::DiskFull)
+    }
+
+    fn shop_time(&self) -> shop::Timestamp {
+        self.clock.now().plus_millis(self.ahead_ms.load(Ordering::Relaxed))
     }
 
     fn active_version(&self) -> u32 {
@@ -379,6 +385,7 @@ impl<S: Site> Harness<S> {
             changes: Changes::default(),
             applied: AtomicU64::new(0),
             behind_ms: AtomicU64::new(0),
+            ahead_ms: AtomicU64::new(0),
             active_version: AtomicU32::new(VERSIONS.least),
             clock,
             refuse: Mutex::new(None),

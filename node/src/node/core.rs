@@ -89,6 +89,10 @@ impl Health for Node {
         self.replica.peers.disk_reserve().refuses_data()
     }
 
+    fn shop_time(&self) -> shop::Timestamp {
+        shop::Timestamp::from_millis(self.replica.host.log_time_ms())
+    }
+
     fn active_version(&self) -> u32 {
         self.replica.host.active_version()
     }

@@ -102,7 +102,7 @@ async fn gather(call: &Call, order: PlaceOrder, purpose: Purpose) -> Result<Vec<
         let mut given = cached.unwrap_or_else(|| GivenAdvice {
             extension: connection.name.clone(),
             cart: hash,
-            expires_at: call.app.clock.now().plus_millis(VALID_MILLIS),
+            expires_at: call.app.health.shop_time().plus_millis(VALID_MILLIS),
             advice: None,
         });
         let mut outcome = response.map(|response| response.map(|advice| given.advice = Some(advice)));
@@ -142,6 +142,7 @@ fn questions(
         };
         let hash = cart.hash()?;
         let cached = call.app.connections.advice.get(&connection, hash, call.request);
+        let cached = cached.filter(|given| occasion.now < given.expires_at);
         if is_ready || cached.is_some() {
             let request = Advise { cart, payment_methods: payment_methods.clone() };
             questions.push(Question { connection, request, hash, cached });

@@ -98,6 +98,7 @@ pub(super) fn prepare(
         }
     }
     let (app, actor) = (&call.app, call.principal.actor());
-    let occasion = Occasion { now: app.clock.now(), active_version: app.health.active_version(), actor };
+    let occasion =
+        Occasion { now: app.health.shop_time(), active_version: app.health.active_version(), actor };
     Ok((order, occasion))
 }

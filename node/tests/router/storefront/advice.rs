@@ -87,6 +87,15 @@ fn path(order: &Value) -> String {
 }
 
 #[tokio::test]
+async fn orders_are_placed_while_the_shops_time_is_ahead_of_the_clock() {
+    let (shop, fake) = open(rates(json!({}))).await;
+    quote(&shop, json!({})).await;
+    shop.harness.core.ahead_ms.store(3_600_000, std::sync::atomic::Ordering::Relaxed);
+    place(&shop, "ahead", json!({"shipping_method": "live"})).await.expect(201);
+    assert_eq!(requests(&fake).len(), 2);
+}
+
+#[tokio::test]
 async fn a_checkout_asks_once_and_charges_the_rate_that_it_has_shown() {
     let (shop, fake) = open(rates(json!({}))).await;
     shop.admin("PUT /admin/v1/shipping", json!({"methods": []})).await;
