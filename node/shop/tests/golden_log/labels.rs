@@ -25,7 +25,9 @@ pub fn play() -> Vec<Entry> {
     player.ok(UpsertProducts { products: vec![content("sencha", 0)] });
     let place = PlaceOrder { payment: None, ..order(lines(&[("sencha-1", 3)]), None) };
     let id = inventory::queries::locations(&player.view()).expect("locations").locations[0].id;
-    let address = place.personal.reveal().shipping_address.clone();
+    let country = place.personal.reveal().shipping_address.clone().expect("an address").country;
+    let (name, line1, city) = ("Store".into(), "Quay 7".into(), "Port".into());
+    let address = Some(shop::user::Address { name, line1, city, country, ..Default::default() });
     player.ok(UpdateLocation { id, if_revision: 0, name: "Main".into(), address, is_closed: false });
     let order = placed(Ok(player.ok(place)));
     without_keys(&mut player, LabelId::of(order, 1));
