@@ -59,9 +59,9 @@ impl Job {
     /// Names the call in metrics and in the connection's health.
     pub(super) fn kind(&self) -> &'static str {
         match self.label.carrier_id {
-            None => "label_buy",
-            Some(_) if self.label.is_settled() => "label_track",
-            Some(_) => "label_cancel",
+            None => "label.buy",
+            Some(_) if self.label.is_settled() => "label.track",
+            Some(_) => "label.cancel",
         }
     }
 
