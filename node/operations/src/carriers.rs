@@ -1,6 +1,7 @@
 //! Sendcloud, and the pickup points of any carrier.
 
 use shop::user::Scope::{OrdersPlace, SettingsWrite};
+use shopnode_api_types::Problem;
 use shopnode_api_types::connections::ConnectionView;
 use shopnode_api_types::payment::Received;
 use shopnode_api_types::pickup_point::{NearbyPointView, PickupPointsQuery};
@@ -9,7 +10,7 @@ use shopnode_api_types::sendcloud::SendcloudInput;
 use crate::declare::operations;
 use crate::input::{Json, Query, Raw};
 use crate::policy::WEBHOOK_BYTES;
-use crate::schema::List;
+use crate::schema::{List, PROBLEM};
 use crate::{Media, Policy};
 
 operations! { "settings":
@@ -25,7 +26,8 @@ operations! { "store":
     ///
     /// If the carrier does not respond, the status is 503: offer home delivery.
     ListPickupPoints: GET "/store/v1/pickup-points", Policy::guest_or(OrdersPlace),
-        (Query<PickupPointsQuery>) -> 200 "At most 8 points, nearest first": List<NearbyPointView>;
+        (Query<PickupPointsQuery>) -> 200 "At most 8 points, nearest first": List<NearbyPointView>,
+        422 "The country, the postal code or the shipping method is invalid": Problem as PROBLEM;
 }
 
 operations! { "hooks":

@@ -56,5 +56,6 @@ operations! { "orders":
 
     /// Lists the services of a connected carrier.
     ListCarrierServices: GET "/admin/v1/carrier-services", Policy::only(OrdersRead),
-        (Query<CarrierServicesQuery>) -> 200 "Services": List<CarrierServiceView>;
+        (Query<CarrierServicesQuery>) -> 200 "Services": List<CarrierServiceView>,
+        409 "The shop has no address to send from": Problem as PROBLEM;
 }
