@@ -1,6 +1,7 @@
 //! Without faults, every payment, refund, dispute, label, email and job comes to an end.
 
 use anyhow::{Result, ensure};
+use serde_json::Value;
 
 use super::{Evidence, each, is_alive, number};
 use crate::trade::{History, text};
@@ -65,7 +66,16 @@ pub fn check(evidence: &Evidence, history: &History) -> Result<()> {
             ensure!(is_done, "outcomes_resolved: this refund is unfinished: {refund}");
         }
     }
-    let email = evidence.emails.iter().find(|email| email["status"] != "sent");
+    // The shop must not announce a shipment whose label was canceled before the email went out.
+    let is_dropped = |email: &Value| {
+        email["kind"] == "order_shipped"
+            && email["reason"] == "the email no longer applies to the order"
+            && evidence
+                .labels
+                .iter()
+                .any(|label| label["order_id"] == email["order_id"] && label["state"] == "canceled")
+    };
+    let email = evidence.emails.iter().find(|email| email["status"] != "sent" && !is_dropped(email));
     let label =
         evidence.labels.iter().find(|label| matches!(text(label, "state"), "requested" | "canceling"));
     let waiting = email.or(label).or(evidence.jobs.iter().find(|job| job["status"] == "running"));
