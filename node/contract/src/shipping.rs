@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 use crate::response::{require_id, require_list, require_url};
 use crate::{Call, NOT_FOUND, Violation, require, require_text};
 
-/// The code with which `label.find` says that a purchase has failed for good.
+/// The code with which `label.find` says that a purchase has failed permanently.
 pub const PURCHASE_FAILED: &str = "purchase_failed";
 const MAX_PDF_BYTES: usize = 2 << 20;
 

@@ -129,7 +129,7 @@ impl PayPal {
         let request = (self.http.post(format!("{}/v1/oauth2/token", self.base)))
             .basic_auth(&self.client_id, Some(self.secret.expose_secret()))
             .form(&[("grant_type", "client_credentials")]);
-        // Without a token the call itself is not sent, so it is neither unknown nor refused for good.
+        // Without a token the call itself is not sent, so it is neither unknown nor refused permanently.
         let no_token = || not_done(codes::CONNECT, "PayPal did not issue a token");
         let issued = exchange(request).await.map_err(|error| match error.code() {
             codes::UNAUTHORIZED | codes::RATE_LIMITED | codes::CONNECT => error,

@@ -1,5 +1,5 @@
 //! What a connected payment provider declares about itself. Each attempt has a copy, so a later change of the connection
-//! does not affect a call that is under way.
+//! does not affect a call that is in flight.
 
 use serde::{Deserialize, Serialize};
 
