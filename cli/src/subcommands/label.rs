@@ -255,14 +255,15 @@ async fn printable(context: &Context, batch: Option<String>) -> Result<Vec<Strin
         context.client.get(&op::ListLabels.at([]), &LabelsQuery { batch, ..LabelsQuery::default() }).await?;
     let mut ids = Vec::new();
     for label in output::read::<Page<LabelView>>(&answer.body)?.data {
-        match label.state {
-            State::Requested | State::Bought => ids.push(label.id.to_string()),
-            state => context.output.say(&format!(
-                "warning: order {} is left out ({})",
-                label.order_number,
-                state.as_str()
-            )),
-        }
+        let why = match label.state {
+            State::Bought if label.fulfilment_id.is_none() => "its label was to be canceled",
+            State::Requested | State::Bought => {
+                ids.push(label.id.to_string());
+                continue;
+            }
+            state => state.as_str(),
+        };
+        context.output.say(&format!("warning: order {} is left out ({why})", label.order_number));
     }
     if ids.is_empty() {
         Err(Failure::Failed("no bought label belongs to this batch".into()))

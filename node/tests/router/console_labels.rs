@@ -8,7 +8,7 @@ use shopnode_cluster::services::Core;
 use shopnode_documents::{Joined, NotJoined};
 use shopnode_fakes::harness::Fault;
 use shopnode_fakes::label_pdf::label_pdf;
-use shopnode_fakes::sendcloud::{self, HOME, Handle, PUBLIC_KEY, SECRET_KEY};
+use shopnode_fakes::sendcloud::{self, HOME, Handle, PUBLIC_KEY, QUEUED, SECRET_KEY};
 use shopnode_gateway::testing::TestResponse;
 use shopnode_workers::email::testing::emails;
 
@@ -140,6 +140,29 @@ async fn a_batch_names_each_refusal_and_prints_in_the_order_of_its_slips() {
     let own = ["label", "cancel-label", "refresh-label"].map(|verb| format!("{}/{verb}", orders[1]));
     for path in own.iter().map(String::as_str).chain(["/console/labels/new"]) {
         assert_eq!(reader.send(path, &[("_key", "1")]).await.status, 403, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn a_label_whose_cancellation_fails_is_not_printed_in_place_of_the_next() {
+    let (harness, fake, _) = shop(&["Weg 1"]).await;
+    let orders = json!({"orders": [{"order": "1001", "label": {"service": QUEUED}}]});
+    let first = api(&harness, "POST /admin/v1/labels", orders).await["data"][0]["label"].take();
+    work(&harness).await;
+    api(&harness, &format!("POST /admin/v1/labels/{}/cancel", first["id"].as_str().unwrap()), json!({}))
+        .await;
+    work(&harness).await;
+    fake.set_status(fake.parcels()[0].id, "CANCELLATION_FAILED");
+    work(&harness).await;
+    let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+    let batch = format!("/console/labels/batch?batch={}", first["batch"].as_str().unwrap());
+    has(&packer.page(&batch).await, &["0 of 1 bought", "may bill it"]);
+
+    api(&harness, "POST /admin/v1/orders/1001/labels", json!({})).await;
+    work(&harness).await;
+    for link in [&print_link(&packer.page(&batch).await), "/console/labels/print?orders=1001"] {
+        let file = String::from_utf8_lossy(&packer.open(link).await.bytes).into_owned();
+        assert_eq!([0, 1].map(|at| file.contains(&fake.parcels()[at].tracking_number())), [false, true]);
     }
 }
 

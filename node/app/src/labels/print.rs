@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use shop::ids::LabelId;
-use shop::label::{Label, ParcelStatus, Route, State, not_found};
+use shop::label::{Label, ParcelStatus, Route, not_found};
 use shop::order::{Order, queries};
 use shop::rejection::At;
 use shop::{Code, Detail, Rejection, detail};
@@ -151,10 +151,8 @@ async fn select(call: &Call, query: LabelFileQuery) -> Result<ReadResult<Vec<Wan
                 )
             };
             let order = queries::get(view, id)?.ok_or_else(unknown)?;
-            let is_at_the_desk = |label: &Label| {
-                matches!(label.state, State::Requested | State::Bought)
-                    && label.parcel <= Some(ParcelStatus::Announced)
-            };
+            let is_at_the_desk =
+                |label: &Label| label.is_in_use() && label.parcel <= Some(ParcelStatus::Announced);
             let labels = match only {
                 Some(id) => vec![(id, order.label(id)?)],
                 None => order.labels_with_ids(id).filter(|(_, label)| is_at_the_desk(label)).collect(),

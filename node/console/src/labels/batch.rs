@@ -3,7 +3,7 @@
 use axum::response::Response;
 use serde_json::{Value, json};
 use shop::ids::OrderId;
-use shop::label::{State, defaults};
+use shop::label::defaults;
 use shop::rejection::At;
 use shop::user::Scope;
 use shop::{Code, Rejection, detail};
@@ -119,8 +119,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
             let order = get(view, id)?;
             let shown = card(view, id, &order);
             let mut later = order.labels.iter().zip(&shown).filter(|(label, _)| label.created_at >= since);
-            let valid =
-                later.clone().find(|(label, _)| matches!(label.state, State::Requested | State::Bought));
+            let valid = later.clone().find(|(label, _)| label.is_in_use());
             rows.push(match valid {
                 Some((_, label)) => json!({"order": OrderView::of(id, &order), "label": label}),
                 None => {

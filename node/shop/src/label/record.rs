@@ -129,6 +129,11 @@ impl Label {
         self.calls.error = error.filter(|_| self.calls.due_at.is_some());
     }
 
+    /// Returns whether it belongs on a parcel. One whose cancellation has failed is bought, but may have given up its units.
+    pub fn is_in_use(&self) -> bool {
+        self.state == State::Requested || (self.state == State::Bought && self.fulfilment.is_some())
+    }
+
     /// Returns whether the carrier has nothing more to say. A returned parcel is later delivered, but to the shop.
     pub fn is_final(&self) -> bool {
         match self.state {
