@@ -97,6 +97,7 @@ impl Carrier for Extension {
                 (Some(CancellationStatus::Succeeded), _) => Progress::Canceled,
                 // A label keeps its failed cancellation, which must not hide the parcel's later progress.
                 (Some(CancellationStatus::Failed), ParcelStatus::Announced) => Progress::CancellationFailed,
+                (Some(CancellationStatus::Processing), ParcelStatus::Announced) => Progress::Canceling,
                 (_, status) => Progress::Parcel { status, at: label.status_at },
             })
         })

@@ -93,9 +93,9 @@ impl Carrier for Sendcloud {
                 (200, _) => response.data().map(|_| Cancellation::Done),
                 (202, _) => Ok(Cancellation::Queued),
                 // A repetition gets the same status as a refusal.
-                (409, Some(reasons)) => Ok(match self.status(id).await?.as_str() {
-                    "CANCELLING" | "CANCELLING_UPSTREAM" => Cancellation::Queued,
-                    code if shipment::progress(code) == Progress::Canceled => Cancellation::Done,
+                (409, Some(reasons)) => Ok(match self.track(id).await? {
+                    Progress::Canceling => Cancellation::Queued,
+                    Progress::Canceled => Cancellation::Done,
                     _ => Cancellation::Refused(Private(reasons)),
                 }),
                 (400 | 404, Some(reasons)) => Ok(Cancellation::Refused(Private(reasons))),

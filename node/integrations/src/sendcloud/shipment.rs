@@ -99,6 +99,7 @@ pub(super) fn ids(id: &str) -> (&str, &str) {
 pub(super) fn progress(code: &str) -> Progress {
     let status = match code {
         "CANCELLED" | "CANCELLED_UPSTREAM" => return Progress::Canceled,
+        "CANCELLING" | "CANCELLING_UPSTREAM" => return Progress::Canceling,
         "CANCELLATION_FAILED" => return Progress::CancellationFailed,
         "DELIVERED" | "COLLECTED_BY_CUSTOMER" => ParcelStatus::Delivered,
         "AWAITING_CUSTOMER_PICKUP" => ParcelStatus::ReadyForPickup,

@@ -153,6 +153,8 @@ pub enum Progress {
     Canceled,
     /// A queued cancellation has failed.
     CancellationFailed,
+    /// A cancellation is queued.
+    Canceling,
 }
 
 impl State {

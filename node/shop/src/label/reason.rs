@@ -40,7 +40,7 @@ impl From<Reason> for Detail {
                 detail!("the carrier has returned an earlier label of this order: buy a label again")
             }
             Reason::Adopted => detail!(
-                "the carrier already had this label, as happens after a restore: check its address, and whether the parcel has left"
+                "the carrier already had this label, as happens after a restore: check its address and items, and whether the parcel has left"
             ),
             Reason::CancellationFailed => detail!("the carrier has not canceled the label, and may bill it"),
             Reason::SentAnyway => {

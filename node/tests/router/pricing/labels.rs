@@ -229,11 +229,17 @@ async fn a_restored_shop_adopts_the_label_that_it_has_lost() {
         needs_customs: false,
         invoice_number: None,
     };
-    app.connections.carrier(&app.connection("sendcloud").unwrap()).unwrap().buy(&lost).await.unwrap();
+    let carrier = app.connections.carrier(&app.connection("sendcloud").unwrap()).unwrap();
+    let given_up = Shipment { reference: LabelId::of(lost.reference.order(), 1), ..lost.clone() };
+    for shipment in [given_up, lost] {
+        carrier.buy(&shipment).await.unwrap();
+    }
+    fake.set_status(fake.parcels()[0].id, "CANCELLING");
     shop.harness.run(RecordRestore { moment: app.clock.now(), report: String::new() });
     let label = shop.buy_label(json!({})).await;
     says(&label["reason"], "after a restore");
-    assert_eq!((&label["state"], fake.parcels().len()), (&json!("bought"), 1));
+    assert_eq!((&label["state"], fake.parcels().len()), (&json!("bought"), 2));
+    assert_eq!(label["tracking"]["number"], fake.parcels()[1].tracking_number());
     shop.cancel_label(&label, false).await.expect(200);
     shop.next_call().await;
     for state in ["failed", "bought"] {

@@ -143,7 +143,8 @@ impl Job {
                 Some(refused @ Purchase::Refused(_)) => Report::Found(refused),
                 Some(valid) => match &valid {
                     Purchase::Bought(it)
-                        if known.contains(&it.id) || carrier.track(&it.id).await? == Progress::Canceled =>
+                        if known.contains(&it.id)
+                            || !matches!(carrier.track(&it.id).await?, Progress::Parcel { .. }) =>
                     {
                         Report::Spent
                     }

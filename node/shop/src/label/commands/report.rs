@@ -179,7 +179,10 @@ impl Record {
                 Ok(())
             }
             Progress::Parcel { status, at } if Some(status) > label.parcel => self.moved(ctx, status, at),
-            Progress::Parcel { .. } | Progress::Canceled | Progress::CancellationFailed => Ok(()),
+            Progress::Parcel { .. }
+            | Progress::Canceled
+            | Progress::CancellationFailed
+            | Progress::Canceling => Ok(()),
         }
     }
 
