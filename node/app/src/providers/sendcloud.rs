@@ -69,9 +69,13 @@ async fn sees_labels(call: &Call, client: &Sendcloud, old: &Connection) -> Resul
         Ok(None)
     });
     let Some((id, known)) = latest.await?.value else { return Ok(false) };
-    Ok(
-        matches!(client.find(id).await.map_err(unavailable)?, Some(Purchase::Bought(found)) if found.id == known),
-    )
+    for reference in id.references() {
+        let found = client.find(reference).await.map_err(unavailable)?;
+        if matches!(found, Some(Purchase::Bought(label)) if label.id == known) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Makes the worker look up the labels of the order that a webhook names. Nothing else in it is used, so it may be late

@@ -14,6 +14,8 @@ pub const MAX_LABELS: usize = 50;
 pub const MAX_WEIGHT_GRAMS: u32 = 1_000_000;
 /// How long after it was sent a purchase without a response may still take effect.
 pub const IN_FLIGHT_MILLIS: u64 = 5 * 60 * 1_000;
+/// How many further references of an order are looked up after a restore. Refused requests leave gaps among them.
+const LOST_REFERENCES: u8 = 4;
 
 /// What a carrier declares about itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -170,6 +172,11 @@ impl State {
 }
 
 impl LabelId {
+    /// Returns the references under which a carrier may have this label: its own, and those that a restore may have lost.
+    pub fn references(self) -> impl Iterator<Item = Self> {
+        (0..=LOST_REFERENCES).map(move |ahead| Self::of(self.order(), self.ordinal().saturating_add(ahead)))
+    }
+
     pub(super) fn position(self) -> usize {
         usize::from(self.ordinal()).wrapping_sub(1)
     }

@@ -240,6 +240,8 @@ async fn a_restored_shop_adopts_the_label_that_it_has_lost() {
     says(&label["reason"], "after a restore");
     assert_eq!((&label["state"], fake.parcels().len()), (&json!("bought"), 2));
     assert_eq!(label["tracking"]["number"], fake.parcels()[1].tracking_number());
+    let keys = json!({"public_key": sendcloud::SECOND_PUBLIC_KEY, "secret_key": sendcloud::SECRET_KEY});
+    shop.change("PUT /admin/v1/providers/sendcloud", keys).await;
     shop.cancel_label(&label, false).await.expect(200);
     shop.next_call().await;
     for state in ["failed", "bought"] {

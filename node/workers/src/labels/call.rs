@@ -16,8 +16,6 @@ use tracing::warn;
 
 /// A permission ends long before another node may conclude that its purchase is no longer in flight.
 const PERMISSION_MILLIS: u64 = IN_FLIGHT_MILLIS / 10;
-/// How many further references of an order are looked up after a restore. Refused requests leave gaps among them.
-const LOST_REFERENCES: u8 = 4;
 
 /// The node on which a job runs.
 pub trait Host: Sync {
@@ -137,8 +135,8 @@ impl Job {
         known: &[String],
     ) -> Result<Option<Report>, CarrierError> {
         let mut own = None;
-        for ahead in 0..=LOST_REFERENCES {
-            let ended = match carrier.find(LabelId::of(self.id.order(), self.id.ordinal() + ahead)).await? {
+        for reference in self.id.references() {
+            let ended = match carrier.find(reference).await? {
                 None => continue,
                 Some(refused @ Purchase::Refused(_)) => Report::Found(refused),
                 Some(valid) => match &valid {
@@ -151,7 +149,7 @@ impl Job {
                     _ => return Ok(Some(Report::Found(valid))),
                 },
             };
-            own = own.or((ahead == 0).then_some(ended));
+            own = own.or((reference == self.id).then_some(ended));
         }
         Ok(own)
     }
