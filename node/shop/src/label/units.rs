@@ -33,8 +33,17 @@ impl Order {
         self.check_no_label_requested()
     }
 
-    /// Removes the personal data of the labels.
+    /// Removes the personal data of the labels. A carrier's tracking URL may contain the recipient's postal code.
     pub(crate) fn erase_labels(&mut self) {
+        self.erase_label_texts();
+        for label in &mut self.labels {
+            let shipped =
+                label.fulfilment.and_then(|at| self.fulfilments[usize::from(at) - 1].tracking.as_mut());
+            label.tracking.iter_mut().chain(shipped).for_each(|tracking| tracking.url = None);
+        }
+    }
+
+    pub(crate) fn erase_label_texts(&mut self) {
         self.labels.iter_mut().for_each(|label| (label.street, label.reason) = (None, None));
     }
 }

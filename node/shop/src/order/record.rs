@@ -143,7 +143,7 @@ impl Draft {
 impl Order {
     /// Responses are stored for a week, so they leave out what is personal or that they do not show.
     pub(super) fn into_response(mut self) -> Self {
-        self.erase_labels();
+        self.erase_label_texts();
         Self { personal: None, ledger: Vec::new(), ..self }
     }
 }
