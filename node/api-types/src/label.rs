@@ -120,6 +120,8 @@ pub struct LabelView {
     pub lines: Vec<FulfilmentLineView>,
     pub weight_grams: u32,
     pub to_pickup_point: bool,
+    /// Whether the parcel crosses a customs border, so that it has a customs form.
+    pub needs_customs: bool,
     #[schema(value_type = Option<String>)]
     pub street: Option<Private<String>>,
     #[schema(value_type = Option<String>)]
@@ -165,6 +167,7 @@ impl LabelView {
             lines: FulfilmentLineView::all(&label.lines, order),
             weight_grams: label.weight_grams,
             to_pickup_point: label.to_pickup_point,
+            needs_customs: label.needs_customs,
             street,
             house_number,
             batch: label.batch,

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use shop::ids::LabelId;
-use shop::label::{Label, ParcelStatus, Route, not_found};
-use shop::order::{Order, queries};
+use shop::label::{Label, ParcelStatus, not_found};
+use shop::order::queries;
 use shop::rejection::At;
 use shop::{Code, Detail, Rejection, detail};
 use shopnode_api_types::label::LabelFileQuery;
@@ -13,7 +13,6 @@ use shopnode_api_types::order::MAX_BATCH;
 use shopnode_documents::{Joined, NotJoined};
 use shopnode_gateway::{Call, File, Problem, ReadResult};
 use shopnode_integrations::carrier::{CarrierError, Document};
-use storage::View;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -69,11 +68,6 @@ impl Printed {
             format!("nothing was printed, because {} of the files cannot be included", missing.len());
         Err(Rejection { code, detail: detail.into(), errors: missing.iter().map(error).collect() }.into())
     }
-}
-
-/// Returns whether a label's parcel crosses a customs border.
-pub fn needs_customs(view: &View<'_>, order: &Order, label: &Label) -> bool {
-    Route::of(view, order, &label.lines, label.to_pickup_point).is_ok_and(|route| route.needs_customs)
 }
 
 /// Returns labels, or their customs forms, as one PDF in the order in which the query names them.
@@ -158,7 +152,7 @@ async fn select(call: &Call, query: LabelFileQuery) -> Result<ReadResult<Vec<Wan
                 None => order.labels_with_ids(id).filter(|(_, label)| is_at_the_desk(label)).collect(),
             };
             let of = |label, needs_customs| Wanted { order_number: order.number, label, needs_customs };
-            wanted.extend(labels.iter().map(|(id, label)| of(Some(*id), needs_customs(view, &order, label))));
+            wanted.extend(labels.iter().map(|(id, label)| of(Some(*id), label.needs_customs)));
             wanted.extend(labels.is_empty().then(|| of(None, false)));
         }
         if wanted.len() > MAX_BATCH {

@@ -117,7 +117,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
         let mut rows = Vec::new();
         for id in ids {
             let order = get(view, id)?;
-            let shown = card(view, id, &order);
+            let shown = card(id, &order);
             let mut later = order.labels.iter().zip(&shown).filter(|(label, _)| label.created_at >= since);
             let valid = later.clone().find(|(label, _)| label.is_in_use());
             rows.push(match valid {

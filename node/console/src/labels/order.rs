@@ -10,7 +10,6 @@ use shop::{Code, Halt, Rejection, Timestamp};
 use shopnode_api_types::from_value;
 use shopnode_api_types::label::{CancelLabelInput, LabelInput, LabelView};
 use shopnode_api_types::order::OrderView;
-use shopnode_app::labels::print::needs_customs;
 use shopnode_app::labels::{buy_label, cancel_label, refresh_label};
 use shopnode_gateway::{PathId, Problem};
 use storage::View;
@@ -21,12 +20,8 @@ use crate::kit::{Form, Page, Screen, keyed, malformed};
 use crate::orders::{at_typed_line, get, submit, take_lines};
 
 /// Returns what the order's page shows.
-pub fn card(view: &View<'_>, id: OrderId, order: &Order) -> Vec<Value> {
-    let mut labels = Vec::from_iter(LabelView::all(id, order).iter().map(shown));
-    for (shown, label) in labels.iter_mut().zip(&order.labels) {
-        shown["needs_customs"] = needs_customs(view, order, label).into();
-    }
-    labels
+pub fn card(id: OrderId, order: &Order) -> Vec<Value> {
+    LabelView::all(id, order).iter().map(shown).collect()
 }
 
 /// Returns why a request would be rejected.

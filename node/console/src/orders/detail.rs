@@ -120,7 +120,7 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "payable": payable(&order),
             "has_link": has_order_pages && order.payable_until().is_ok(),
             "returns": crate::returns::of_order(view, id, &order)?,
-            "labels": crate::labels::card(view, id, &order),
+            "labels": crate::labels::card(id, &order),
             "carriers": carriers(view)?,
             "withdrawals": shopnode_app::withdrawals::of_order(view, id, now)?,
             "is_held": shop::withdrawal::may_ship(view, id, &order)?.iter().all(|units| *units == 0),

@@ -44,6 +44,7 @@ pub struct Label {
     pub lines: Vec<(u16, u32)>,
     pub weight_grams: u32,
     pub to_pickup_point: bool,
+    pub needs_customs: bool,
     /// `None` if the carrier takes the address as it is, and after an erasure.
     pub street: Option<Private<Street>>,
     /// The same for all labels of one bulk request.

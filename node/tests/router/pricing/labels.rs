@@ -283,6 +283,14 @@ async fn a_batch_has_a_result_for_each_order_and_buys_nothing_twice() {
         shop.get(&format!("/admin/v1/labels?batch={}", results[0]["label"]["batch"].as_str().unwrap())).await;
     assert_eq!((each(&batch["data"], "/state"), fake.parcels().len()), (json!(["bought", "bought"]), 2));
     says(&fake.parcels()[1].request, "090210");
+    let moved = json!({"identity": {"address": {"country": "CH", "postal_code": "8001"}}});
+    shop.change("PATCH /admin/v1/storefront", moved).await;
+    for (order, needs_customs) in [(1001, false), (1004, true)] {
+        assert_eq!(
+            shop.get(&format!("/admin/v1/labels?order={order}")).await["data"][0]["needs_customs"],
+            needs_customs
+        );
+    }
 
     let mut connection = Box::new(shop.harness.app.connection("sendcloud").unwrap());
     connection.account.is_live = false;

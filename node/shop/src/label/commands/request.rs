@@ -80,6 +80,7 @@ impl RequestLabel {
             weight_grams: self.weight(read, order, &lines)?,
             lines,
             to_pickup_point,
+            needs_customs: route.needs_customs,
             street,
             batch: self.batch.clone(),
             carrier_id: None,
