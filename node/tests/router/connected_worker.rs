@@ -34,6 +34,7 @@ struct Books {
     disputes: Vec<Dispute>,
     /// Whether the next refund never arrives.
     drops_refund: bool,
+    fails_next_look_up: bool,
     is_silent: bool,
 }
 
@@ -75,6 +76,9 @@ impl HostedPayments for Wallet {
     }
 
     fn retrieve<'a>(&'a self, request: &'a Retrieve) -> Call<'a, Observed> {
+        if std::mem::take(&mut self.books().fails_next_look_up) {
+            return lost();
+        }
         Box::pin(async move { Ok(self.books().payment(&request.provider_id).clone()) })
     }
 
@@ -159,6 +163,13 @@ impl Node {
         self.cluster.stop(1).await;
     }
 
+    /// Starts the node again when no earlier call can still take effect.
+    async fn resume_later(&mut self) {
+        self.cluster.restart_with_clock(1, 11 * 60_000).await;
+        self.cluster.replica(1).ready(LIMIT).await.unwrap();
+        self.work();
+    }
+
     async fn run(&self, command: Command) -> Outcome {
         self.cluster.replica(1).proposer.run(Actor::System, command).await.unwrap().result.unwrap()
     }
@@ -209,9 +220,7 @@ async fn money_moves_once_although_responses_are_lost() {
         reason: "other".into(),
         respond_by: None,
     });
-    node.cluster.restart_with_clock(1, 11 * 60_000).await;
-    node.cluster.replica(1).ready(LIMIT).await.unwrap();
-    node.work();
+    node.resume_later().await;
     until("the refund is sent again", || node.order(id).refunds[2].state == RefundState::Succeeded).await;
     until("the dispute is found", || node.order(id).disputes().count() == 1).await;
     let refunds = Vec::from_iter(node.wallet.books().payment("0").refunds.iter().map(|it| it.amount.amount));
@@ -223,6 +232,22 @@ async fn money_moves_once_although_responses_are_lost() {
     node.run(RemoveConnection { name: "wallet".parse().unwrap() }.into()).await;
     node.refund(id, 300, RefundState::Failed).await;
     assert_eq!(node.order(id).refunds[3].failure.as_deref(), Some("connection_removed"));
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn no_refund_is_sent_before_the_provider_has_listed_its_own() {
+    let mut node = Node::new().await;
+    let id = node.buy().await;
+    let amount = shop::Money::new(50, Currency::EUR);
+    let in_dashboard = ObservedRefund::new("by-hand".into(), None, RefundStatus::Succeeded, amount);
+    node.wallet.books().payment("0").refunds.push(in_dashboard);
+    node.wallet.books().fails_next_look_up = true;
+    node.refund(id, 50, RefundState::Unknown).await;
+    node.stop().await;
+    node.resume_later().await;
+    until("the refund is settled", || node.order(id).refunds[0].state == RefundState::Succeeded).await;
+    assert_eq!(node.wallet.books().payment("0").refunds.len(), 1);
     node.stop().await;
 }
 
@@ -262,9 +287,7 @@ async fn an_open_order_gets_the_refund_that_a_restore_has_lost() {
     let refund = ObservedRefund::new("lost".into(), Some(ours), RefundStatus::Succeeded, amount);
     node.wallet.books().payment("0").refunds.push(refund);
 
-    node.cluster.restart_with_clock(1, 11 * 60_000).await;
-    node.cluster.replica(1).ready(LIMIT).await.unwrap();
-    node.work();
+    node.resume_later().await;
     until("the refund is found", || node.order(id).refunds.iter().any(|it| it.amount == 50)).await;
     node.stop().await;
 }

@@ -50,14 +50,23 @@ impl Work<'_> {
                     refunds.retain(|refund| !has_failed(refund));
                     Ok(self.unknown_among(&refunds))
                 }
-                // Only a refund from the provider's dashboard can have been missed, or the provider will refuse this one.
-                Err(error) if self.is_connected() && !self.call_context.was_refund_sent && (!self.is_restored || matches!(error.code(), codes::NOT_FOUND | CONNECTION_REMOVED)) => Ok(Vec::new()),
+                // The refund will be refused for the same reason, and so fails instead of waiting.
+                Err(error)
+                    if self.is_connected()
+                        && !self.call_context.was_refund_sent
+                        && matches!(error.code(), codes::NOT_FOUND | CONNECTION_REMOVED) =>
+                {
+                    Ok(Vec::new())
+                }
                 Err(error) => Err(error),
             },
-            (Step::Capture { .. }, Some(hosted)) => self.look_up_session(adapter, hosted, call).await.map(|mut seen| {
-                seen.retain(|it| matches!(it, Answer::Session(it) if matches!(it.payment.status, PaymentStatus::Captured | PaymentStatus::Processing)));
-                seen
-            }),
+            (Step::Capture { .. }, Some(hosted)) => {
+                self.look_up_session(adapter, hosted, call).await.map(|mut seen| {
+                    let moved = [PaymentStatus::Captured, PaymentStatus::Processing];
+                    seen.retain(|it| matches!(it, Answer::Session(it) if moved.contains(&it.payment.status)));
+                    seen
+                })
+            }
             (_, Some(hosted)) => self.look_up_session(adapter, hosted, call).await,
             (_, None) => {
                 let found = self.find(adapter, call).await;
