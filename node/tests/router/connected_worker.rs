@@ -194,6 +194,11 @@ impl Node {
         until(&format!("the refund of {amount} is {state:?}"), is_there).await;
     }
 
+    fn connection(&self) -> Connection {
+        let view = self.cluster.replica(1).store.view().in_scope(STORE);
+        shop::providers::connection(&view, "wallet").unwrap().unwrap()
+    }
+
     fn order(&self, id: OrderId) -> Order {
         order::queries::get(&self.cluster.replica(1).store.view().in_scope(STORE), id).unwrap().unwrap()
     }
@@ -229,9 +234,16 @@ async fn money_moves_once_although_responses_are_lost() {
         (1, vec![50, 100, 200], true)
     );
 
-    node.run(RemoveConnection { name: "wallet".parse().unwrap() }.into()).await;
-    node.refund(id, 300, RefundState::Failed).await;
-    assert_eq!(node.order(id).refunds[3].failure.as_deref(), Some("connection_removed"));
+    let mut connection = Box::new(node.connection());
+    connection.account.is_live = true;
+    let removal = RemoveConnection { name: connection.name.clone() };
+    for (change, amount) in
+        [(SetConnection { if_revision: None, connection }.into(), 30), (removal.into(), 40)]
+    {
+        node.run(change).await;
+        node.refund(id, amount, RefundState::Failed).await;
+        assert_eq!(node.order(id).refunds.pop().unwrap().failure.as_deref(), Some("connection_removed"));
+    }
     node.stop().await;
 }
 
@@ -265,9 +277,7 @@ async fn a_silent_or_wrong_provider_delays_only_its_own_payments() {
     until("the page exists", || node.wallet.books().payments.len() == 2).await;
     node.wallet.books().payment("1").provider_id = "0".into();
     let is_reported = || {
-        let stored =
-            shop::providers::connection(&node.cluster.replica(1).store.view().in_scope(STORE), "wallet");
-        let failures = stored.unwrap().unwrap().failures;
+        let failures = node.connection().failures;
         assert!(!failures.contains_key("payment.capture"), "one lost response is no finding");
         failures.values().any(|it| it.message.contains("is about another payment"))
     };

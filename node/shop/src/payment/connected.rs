@@ -21,7 +21,7 @@ use crate::payment::{
     self, Answer, Attempt, CaptureMode, Choice, Hosted, Operation, PaymentWork, Provider, Rules, State,
     hosted, is_wanted,
 };
-use crate::providers::{Connection, connection};
+use crate::providers::{Account, Connection, connection};
 use crate::rejection::{Halt, Rejection};
 use crate::restore::LastRestore;
 use crate::time::Timestamp;
@@ -40,6 +40,7 @@ pub(super) const PROVIDER_FAILED: &str = "provider_failed";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Connected {
     pub title: String,
+    pub account: Account,
     /// They list only the order's currency.
     pub rules: Rules,
     pub is_watched: bool,
@@ -127,7 +128,12 @@ pub(super) fn attempt(now: Timestamp, connection: &Connection, order: &Order) ->
         waived,
         hosted: Some(Hosted::default()),
         is_test: !connection.account.is_live,
-        connected: Some(Box::new(Connected { title: connection.title.clone(), rules, is_watched: false })),
+        connected: Some(Box::new(Connected {
+            title: connection.title.clone(),
+            account: connection.account.clone(),
+            rules,
+            is_watched: false,
+        })),
         ..Attempt::new(now, Provider::Connected, name, CaptureMode::Automatic, due - waived)
     })
 }

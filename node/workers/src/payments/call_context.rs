@@ -4,6 +4,7 @@ use shop::Timestamp;
 use shop::ids::RefundId;
 use shop::order::Order;
 use shop::payment::{Call, Hosted, Operation, Provider, Sent, Step, is_wanted, queries};
+use shop::providers::Account;
 
 /// A search window starts this much before the first send and ends this much after the last one, because clocks
 /// differ.
@@ -17,6 +18,8 @@ pub(super) struct CallContext {
     pub provider: Option<Provider>,
     /// The name of a connected provider.
     pub connection: Option<String>,
+    /// The account at which the payment was made.
+    pub account: Option<Account>,
     pub can_close: bool,
     /// Whether the call's refund was sent before, under any key.
     pub was_refund_sent: bool,
@@ -67,6 +70,7 @@ impl CallContext {
             read_at_us: shopnode_base::clock::wall_us(),
             is_refund_unseen: refund.is_some_and(|refund| refund.object.is_none()),
             connection: attempt.and_then(|attempt| attempt.connection()).map(str::to_owned),
+            account: attempt.and_then(|attempt| Some(attempt.connected.as_ref()?.account.clone())),
             can_close: rules.is_none_or(|rules| rules.can_close),
             was_refund_sent: refund.is_some_and(|refund| refund.sent.is_some()),
             window: window(order, call, restored),

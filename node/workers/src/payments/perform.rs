@@ -16,6 +16,7 @@ use shop::providers::{Connection, ReportConnection, connection};
 use shop::version::{SEPARATE_CONFIRMATION_SINCE, STRIPE_HEALTH_SINCE};
 use shop::{Code, Timestamp};
 use shopnode_integrations::checked::Checked;
+use shopnode_integrations::extension;
 use shopnode_integrations::payment::{
     Authorize, CallError, Cancel, Capture, HostedPayments, IdempotencyKey, Observed, ObservedRefund,
     ObservedSession, Refund, codes,
@@ -40,7 +41,7 @@ const MAX_STEPS: usize = 8;
 /// A step that has taken this long neither moves money at a connected provider, nor reports a look-up. Twice this time, the
 /// call's deadline and the provider's five minutes stay below [`shop::payment::ABSENT_CERTAIN_MILLIS`].
 const STALLED_MILLIS: u64 = 90 * 1_000;
-/// The failure code of a refund whose payment was made with a connection that no longer exists.
+/// The failure code of a refund whose payment was made with an account that is no longer connected.
 pub(super) const CONNECTION_REMOVED: &str = "connection_removed";
 
 /// What an order's calls showed about the provider's load.
@@ -242,7 +243,12 @@ impl Work<'_> {
         call: Call,
     ) -> Result<Arc<dyn HostedPayments>, WorkerError> {
         if self.is_connected() {
-            let client = match self.connection.as_ref().filter(|it| it.payments.is_some()) {
+            // Another account of an extension may have another buyer's payment under the same id.
+            let has_payment = |it: &&Connection| {
+                let is_same = self.call_context.account.as_ref().is_some_and(|own| own.is_same(&it.account));
+                it.payments.is_some() && (is_same || it.adapter != extension::ADAPTER)
+            };
+            let client = match self.connection.as_ref().filter(has_payment) {
                 Some(connection) => (self.connected)(connection).map_err(|why| (codes::CONNECT, why)),
                 None => Err((CONNECTION_REMOVED, String::new())),
             };
