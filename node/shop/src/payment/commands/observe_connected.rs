@@ -13,8 +13,8 @@ use crate::outcome::Outcome;
 use crate::payment::connected::{self, Shown, give_up, is_restored, note_try};
 use crate::payment::settle::settle;
 use crate::payment::{
-    self, Answer, Attempt, Dispute, MAX_KEYS, Mismatch, PaymentReport, PaymentStatus, Provider, Report,
-    Source, State, hosted, is_wanted, test_money,
+    self, Answer, Attempt, Dispute, MAX_KEYS, Mismatch, Operation, PaymentReport, PaymentStatus, Provider,
+    Report, Source, State, hosted, is_wanted, test_money,
 };
 use crate::providers::connection;
 use crate::rejection::Halt;
@@ -190,6 +190,7 @@ fn next(attempt: &Attempt, seen: PaymentStatus, source: Source, wanted: bool, no
         && wanted
         && attempt.sequence <= MAX_KEYS
         && attempt.sent.is_some_and(|sent| sent.answer != Answer::Refused && attempt.is_spent(&sent, now));
+    let is_capture_sent = attempt.sent.is_some_and(|sent| sent.operation == Operation::Capture);
     match (attempt.state, seen) {
         (S::Captured, _) => Next::Same,
         (_, P::Captured) => Next::State(S::Captured),
@@ -197,7 +198,8 @@ fn next(attempt: &Attempt, seen: PaymentStatus, source: Source, wanted: bool, no
         (S::Canceled | S::Declined | S::Voided, _) => Next::Same,
         (_, P::Canceled) => Next::State(S::Canceled),
         (_, P::Declined) => Next::State(S::Declined),
-        _ if attempt.is_clearing() => Next::Same,
+        // A provider may review a payment before it approves it.
+        _ if attempt.is_clearing() && (seen != P::Authorized || is_capture_sent) => Next::Same,
         (_, P::Processing) => Next::State(S::Sending),
         (S::Created | S::Sending | S::Unknown, P::RequiresAction) => Next::State(S::RequiresAction),
         (S::Capturing, P::RequiresAction) if source == Source::Answer => Next::GiveUp(Some("not_approved")),

@@ -156,6 +156,16 @@ fn a_capture_in_flight_keeps_the_stock() {
 }
 
 #[test]
+fn an_approval_after_a_review_is_captured_once() {
+    let mut case = Case::on_page(WALLET, 0);
+    case.hint(Processing);
+    case.hint(Authorized);
+    case.answer(Operation::Capture, Processing);
+    case.hint(Authorized);
+    assert!(matches!(case.step(), Some(Step::LookUp { .. })));
+}
+
+#[test]
 fn an_approval_is_not_captured_without_the_stock() {
     let mut case = Case::on_page(WALLET, 0);
     case.expire();
