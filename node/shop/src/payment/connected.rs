@@ -240,6 +240,13 @@ pub(super) fn note_try(
             attempt.watch(false);
             return draft.save(ctx).map(drop);
         }
+        // The provider has lost it, so no result will come to release the stock.
+        _ if attempt.is_clearing()
+            && shown == Shown::Absent
+            && (attempt.is_test || now.since(sent.first_at) >= WATCH_MILLIS) =>
+        {
+            Some(PROVIDER_FAILED)
+        }
         _ if attempt.is_clearing() => return draft.save_quietly(ctx),
         State::Canceling | State::Voiding => None,
         State::RequiresAction if shown == Shown::Absent => None,

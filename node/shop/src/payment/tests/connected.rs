@@ -246,6 +246,18 @@ fn a_provider_that_creates_no_page_is_given_up() {
 }
 
 #[test]
+fn a_clearing_payment_that_its_provider_has_lost_is_given_up() {
+    let mut case = Case::on_page(BANK, 0);
+    case.hint(Processing);
+    for state in [State::Sending, State::Declined] {
+        case.desk.harness.pass_millis(WATCH_MILLIS / 2);
+        let call = case.step().unwrap().call().unwrap();
+        case.desk.harness.ok(ReportAbsent { fence: fence(), call });
+        assert_eq!(case.states().1, state);
+    }
+}
+
+#[test]
 fn late_money_is_used_or_refunded() {
     let mut case = Case::on_page(BANK, 0);
     case.change_to(WALLET);
