@@ -67,18 +67,30 @@ def buy_label(data: Json) -> Json:
                 )
             save(data["key"], str(shipment.id))
         if not shipment.postage_label:
-            rate = by_service(shipment.rates).get(data["service"])
-            if not rate:
-                raise Refused("no_rate", " ".join(["USPS has no rate for this service.", *(str(note.message) for note in shipment.messages)]))
-            with refusals():
-                shipment = easypost.shipment.buy(shipment.id, rate=rate)
+            try:
+                shipment = buy_postage(shipment, data["service"])
+            except Refused as refusal:
+                # A restored shop may use the key again, and must not get a label with this shipment's address.
+                if not load(f"refused {data['key']}"):
+                    save(f"refused {data['key']}", refusal.code)
+                raise
         return describe(shipment)
+
+
+def buy_postage(shipment: Shipment, service: str) -> Shipment:
+    rate = by_service(shipment.rates).get(service)
+    if not rate:
+        raise Refused("no_rate", " ".join(["USPS has no rate for this service.", *(str(note.message) for note in shipment.messages)]))
+    with refusals():
+        return easypost.shipment.buy(shipment.id, rate=rate)
 
 
 def find_label(data: Json) -> Json:
     with locked(data["key"]):
         if (shipment_id := load(data["key"])) and (shipment := easypost.shipment.retrieve(shipment_id)).postage_label:
             return describe(shipment)
+    if load(f"refused {data['key']}"):
+        raise Refused("purchase_failed", "This request was refused earlier. Buy a label again.")
     raise Refused("not_found", "No label was bought with this key.")
 
 

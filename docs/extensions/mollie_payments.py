@@ -59,7 +59,11 @@ def get_payment(data: Json) -> Json:
 
 
 def cancel_payment(data: Json) -> Json:
-    if retrieve(data["id"]).is_cancelable:
+    payment = retrieve(data["id"])
+    # A transfer stays open until it arrives, so the buyer may have sent the money already.
+    if payment.status == "open" and payment.method == "banktransfer":
+        return describe(payment) | {"status": "processing"}
+    if payment.is_cancelable:
         # The buyer may pay at this very moment.
         with suppress(Refused), refusals():
             mollie.payments.cancel(payment_id=data["id"])
@@ -67,7 +71,7 @@ def cancel_payment(data: Json) -> Json:
 
 
 def create_refund(data: Json) -> Json:
-    key, payment_id = data["key"], data["payment_id"]
+    key, payment_id = data["key"], retrieve(data["payment_id"]).id
     with locked(key):
         # Mollie forgets an idempotency key after an hour, but keeps the metadata.
         for refund in list_refunds(payment_id):

@@ -82,6 +82,15 @@ def survive_lost_responses(mollie: Mollie, payments: Example, easypost: EasyPost
     assert "weight is invalid" in labels.result(labels.like("label.buy", key="heavy", weight_grams=40_000))["message"]
 
 
+def end_unusual_calls(mollie: Mollie, payments: Example, labels: Example) -> None:
+    transfer = payments.result(payments.like("payment.create", key="transfer"))["id"]
+    mollie.payments[transfer]["method"] = "banktransfer"
+    assert payments.result(payments.like("payment.cancel", id=transfer))["status"] == "processing"
+    assert payments.result(payments.like("refund.create", key="stray", payment_id="tr_unknown"))["code"] == "not_found"
+    assert labels.result(labels.like("label.buy", key="no-rate", service="Pigeon"))["code"] == "no_rate"
+    assert labels.result(labels.like("label.find", key="no-rate"))["code"] == "purchase_failed"
+
+
 def serve_a_shop(mollie: Mollie, payments: Example, easypost: EasyPost, labels: Example) -> None:
     admin("PATCH", "settings", {"currency": "USD", "country": "US"})
     admin("PATCH", "storefront", {"access": "open", "identity": {"address": ADDRESS}})
@@ -174,6 +183,7 @@ def main() -> None:
                 assert last in results["passed"] and not results["failed"] and not results["skipped"], (results["failed"], results["skipped"])
             assert all(len(easypost.bought(it["reference"])) <= 1 for it in easypost.shipments.values())
             survive_lost_responses(mollie, payments, easypost, labels)
+            end_unusual_calls(mollie, payments, labels)
             serve_a_shop(mollie, payments, easypost, labels)
         except Exception:
             print(payments.log.read_text()[-3_000:], labels.log.read_text()[-3_000:], sep="\n", file=sys.stderr)
