@@ -216,7 +216,7 @@ impl Client {
             let retry_after = match seen {
                 Seen::Answer(answer) => {
                     self.interrupt.means(Meaning::Stop);
-                    return Ok(answer);
+                    return Ok(Answer { key, ..answer });
                 }
                 Seen::NotSent(reason) => match &doubt {
                     None => return Err(Failure::Unreachable(reason)),

@@ -24,6 +24,8 @@ pub struct Answer {
     pub body: String,
     /// Whether this is the stored response to an earlier request with the same key.
     pub replayed: bool,
+    /// The `Idempotency-Key` of the request.
+    pub key: Option<String>,
     /// The name of the shop's time zone, which comes with pricing rules.
     pub time_zone: Option<String>,
     /// The last day on which invoices name a buyer who was just erased.
@@ -156,7 +158,7 @@ pub async fn send(
     if status.is_success() {
         let body = String::from_utf8(body)
             .map_err(|_| Failure::Unreadable("the response is not valid UTF-8".into()))?;
-        return Ok(Seen::Answer(Answer { body, replayed, time_zone, invoices_kept_until }));
+        return Ok(Seen::Answer(Answer { body, replayed, key: None, time_zone, invoices_kept_until }));
     }
     let body = String::from_utf8_lossy(&body).into_owned();
     Ok(Seen::Refused(Refusal::read(shown, status.as_u16(), body, request_id, retry_after)))

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use serde_json::json;
+use shop::Code;
 use shop::catalog::Slug;
 use shop::ids::{LabelId, OrderId};
 use shop::label::State;
@@ -210,6 +211,7 @@ impl Buy {
         let answer =
             context.client.change(&op::BuyLabels.at([]), Payload::json(&json!({"orders": orders}))?).await?;
         let mut page: Page<LabelResult> = output::read(&answer.body)?;
+        require_outcomes(&page.data, answer.key)?;
         let labels = Vec::from_iter(page.data.iter_mut().filter_map(|it| it.label.as_mut()));
         if let Some(batch) = labels.first().and_then(|label| label.batch.as_ref()) {
             context.output.say(&format!("requested {} in batch {batch}", labels.len()));
@@ -223,6 +225,16 @@ impl Buy {
             failed => Err(Failure::Failed(format!("{failed} of {} not bought", page.data.len()))),
         }
     }
+}
+
+/// Fails if a label may have been requested. Under a new key, a part of an order would get a second one.
+fn require_outcomes(results: &[LabelResult], key: Option<String>) -> Result<(), Failure> {
+    for LabelResult { order, error, .. } in results {
+        if let Some(error) = error.as_ref().filter(|error| error.code == Code::OutcomeUnknown.as_str()) {
+            return Err(Failure::Unknown { key, reason: format!("order {order}: {}", error.detail) });
+        }
+    }
+    Ok(())
 }
 
 fn is_waiting(label: &LabelView) -> bool {
@@ -334,4 +346,21 @@ fn one(label: &LabelView) -> Vec<Table> {
         ("batch", Cell::maybe(label.batch.as_ref())),
         ("requested", Cell::time(label.created_at)),
     ])]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unknown_outcome_in_a_batch_is_no_rejection() {
+        let check = |code| {
+            let result = json!({"order": "1001", "error": {"code": code, "detail": "no label"}});
+            require_outcomes(&[serde_json::from_value(result).unwrap()], Some("k-1".into()))
+        };
+        assert!(check("conflict").is_ok());
+        assert!(
+            matches!(check("outcome_unknown"), Err(Failure::Unknown { key: Some(key), .. }) if key == "k-1")
+        );
+    }
 }
