@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use anyhow::{Result, ensure};
 use serde_json::Value;
 
-use super::{Evidence, Funds, each, edits, number};
+use super::{Evidence, Funds, each, edits, is_added, number};
 use crate::trade::{History, text};
 
 /// The net amount and the tax for each percentage. Rates without an amount are left out.
@@ -73,8 +73,10 @@ fn check_order(order: &Value, records: &Records, had_label: bool) -> Result<()> 
         "SQL has other figures: {records:?} for {order}"
     );
     // Items are invoiced once they are paid or shipped. An edit can add some to an order that has an invoice.
-    let is_right = if due == 0 || each(order, "fulfilments").next().is_some() {
+    let is_right = if due == 0 {
         records.documents == records.ledger
+    } else if each(order, "fulfilments").next().is_some() {
+        records.documents == records.ledger || lacks_only_added_lines(order, records)
     } else {
         // The invoice stays when a label is canceled.
         edits(order) > 0
@@ -83,6 +85,14 @@ fn check_order(order: &Value, records: &Records, had_label: bool) -> Result<()> 
     };
     ensure!(is_right, "the documents differ from the ledger: {records:?} for {order}");
     Ok(())
+}
+
+/// A label ships the units of its request, so a line that was added meanwhile is neither shipped nor invoiced.
+fn lacks_only_added_lines(order: &Value, records: &Records) -> bool {
+    let [sold, invoiced] = [&records.ledger, &records.documents].map(Rates::sum).map(|(net, tax)| net + tax);
+    let lines = Vec::from_iter(each(order, "lines"));
+    let waiting = lines.into_iter().rev().take_while(|line| is_added(line) && number(line, "shipped") == 0);
+    (1..=waiting.map(|line| number(line, "total")).sum()).contains(&(sold - invoiced))
 }
 
 fn check_reports(evidence: &Evidence, sold: &Rates) -> Result<()> {
