@@ -139,6 +139,16 @@ impl Evidence {
         refunds
     }
 
+    /// Returns the event with which the shop has given up the payment of a provider's entry.
+    pub fn giving_up(&self, entry: &Value) -> Option<&Value> {
+        let mut own =
+            self.events.iter().filter(|event| event["data"]["payment_id"] == entry["metadata"]["attempt"]);
+        own.find(|event| match text(event, "type") {
+            "shopnode.payment.failed.v1" => event["data"]["operation"] == "authorize",
+            other => other == "shopnode.payment.canceled.v1",
+        })
+    }
+
     /// Returns the providers' entries of these kinds for an order.
     pub fn entries(&self, order: &Value, kinds: &[&str]) -> Vec<&Value> {
         let entries = self.ledger.get(text(order, "id")).into_iter().flatten();

@@ -35,9 +35,10 @@ use crate::trade::{ADDED_BY_EDITS, History, LIMITED};
 type Check = fn(&Evidence, &History) -> Result<()>;
 
 pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
-    let checks: [(&str, Check); 12] = [
+    let checks: [(&str, Check); 13] = [
         ("no_write_lost", no_write_lost::check_at_rest),
         ("repeated_keys", repeated_keys::check_at_rest),
+        ("one_charge", one_charge::check_at_rest),
         ("captures_held", captures_held::check_at_rest),
         ("one_label", one_label::check_at_rest),
         ("money_conserved", money_conserved::check_at_rest),

@@ -6,17 +6,27 @@ use anyhow::{Result, ensure};
 use serde_json::Value;
 
 use super::{Evidence, each, edits};
-use crate::trade::text;
+use crate::trade::{History, text};
 
+/// Before the shop is at rest, the evidence has no events, so any page may have been given up.
 pub fn check(evidence: &Evidence) -> Result<()> {
+    check_with(evidence, |_| true)
+}
+
+pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
+    check_with(evidence, |entry| evidence.giving_up(entry).is_some())
+}
+
+fn check_with(evidence: &Evidence, is_given_up: impl Fn(&Value) -> bool) -> Result<()> {
     for order in &evidence.orders {
         let charges = evidence.entries(order, &["charge", "authorization"]);
         // The buyer can pay on a page that the shop has given up. `money_conserved` checks that this is refunded.
-        let by_buyer = charges.iter().filter(|entry| entry["shop_captures"] == false).count();
+        let late =
+            charges.iter().filter(|entry| entry["shop_captures"] == false && is_given_up(entry)).count();
         // Each edit can leave a balance, which is a payment of its own.
-        let is_once = [&charges, &evidence.entries(order, &["capture"])]
+        let is_once = [(&charges, late), (&evidence.entries(order, &["capture"]), 0)]
             .iter()
-            .all(|entries| entries.len() <= 1 + edits(order) + by_buyer && are_distinct(entries));
+            .all(|(entries, late)| entries.len() <= 1 + edits(order) + late && are_distinct(entries));
         ensure!(is_once, "one_charge: {order} has the charges {charges:?}");
         let refunds = evidence.entries(order, &["refund"]);
         ensure!(are_distinct(&refunds), "one_charge: a refund is paid twice: {refunds:?}");
