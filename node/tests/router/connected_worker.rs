@@ -255,10 +255,8 @@ async fn no_refund_is_sent_before_the_provider_has_listed_its_own() {
     let in_dashboard = ObservedRefund::new("by-hand".into(), None, RefundStatus::Succeeded, amount);
     node.wallet.books().payment("0").refunds.push(in_dashboard);
     node.wallet.books().fails_next_look_up = true;
-    node.refund(id, 50, RefundState::Unknown).await;
-    node.stop().await;
-    node.resume_later().await;
-    until("the refund is settled", || node.order(id).refunds[0].state == RefundState::Succeeded).await;
+    node.refund(id, 50, RefundState::Succeeded).await;
+    assert!(!node.wallet.books().fails_next_look_up);
     assert_eq!(node.wallet.books().payment("0").refunds.len(), 1);
     node.stop().await;
 }

@@ -50,14 +50,13 @@ impl Work<'_> {
                     refunds.retain(|refund| !has_failed(refund));
                     Ok(self.unknown_among(&refunds))
                 }
-                // The refund will be refused for the same reason, and so fails instead of waiting.
-                Err(error)
-                    if self.is_connected()
-                        && !self.call_context.was_refund_sent
-                        && matches!(error.code(), codes::NOT_FOUND | CONNECTION_REMOVED) =>
+                Err(error) if self.is_connected() && !self.call_context.was_refund_sent => match error.code()
                 {
-                    Ok(Vec::new())
-                }
+                    // The refund will be refused for the same reason, and so fails instead of waiting.
+                    codes::NOT_FOUND | CONNECTION_REMOVED => Ok(Vec::new()),
+                    // Recorded as sent, it could no longer fail in that way.
+                    code => return Err(WorkerError::RefundsNotListed(code.to_owned())),
+                },
                 Err(error) => Err(error),
             },
             (Step::Capture { .. }, Some(hosted)) => {
