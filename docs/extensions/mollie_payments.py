@@ -60,10 +60,8 @@ def get_payment(data: Json) -> Json:
 
 def cancel_payment(data: Json) -> Json:
     payment = retrieve(data["id"])
-    # A transfer stays open until it arrives, so the buyer may have sent the money already.
-    if payment.status == "open" and payment.method == "banktransfer":
-        return describe(payment) | {"status": "processing"}
-    if payment.is_cancelable:
+    # The buyer may have sent a transfer already. The shop watches a payment that stays open.
+    if payment.is_cancelable and payment.method != "banktransfer":
         # The buyer may pay at this very moment.
         with suppress(Refused), refusals():
             mollie.payments.cancel(payment_id=data["id"])

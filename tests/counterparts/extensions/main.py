@@ -85,7 +85,7 @@ def survive_lost_responses(mollie: Mollie, payments: Example, easypost: EasyPost
 def end_unusual_calls(mollie: Mollie, payments: Example, labels: Example) -> None:
     transfer = payments.result(payments.like("payment.create", key="transfer"))["id"]
     mollie.payments[transfer]["method"] = "banktransfer"
-    assert payments.result(payments.like("payment.cancel", id=transfer))["status"] == "processing"
+    assert payments.result(payments.like("payment.cancel", id=transfer))["status"] == "open"
     assert payments.result(payments.like("refund.create", key="stray", payment_id="tr_unknown"))["code"] == "not_found"
     assert labels.result(labels.like("label.buy", key="no-rate", service="Pigeon"))["code"] == "no_rate"
     assert labels.result(labels.like("label.find", key="no-rate"))["code"] == "purchase_failed"
