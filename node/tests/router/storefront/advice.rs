@@ -8,7 +8,7 @@ use shopnode_fakes::harness::Fault;
 use shopnode_gateway::testing::TestResponse;
 use tokio::net::TcpListener;
 
-use super::{Shop, euros, has};
+use super::{Shop, euros, has, pickup_points};
 
 const ADVISE: &str = "checkout.advise";
 
@@ -126,6 +126,27 @@ async fn a_checkout_asks_once_and_charges_the_rate_that_it_has_shown() {
     assert_eq!((&order["total"], &charge["tax"]), (&euros(1_157), &json!(57)));
     assert_eq!(charge["service"], json!({"connection": "rates", "code": "parcel", "needs_point": false}));
     has(&get(&shop, &format!("{path}/price")).await.to_string(), &["“Quick Rates” gave this rate"]);
+}
+
+#[tokio::test]
+async fn advice_sees_the_buyer_who_has_chosen_a_pickup_point() {
+    let carrier = pickup_points::fake().await;
+    let shop = Shop::with(|config| {
+        allow_fakes(config);
+        config.shipping.sendcloud_base_url = carrier.server.base_url().parse().ok();
+    })
+    .await;
+    pickup_points::offer_points(&shop).await;
+    let fake = connect(&shop, "rates", json!({})).await;
+    update(&shop, json!({"personal_data": true})).await;
+    let [kiosk, ..] = pickup_points::near(&shop, "DE", "10115").await;
+    let mut browser = shop.browser();
+    browser.add_tea().await;
+    let page = browser.page("/checkout").await;
+    browser
+        .check_out("/checkout/update", &page, &[("shipping_method", "point"), ("pickup_point", &kiosk)])
+        .await;
+    assert_eq!(requests(&fake).pop().unwrap()["cart"]["shipping_address"]["line1"], "Weg 3");
 }
 
 #[tokio::test]

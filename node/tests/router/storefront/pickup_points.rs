@@ -49,7 +49,7 @@ async fn search(shop: &Shop, country: &str, postal_code: &str) -> TestResponse {
 }
 
 /// Returns the ids of a kiosk, a locker, a florist and a closed shop.
-async fn near(shop: &Shop, country: &str, postal_code: &str) -> [String; 4] {
+pub(super) async fn near(shop: &Shop, country: &str, postal_code: &str) -> [String; 4] {
     let found = search(shop, country, postal_code).await.expect(200);
     [0, 1, 2, 3].map(|at| found["data"][at]["point"]["id"].as_str().unwrap().to_owned())
 }

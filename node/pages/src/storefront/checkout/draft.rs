@@ -119,7 +119,7 @@ impl Draft {
                 .iter()
                 .any(|option| option.needs_point && points::can_offer(visit, option))
             {
-                let input = question.input(cart, &form, is_delivered);
+                let input = advice::with_buyer(visit, &form, question.input(cart, &form, is_delivered));
                 let read = Box::pin(Points::read(visit, cart, &form, input, &mut quote)).await?;
                 question.errors.extend(read.is_refused.then(|| (points::FIELD.to_owned(), "point_refused")));
                 points = Some(read);
