@@ -53,7 +53,7 @@ impl Paypal {
 fn tables(view: &ConnectionView) -> Vec<Table> {
     let webhook = view.settings.get("webhook_url").cloned().unwrap_or_else(|| {
         let failure = view.settings.get("webhook_failure").map(String::as_str);
-        format!("not registered ({})", failure.unwrap_or("http.public_url is not an https address"))
+        format!("cannot register it ({})", failure.unwrap_or("http.public_url is not an https address"))
     });
     vec![Table::details([
         ("client ID", Cell::text(&view.account.id)),
