@@ -11,11 +11,12 @@ use shopnode_workers::labels::{Host, Job};
 
 use crate::Harness;
 
-struct Worker<'a>(&'a Harness);
+/// The number says how many milliseconds its clock is ahead of the leader's.
+struct Worker<'a>(&'a Harness, u64);
 
 impl Host for Worker<'_> {
     fn time(&self) -> Timestamp {
-        self.0.app.clock.now()
+        self.0.app.clock.now().plus_millis(self.1)
     }
 
     fn job(&self, label: LabelId) -> anyhow::Result<Job> {
@@ -30,12 +31,16 @@ impl Host for Worker<'_> {
 
 /// Makes the next call for each label that has one, whether or not it is due.
 pub async fn work(harness: &Harness) {
+    work_ahead(harness, 0).await;
+}
+
+pub async fn work_ahead(harness: &Harness, ahead_ms: u64) {
     harness.run(AcquireLease { queue: QUEUE.into(), holder: 1 });
     let view = || harness.core.store().view().in_scope(STORE);
     let fence = Fence { queue: QUEUE.into(), epoch: lease(&view(), QUEUE).unwrap().unwrap().epoch };
     let lanes = queries::lanes(&view()).unwrap();
     let labels = Vec::from_iter(lanes.iter().flat_map(|lane| queries::queued(&view(), lane, 250).unwrap()));
-    let worker = Worker(harness);
+    let worker = Worker(harness, ahead_ms);
     for (_, label) in labels {
         let _ = worker
             .job(label)

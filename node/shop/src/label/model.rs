@@ -71,6 +71,8 @@ pub struct Label {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Calls {
     pub due_at: Option<Timestamp>,
+    /// When the next call was scheduled, by the log's time. A worker's own clock may differ from that.
+    pub scheduled_at: Timestamp,
     /// How often the worker was allowed to send the purchase.
     pub purchases: u32,
     /// When the latest purchase was sent that the carrier may have executed.

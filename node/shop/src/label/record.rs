@@ -112,7 +112,7 @@ impl Label {
             State::Bought if self.tracking.is_some() && !self.is_final() => poll(30 * MINUTE_MILLIS),
             State::Bought | State::Failed | State::Canceled => None,
         };
-        (self.calls.retries, self.calls.error) = (0, None);
+        (self.calls.scheduled_at, self.calls.retries, self.calls.error) = (now, 0, None);
     }
 
     /// Schedules the same call again.

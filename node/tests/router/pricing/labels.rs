@@ -1,8 +1,10 @@
 //! Labels from the request to the delivery, with the worker's calls to a fake carrier.
 
+use std::sync::atomic::Ordering;
+
 use serde_json::{Value, json};
 use shop::ids::LabelId;
-use shop::label::Street;
+use shop::label::{IN_FLIGHT_MILLIS, Street};
 use shop::pricing::tax::needs_customs;
 use shop::providers::SetConnection;
 use shop::restore::RecordRestore;
@@ -124,6 +126,28 @@ async fn a_lost_response_buys_one_label_and_tracking_only_moves_forward() {
     for path in ["/admin/v1/labels", "/admin/v1/orders/1001", "/admin/v1/audit"] {
         assert!(!shop.get(path).await.to_string().contains("tracking.example"), "{path}");
     }
+}
+
+#[tokio::test]
+async fn a_worker_whose_clock_is_ahead_buys_but_waits_for_a_purchase_in_flight() {
+    let (shop, fake) = open().await;
+    let mut connection = Box::new(shop.harness.app.connection("sendcloud").unwrap());
+    connection.shipping.as_mut().unwrap().key_lifetime_seconds = 0;
+    shop.harness.run(SetConnection { if_revision: None, connection });
+    let work = async |ahead_ms| {
+        for _ in 0..2 {
+            crate::labels::work_ahead(&shop.harness, ahead_ms).await;
+        }
+        fake.parcels().len()
+    };
+    shop.request_label(json!({"lines": [{"line": 0, "quantity": 1}]})).await.expect(201);
+    assert_eq!(work(3_600_000).await, 1);
+
+    fake.server.inject("POST /announce", Fault::FailBefore);
+    shop.buy_label(json!({})).await;
+    assert_eq!(work(3_600_000).await, 1);
+    shop.harness.core.ahead_ms.store(IN_FLIGHT_MILLIS, Ordering::Relaxed);
+    assert_eq!(work(0).await, 2);
 }
 
 #[tokio::test]

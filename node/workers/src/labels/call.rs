@@ -9,6 +9,7 @@ use shop::lease::Fence;
 use shop::order::{Orders, Tracking};
 use shop::providers::Connection;
 use shop::{Command, Private, Timestamp};
+use shopnode_base::clock::wall_us;
 use shopnode_integrations::carrier::{Carrier, CarrierError, Shipment};
 use shopnode_integrations::connections::Connections;
 use storage::{Fault, Read, ReadBytes};
@@ -83,17 +84,20 @@ impl Job {
         let carrier =
             connections.carrier(connection).map_err(|error| CarrierError::NotDone(format!("{error:#}")));
         let mut result = match &carrier {
-            Ok(carrier) => self.ask(&**carrier, host.time()).await,
+            Ok(carrier) => self.ask(&**carrier).await,
             Err(error) => Err(error.clone()),
         };
         if let (Ok(carrier), Ok(absent @ Report::Absent(_))) = (&carrier, result.clone()) {
+            let (asked_at, asked_at_us) = (host.time(), wall_us());
             commit(purchases, absent).await?;
             purchases += 1;
             let next = host.job(self.id)?;
             if next.label.calls.purchases != purchases {
                 return Ok(Ok(()));
             }
-            result = next.buy(&**carrier, host.time()).await;
+            // Only the wall clock runs while the machine is suspended.
+            let waited = host.time().since(asked_at).max(wall_us().saturating_sub(asked_at_us) / 1_000);
+            result = next.buy(&**carrier, waited).await;
         }
         let report = match &result {
             Ok(report) => report.clone(),
@@ -116,15 +120,16 @@ impl Job {
     }
 
     /// Makes any call but the purchase.
-    async fn ask(&self, carrier: &dyn Carrier, now: Timestamp) -> Result<Report, CarrierError> {
+    async fn ask(&self, carrier: &dyn Carrier) -> Result<Report, CarrierError> {
+        let absent = Report::Absent(self.label.calls.scheduled_at);
         Ok(match (&self.label.carrier_id, &self.restored) {
             (Some(id), _) if self.label.is_settled() => Report::Tracked(carrier.track(id).await?),
             (Some(id), _) => Report::Cancellation(carrier.cancel(id).await?),
             (None, _) if storage::planted!("label-bought-twice") && self.label.state == State::Requested => {
-                Report::Absent(now)
+                absent
             }
-            (None, Some(known)) => self.find_lost(carrier, known).await?.unwrap_or(Report::Absent(now)),
-            (None, None) => carrier.find(self.id).await?.map_or(Report::Absent(now), Report::Found),
+            (None, Some(known)) => self.find_lost(carrier, known).await?.unwrap_or(absent),
+            (None, None) => carrier.find(self.id).await?.map_or(absent, Report::Found),
         })
     }
 
@@ -154,8 +159,8 @@ impl Job {
         Ok(own)
     }
 
-    async fn buy(self, carrier: &dyn Carrier, now: Timestamp) -> Result<Report, CarrierError> {
-        let is_permitted = self.label.calls.unanswered_at.is_some_and(|at| now.since(at) < PERMISSION_MILLIS);
+    async fn buy(self, carrier: &dyn Carrier, waited_millis: u64) -> Result<Report, CarrierError> {
+        let is_permitted = self.label.calls.unanswered_at.is_some() && waited_millis < PERMISSION_MILLIS;
         let Some(mut shipment) = self.shipment.filter(|_| is_permitted) else {
             return Ok(Report::NotSent("the purchase was interrupted before it was sent".into()));
         };

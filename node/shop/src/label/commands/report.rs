@@ -24,7 +24,7 @@ pub struct ReportLabel {
 /// Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Report {
-    /// A look-up that began at this time found nothing. If `purchases` rises by it, the worker may buy the label once.
+    /// A look-up that began after this time found nothing. If `purchases` rises by it, the worker may buy the label once.
     Absent(Timestamp),
     /// The result of a look-up.
     Found(Purchase),
@@ -106,8 +106,9 @@ impl Record {
         if is_wanted && (in_flight.is_none() || can_repeat) {
             label.calls.purchases += 1;
             (label.calls.earlier_at, label.calls.unanswered_at) = (in_flight, Some(ctx.now));
-        } else if in_flight.is_some() {
+        } else if let Some(sent) = in_flight {
             label.retry(ctx.now, label.calls.error.clone());
+            label.calls.due_at = label.calls.due_at.min(Some(sent.plus_millis(IN_FLIGHT_MILLIS)));
         } else {
             self.end(ctx, Reason::CannotShip);
         }
