@@ -120,6 +120,7 @@ async fn a_lost_response_buys_one_label_and_tracking_only_moves_forward() {
     assert!(shop::label::queries::lanes(&view).unwrap().is_empty());
     let sent = emails(&view, shop.harness.app.clock.now());
     assert_eq!(sent.iter().filter(|email| email.text.contains(&parcel.tracking_number())).count(), 1);
+    drop(view);
 
     says(&label, "tracking.example");
     shop.change("POST /admin/v1/orders/1001/erase", json!({})).await;
