@@ -318,7 +318,12 @@ fn a_wrong_report_never_reaches_the_books() {
     }
     assert_eq!(case.states(), (Status::PendingPayment, State::RequiresAction));
 
+    // The right report takes its payment off the list. The other connection's and the other id stay.
+    let unmatched =
+        |case: &Case| payment::queries::unmatched(&case.desk.harness.view(), None, 9).unwrap().items.len();
+    assert_eq!(unmatched(&case), 3);
     case.hint(Captured);
+    assert_eq!(unmatched(&case), 2);
     case.desk.harness.ok(RequestRefund { payment: first, amount: Some(500) });
     case.send(Operation::Refund);
     let ours = Some(RefundId::of(case.order, 1));
