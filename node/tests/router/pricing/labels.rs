@@ -152,6 +152,17 @@ async fn a_worker_whose_clock_is_ahead_buys_but_waits_for_a_purchase_in_flight()
 }
 
 #[tokio::test]
+async fn a_refusal_is_final_once_no_earlier_purchase_is_in_flight() {
+    let (shop, fake) = open().await;
+    fake.server.inject("POST /announce", Fault::FailBefore);
+    shop.buy_label(json!({"weight_grams": 40_000})).await;
+    assert_eq!(shop.next_call().await["state"], "requested");
+    shop.harness.core.ahead_ms.store(IN_FLIGHT_MILLIS, Ordering::Relaxed);
+    shop.next_call().await;
+    assert_eq!(shop.next_call().await["state"], "failed");
+}
+
+#[tokio::test]
 async fn a_request_claims_its_units_its_address_and_its_connection() {
     let (shop, fake) = open().await;
     let units = |quantity| json!([{"line": 0, "quantity": quantity}]);

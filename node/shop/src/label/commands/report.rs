@@ -103,7 +103,8 @@ impl Record {
         };
         let is_wanted = label.state == State::Requested && has_route && self.can_ship(read)?;
         let label = self.label_mut();
-        if is_wanted && (in_flight.is_none() || can_repeat) {
+        // If the time has run out since, the next look-up is certain, and so is a refusal after it.
+        if is_wanted && in_flight.is_none_or(|sent| can_repeat && ctx.now.since(sent) < IN_FLIGHT_MILLIS) {
             label.calls.purchases += 1;
             (label.calls.earlier_at, label.calls.unanswered_at) = (in_flight, Some(ctx.now));
         } else if let Some(sent) = in_flight {
