@@ -6,15 +6,24 @@ use shop::order::queries;
 use shop::{Code, Timestamp};
 use shopnode_api_types::label::{LabelView, LabelsQuery};
 use shopnode_api_types::{Cursor, Page};
-use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_gateway::{App, Call, Problem, ReadResult};
 use storage::{Read, Span, View};
 
 use crate::names::{Place, resolve};
 
 /// The most labels that one request reads. A filtered page may thus be short, and still have a cursor.
 const MAX_READ: usize = 2_000;
-/// How far a node's clock can be ahead of the log's.
-const CLOCK_SKEW_MILLIS: u64 = 10_000;
+
+/// Returns the id of a new batch. Its time says where to search for the labels, and is that of the newest label so far,
+/// because this node's clock may be ahead of the log.
+pub(super) fn new_batch(app: &App) -> Result<RequestId, Problem> {
+    let newest =
+        app.read_now(|view| Ok(view.scan::<LabelsByTime>(Span::all().reversed()).next().transpose()?));
+    let since = newest?.value.map_or(0, |((at, _), _)| at.millis());
+    let mut id = app.fresh_request()?;
+    id.0[..6].copy_from_slice(&since.to_be_bytes()[2..]);
+    Ok(id)
+}
 
 fn view_of(view: &View<'_>, id: LabelId) -> Result<LabelView, Problem> {
     let order = queries::get(view, id.order())?.ok_or_else(|| not_found(id))?;
@@ -47,7 +56,7 @@ pub async fn list_labels(call: &Call, query: LabelsQuery) -> Result<ReadResult<P
             page.data
                 .extend(queries::get(view, id)?.iter().flat_map(|it| LabelView::all(id, it)).filter(matches));
         } else if let Some(batch) = batch {
-            let first = (batch.created_at().minus_millis(CLOCK_SKEW_MILLIS), LabelId([0; 16]));
+            let first = (batch.created_at(), LabelId([0; 16]));
             for entry in view.scan::<LabelsByTime>(Span::from(&first)).take(MAX_READ) {
                 page.data.extend(Some(view_of(view, entry?.0.1)?).filter(matches));
             }

@@ -68,7 +68,7 @@ pub async fn buy_labels(
         }
     }
     checks.finish()?;
-    let (mut batch, mut results) = (call.app.fresh_request()?.to_string(), Vec::<LabelResult>::new());
+    let (mut batch, mut results) = (list::new_batch(&call.app)?.to_string(), Vec::<LabelResult>::new());
     let mut rest = &orders[..];
     while !rest.is_empty() {
         // The first label goes alone: if the request is a repetition, the others join the batch that it already has.

@@ -30,6 +30,8 @@ async fn open() -> (Shop, Handle) {
     let fake = sendcloud::serve(tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap()).unwrap();
     let url = fake.server.base_url().parse().unwrap();
     let harness = Harness::with(|config| config.shipping.sendcloud_base_url = Some(url));
+    // Nothing may rely on this node's clock agreeing with the leader's.
+    harness.core.behind_ms.store(60_000, Ordering::Relaxed);
     let mut shop = Shop::open(harness, "EUR", &[]).await;
     shop.add(1_000, 3, json!({"tracks_stock": true, "weight_grams": 200})).await;
     shop.set_on_hand(10).await;
