@@ -67,6 +67,22 @@ pub fn resolve_locally<T: Nameable>(app: &App, reference: &Reference<T>, place: 
     }
 }
 
+/// As [`resolve`], with one read for all.
+pub async fn resolve_all(
+    call: &Call,
+    orders: Vec<Reference<OrderId>>,
+    place: Place,
+) -> Result<Vec<OrderId>, Problem> {
+    let found = call.read(move |view| {
+        let find = |order: &Reference<OrderId>| match order {
+            Reference::Id(id) => Ok(*id),
+            Reference::Name(name) => only(view, name, place),
+        };
+        orders.iter().map(find).collect()
+    });
+    Ok(found.await?.value)
+}
+
 fn only<T: Nameable>(view: &View<'_>, name: &str, place: Place) -> Result<T, Problem> {
     let unknown = T::unknown();
     match (T::named(view, name)?.as_slice(), place) {

@@ -12,7 +12,7 @@ use shopnode_api_types::order::{MAX_BATCH, PackedItem, PackingList, PackingSlip,
 use shopnode_gateway::{Call, Problem, ReadResult};
 use storage::{Fault, View};
 
-use crate::names::{Place, resolve};
+use crate::names::{Place, resolve_all};
 
 /// Returns the image of a line's variant, or else of its product.
 ///
@@ -36,10 +36,10 @@ pub async fn named_orders(call: &Call, names: &str) -> Result<Vec<OrderId>, Prob
     if names.len() > MAX_BATCH {
         return Err(invalid(format!("at most {MAX_BATCH} orders are allowed")));
     }
+    let parse = |name: &str| name.parse::<Reference<OrderId>>().map_err(|error| invalid(error.to_string()));
+    let references = names.into_iter().map(parse).collect::<Result<_, _>>()?;
     let mut ids = Vec::new();
-    for name in names {
-        let reference = name.parse::<Reference<OrderId>>().map_err(|error| invalid(error.to_string()))?;
-        let id = resolve(call, reference, Place::Query("orders")).await?;
+    for id in resolve_all(call, references, Place::Query("orders")).await? {
         if !ids.contains(&id) {
             ids.push(id);
         }

@@ -82,7 +82,7 @@ async fn inputs(form: &Form, ids: Vec<OrderId>) -> Result<Vec<OrderLabelInput>, 
             let wrong =
                 rejection(view, id, &order, label.clone(), now)?.filter(|it| it.code == Code::InvalidValue);
             errors.extend(wrong.into_iter().flat_map(|it| it.errors).map(|error| at_field(error, &number)));
-            inputs.push(OrderLabelInput { order: Reference::Name(number), label });
+            inputs.push(OrderLabelInput { order: Reference::Id(id), label });
         }
         match errors.first() {
             None => Ok(inputs),
