@@ -145,7 +145,7 @@ async fn a_batch_names_each_refusal_and_prints_in_the_order_of_its_slips() {
 
 #[tokio::test]
 async fn a_label_whose_cancellation_fails_is_not_printed_in_place_of_the_next() {
-    let (harness, fake, _) = shop(&["Weg 1"]).await;
+    let (harness, fake, pages) = shop(&["Weg 1"]).await;
     let orders = json!({"orders": [{"order": "1001", "label": {"service": QUEUED}}]});
     let first = api(&harness, "POST /admin/v1/labels", orders).await["data"][0]["label"].take();
     work(&harness).await;
@@ -156,7 +156,10 @@ async fn a_label_whose_cancellation_fails_is_not_printed_in_place_of_the_next() 
     work(&harness).await;
     let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
     let batch = format!("/console/labels/batch?batch={}", first["batch"].as_str().unwrap());
-    has(&packer.page(&batch).await, &["0 of 1 bought", "may bill it"]);
+    has(&packer.page(&batch).await, &["0 of 1 bought", "Do not use", "may bill it"]);
+    assert!(!packer.page(&pages[0]).await.contains("Print label"));
+    let print = format!("/console/labels/print?labels={}", first["id"].as_str().unwrap());
+    has(&packer.page(&print).await, &["was to be canceled"]);
 
     api(&harness, "POST /admin/v1/orders/1001/labels", json!({})).await;
     work(&harness).await;

@@ -26,8 +26,11 @@ pub async fn carrier_of(call: &Call, id: LabelId) -> Result<(Arc<dyn Carrier>, S
         let label = order.label(id)?;
         let detail = match (queries::connection_of(view, label)?, &label.carrier_id) {
             _ if order.personal.is_none() => detail!("the label shows personal data that was erased"),
-            (Some(connection), Some(id)) if label.state == State::Bought => {
+            (Some(connection), Some(id)) if label.is_in_use() => {
                 return Ok((connection, id.clone()));
+            }
+            (Some(_), _) if label.state == State::Bought => {
+                detail!("this label was to be canceled, and has no items: buy a new one")
             }
             (Some(_), _) => detail!("only a label that is bought and not canceled can be printed"),
             (None, _) => detail!("the label's account is no longer connected"),
