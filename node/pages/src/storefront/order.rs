@@ -520,11 +520,10 @@ impl Opened {
         if returned > 0 {
             bill.add_gift_card(visit.text("bill", "returned"), returned);
         }
-        bill.due = if order.is_paid() {
-            Money::new(0, order.currency)
-        } else {
-            order.balance_due().unwrap_or(bill.due)
-        };
+        if order.is_paid() && !bill.gift_cards.is_empty() && bill.due.amount > 0 {
+            bill.add_gift_card(visit.text("invoice", "paid"), bill.due.amount);
+        }
+        bill.due = order.balance_due().unwrap_or(bill.due);
         let personal = order.personal.as_ref().map(|personal| personal.reveal());
         let written = |found: Option<&shop::user::Address>| {
             found.map(|found| address::lines(found, &visit.frame.texts))

@@ -174,7 +174,7 @@ pub struct Bill {
     pub total: Money,
     pub included_taxes: Vec<Amount>,
     pub gift_cards: Vec<Amount>,
-    /// The total less the gift cards. Zero once an order is paid.
+    /// The total less the gift cards.
     pub due: Money,
     /// Whether the total can still change with the address.
     pub is_estimate: bool,

@@ -161,5 +161,5 @@ async fn codes_and_gift_cards_reduce_what_is_due() {
     assert_eq!(shop.orders().await[0]["total"], euros(1_210));
     shop.admin("POST /admin/v1/orders/1001/mark-paid", json!({})).await;
     let paid = browser.page(placed.header("location").trim_end_matches("/pay")).await;
-    has(&paid, &["<dt>Left to pay</dt><dd>€0.00"]);
+    has(&paid, &["<dt>Paid</dt><dd>-€7.10", "<dt>Left to pay</dt><dd>€0.00"]);
 }
