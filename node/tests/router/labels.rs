@@ -11,42 +11,55 @@ use shopnode_workers::labels::{Host, Job};
 
 use crate::Harness;
 
-/// The number says how many milliseconds its clock is ahead of the leader's.
-struct Worker<'a>(&'a Harness, u64);
+pub struct Worker<'a> {
+    pub harness: &'a Harness,
+    /// How far its clock is ahead of the leader's.
+    pub ahead_ms: u64,
+    /// What other nodes do before this one sees the result of a command.
+    pub after_commit: &'a (dyn Fn() + Sync),
+}
 
 impl Host for Worker<'_> {
     fn time(&self) -> Timestamp {
-        self.0.app.clock.now().plus_millis(self.1)
+        self.harness.app.clock.now().plus_millis(self.ahead_ms)
     }
 
     fn job(&self, label: LabelId) -> anyhow::Result<Job> {
-        Ok(Job::read(&self.0.core.store().view().in_scope(STORE), label)?)
+        Ok(Job::read(&self.harness.core.store().view().in_scope(STORE), label)?)
     }
 
     fn commit(&self, command: Command) -> BoxFuture<'_, anyhow::Result<()>> {
-        self.0.run(command);
+        self.harness.run(command);
+        (self.after_commit)();
         Box::pin(async { Ok(()) })
     }
 }
 
-/// Makes the next call for each label that has one, whether or not it is due.
-pub async fn work(harness: &Harness) {
-    work_ahead(harness, 0).await;
+impl<'a> Worker<'a> {
+    pub fn new(harness: &'a Harness) -> Self {
+        Self { harness, ahead_ms: 0, after_commit: &|| () }
+    }
+
+    /// Makes the next call for each label that has one, whether or not it is due.
+    pub async fn work(&self) {
+        let fence = take_lease(self.harness, 1);
+        let view = || self.harness.core.store().view().in_scope(STORE);
+        let lanes = queries::lanes(&view()).unwrap();
+        let labels =
+            Vec::from_iter(lanes.iter().flat_map(|lane| queries::queued(&view(), lane, 250).unwrap()));
+        for (_, label) in labels {
+            let job = self.job(label).unwrap();
+            let _ = job.advance(self, &self.harness.app.connections, fence.clone()).await.unwrap();
+        }
+    }
 }
 
-pub async fn work_ahead(harness: &Harness, ahead_ms: u64) {
-    harness.run(AcquireLease { queue: QUEUE.into(), holder: 1 });
-    let view = || harness.core.store().view().in_scope(STORE);
-    let fence = Fence { queue: QUEUE.into(), epoch: lease(&view(), QUEUE).unwrap().unwrap().epoch };
-    let lanes = queries::lanes(&view()).unwrap();
-    let labels = Vec::from_iter(lanes.iter().flat_map(|lane| queries::queued(&view(), lane, 250).unwrap()));
-    let worker = Worker(harness, ahead_ms);
-    for (_, label) in labels {
-        let _ = worker
-            .job(label)
-            .unwrap()
-            .advance(&worker, &harness.app.connections, fence.clone())
-            .await
-            .unwrap();
-    }
+pub async fn work(harness: &Harness) {
+    Worker::new(harness).work().await;
+}
+
+pub fn take_lease(harness: &Harness, holder: u64) -> Fence {
+    harness.run(AcquireLease { queue: QUEUE.into(), holder });
+    let view = harness.core.store().view().in_scope(STORE);
+    Fence { queue: QUEUE.into(), epoch: lease(&view, QUEUE).unwrap().unwrap().epoch }
 }

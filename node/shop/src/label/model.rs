@@ -75,6 +75,8 @@ pub struct Calls {
     pub scheduled_at: Timestamp,
     /// How often the worker was allowed to send the purchase.
     pub purchases: u32,
+    /// The epoch of the lease whose holder was allowed to send the latest one.
+    pub purchase_epoch: u64,
     /// When the latest purchase was sent that the carrier may have executed.
     pub unanswered_at: Option<Timestamp>,
     /// When the one before it was sent, if that could still be in flight then.

@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
 use shop::ids::LabelId;
-use shop::label::{IN_FLIGHT_MILLIS, Street};
+use shop::label::{IN_FLIGHT_MILLIS, Report, ReportLabel, Street};
 use shop::pricing::tax::needs_customs;
 use shop::providers::SetConnection;
 use shop::restore::RecordRestore;
@@ -20,6 +20,7 @@ use shopnode_workers::email::testing::emails;
 
 use super::{Shop, each, id, to};
 use crate::Harness;
+use crate::labels::{Worker, take_lease};
 
 fn address() -> Value {
     json!({"name": "Tea GmbH", "line1": "Markt 5", "postal_code": "20095", "city": "Hamburg", "country": "DE"})
@@ -139,7 +140,7 @@ async fn a_worker_whose_clock_is_ahead_buys_but_waits_for_a_purchase_in_flight()
     shop.harness.run(SetConnection { if_revision: None, connection });
     let work = async |ahead_ms| {
         for _ in 0..2 {
-            crate::labels::work_ahead(&shop.harness, ahead_ms).await;
+            Worker { ahead_ms, ..Worker::new(&shop.harness) }.work().await;
         }
         fake.parcels().len()
     };
@@ -162,6 +163,25 @@ async fn a_refusal_is_final_once_no_earlier_purchase_is_in_flight() {
     shop.harness.core.ahead_ms.store(IN_FLIGHT_MILLIS, Ordering::Relaxed);
     shop.next_call().await;
     assert_eq!(shop.next_call().await["state"], "failed");
+}
+
+#[tokio::test]
+async fn a_worker_that_loses_its_lease_reports_its_own_purchase_and_makes_no_other() {
+    let (shop, fake) = open().await;
+    let harness = &shop.harness;
+    shop.request_label(json!({"weight_grams": 40_000})).await.expect(201);
+    Worker { after_commit: &|| drop(take_lease(harness, 2)), ..Worker::new(harness) }.work().await;
+    assert_eq!(shop.get("/admin/v1/labels").await["data"][0]["state"], "failed");
+
+    fake.server.inject("POST /announce", Fault::FailBefore);
+    let label = id(&shop.buy_label(json!({})).await).parse().unwrap();
+    harness.core.ahead_ms.store(IN_FLIGHT_MILLIS, Ordering::Relaxed);
+    let get_permission = || {
+        let report = Report::Absent(harness.app.health.shop_time());
+        harness.run(ReportLabel { fence: take_lease(harness, 2), label, purchases: 1, report });
+    };
+    Worker { after_commit: &get_permission, ..Worker::new(harness) }.work().await;
+    assert!(fake.parcels().is_empty());
 }
 
 #[tokio::test]

@@ -92,7 +92,8 @@ impl Job {
             commit(purchases, absent).await?;
             purchases += 1;
             let next = host.job(self.id)?;
-            if next.label.calls.purchases != purchases {
+            // The permission may be that of a later holder of the lease.
+            if (next.label.calls.purchases, next.label.calls.purchase_epoch) != (purchases, fence.epoch) {
                 return Ok(Ok(()));
             }
             // Only the wall clock runs while the machine is suspended.

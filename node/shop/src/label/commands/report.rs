@@ -11,6 +11,9 @@ use crate::lease::Fence;
 use crate::order::DeliverFulfilment;
 use crate::{Code, Ctx, Halt, Outcome, Rejection, Timestamp};
 
+/// How long the next holder of the lease waits for the result of a purchase.
+const RESULT_MILLIS: u64 = 3_000;
+
 /// Records the result of a call to a carrier.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportLabel {
@@ -44,9 +47,13 @@ pub enum Report {
 
 impl Execute for ReportLabel {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        self.fence.check(&*ctx.tx)?;
         let mut record = Record::load(ctx, self.label)?;
         let label = record.label_mut();
+        // Only its sender knows the result of a purchase, so that counts even after the lease has moved.
+        let is_result = matches!(self.report, Report::Answered(_) | Report::NotSent(_));
+        if !(is_result && self.fence.epoch == label.calls.purchase_epoch) {
+            self.fence.check(&*ctx.tx)?;
+        }
         if label.calls.purchases != self.purchases {
             return Err(Rejection::new(Code::Conflict, "the report is older than the latest purchase").into());
         }
@@ -65,7 +72,7 @@ impl Execute for ReportLabel {
             }
             Report::Disconnected => (label.calls.due_at, label.calls.error) = (None, None),
             _ if is_bought || !is_waiting => {}
-            Report::Absent(at) => record.absent(ctx, at)?,
+            Report::Absent(at) => record.absent(ctx, at, self.fence.epoch)?,
             Report::Spent => record.end(ctx, Reason::Spent),
             Report::NotSent(error) => {
                 label.calls.unanswered_at = label.calls.earlier_at;
@@ -89,7 +96,7 @@ impl Execute for ReportLabel {
 
 impl Record {
     /// Decides whether the label may be bought now.
-    fn absent(&mut self, ctx: &mut Ctx<'_, '_>, at: Timestamp) -> Result<(), Halt> {
+    fn absent(&mut self, ctx: &mut Ctx<'_, '_>, at: Timestamp, epoch: u64) -> Result<(), Halt> {
         let (read, label) = (&*ctx.tx, self.label());
         let in_flight = label.calls.unanswered_at.filter(|sent| at.since(*sent) < IN_FLIGHT_MILLIS);
         // The reference must outlast both calls, whichever of them the carrier executes first.
@@ -106,6 +113,8 @@ impl Record {
         // If the time has run out since, the next look-up is certain, and so is a refusal after it.
         if is_wanted && in_flight.is_none_or(|sent| can_repeat && ctx.now.since(sent) < IN_FLIGHT_MILLIS) {
             label.calls.purchases += 1;
+            label.calls.purchase_epoch = epoch;
+            label.calls.due_at = Some(ctx.now.plus_millis(RESULT_MILLIS));
             (label.calls.earlier_at, label.calls.unanswered_at) = (in_flight, Some(ctx.now));
         } else if let Some(sent) = in_flight {
             label.retry(ctx.now, label.calls.error.clone());
