@@ -521,7 +521,7 @@ impl Opened {
             bill.add_gift_card(visit.text("bill", "returned"), returned);
         }
         if order.is_paid() && !bill.gift_cards.is_empty() && bill.due.amount > 0 {
-            bill.add_gift_card(visit.text("invoice", "paid"), bill.due.amount);
+            bill.add_gift_card(visit.frame.texts.get("invoice", "paid").to_owned(), bill.due.amount);
         }
         bill.due = order.balance_due().unwrap_or(bill.due);
         let personal = order.personal.as_ref().map(|personal| personal.reveal());
