@@ -8,7 +8,7 @@ use shop::{Money, Timestamp};
 pub struct ObservedSession {
     pub session_id: String,
     /// An open session is `RequiresAction` and an expired one `Canceled`, each under the session's id. Otherwise this
-    /// is the session's payment: `Processing` while it clears, and `Declined` only if it has failed for good.
+    /// is the session's payment: `Processing` while it clears, and `Declined` only if it has failed permanently.
     pub payment: Observed,
 }
 
