@@ -14,7 +14,7 @@ use shopnode_languages::{Language, Texts, known, offered};
 use shopnode_theme::address;
 use shopnode_theme::format::{Escaped, encoded};
 
-use super::form::Fields;
+use super::form::{Bound, Fields};
 use super::page::{Reader, query_text};
 use super::texts::keyed;
 
@@ -63,6 +63,8 @@ pub(super) fn add_to(templates: &mut Environment<'static>) {
     templates.add_filter("file_size", shopnode_api_types::private_file::size_text);
     templates.add_filter("date", date);
     templates.add_filter("time", time);
+    templates.add_filter("start", |state: &State, text: &str| bound(state, text, Bound::Start));
+    templates.add_filter("end", |state: &State, text: &str| bound(state, text, Bound::End));
     templates.add_filter("local", |state: &State, time: &str, pattern: &str| {
         Ok::<_, Error>(zoned(&*reader(state)?, time)?.strftime(pattern).to_string())
     });
@@ -219,6 +221,15 @@ fn time(state: &State, text: &str) -> Result<String, Error> {
         () => ["%-d %b %Y, %H:%M", "%d.%m.%Y, %H:%M"],
     };
     Ok(time.strftime(patterns[usize::from(reader.page.language == Language::GERMAN)]).to_string())
+}
+
+/// Writes the start or the end of a period as its field shows it: a whole day has no time.
+fn bound(state: &State, text: &str, bound: Bound) -> Result<String, Error> {
+    let reader = reader(state)?;
+    match bound.day(&zoned(&reader, text)?) {
+        Some(day) => date(state, &day.to_string()),
+        None => time(state, text),
+    }
 }
 
 /// Makes a sentence of a plain text, or of what [`keyed`] has made. One without a translation is marked as English.

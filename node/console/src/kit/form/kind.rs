@@ -6,12 +6,13 @@ use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shop::settings::WeightUnit;
-use shop::{Currency, Detail, Money, Timestamp, detail};
+use shop::{Currency, Detail, Money, detail};
 use shopnode_base::language::Language;
 use shopnode_files::import::{Decimal, grams, minor_units, weight_text};
 use shopnode_theme::format::decimal;
 
 use super::areas;
+use super::times::{self, Bound};
 
 pub(super) struct Locale {
     pub language: Language,
@@ -37,8 +38,10 @@ pub(super) enum Kind {
     Minor(Currency),
     /// Whole grams, shown in this unit and typed in any.
     Weight(WeightUnit),
-    /// A date and a time in the shop's zone.
+    /// A date and a time in the shop's zone. A date alone is the start of that day.
     Time,
+    /// As `Time`, but a date alone is the end of that day.
+    EndTime,
     /// As `Lines`, for codes: commas separate them too.
     List,
     /// Strings, each on a line or in a field of its own.
@@ -58,8 +61,6 @@ pub(super) enum Kind {
     /// A `List` of them.
     Groups,
 }
-
-const LOCAL_TIME: &str = "%Y-%m-%dT%H:%M";
 
 impl Kind {
     pub fn is_box(self) -> bool {
@@ -113,11 +114,8 @@ impl Kind {
             Kind::Money(currency) => json!(Money::new(amount(currency)?, currency)),
             Kind::Minor(currency) => amount(currency)?.into(),
             Kind::Weight(unit) => grams(text, unit, sign)?.into(),
-            Kind::Time => {
-                let time = text.parse().ok().and_then(|clock| locale.zone.to_timestamp(clock).ok());
-                let millis = time.and_then(|time| u64::try_from(time.as_millisecond()).ok());
-                json!(Timestamp::from_millis(millis.ok_or(detail!("enter a date and a time"))?))
-            }
+            Kind::Time => json!(times::read(text, Bound::Start, &locale.zone)?),
+            Kind::EndTime => json!(times::read(text, Bound::End, &locale.zone)?),
             Kind::Json => serde_json::from_str(text).map_err(|_| "enter valid JSON")?,
         })
     }
@@ -140,11 +138,8 @@ impl Kind {
                 let amount = value.get("amount").unwrap_or(value).as_i64();
                 amount.map(|amount| local(decimal(Money::new(amount, currency)))).unwrap_or_default()
             }
-            Kind::Time => {
-                let time = plain(value).parse::<jiff::Timestamp>();
-                time.map(|time| locale.zone.to_datetime(time).strftime(LOCAL_TIME).to_string())
-                    .unwrap_or_default()
-            }
+            Kind::Time => times::write(&plain(value), Bound::Start, &locale.zone),
+            Kind::EndTime => times::write(&plain(value), Bound::End, &locale.zone),
             Kind::Weight(unit) => {
                 let grams = value.as_u64().and_then(|grams| grams.try_into().ok());
                 grams.map(|grams| local(weight_text(grams, unit, Decimal::Point))).unwrap_or_default()

@@ -9,6 +9,7 @@ mod images;
 mod kind;
 #[cfg(test)]
 mod tests;
+mod times;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -31,6 +32,7 @@ use shopnode_pages::see_other;
 
 pub(super) use self::fields::Fields;
 use self::kind::{Kind, Locale};
+pub(super) use self::times::Bound;
 use super::page::{Page, Screen};
 
 /// A field as the page showed it.
@@ -149,8 +151,12 @@ impl Typed {
         }
         let seen: Vec<Seen> = serde_json::from_str(values.get("_seen").map_or("[]", String::as_str))
             .map_err(|_| malformed())?;
-        for field in seen.iter().filter(|field| matches!(field.1, Kind::Area | Kind::Areas)) {
-            areas::gather(&mut values, &field.0);
+        for Seen(name, kind, _) in &seen {
+            match kind {
+                Kind::Area | Kind::Areas => areas::gather(&mut values, name),
+                Kind::Time | Kind::EndTime => times::gather(&mut values, name),
+                _ => {}
+            }
         }
         Ok(Typed { values, seen, locale })
     }

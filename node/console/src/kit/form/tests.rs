@@ -101,3 +101,51 @@ fn an_amount_is_never_misread() {
         (Some(json!(123_400)), None)
     );
 }
+
+/// Sends the two controls of a time in Berlin, and returns what is stored then.
+fn stored_time(kind: Kind, stored: &Value, date: &str, time: &str) -> Result<Value, String> {
+    let zone = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+    let locale = Locale { language: Language::ENGLISH, zone };
+    let seen = json!([Seen("at".to_owned(), kind, kind.write(stored, &locale))]).to_string();
+    let pairs = [("at", date), ("at:time", time), ("_seen", seen.as_str())];
+    let typed = Typed::of(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).into(), locale);
+    match document::build(&typed.unwrap(), Some(json!({"at": stored}))) {
+        Ok((document, _)) => Ok(document["at"].clone()),
+        Err(problem) => Err(problem.errors()[0].pointer.as_str().to_owned()),
+    }
+}
+
+#[test]
+fn a_date_alone_means_that_whole_day() {
+    for (kind, date, time, expected) in [
+        (Kind::Time, "2026-11-26", "", "2026-11-25T23:00:00.000Z"),
+        (Kind::EndTime, "2026-11-29", "", "2026-11-29T23:00:00.000Z"),
+        // This day has 25 hours.
+        (Kind::Time, "2026-10-25", "", "2026-10-24T22:00:00.000Z"),
+        (Kind::EndTime, "2026-10-25", "", "2026-10-25T23:00:00.000Z"),
+        (Kind::EndTime, "2026-11-29", "00:00", "2026-11-28T23:00:00.000Z"),
+        (Kind::Time, "2026-11-26", "10:00", "2026-11-26T09:00:00.000Z"),
+        (Kind::EndTime, "2026-11-26T10:00", "", "2026-11-26T09:00:00.000Z"),
+    ] {
+        assert_eq!(stored_time(kind, &Value::Null, date, time), Ok(json!(expected)), "{date} {time}");
+    }
+}
+
+#[test]
+fn an_incomplete_date_is_refused_at_its_field() {
+    for (date, time) in [("", "10:00"), ("2026-11", ""), ("0026-11-26", ""), ("2026-11-31", "10:00")] {
+        assert_eq!(stored_time(Kind::Time, &Value::Null, date, time), Err("/at".to_owned()), "{date} {time}");
+    }
+}
+
+#[test]
+fn a_time_that_is_sent_as_it_was_shown_stays_the_same() {
+    for (stored, date, time) in [
+        ("2026-11-29T23:00:00.000Z", "2026-11-29", ""),
+        ("2026-11-29T23:00:30.500Z", "2026-11-30", "00:00"),
+        // The second 02:30 of that night.
+        ("2026-10-25T01:30:00.000Z", "2026-10-25", "02:30"),
+    ] {
+        assert_eq!(stored_time(Kind::EndTime, &json!(stored), date, time), Ok(json!(stored)));
+    }
+}
