@@ -92,7 +92,7 @@ def follow(merchant, port):
     until(merchant, lambda: Receiver.count == 2)
     merchant.click("More actions")
     merchant.click("Send events again")
-    merchant.send("Send again", {"All events since": "2020-01-01T00:00"})
+    merchant.send("Send again", {"All events since": "2020-01-01"})
     until(merchant, lambda: Receiver.count == 5)
     merchant.click("Edit")
     merchant.send("Save", {"Send events to this endpoint": False})

@@ -49,7 +49,7 @@ def t33_schedule_a_sale_with_an_excluded_product(merchant: Merchant) -> None:
     new_discount(merchant)
     merchant.click("Exclude products")
     merchant.fill({"Title": title, "Automatically": True, "Type": "Percentage off each item", "Percentage": "20", "Find products": sku})
-    merchant.send("Save", {"Start": "2090-07-01T09:00", "End": "2090-07-08T00:00", sku: True})
+    merchant.send("Save", {"Start": "2090-07-01", "Start: time (optional)": "09:00", "End": "2090-07-07", sku: True})
     found = discount(title)
     saved, zone = found["promotion"], ZoneInfo(api("GET", "/admin/v1/settings")["time_zone"])
     assert (found["state"], saved["code"], saved["excluded"]["skus"]) == ("scheduled", None, [sku])

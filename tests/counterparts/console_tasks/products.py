@@ -151,7 +151,7 @@ def schedule_a_sale(merchant: Merchant) -> None:
     merchant.click(f"Select {name}")
     assert not merchant.page.locator(".bulk").evaluate(UNFINISHED)
     merchant.click("Schedule a sale")
-    merchant.send("Schedule sale", {"Name of the sale": "Winter Sale", "Reduction": "25", "Starts": "2099-01-02T00:00"})
+    merchant.send("Schedule sale", {"Name of the sale": "Winter Sale", "Reduction": "25", "Starts": "2099-01-02"})
     (rule,) = api("GET", f"/admin/v1/products/{name}")["variants"][0]["details"]["price_rules"]
     assert (rule["list"], rule["price"]["amount"], rule["from"][:7]) == ("winter-sale", 750, "2099-01")
 

@@ -1,6 +1,8 @@
 // The theme editor: saves its form after each change, and keeps the preview in step. The preview may have another origin, so
 // they only exchange messages: see the theme's preview.js.
 
+import { morph, parse, released, unfold } from './update.js'
+
 /** Pauses before saving, in milliseconds. The longer one is for values that are invalid while they are half typed. */
 const PAUSE = 350
 const LONG_PAUSE = 1200
@@ -122,7 +124,7 @@ function act(action, button) {
     const wrong = form.querySelector('[aria-invalid]')
     if (wrong) unfold(wrong)
     const choices = [wrong, arrow, next, button, panel?.firstElementChild, form.querySelector('summary')]
-    const target = choices.find((element) => element?.checkVisibility() && !element.matches(':disabled'))
+    const target = choices.find((element) => element && isShown(element) && !element.matches(':disabled'))
     if (target instanceof HTMLElement) target.focus()
     next?.parentElement?.scrollIntoView({ block: 'nearest' })
   })
@@ -155,12 +157,15 @@ async function visit(path) {
  * @param {boolean} refolds Whether the response says which panels are open.
  */
 async function show(response, typing, refolds) {
-  const page = new DOMParser().parseFromString(await response.text(), 'text/html')
+  const page = await parse(response)
+  await released()
   if (!page.getElementById(form.id)) throw new Error(`status ${response.status}`)
   const own = refolds ? ['inert'] : ['inert', 'open']
   // A browser closes a new panel while another one of its group is open.
   if (refolds) for (const panel of form.querySelectorAll('details')) panel.open = false
-  for (const fresh of page.querySelectorAll('[data-follows]')) morph(byId(fresh.id), fresh, typing, own)
+  for (const fresh of page.querySelectorAll('[data-follows]')) {
+    morph(byId(fresh.id), fresh, { value: (field) => field === typing || edited.has(field), attribute: (name) => own.includes(name) })
+  }
   if (edited.size) say('saving')
   const toast = page.querySelector('.toast')
   document.querySelector('.toast')?.remove()
@@ -168,40 +173,9 @@ async function show(response, typing, refolds) {
   setTimeout(() => toast?.remove(), 6000)
 }
 
-/**
- * Makes an element equal to another in place, so that focus, selection, scrolling and an open colour picker remain.
- * @param {Element} old
- * @param {Element} fresh
- * @param {Element | undefined} typing
- * @param {string[]} own The attributes that stay as they are.
- */
-function morph(old, fresh, typing, own) {
-  // A list that was changed again keeps its options, since their attributes would move the selection.
-  if (edited.has(old) && old instanceof HTMLSelectElement) return
-  const { value, checked } = /** @type {HTMLInputElement} */ (fresh)
-  for (const name of new Set([...old.getAttributeNames(), ...fresh.getAttributeNames()])) {
-    const wanted = fresh.getAttribute(name)
-    if (own.includes(name) || wanted === old.getAttribute(name)) continue
-    if (wanted === null) old.removeAttribute(name)
-    else old.setAttribute(name, wanted)
-  }
-  const [mine, theirs] = [[...old.childNodes], [...fresh.childNodes]]
-  for (const [at, node] of theirs.entries()) {
-    const known = mine.at(at)
-    if (!known) old.append(node)
-    else if (known instanceof Element && node instanceof Element && known.tagName === node.tagName) morph(known, node, typing, own)
-    else if (!known.isEqualNode(node)) known.replaceWith(node)
-  }
-  for (const node of mine.slice(theirs.length)) node.remove()
-  if (!old.matches('input:not([type=file]), select, textarea') || edited.has(old) || old === typing) return
-  const field = /** @type {HTMLInputElement} */ (old)
-  if (field.type === 'checkbox') field.checked = checked
-  else if (field.value !== value) field.value = value
-}
-
 /** @param {Element} element */
-function unfold(element) {
-  for (let panel = element.closest('details'); panel; panel = panel.parentElement?.closest('details') ?? null) panel.open = true
+function isShown(element) {
+  return element.getClientRects().length > 0 && !element.closest('details:not([open]) > :not(summary)')
 }
 
 /** @param {Event} event */
@@ -320,7 +294,12 @@ addEventListener('message', (event) => {
 
 form.addEventListener('toggle', ({ target }) => {
   const isOpen = target instanceof HTMLDetailsElement && target.open
-  if (isOpen) target.scrollIntoView({ block: 'nearest' })
+  if (isOpen) {
+    // Older browsers do not close the other panels of a group.
+    const group = form.querySelectorAll(`details[name="${target.getAttribute('name') ?? ''}"]`)
+    for (const other of group) if (other !== target) other.removeAttribute('open')
+    target.scrollIntoView({ block: 'nearest' })
+  }
   stage.querySelector('iframe')?.contentWindow?.postMessage({ section: openSection(), reveal: isOpen }, shop)
 }, true)
 

@@ -1,6 +1,8 @@
 // Edits a text with its formatting, images and tables. The text area remains the field that is sent.
 
 import { fromPasted, fromStored, isHtml, tag, toStored } from './markup.js'
+import { takesText } from './typing.js'
+import { parse, released } from './update.js'
 
 const UPLOAD_WITHIN = 600_000
 const NEW_TABLE = `<table><tbody><tr>${'<th><br></th>'.repeat(2)}</tr>${`<tr>${'<td><br></td>'.repeat(2)}</tr>`.repeat(2)}</tbody></table>`
@@ -14,7 +16,7 @@ async function upload(file) {
   body.set('_key', `${Date.now()}-${Math.random()}`)
   body.set('images', file)
   const response = await fetch('/console/products/images', { method: 'POST', body, signal: AbortSignal.timeout(UPLOAD_WITHIN) })
-  const url = new DOMParser().parseFromString(await response.text(), 'text/html').querySelector('[name=_uploaded]')?.getAttribute('value')
+  const url = (await parse(response)).querySelector('[name=_uploaded]')?.getAttribute('value')
   if (!url) throw new Error('the image was refused')
   return url
 }
@@ -73,17 +75,22 @@ function start(editor) {
 
   /** @param {() => Promise<string>} make Returns the HTML, after uploading its images. */
   const insert = async (make) => {
+    const before = document.activeElement
     say('failed', false)
     say('busy', true)
     const html = await make()
+    await released()
     say('busy', false)
     if (!html) return
     if (area.hidden || !area.isConnected) return leaveOut()
-    if (document.activeElement !== area) {
+    const focused = document.activeElement
+    if (focused !== area) {
       area.focus()
       if (range) getSelection()?.setBaseAndExtent(range.startContainer, range.startOffset, range.endContainer, range.endOffset)
     }
     document.execCommand('insertHTML', false, html)
+    // The writer may have gone on to another field during an upload.
+    if (focused !== before && focused instanceof HTMLElement && takesText(focused)) focused.focus()
   }
 
   /** @param {File[]} files */
@@ -136,6 +143,8 @@ function start(editor) {
     cell = found instanceof HTMLTableCellElement && !isMerged ? found : undefined
     say('table', Boolean(cell))
   })
+  // Safari drops the selection when a button is pressed.
+  for (const button of editor.querySelectorAll('[data-format], [data-table]')) button.addEventListener('mousedown', (event) => event.preventDefault())
   source.addEventListener('click', () => show(!area.hidden))
   editor.querySelector('label')?.addEventListener('click', () => area.focus())
 
@@ -171,5 +180,4 @@ function startAll() {
 }
 
 startAll()
-// Adding a row replaces the form's content.
-for (const form of document.forms) new MutationObserver(startAll).observe(form, { childList: true })
+addEventListener('rowadded', startAll)

@@ -1,5 +1,7 @@
 // Improves lists with one field for each value: Enter goes to the next field, pasted lines get a field each, and fields never run out.
 
+import { hasControl, isComposing } from './typing.js'
+
 /** @param {EventTarget | null | undefined} target */
 function fieldAt(target) {
   return target instanceof HTMLInputElement && target.matches('.entries input') ? target : undefined
@@ -30,7 +32,7 @@ addEventListener('input', ({ target }) => {
 
 addEventListener('keydown', (event) => {
   const field = fieldAt(event.target)
-  if (!field?.value || event.key !== 'Enter' || event.ctrlKey || event.metaKey || event.isComposing) return
+  if (!field?.value || event.key !== 'Enter' || hasControl(event) || isComposing(event)) return
   event.preventDefault()
   nextEmpty(field)?.focus()
 })

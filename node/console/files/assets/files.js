@@ -13,6 +13,18 @@ let running
 class Refusal extends Error {}
 
 /**
+ * Safari has `AbortSignal.any` only from 17.4.
+ * @param {AbortSignal} signal
+ */
+function withTimeout(signal) {
+  signal.throwIfAborted()
+  const limited = new AbortController()
+  signal.addEventListener('abort', () => limited.abort(), { signal: limited.signal })
+  setTimeout(() => limited.abort(), STEP_LIMIT)
+  return limited.signal
+}
+
+/**
  * @param {HTMLFormElement} form
  * @param {Record<string, string | Blob>} values
  * @param {AbortSignal} signal
@@ -22,7 +34,7 @@ async function step(form, values, signal) {
   body.delete('file')
   for (const [name, value] of Object.entries(values)) body.set(name, value)
   for (let attempt = 1; ; attempt++) {
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(STEP_LIMIT)])
+    const limited = withTimeout(signal)
     const response = await fetch('/console/files/~upload', { method: 'POST', body, redirect: 'manual', signal: limited }).catch(() => null)
     signal.throwIfAborted()
     if (response?.ok) return response

@@ -1,8 +1,12 @@
-// Improves forms: the save bar, previews, dialogs, dropped files and pasted columns. Every form also works without it.
+// Improves forms: the save bar, previews, added rows, dropped files and pasted columns. Every form also works without it.
+
+import { hasControl, isComposing } from './typing.js'
+import { morph, morphChildren, parse, released, unfold } from './update.js'
 
 /** How long a form waits for its response before it may be sent again, in milliseconds. */
 const WAIT = 5000
 const PREVIEW_AFTER = 250
+const ADD_WITHIN = 30_000
 
 /** @type {WeakMap<HTMLFormElement, string>} */
 const first = new WeakMap()
@@ -13,6 +17,8 @@ let leaving = null
 let timer = 0
 /** @type {AbortController | undefined} */
 let previewing
+/** Rows are added one at a time, because each request needs the row before it. */
+let adding = Promise.resolve()
 
 /** @param {HTMLFormElement} form */
 function contents(form) {
@@ -23,13 +29,12 @@ function contents(form) {
  * Sends a form with an action that saves nothing, and returns the form as the shop shows it then.
  * @param {HTMLFormElement} form
  * @param {string} action
+ * @param {AbortSignal} signal
  */
-async function showAgain(form, action) {
+async function showAgain(form, action, signal) {
   const body = new URLSearchParams({ _action: action })
   for (const [name, value] of new FormData(form)) if (typeof value === 'string') body.append(name, value)
-  previewing?.abort()
-  previewing = new AbortController()
-  const response = await fetch(form.getAttribute('action') ?? '', { method: 'POST', body, signal: previewing.signal })
+  const response = await fetch(form.getAttribute('action') ?? '', { method: 'POST', body, signal })
   if (response.status === 401) {
     // Only a whole page can ask for a sign-in. The form then comes back as it is now.
     const button = form.appendChild(Object.assign(document.createElement('input'), { type: 'hidden', name: '_action', value: action }))
@@ -37,36 +42,56 @@ async function showAgain(form, action) {
     form.submit()
     button.remove()
   }
-  return new DOMParser().parseFromString(await response.text(), 'text/html').getElementById(form.getAttribute('id') ?? '')
+  const page = await parse(response)
+  await released()
+  signal.throwIfAborted()
+  return page.getElementById(form.getAttribute('id') ?? '')
+}
+
+/** @param {HTMLFormElement} form */
+function previewSoon(form) {
+  form.setAttribute('aria-busy', 'true')
+  // The response to an older request would undo what has been ticked since.
+  previewing?.abort()
+  clearTimeout(timer)
+  timer = setTimeout(() => void preview(form), PREVIEW_AFTER)
 }
 
 /** @param {HTMLFormElement} form */
 async function preview(form) {
-  const fresh = await showAgain(form, 'preview').catch(() => null)
+  previewing = new AbortController()
+  const fresh = await showAgain(form, 'preview', previewing.signal).catch(() => null)
   if (!fresh) return
   for (const part of form.querySelectorAll('[data-preview]')) {
     const other = fresh.querySelector(`#${CSS.escape(part.id)}`)
-    if (!other || other.isEqualNode(part)) continue
-    const focused = part.contains(document.activeElement) ? document.activeElement?.id : ''
-    part.replaceWith(other)
-    if (focused) document.getElementById(focused)?.focus()
+    if (other && !other.isEqualNode(part)) morph(part, other)
   }
   form.removeAttribute('aria-busy')
 }
 
 /**
- * Adds a row without loading the page. Chosen files cannot be sent back, so their fields are kept.
+ * Adds a row without loading the page.
  * @param {HTMLFormElement} form
  * @param {string} action
  */
 async function addRow(form, action) {
-  const fresh = await showAgain(form, action).catch(() => null)
+  const focused = document.activeElement
+  let asked, fresh
+  // A response lacks what was typed while it was on its way.
+  do {
+    asked = contents(form)
+    fresh = await showAgain(form, action, AbortSignal.timeout(ADD_WITHIN))
+  } while (fresh && asked !== contents(form))
   if (!fresh) return
+  const hasMovedOn = document.activeElement !== focused
   const names = new Set([...form.querySelectorAll('[name]')].map((field) => field.getAttribute('name')))
-  const files = form.querySelectorAll('[type=file]')
-  fresh.querySelectorAll('[type=file]').forEach((field, at) => field.replaceWith(files[at] ?? field))
-  form.replaceChildren(...fresh.childNodes)
+  // The key may be all that keeps the form from being carried out twice.
+  fresh.querySelector('[name=_key]')?.setAttribute('value', String(new FormData(form).get('_key')))
+  morphChildren(form, fresh, { attribute: (name, element) => ['open', 'data-chosen'].includes(name) && element.hasAttribute(name) })
   form.toggleAttribute('data-sent', true)
+  form.dispatchEvent(new Event('rowadded', { bubbles: true }))
+  if (form.hasAttribute('aria-busy')) previewSoon(form)
+  if (hasMovedOn) return
   const added = [...form.querySelectorAll('[name]:not([type=hidden])')].find((field) => !names.has(field.getAttribute('name')))
   // A chosen place adds no row: its list is ready for the next one.
   const next = form.elements.namedItem(`${action.slice('more:'.length)}:place`) ?? added
@@ -103,16 +128,23 @@ addEventListener('input', ({ target }) => {
   if (!form || !(target instanceof Element)) return
   target.removeAttribute('aria-invalid')
   if (target instanceof HTMLInputElement) target.setCustomValidity('')
+  target.closest('.field')?.querySelector('[data-incomplete]')?.setAttribute('hidden', '')
   if (target.hasAttribute('data-submit')) form.requestSubmit()
   if (form.hasAttribute('data-saves')) form.toggleAttribute('data-dirty', contents(form) !== first.get(form))
-  if (form.hasAttribute('data-previews')) {
-    form.setAttribute('aria-busy', 'true')
-    // The response to an older request would undo what has been ticked since.
-    previewing?.abort()
-    clearTimeout(timer)
-    timer = setTimeout(() => void preview(form), PREVIEW_AFTER)
-  }
+  if (form.hasAttribute('data-previews')) previewSoon(form)
 })
+
+// The browser refuses a half-typed date, but cannot point at it in a closed panel.
+addEventListener('invalid', ({ target }) => {
+  if (!(target instanceof Element)) return
+  unfold(target)
+  target.closest('.field')?.querySelector('[data-incomplete]')?.removeAttribute('hidden')
+}, true)
+
+// A message about a paste must not keep the form from being sent.
+for (const type of ['focusout', 'keydown']) {
+  addEventListener(type, ({ target }) => target instanceof HTMLInputElement && target.setCustomValidity(''), true)
+}
 
 addEventListener('submit', (event) => {
   const [form, button] = [event.target, event.submitter]
@@ -120,8 +152,8 @@ addEventListener('submit', (event) => {
   const action = button?.getAttribute('name') === '_action' ? (button.getAttribute('value') ?? '') : ''
   if (action.startsWith('more:')) {
     event.preventDefault()
-    void addRow(form, action)
-  } else if (sent.has(form)) {
+    adding = adding.then(() => addRow(form, action)).catch(() => {})
+  } else if (sent.has(form) || button?.hasAttribute('data-ignores-enter')) {
     event.preventDefault()
   } else if (!button?.hasAttribute('formtarget')) {
     sent.add(form)
@@ -144,21 +176,17 @@ addEventListener('click', ({ target }) => {
   if ('discard' in pressed.dataset) leaving = pressed.closest('form')
   if ('print' in pressed.dataset) print()
   if (pressed.dataset.copy) void navigator.clipboard.writeText(pressed.dataset.copy).then(() => pressed.animate({ scale: [0.7, 1] }, 200))
-  // For browsers without invoker commands.
-  const dialog = document.getElementById(pressed.getAttribute('commandfor') ?? '')
-  if (dialog instanceof HTMLDialogElement && !('command' in pressed)) {
-    if (dialog.open) dialog.close()
-    else dialog.showModal()
-  }
 })
 
 addEventListener('keydown', (event) => {
   const field = event.target
-  if (event.key !== 'Enter' || !(field instanceof HTMLElement)) return
-  if (event.ctrlKey || event.metaKey) {
+  if (event.key !== 'Enter' || isComposing(event) || !(field instanceof HTMLElement)) return
+  if (hasControl(event)) {
     event.preventDefault()
     const form = field.closest('form') ?? document.querySelector('form[data-saves]')
-    if (form instanceof HTMLFormElement) form.requestSubmit()
+    // The shop may need the name of the form's main button.
+    const button = form?.querySelector('.save > button') ?? form?.querySelector('button.primary[name=_action]')
+    if (form instanceof HTMLFormElement) form.requestSubmit(button instanceof HTMLElement ? button : undefined)
   } else if (field.matches('.grid input[type=text]')) {
     event.preventDefault()
     column(field, 0).slice(1).find(Boolean)?.select()
@@ -204,7 +232,7 @@ for (const dialog of document.querySelectorAll('dialog')) {
   }
 }
 const wrong = document.querySelector('[aria-invalid]') ?? document.querySelector('form [role=alert]')
-wrong?.closest('details')?.setAttribute('open', '')
+if (wrong) unfold(wrong)
 if (wrong instanceof HTMLElement) wrong.focus()
 
 // A reload must not repeat the confirmation.

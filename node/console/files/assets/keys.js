@@ -1,5 +1,8 @@
 // Keyboard shortcuts, and the search's suggestions.
 
+import { hasControl, isComposing, takesText } from './typing.js'
+import { morphChildren, parse, released } from './update.js'
+
 const SUGGEST_AFTER = 120
 const search = document.querySelector('.find input')
 const found = document.querySelector('.found')
@@ -24,11 +27,13 @@ function move(selector, step) {
 /** @param {string} words */
 async function suggest(words) {
   asking?.abort()
-  asking = new AbortController()
-  const response = words && (await fetch(`/console/search?${new URLSearchParams({ q: words, brief: 'true' })}`, { signal: asking.signal }))
-  const results = response && new DOMParser().parseFromString(await response.text(), 'text/html').getElementById('results')
-  found?.replaceChildren(...(results ? results.childNodes : []))
-  found?.toggleAttribute('hidden', !results)
+  const { signal } = (asking = new AbortController())
+  const response = words && (await fetch(`/console/search?${new URLSearchParams({ q: words, brief: 'true' })}`, { signal }))
+  const results = response && (await parse(response)).getElementById('results')
+  await released()
+  if (!found || signal.aborted) return
+  morphChildren(found, results || document.createElement('div'))
+  found.toggleAttribute('hidden', !results || !document.activeElement?.closest('.find'))
 }
 
 if (search instanceof HTMLInputElement && singleKeys instanceof HTMLInputElement) {
@@ -43,14 +48,14 @@ if (search instanceof HTMLInputElement && singleKeys instanceof HTMLInputElement
   })
   addEventListener('keydown', (event) => {
     const { key, target } = event
-    if (!(target instanceof Element)) return
-    const hasControl = event.ctrlKey || event.metaKey
-    const isTyping = target.matches('input:not([type=checkbox], [type=radio]), select, textarea, dialog *')
-    const single = singleKeys.checked && !hasControl && !event.altKey && !isTyping ? key : ''
+    // Autofill sends this event without a key.
+    if (!(target instanceof Element) || !key || isComposing(event)) return
+    const isCharacter = event.getModifierState('AltGraph') || !(event.ctrlKey || event.metaKey || event.altKey)
+    const single = singleKeys.checked && isCharacter && !takesText(target) && !target.closest('dialog') ? key : ''
     const section = document.querySelector(`[data-keys="${CSS.escape(`${before} ${single}`)}"]`)
     const [box, help] = [target.closest('tr')?.querySelector('.tick input'), document.getElementById('dialog-keys')]
     before = single
-    if (single === '/' || (hasControl && key === 'k')) search.select()
+    if (single === '/' || (hasControl(event) && key === 'k')) search.select()
     else if (section instanceof HTMLElement) section.click()
     else if (single === 'j' || single === 'k') move('main a.row', single === 'j' ? 1 : -1)
     else if (single === 'x' && box instanceof HTMLElement) box.click()

@@ -1,4 +1,4 @@
-// Ticks rows: all at once, or a range with Shift.
+// Opens a row from any of its cells, and ticks rows: all at once, or a range with Shift.
 
 /** @type {HTMLInputElement | undefined} */
 let last
@@ -25,4 +25,17 @@ addEventListener('click', ({ target, shiftKey }) => {
   count()
 })
 
-count()
+// The link cannot be stretched over the row with styles, because WebKit does not position a `tr`.
+for (const type of /** @type {const} */ (['click', 'auxclick'])) {
+  addEventListener(type, ({ target, button, ctrlKey, metaKey, shiftKey }) => {
+    if (!(target instanceof Element) || button > 1 || target.closest('a, button, input, label, summary, .field, .tick, [popover]')) return
+    const link = target.closest('tr')?.querySelector('a.row')
+    const isSelecting = getSelection()?.toString() && getSelection()?.containsNode(target, true)
+    if (!(link instanceof HTMLAnchorElement) || isSelecting) return
+    if (button === 1 || ctrlKey || metaKey || shiftKey) open(link.href, '_blank', 'noopener')
+    else link.click()
+  })
+}
+
+// After Back, the browser ticks the boxes again.
+addEventListener('pageshow', count)

@@ -1,5 +1,7 @@
 // Improves the forms of products and collections: uploads at once, sorting by dragging, and a search as you type.
 
+import { morphChildren, parse, released } from './update.js'
+
 const SEARCH_AFTER = 200
 const UPLOAD_WITHIN = 600_000
 
@@ -8,11 +10,6 @@ let dragged
 let timer = 0
 /** @type {AbortController | undefined} */
 let searching
-
-/** @param {Response} response */
-async function parse(response) {
-  return new DOMParser().parseFromString(await response.text(), 'text/html')
-}
 
 /**
  * Uploads each file on its own, so that their sum has no limit. They stay in the field until then, in case the form is sent first.
@@ -32,6 +29,7 @@ async function upload(field) {
     // After the session has ended, the files stay in the field and go with the form.
     if (response?.status === 401) return state()?.replaceChildren()
     const page = response && (await parse(response))
+    await released()
     const [tiles, tile] = [document.getElementById('tiles'), page?.querySelector('li[data-item]')]
     if (!tile) refusals.push(page?.getElementById('refused')?.textContent || state()?.dataset.failed)
     else if (!field.multiple) tiles?.replaceChildren(tile)
@@ -49,13 +47,16 @@ async function upload(field) {
  */
 async function search(words) {
   searching?.abort()
-  searching = new AbortController()
-  const page = await fetch(`${location.pathname}?${new URLSearchParams({ find: words })}`, { signal: searching.signal }).then(parse).catch(() => null)
+  const { signal } = (searching = new AbortController())
+  const page = await fetch(`${location.pathname}?${new URLSearchParams({ find: words })}`, { signal }).then(parse).catch(() => null)
+  await released()
   const [list, found] = [document.getElementById('offered'), page?.getElementById('offered')]
-  if (!list || !found) return
+  if (!list || !found || signal.aborted) return
   const ticked = [...list.querySelectorAll('li:has(:checked)')]
   const ids = new Set(ticked.map((item) => item.querySelector('input')?.value))
-  list.replaceChildren(...ticked, ...[...found.children].filter((item) => !ids.has(item.querySelector('input')?.value)))
+  const others = [...found.children].filter((item) => !ids.has(item.querySelector('input')?.value))
+  found.replaceChildren(...ticked.map((item) => item.cloneNode(true)), ...others)
+  morphChildren(list, found)
 }
 
 /** @param {EventTarget | null} target */
@@ -71,10 +72,6 @@ addEventListener('input', ({ target }) => {
     clearTimeout(timer)
     timer = setTimeout(() => void search(target.value), SEARCH_AFTER)
   }
-})
-
-addEventListener('keydown', (event) => {
-  if (event.key === 'Enter' && !event.ctrlKey && event.target instanceof HTMLInputElement && event.target.name === '_find') event.preventDefault()
 })
 
 // Text in a field cannot be selected while its row is draggable.

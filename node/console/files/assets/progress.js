@@ -1,15 +1,19 @@
 // Keeps the progress bars of jobs current, and loads the page again when a job has ended.
 
+import { takesText } from './typing.js'
+import { morph, parse, released } from './update.js'
+
 const EVERY = 1000
 
 async function update() {
   const response = await fetch(location.href, { signal: AbortSignal.timeout(30_000) })
   if (!response.ok) throw new Error(response.statusText)
-  const page = new DOMParser().parseFromString(await response.text(), 'text/html')
+  const page = await parse(response)
+  await released()
   for (const bar of document.querySelectorAll('[data-progress]')) {
     const fresh = page.getElementById(bar.id)
-    if (fresh) bar.replaceWith(fresh)
-    else if (!document.querySelector('dialog[open]')) location.reload()
+    if (fresh) morph(bar, fresh)
+    else if (!document.querySelector('dialog[open], :popover-open') && !takesText(document.activeElement)) location.reload()
   }
 }
 

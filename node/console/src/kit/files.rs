@@ -61,7 +61,11 @@ impl Files {
         templates.set_syntax(SyntaxConfig::builder().trim_blocks(true).build().unwrap_or_default());
         templates.set_loader(move |name| Ok(files.get(&format!("templates/{name}")).cloned()));
         filters::add_to(&mut templates);
-        let version = hash.finalize()[..8].iter().map(|byte| format!("{byte:02x}")).collect();
+        let version: String = hash.finalize()[..8].iter().map(|byte| format!("{byte:02x}")).collect();
+        // With the version in its address, browsers keep an imported script too, and run it only once.
+        for text in assets.values_mut() {
+            *text = text.replace(".js'\n", &format!(".js?{version}'\n"));
+        }
         Files { templates, german, assets, version }
     }
 }
@@ -92,6 +96,15 @@ pub async fn asset(PathId(name): PathId<String>, uri: Uri) -> Result<Response, P
 #[cfg(test)]
 mod tests {
     use super::{BUILT_IN, Files};
+
+    #[test]
+    fn every_import_names_the_version() {
+        let files = Files::get();
+        let lines = files.assets.values().flat_map(|text| text.lines());
+        for line in lines.filter(|line| line.starts_with("import ")) {
+            assert!(line.contains(&files.version), "{line}");
+        }
+    }
 
     #[test]
     fn every_template_is_valid_and_within_the_content_security_policy() {

@@ -1,0 +1,30 @@
+// After Back, a form that was sent starts afresh. One that moves money keeps its idempotency key, so that it cannot pay twice.
+
+/** @type {HTMLFormElement | undefined} */
+let sent
+/** Reloading the response to a form would send that form again. */
+const isResponse = Boolean(document.querySelector('form[data-sent]'))
+
+/** @type {Record<string, string | null>} The first keys of this entry of the history, by the id of their form. */
+const keys = history.state ?? {}
+// Only the shop knows whether a refused form needs a new key.
+const paying = document.querySelectorAll('[data-pays]:not([data-sent]:has(> [role=alert])) [name=_key]')
+for (const field of paying) {
+  const id = field.closest('form')?.getAttribute('id') ?? ''
+  keys[id] ??= field.getAttribute('value')
+  field.setAttribute('value', keys[id] ?? '')
+}
+if (paying.length) history.replaceState(keys, '')
+
+addEventListener('submit', ({ target, defaultPrevented }) => {
+  if (!defaultPrevented && target instanceof HTMLFormElement && target.getAttribute('method') === 'post') sent = target
+})
+
+// Some browsers bring the page back as it was left, in spite of `no-store`.
+addEventListener('pageshow', ({ persisted }) => {
+  if (!persisted || !sent) return
+  // What was sent is no reason to warn of unsaved changes.
+  for (const name of ['data-dirty', 'data-sent']) sent.removeAttribute(name)
+  if (!isResponse) location.reload()
+  else if (sent.hasAttribute('data-saves')) location.replace(sent.getAttribute('action') ?? '')
+})
