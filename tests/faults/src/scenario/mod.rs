@@ -142,7 +142,9 @@ impl<P: Platform> Scenario<P> {
 
     async fn open(&mut self, nodes: usize) -> Result<()> {
         self.prepare(0)?;
-        let key = self.platform.init(0, shop::VERSIONS.most - u32::from(self.is_old)).await?;
+        // An old shop has orders from before the ledger, and its upgrade passes through every later version.
+        let version = if self.is_old { shop::version::LEDGER_SINCE - 1 } else { shop::VERSIONS.most };
+        let key = self.platform.init(0, version).await?;
         self.admin = self.admin.with_token(Some(&key));
         self.enlist(0)?;
         self.recover().await?;
