@@ -9,6 +9,7 @@ Object = dict[str, Json]
 Say = Callable[[str], None]
 
 METHODS = ("get", "post", "put", "patch", "delete")
+COMBINATIONS = ("allOf", "oneOf", "anyOf")
 # The deepest level that is compared, because schemas can contain themselves.
 DEEPEST = 6
 
@@ -41,13 +42,19 @@ class Document:
         """Returns each field of an object, and whether it is required."""
         node = self.resolve(schema)
         found: dict[str, tuple[Json, bool]] = {}
-        for combined in ("allOf", "oneOf", "anyOf"):
+        for combined in COMBINATIONS:
             for part in as_list(node.get(combined)):
                 found.update(self.fields(part))
         required = as_list(node.get("required"))
         for name, field in as_object(node.get("properties")).items():
             found[name] = (field, name in required)
         return found
+
+    def forms(self, schemas: list[Json]) -> list[Object]:
+        """Returns the schemas, and all that they combine."""
+        nodes = [node for node in map(self.resolve, schemas) if node]
+        parts = [part for node in nodes for combined in COMBINATIONS for part in as_list(node.get(combined))]
+        return nodes + (self.forms(parts) if parts else [])
 
     def body(self, holder: Json) -> Json:
         """Returns the schema of a request's or an answer's body."""
