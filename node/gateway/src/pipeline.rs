@@ -13,10 +13,11 @@ use crate::connection::listener::Channel;
 use crate::handler::problem::Problem;
 use crate::state::app::App;
 use crate::steps::cors::Sharing;
+use crate::steps::local_cookies::LocalCookies;
 use crate::steps::route::RefusedCaller;
 use crate::steps::{
-    authenticate, cache, challenge, console_host, guard, https, hygiene, limits, observe, rate_limit,
-    waiting_room,
+    authenticate, cache, challenge, console_host, guard, https, hygiene, limits, observe, policy_host,
+    rate_limit, waiting_room,
 };
 use crate::traffic::Landing;
 use crate::upstream;
@@ -43,9 +44,12 @@ impl Pipeline {
     /// Passes a request through all steps.
     pub async fn answer(&self, mut request: Request) -> Response {
         let has_two_hosts = self.app.http.console_url.is_some();
-        if has_two_hosts {
+        // A write's `Origin` may be compared with its `Host`.
+        if has_two_hosts || !request.method().is_safe() {
             console_host::add_host(&mut request);
         }
+        let local_cookies = LocalCookies::restore(&self.app.http, &mut request);
+        let other_host = policy_host::other_host(&self.app.public_base, &request);
         let may_have_tags =
             has_two_hosts && !console_host::is_console_host(&self.app.http, request.headers());
         let stale_cookie = may_have_tags.then(|| console_host::stale_cookie(request.headers())).flatten();
@@ -70,6 +74,12 @@ impl Pipeline {
         }
         if let Some(cookie) = stale_cookie {
             answer.headers_mut().append(SET_COOKIE, cookie);
+        }
+        if let Some(cookies) = local_cookies {
+            cookies.add_copies(answer.headers_mut());
+        }
+        if let Some(host) = other_host {
+            policy_host::add(&host, answer.headers_mut());
         }
         if version <= Version::HTTP_11 && leaves_body(answer.status(), is_large) {
             answer.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));

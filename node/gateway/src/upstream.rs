@@ -19,6 +19,7 @@ use super::handler::problem::{OwnErrorBody, Problem};
 use super::state::app::App;
 use super::steps::hygiene::ClientAddress;
 use super::steps::limits::{LARGEST_BODY_BYTES, Upload};
+use super::steps::local_cookies::COPY_PREFIX;
 use super::steps::proxy_credentials::ProxyCredentials;
 use super::steps::route::RouteName;
 
@@ -199,6 +200,7 @@ fn keep_own_cookies(headers: &mut HeaderMap) {
 /// Returns whether a pair `name=value` is a cookie of the shop.
 fn is_own(pair: &[u8]) -> bool {
     let name = pair.split(|byte| *byte == b'=').next().unwrap_or_default().trim_ascii();
+    let name = name.strip_prefix(COPY_PREFIX.as_bytes()).unwrap_or(name);
     cookies::OWN.iter().any(|own| name.eq_ignore_ascii_case(own.as_bytes()))
 }
 
@@ -234,6 +236,7 @@ mod tests {
         let mut headers = HeaderMap::new();
         headers.append(SET_COOKIE, "theme=dark".parse().unwrap());
         headers.append(SET_COOKIE, "__Host-shop=stolen; Path=/".parse().unwrap());
+        headers.append(SET_COOKIE, "local-__Host-shop=stolen; Path=/".parse().unwrap());
         keep_own_cookies(&mut headers);
         assert_eq!(headers.get_all(SET_COOKIE).iter().collect::<Vec<_>>(), ["theme=dark"]);
     }

@@ -1,10 +1,11 @@
 //! The cookies of the storefront and the console (RFC 6265). Their names begin with `__Host-`, so browsers accept them only from
-//! this host, and only over a secure connection.
+//! this host, and only over a secure connection. [`local_cookies`](crate::steps::local_cookies) has the exception.
 
-use http::header::{COOKIE, HeaderMap, HeaderName, HeaderValue, ORIGIN};
+use http::header::{COOKIE, HOST, HeaderMap, HeaderName, HeaderValue, ORIGIN};
 use shop::Code;
 use shopnode_base::config::Http;
 
+use super::host;
 use super::problem::Problem;
 use crate::steps::console_host::is_console_host;
 
@@ -93,11 +94,23 @@ pub fn refuse_cross_site(http: &Http, headers: &HeaderMap) -> Result<(), Problem
     if is(&FETCH_SITE, "same-origin") || origin.is_some_and(|origin| is(&ORIGIN, &origin)) {
         return Ok(());
     }
+    // Safari sends `Sec-Fetch-Site` only from 16.4, and a shop may have other names than its public one.
+    if !headers.contains_key(FETCH_SITE) && is_origin_the_host(headers) {
+        return Ok(());
+    }
     Err(Problem::new(
         Code::CrossSite,
         "a write request authenticated by cookie requires `Sec-Fetch-Site: same-origin` or the shop's \
          `Origin`",
     ))
+}
+
+/// A page on plain HTTP counts only on a loopback host. Elsewhere, anybody on the network could have written it.
+fn is_origin_the_host(headers: &HeaderMap) -> bool {
+    let origin = headers.get(ORIGIN).and_then(|origin| origin.to_str().ok()).unwrap_or_default();
+    let local = origin.strip_prefix("http://").filter(|_| host::is_loopback(host::of_url(origin)));
+    let authority = origin.strip_prefix("https://").or(local);
+    authority.zip(headers.get(HOST)).is_some_and(|(authority, host)| host == authority)
 }
 
 /// As [`refuse_cross_site`], for a request that asks for staff's cookie.
@@ -159,6 +172,15 @@ mod tests {
         check(&[("sec-fetch-site", "none")], false);
         check(&[("origin", "http://shop.example")], false);
         check(&[("origin", "null")], false);
+        check(&[("host", "www.shop.example"), ("origin", "https://www.shop.example")], true);
+        check(&[("host", "www.shop.example"), ("origin", "http://www.shop.example")], false);
+        check(&[("host", "www.shop.example"), ("origin", "https://evil.example")], false);
+        check(&[("host", "localhost:8080"), ("origin", "http://localhost:8080")], true);
+        check(&[("host", "localhost:8080"), ("origin", "http://localhost:3000")], false);
+        check(
+            &[("host", "localhost"), ("origin", "http://localhost"), ("sec-fetch-site", "cross-site")],
+            false,
+        );
     }
 
     #[test]

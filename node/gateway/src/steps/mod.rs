@@ -30,10 +30,14 @@ pub(crate) mod idempotency;
 pub mod limits;
 /// Adapts the number of requests at once to the time that reads take.
 pub mod load;
+/// Makes cookies work over plain HTTP on a loopback host.
+pub mod local_cookies;
 /// Gives the request an id, logs and counts it, writes problems, and catches panics.
 pub mod observe;
 /// Lets requests for pages wait while the node is full.
 pub mod overflow;
+/// Names the host in a page's content security policy.
+pub mod policy_host;
 /// Sets aside an `Authorization` that is meant for a proxy.
 pub(crate) mod proxy_credentials;
 /// Counts requests by client or address, and refuses those over the limit.

@@ -6,6 +6,8 @@
 /** @typedef {(event: string, report: Report) => void} Reporter */
 
 const COOKIE = "__Host-shop-consent";
+/** WebKit refuses that cookie over plain HTTP, so on a loopback host the shop also sets this copy. */
+const LOCAL_COPY = location.protocol === "http:" && `local-${COOKIE}`;
 /** The first-party cookies of Google and Meta. */
 const COOKIES = { analytics: /^_ga(_|$)/, marketing: /^(_gcl_|_gac_|_fb[pc]$)/ };
 /** @type {Record<string, string>} */
@@ -21,7 +23,8 @@ const isOffered = (/** @type {string} */ purpose) => purpose !== "marketing" || 
 
 /** Returns the purposes that the visitor has agreed to, or nothing if they were not asked about these services. */
 function agreed() {
-  const cookie = document.cookie.split("; ").find((pair) => pair.startsWith(`${COOKIE}=${settings.version}.`));
+  const find = (/** @type {string} */ name) => document.cookie.split("; ").find((pair) => pair.startsWith(`${name}=${settings.version}.`));
+  const cookie = find(COOKIE) ?? (LOCAL_COPY ? find(LOCAL_COPY) : undefined);
   return cookie?.split(".").slice(1).filter(isOffered);
 }
 
@@ -188,7 +191,9 @@ function deleteCookies(pattern) {
 function choose(purposes) {
   // A refusal holds at once, even offline. An agreement holds when the shop has confirmed it.
   const kept = purposes.filter((purpose) => agreed()?.includes(purpose));
-  document.cookie = `${COOKIE}=${settings.version}.${kept.join(".")}; Path=/; Max-Age=${settings.seconds}; Secure; SameSite=Lax`;
+  const value = `${settings.version}.${kept.join(".")}; Path=/; Max-Age=${settings.seconds}; SameSite=Lax`;
+  document.cookie = `${COOKIE}=${value}; Secure`;
+  if (LOCAL_COPY) document.cookie = `${LOCAL_COPY}=${value}`;
   for (const [purpose, pattern] of Object.entries(COOKIES)) if (!purposes.includes(purpose)) deleteCookies(pattern);
   const changed = () => {
     otherTabs.postMessage(null);
@@ -225,7 +230,10 @@ for (const button of buttons.slice(0, Math.max(1, buttons.length - 1))) {
 
 // Keyboards and screen readers reach it first. It does not block the page.
 document.body.prepend(banner);
-new ResizeObserver(() => document.documentElement.style.setProperty("--consent-height", `${banner.offsetHeight + 24}px`)).observe(banner);
+new ResizeObserver(() => {
+  document.documentElement.classList.toggle("has-consent-banner", !banner.hidden);
+  document.documentElement.style.setProperty("--consent-height", `${banner.offsetHeight + 24}px`);
+}).observe(banner);
 otherTabs.addEventListener("message", refresh);
 addEventListener("pageshow", ({ persisted }) => persisted && refresh());
 refresh();

@@ -21,6 +21,7 @@ use shopnode_app::pricing::members::prices;
 use shopnode_auth::Principal;
 use shopnode_cluster::replica::changes::{CATEGORIES, STOREFRONT};
 use shopnode_gateway::cookies::{self, cookie, set_cookie};
+use shopnode_gateway::steps::policy_host::path_sources;
 use shopnode_gateway::visit::{FORMS, currency, is_prefix, split_language};
 use shopnode_gateway::{
     App, Call, INDEX, Problem, SURROGATE_KEY, ValidUntil, Viewer, cache, has_staff_pass, signed_in_member,
@@ -48,8 +49,8 @@ fn theme_policy(frame: &Frame) -> HeaderValue {
     let paths = FORMS.into_iter().chain(["/collections/", "/products/", "/search"]).map(str::to_owned);
     let paths = paths.chain(frame.languages.iter().skip(1).map(|language| frame.root_of(*language) + "/"));
     let paths = paths.chain((frame.forms != Default::default()).then(|| "/forms/".to_owned()));
-    let forms = paths.map(|path| format!("*:*{path}")).collect::<Vec<_>>().join(" ");
-    let policy = format!("script-src *:*/assets/theme/; form-action {forms}");
+    let forms = paths.map(|path| path_sources(&frame.base, &path)).collect::<Vec<_>>().join(" ");
+    let policy = format!("script-src {}; form-action {forms}", path_sources(&frame.base, "/assets/theme/"));
     HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static("default-src 'none'"))
 }
 
@@ -393,7 +394,7 @@ impl Visit {
             Err(error) => return Err(failed(&error)),
         };
         response.headers_mut().append(CONTENT_SECURITY_POLICY, self.theme_policy.clone());
-        needs.allow(response.headers_mut());
+        needs.allow(&self.frame.base, response.headers_mut());
         if self.draft.is_some() {
             allow_framing(&self.app, &mut response);
         }

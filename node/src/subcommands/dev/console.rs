@@ -12,13 +12,14 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, HOST, SET_COOKIE};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
+use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use serde_json::{Value, json};
 use shop::staff::{OWNER, SESSION_MILLIS};
 use shopnode_auth::totp;
 use shopnode_base::clock::{random, wall_us};
 use shopnode_gateway::cookies::{STAFF, STAFF_DEVICE, set_cookie};
+use shopnode_gateway::steps::local_cookies::LocalCookies;
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 use tokio_util::task::AbortOnDropHandle;
@@ -70,21 +71,22 @@ async fn visit(State(state): State<Arc<(IpAddr, Mutex<Member>)>>, headers: Heade
         let mut member = member.lock().await;
         let (api, node) = member.api.ready_node().await?;
         let session = member.sign_in(&api).await?;
-        let mut cookies = Vec::new();
+        let mut cookies = HeaderMap::new();
         for (name, pointer, seconds) in [
             (STAFF, "/session_token", SESSION_MILLIS / 1_000),
             (STAFF_DEVICE, "/device_token", DEVICE_COOKIE_S),
         ] {
             let cookie = set_cookie(name, text(&session, pointer)?, seconds)
                 .map_err(|_| anyhow!("the token is not a cookie"))?;
-            cookies.push((SET_COOKIE, cookie));
+            cookies.append(SET_COOKIE, cookie);
         }
+        LocalCookies::default().add_copies(&mut cookies);
         // The cookie belongs to the host name that the browser used.
         let console = match headers.get(HOST).and_then(|host| host.to_str().ok()?.split(':').next()) {
             Some(name @ ("localhost" | CONSOLE_HOST)) => format!("http://{name}:{}/console", node.port()),
             _ => format!("http://{}/console", SocketAddr::new(*ip, node.port())),
         };
-        anyhow::Ok((AppendHeaders(cookies), [(CACHE_CONTROL, "no-store")], Redirect::to(&console)))
+        anyhow::Ok((cookies, [(CACHE_CONTROL, "no-store")], Redirect::to(&console)))
     };
     match signed_in.await {
         Ok(response) => response.into_response(),

@@ -86,7 +86,7 @@ pub fn advice(config: &Config) -> Option<String> {
     // Nothing listens at localhost if the node has only another address.
     let here = if target.ip().is_loopback() { " on this machine, or" } else { "" };
     Some(format!(
-        "the shop has no HTTPS, so use Chrome or Firefox{here} through an SSH tunnel from the owner's \
+        "the shop has no HTTPS, so open the link{here} through an SSH tunnel from the owner's \
          computer:\n\n    ssh -N -L {port}:{target} USER@THIS_MACHINE\n\n\
          if port {port} is in use there, choose another one, after -L and in the link"
     ))
@@ -138,7 +138,7 @@ mod tests {
         };
         check("127.0.0.1:8080", "", "http://localhost:8080", Some("on this machine, or through"));
         check("0.0.0.0:81", "http://shop.example", "http://localhost:81", Some("-L 81:127.0.0.1:81 "));
-        check("10.0.0.1:8080", "", "http://localhost:8080", Some("Firefox through an SSH tunnel"));
+        check("10.0.0.1:8080", "", "http://localhost:8080", Some("open the link through an SSH tunnel"));
         check("[::1]:8080", "http://localhost:9000", "http://localhost:9000", Some("-L 9000:[::1]:8080 "));
         check("127.0.0.1:8080", "https://shop.example", "https://shop.example", None);
     }

@@ -43,7 +43,11 @@ async fn a_file_adds_a_language_and_a_correction_reaches_cached_pages() {
         &["<html lang=\"sv\"", "Lägg i varukorgen", ">Svenska</a>", "href=\"/fr-ca/products/tea\""],
     );
     let policies = page.headers.get_all("content-security-policy");
-    assert!(policies.iter().any(|policy| policy.to_str().unwrap().contains(" *:*/sv/ *:*/fr-ca/")));
+    assert!(
+        policies
+            .iter()
+            .any(|policy| policy.to_str().unwrap().contains(" *:*/sv/ shop.example:*/fr-ca/ *:*/fr-ca/"))
+    );
     has(&browser.page("/fr-ca/products/tea").await, &["8,00\u{a0}€"]);
 
     shop.admin("PATCH /admin/v1/languages/sv", json!({"texts": {"product.add": "Köp <nu>"}})).await;

@@ -78,9 +78,9 @@ pub fn complete<'a>(visit: &'a Visit, status: StatusCode, page: &mut String) -> 
 }
 
 impl Needs<'_> {
-    pub fn allow(&self, headers: &mut HeaderMap) {
+    pub fn allow(&self, public_base: &str, headers: &mut HeaderMap) {
         if self.has_video || self.has_banner {
-            policy::widen(headers, self);
+            policy::widen(public_base, headers, self);
         }
         // Services check from which site they are called.
         if self.loads.is_some() {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use http::HeaderMap;
 use http::header::{CONTENT_SECURITY_POLICY, Entry, HeaderValue};
 use shop::storefront::{Service, ServiceKind};
+use shopnode_gateway::steps::policy_host::path_sources;
 
 use super::Needs;
 use crate::assets;
@@ -13,7 +14,7 @@ use crate::assets;
 #[derive(Default)]
 struct Sources(BTreeMap<&'static str, BTreeSet<String>>);
 
-pub fn widen(headers: &mut HeaderMap, needs: &Needs<'_>) {
+pub fn widen(public_base: &str, headers: &mut HeaderMap, needs: &Needs<'_>) {
     let mut sources = Sources::default();
     if needs.has_video {
         sources.add("media-src", "", "'self'");
@@ -26,10 +27,8 @@ pub fn widen(headers: &mut HeaderMap, needs: &Needs<'_>) {
         let mut text = sources.added_to(policy.to_str().unwrap_or_default());
         if needs.has_banner {
             // The theme's policy limits scripts by their path.
-            text = text.replace(
-                "*:*/assets/theme/",
-                &format!("*:*/assets/theme/ *:*{}", assets::paths()["consent"]),
-            );
+            let banner = path_sources(public_base, &assets::paths()["consent"]);
+            text = text.replace("*:*/assets/theme/", &format!("*:*/assets/theme/ {banner}"));
         }
         if let Ok(widened) = HeaderValue::try_from(text) {
             *policy = widened;
