@@ -331,6 +331,17 @@ async fn an_app_chooses_whether_the_person_signs_in_again() {
     assert!(back(&shop.browse(&next).await).get("code").is_some());
 }
 
+#[tokio::test]
+async fn a_browser_without_fetch_metadata_is_not_redirected_to_an_app_after_a_form() {
+    let mut shop = Shop::new().await;
+    shop.sign_in();
+    let line = format!("GET /oauth/authorize?{}", shop.request("&scope=openid"));
+    for (site, status) in [(ISSUER, 200), ("https://app.example", 303)] {
+        let response = shop.harness.call(&line, &[&shop.cookie, &format!("referer: {site}/login")], "").await;
+        assert_eq!(response.status, status);
+    }
+}
+
 /// `oidcc-codereuse`, `-codereuse-30seconds`
 #[tokio::test]
 async fn a_code_is_good_once_and_its_second_use_ends_the_tokens() {

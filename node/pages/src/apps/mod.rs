@@ -9,6 +9,7 @@ mod person;
 mod request;
 
 use axum::response::Response;
+use http::header::REFERER;
 use http::{HeaderName, StatusCode};
 use serde::Serialize;
 use shop::oauth::Audience;
@@ -33,7 +34,17 @@ fn leave(call: &Call, app: &str, uri: &str) -> Result<Response, Problem> {
         app: &'a str,
         uri: &'a str,
     }
-    if call.headers.get(FETCH_SITE).is_some_and(|site| site == "same-origin") {
+    let may_follow_form = match call.headers.get(FETCH_SITE) {
+        Some(site) => site == "same-origin",
+        // Safari sends that field only from 16.4.
+        None => {
+            let referrer = call.headers.get(REFERER).and_then(|referrer| referrer.to_str().ok());
+            referrer
+                .and_then(|url| url.strip_prefix(&call.app.public_base))
+                .is_some_and(|path| path.starts_with('/'))
+        }
+    };
+    if may_follow_form {
         return page(call, StatusCode::OK, "apps/leave.html", &Leave { app, uri });
     }
     Ok(see_other(uri))

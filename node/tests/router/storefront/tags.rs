@@ -105,6 +105,10 @@ async fn a_purchase_is_reported_once_by_the_buyer_who_has_agreed() {
     let mut other_device = buyer.clone();
     let order = buy(&mut buyer).await;
     other_device.page(&order).await;
+    let cookies = String::from_iter(buyer.cookies.iter().map(|(name, value)| format!("{name}={value}; ")));
+    let poll =
+        shop.harness.call(&format!("GET {order}"), &[&format!("cookie: {cookies}"), "accept: */*"], "").await;
+    assert_eq!(poll.status, 200, "a script's request in Safari 15 must not use up the report");
     assert_eq!(buyer.get(&order).await.header("location"), "/cart/thank-you");
     let thanks = buyer.page("/cart/thank-you").await;
     has(

@@ -6,7 +6,7 @@
 use axum::extract::Path;
 use axum::response::Response;
 use http::StatusCode;
-use http::header::{HeaderValue, REFERRER_POLICY, REFRESH, SET_COOKIE};
+use http::header::{ACCEPT, HeaderMap, HeaderValue, REFERRER_POLICY, REFRESH, SET_COOKIE};
 use serde_json::json;
 use shop::order::Status;
 use shopnode_gateway::consent::has_consent;
@@ -79,9 +79,17 @@ fn is_wanted(visit: &Visit, opened: &Opened) -> bool {
         && cookie(headers, REPORTED) != Some(&opened.id.to_string())
 }
 
+/// Safari sends `Sec-Fetch-Mode` only from 16.4. A script's request accepts `*/*` (Fetch Standard, section 4).
+fn is_navigation(headers: &HeaderMap) -> bool {
+    match headers.get("sec-fetch-mode") {
+        Some(mode) => mode == "navigate",
+        None => headers.get(ACCEPT).is_none_or(|accepted| accepted != "*/*"),
+    }
+}
+
 fn is_due(visit: &Visit, opened: &Opened) -> bool {
     // The order's page also polls for the payment, and such a response runs no script.
-    opened.call.headers.get("sec-fetch-mode").is_none_or(|mode| mode == "navigate")
+    is_navigation(&opened.call.headers)
         && matches!(opened.order.status, Status::Open | Status::Completed)
         && is_wanted(visit, opened)
 }
