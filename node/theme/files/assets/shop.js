@@ -9,13 +9,32 @@ const all = (selector, root = document) => /** @type {HTMLElement[]} */ ([...roo
 const one = (selector, root) => all(selector, root)[0];
 
 /** @type {(form: HTMLFormElement, button?: HTMLElement | null) => URLSearchParams} */
-const fields = (form, button) => new URLSearchParams([...new FormData(form, button)].map(([name, value]) => [name, `${value}`]));
+function fields(form, button) {
+  const pairs = [...new FormData(form)].map(([name, value]) => [name, `${value}`]);
+  const name = button?.getAttribute("name");
+  if (name) pairs.push([name, button?.getAttribute("value") ?? ""]);
+  return new URLSearchParams(pairs);
+}
+
+/** A press lasts until its click. If the page moved meanwhile, the click would miss. */
+let pressEndsAt = 0;
+for (const [type, maxMs] of Object.entries({ pointerdown: 3000, pointerup: 350, pointercancel: 0, click: 0 })) {
+  addEventListener(type, ({ target }) => {
+    // An open list of options swallows the release.
+    pressEndsAt = target instanceof HTMLSelectElement ? 0 : performance.now() + maxMs;
+  }, true);
+}
+
+const sleep = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** @type {(url: string, options?: RequestInit) => Promise<Document>} */
 async function load(url, options) {
   const response = await fetch(url, options);
   if (!response.ok && response.status !== 422) throw new Error(`status ${response.status}`);
-  return new DOMParser().parseFromString(await response.text(), "text/html");
+  const text = await response.text();
+  while (performance.now() < pressEndsAt) await sleep(20);
+  options?.signal?.throwIfAborted();
+  return new DOMParser().parseFromString(text, "text/html");
 }
 
 /**
@@ -31,33 +50,94 @@ function latest() {
   };
 }
 
+const FIELDS = "input:not([type=hidden]), select, textarea";
+const inputs = (/** @type {Element} */ root) => /** @type {HTMLInputElement[]} */ (all(FIELDS, root));
+
+/** @type {WeakMap<EventTarget, number>} */
+const editedAt = new WeakMap();
+addEventListener("input", ({ target }) => target && editedAt.set(target, performance.now()));
+
 /**
- * Replaces the content of an element. The focus returns to the control that had it.
- * @param {Element} old
- * @param {Element} fresh
+ * Returns what a node has in common with its next version. A container is known by its first control or link.
+ * @type {(node: Node) => string}
  */
-function replace(old, fresh) {
-  const active = document.activeElement;
+function identity(node) {
+  if (!(node instanceof Element)) return node.nodeName;
+  const own = node.getAttribute("id") ?? ["name", "value", "href"].map((name) => node.getAttribute(name)).join("");
+  const first = node.querySelector("[name], [href]");
+  return `${node.nodeName} ${own || (first && identity(first))}`;
+}
+
+/**
+ * Gives an element the children of another, and keeps those that both have.
+ * @type {(old: Element, fresh: Element) => void}
+ */
+function patchChildren(old, fresh) {
+  const unused = [...old.childNodes].map((node) => ({ node, key: identity(node) }));
+  const children = [...fresh.childNodes].map((child) => {
+    const key = identity(child);
+    const at = unused.findIndex((other) => other.key === key);
+    return at < 0 ? child : patch(unused.splice(at, 1)[0].node, child);
+  });
+  for (const { node } of unused) node.remove();
+  children.forEach((child, at) => {
+    // Moving a field would close the keyboard, so the others move around it.
+    while (child.contains(document.activeElement) && old.childNodes[at] !== child) old.childNodes[at].remove();
+    if (old.childNodes[at] !== child) old.insertBefore(child, old.childNodes[at] ?? null);
+  });
+}
+
+/** @type {(old: Node, fresh: Node) => Node} */
+function patch(old, fresh) {
+  if (!(old instanceof Element && fresh instanceof Element)) return Object.assign(old, { nodeValue: fresh.nodeValue });
+  const { value, checked } = /** @type {HTMLInputElement} */ (fresh);
+  for (const name of [...old.getAttributeNames(), ...fresh.getAttributeNames()]) {
+    const wanted = fresh.getAttribute(name);
+    if (name === "open" || wanted === old.getAttribute(name)) continue;
+    if (wanted === null) old.removeAttribute(name);
+    else old.setAttribute(name, wanted);
+  }
+  patchChildren(old, fresh);
+  const field = /** @type {HTMLInputElement} */ (old);
+  // The shop trims values, but the shopper may be between two words.
+  if (old.matches(FIELDS) && field.value.trim() !== value.trim()) field.value = value;
+  if (field.checked !== checked) field.checked = checked;
+  return old;
+}
+
+/**
+ * Updates the content of an element. The focus stays, and so does input that is newer than the request.
+ * @type {(old: Element, fresh: Element, sentAt: number) => void}
+ */
+function update(old, fresh, sentAt) {
+  const active = /** @type {HTMLInputElement} */ (document.activeElement);
   const hadFocus = old.contains(active);
+  const { selectionStart, selectionEnd } = active;
   for (const each of all("noscript", fresh)) each.remove();
-  old.replaceChildren(...fresh.childNodes);
-  if (!hadFocus || !active) return;
-  const same = (/** @type {Element} */ other) =>
-    active.id ? other.id === active.id : ["name", "value"].every((name) => other.getAttribute(name) === active.getAttribute(name));
-  const controls = all("input:not([type=hidden]), select, button:not([hidden]), a", old);
-  (controls.find(same) ?? controls[0])?.focus({ preventScroll: true });
+  for (const field of inputs(old).filter((each) => (editedAt.get(each) ?? 0) > sentAt)) {
+    const next = inputs(fresh).find((other) => identity(other) === identity(field));
+    if (next) Object.assign(next, { value: field.value, checked: field.checked });
+  }
+  patchChildren(old, fresh);
+  if (!hadFocus || active.isConnected) return;
+  const controls = all(`${FIELDS}, button:not([hidden]), a`, old);
+  const next = controls.find((other) => identity(other) === identity(active));
+  (next ?? controls[0])?.focus({ preventScroll: true });
+  if (next && selectionEnd) Object.assign(next, { selectionStart, selectionEnd });
 }
 
 /**
  * Shows the parts of a page that are marked with `data-swap`. One with a `data-key` stays unless its key has changed.
- * @param {Document} page
+ * @type {(page: Document, sentAt: number) => void}
  */
-function swap(page) {
+function swap(page, sentAt) {
   for (const old of all("[data-swap]")) {
     const fresh = one(`[data-swap="${old.dataset.swap}"]`, page);
     if (!fresh || (old.dataset.key && old.dataset.key === fresh.dataset.key)) continue;
     old.dataset.key = fresh.dataset.key ?? "";
-    replace(old, fresh);
+    update(old, fresh, sentAt);
+    // The parts within it are done too.
+    fresh.remove();
   }
   const status = one("[data-status]");
   if (status) status.textContent = one("[data-status]", page)?.dataset.status ?? "";
@@ -74,10 +154,10 @@ function showUnits() {
 }
 
 /** @param {Document} page */
-function showCart(page) {
+function showCart(page, sentAt = Infinity) {
   const [old, fresh] = [pageCart ?? (drawer && one("[data-cart-content]", drawer)), one("main [data-cart-content]", page)];
   if (!old || !fresh) throw new Error("no cart");
-  replace(old, fresh);
+  update(old, fresh, sentAt);
   showUnits();
   if (!pageCart && !drawer?.open) drawer?.showModal();
 }
@@ -88,17 +168,18 @@ let lastChange = Promise.resolve();
 /** @type {(form: HTMLFormElement, button: HTMLElement | null) => void} */
 function changeCart(form, button) {
   const body = fields(form, button);
+  const sentAt = performance.now();
   const input = one("[name=quantity]", form);
   if (body.has("step") && input instanceof HTMLInputElement) {
     if (body.get("step") === "more") input.stepUp();
     else input.stepDown();
   }
-  form.ariaBusy = "true";
+  form.setAttribute("aria-busy", "true");
   /** @type {Promise<void>} */
   const change = lastChange
     .then(async () => {
       const page = await load(form.action, { method: "POST", body });
-      if (change === lastChange) showCart(page);
+      if (change === lastChange) showCart(page, sentAt);
     })
     .catch(() => location.reload());
   lastChange = change;
@@ -131,19 +212,12 @@ const loadCheckout = latest();
 /** @type {(form: HTMLFormElement, button?: HTMLElement | null) => Promise<void>} */
 async function updateCheckout(form, button) {
   const body = fields(form, button);
+  const sentAt = performance.now();
   if (!button) body.delete("code");
   const page = await loadCheckout(form.dataset.checkout ?? "", { method: "POST", body });
   if (!one("[data-checkout]", page)) return location.reload();
-  // The shopper may have typed or chosen something meanwhile.
   if (!button) one('[data-swap="code"]', page)?.remove();
-  for (const [name, value] of fields(form)) {
-    const inputs = /** @type {HTMLInputElement[]} */ (all(`input:not([type=hidden])[name="${name}"]`, page));
-    for (const input of body.get(name) === value ? [] : inputs) {
-      if (input.type === "radio") input.defaultChecked = input.value === value;
-      else input.defaultValue = value;
-    }
-  }
-  swap(page);
+  swap(page, sentAt);
   if (button) one("#code[aria-invalid]")?.focus();
 }
 
@@ -158,8 +232,8 @@ addEventListener("submit", async (event) => {
     event.preventDefault();
     return changeCart(form, button);
   }
-  if (form.ariaBusy) return event.preventDefault();
-  form.ariaBusy = "true";
+  if (form.hasAttribute("aria-busy")) return event.preventDefault();
+  form.setAttribute("aria-busy", "true");
   const done = () => form.removeAttribute("aria-busy");
   if (!form.matches("[data-product], [data-sku]") || one("[name=item]", form)) {
     addEventListener("pagehide", done);
@@ -202,16 +276,14 @@ const loadList = latest();
 
 addEventListener("change", ({ target }) => {
   const { form, name } = /** @type {HTMLInputElement} */ (target);
-  if (form?.matches("[data-change]")) form.requestSubmit();
+  if (form?.matches("[data-change]") && form.reportValidity()) changeCart(form, null);
   if (form?.dataset.checkout && /(country|region|postal_code|delivery|shipping_method|pickup_point|vat_id)$/.test(name)) updateCheckout(form).catch(() => {});
   if (form?.matches("[data-filters]")) {
     const chosen = [...fields(form)].filter(([, value]) => value).map(([name, value]) => [name.replace("[]", ""), value]);
     const url = `${form.action}?${new URLSearchParams(chosen)}`;
+    const sentAt = performance.now();
     loadList(url).then((page) => {
-      // Leaving one price field for the other must not clear it.
-      if (name.startsWith("price")) one('[data-swap="facets"]', page)?.remove();
-      all("details", form).forEach((old, at) => all("[data-filters] details", page)[at]?.toggleAttribute("open", old.hasAttribute("open")));
-      swap(page);
+      swap(page, sentAt);
       history.replaceState(null, "", url);
     }, () => {});
   }
@@ -295,8 +367,12 @@ for (const button of all("[data-step]")) {
 
 // Zoom
 
-/** @type {<Tag extends keyof HTMLElementTagNameMap>(parent: Element, tag: Tag, properties?: object) => HTMLElementTagNameMap[Tag]} */
-const append = (parent, tag, properties) => parent.appendChild(Object.assign(document.createElement(tag), properties));
+/** @type {<Tag extends keyof HTMLElementTagNameMap>(parent: Element, tag: Tag, attributes?: object) => HTMLElementTagNameMap[Tag]} */
+function append(parent, tag, attributes = {}) {
+  const element = parent.appendChild(document.createElement(tag));
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value ?? "");
+  return element;
+}
 
 // The images are in one scrolling list, so the browser handles keys, swipes and pinches.
 const gallery = one("[data-gallery]");
@@ -305,8 +381,9 @@ gallery?.addEventListener("click", (event) => {
   const at = links.findIndex((link) => link === event.target);
   if (at < 0 || event.metaKey || event.ctrlKey) return;
   event.preventDefault();
-  const dialog = append(document.body, "dialog", { className: "shop-zoom", ariaLabel: gallery.ariaLabel, onclose: () => dialog.remove() });
-  const list = append(dialog, "div", { tabIndex: 0, role: "group", ariaLabel: gallery.ariaLabel });
+  const dialog = append(document.body, "dialog", { class: "shop-zoom", "aria-label": gallery.getAttribute("aria-label") });
+  dialog.addEventListener("close", () => dialog.remove());
+  const list = append(dialog, "div", { tabindex: 0, role: "group", "aria-label": gallery.getAttribute("aria-label") });
   const images = links.map((link) => {
     const image = /** @type {HTMLImageElement} */ (list.appendChild((link.previousElementSibling ?? link).cloneNode()));
     return Object.assign(image, { sizes: "max(125vw, 1000px)" });
@@ -316,7 +393,8 @@ gallery?.addEventListener("click", (event) => {
     const image = images.find((each) => each.getBoundingClientRect().bottom >= y) ?? images[0];
     const before = image.getBoundingClientRect();
     const isNear = list.classList.toggle("near");
-    Object.assign(button, { textContent: isNear ? "−" : "+", ariaPressed: `${isNear}` });
+    button.textContent = isNear ? "−" : "+";
+    button.setAttribute("aria-pressed", `${isNear}`);
     image.scrollIntoView({ block: "center" });
     const after = image.getBoundingClientRect();
     const scale = Math.max(after.width / before.width, after.height / before.height);
@@ -324,8 +402,9 @@ gallery?.addEventListener("click", (event) => {
     list.focus();
   };
   const bar = append(dialog, "p");
-  const button = append(bar, "button", { textContent: "+", ariaLabel: links[at].ariaLabel, ariaPressed: "false", onclick: () => toggle() });
-  append(bar, "button", { textContent: "×", ariaLabel: gallery.dataset.close, onclick: () => dialog.close() });
+  const button = append(bar, "button", { "aria-label": links[at].getAttribute("aria-label"), "aria-pressed": false });
+  Object.assign(button, { textContent: "+", onclick: () => toggle() });
+  Object.assign(append(bar, "button", { "aria-label": gallery.dataset.close }), { textContent: "×", onclick: () => dialog.close() });
   list.addEventListener("click", ({ x, y }) => toggle(x, y));
   dialog.showModal();
   images[at].scrollIntoView({ block: "center" });
@@ -361,7 +440,7 @@ for (const form of all("[data-suggest]")) {
 
 const order = one("[data-poll]");
 for (let left = 40; order?.dataset.poll && left > 0; left--) {
-  await new Promise((resolve) => setTimeout(resolve, 3000));
+  await sleep(3000);
   const fresh = await load(order.dataset.poll).then((page) => one('[data-swap="order"]', page), () => undefined);
   if (fresh && fresh.dataset.key !== order.dataset.key) location.assign(order.dataset.poll);
 }
