@@ -50,6 +50,14 @@ impl AddressFormat {
     pub fn regions(&self) -> impl Iterator<Item = (&'static str, &'static str)> + use<> {
         self.regions.split_terminator(';').map(|region| region.split_once('=').unwrap_or((region, region)))
     }
+
+    /// Returns the value of the region that has this value or name, in any letter case.
+    pub fn find_region(&self, text: &str) -> Option<&'static str> {
+        let is_text = |known: &str| {
+            known.chars().flat_map(char::to_lowercase).eq(text.chars().flat_map(char::to_lowercase))
+        };
+        self.regions().find(|(value, name)| is_text(value) || is_text(name)).map(|(value, _)| value)
+    }
 }
 
 /// Returns the lines of an address as they stand on an envelope.

@@ -84,7 +84,7 @@ impl Draft {
     /// Returns `None` if the cart has no price whatever the form says, as when its total is too large.
     pub async fn read(visit: &Visit, cart: &OwnCart, form: Form) -> Result<Option<Draft>, Problem> {
         let currency = cart.view.currency;
-        let form = fields::with_countries(visit, currency, form);
+        let form = fields::with_regions(fields::with_countries(visit, currency, form));
         let kinds = cart.call.app.read_now(|view| {
             let records =
                 cart.view.items.iter().map(|item| sku(view, &item.sku)).collect::<Result<Vec<_>, _>>()?;

@@ -192,6 +192,27 @@ pub fn with_countries(visit: &Visit, currency: shop::Currency, mut form: Form) -
     form
 }
 
+/// Returns the form with each region as its country lists it. A browser that has filled in another country's address has
+/// put the region into a field that shoppers do not see.
+pub fn with_regions(mut form: Form) -> Form {
+    for [country, region, autofilled] in [
+        ["country", "region", "autofilled_region"],
+        ["billing_country", "billing_region", "billing_autofilled_region"],
+    ] {
+        let format = AddressFormat::of(form.text(country));
+        let found = if format.regions().next().is_some() {
+            [region, autofilled].into_iter().find_map(|name| format.find_region(form.optional(name)?))
+        } else {
+            // A shopper who sees the field may have emptied it.
+            form.optional(autofilled).filter(|_| !form.has(region))
+        };
+        if let Some(found) = found.map(str::to_owned) {
+            form = form.with(region, found);
+        }
+    }
+    form
+}
+
 pub fn is_filled(form: &Form, prefix: &str) -> bool {
     let names = ["name", "line1", "line2", "company", "postal_code", "city"];
     names.iter().any(|name| form.optional(&format!("{prefix}{name}")).is_some())

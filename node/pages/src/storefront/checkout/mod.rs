@@ -127,7 +127,7 @@ pub async fn update(visit: Visit, call: Call, form: Form) -> Result<Response, Pr
 /// Keeps what the shopper has typed so far. The script sends it, and may overtake a change of the codes, so they stay.
 pub async fn save(_: Visit, call: Call, form: Form) -> Result<Response, Problem> {
     if let Ok(Some(cart)) = BrowserCart::find(&call, named(&call), false).await {
-        saved::keep(&call, &cart, Some(&form), None).await;
+        saved::keep(&call, &cart, Some(&fields::with_regions(form)), None).await;
     }
     Ok(StatusCode::NO_CONTENT.into_response())
 }
