@@ -39,10 +39,12 @@ impl Accent {
     /// Returns the rules that follow the style sheet, for pages with these backgrounds. `in_dark` takes this colour's place there.
     pub(crate) fn rules(self, light: &[Self], in_dark: Self, dark: &[Self]) -> String {
         let (text, dark) = (self.readable_on(light, 4.5), in_dark.brightened().readable_on(dark, 8.0));
+        let [label, dark_label] = [self, dark].map(Self::label);
+        // The first rule is for `without-light-dark.css`, which overrides it in the dark.
         format!(
-            ":root{{--accent:light-dark({self},{dark});--on-accent:light-dark({},{});--accent-text:light-dark({text},{dark})}}\n",
-            self.label(),
-            dark.label()
+            "html{{--accent:{self};--on-accent:{label};--accent-text:{text};--dark-accent:{dark};--dark-on-accent:{dark_label}}}\n\
+             @supports (color: light-dark(#000, #fff)) {{:root{{--accent:light-dark({self},{dark});\
+             --on-accent:light-dark({label},{dark_label});--accent-text:light-dark({text},{dark})}}}}\n"
         )
     }
 

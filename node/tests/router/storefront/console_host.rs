@@ -17,7 +17,7 @@ impl Shop {
         Shop::with(|config| config.http.console_url = CONSOLE.parse().ok()).await
     }
 
-    fn cookie_of_owner(&self) -> String {
+    pub(super) fn cookie_of_owner(&self) -> String {
         let personal = Private(staff::Personal { email: "eve@example.com".into(), name: None });
         let (by, role, secret_sha256) = (Scopes::EVERY, "owner".into(), [1; 32]);
         self.harness.run(InviteMember { by, personal, role, secret_sha256, mail: None });

@@ -7,6 +7,7 @@ mod aliases;
 mod amounts;
 mod applications;
 mod blog;
+mod browsers;
 mod budgets;
 mod cache;
 mod checkout;
