@@ -13,11 +13,15 @@ lock() { # NAME
   flock 9
 }
 
-# Installs the Debian packages whose commands are missing, in one call of apt.
+is_installed() { # PACKAGE
+  dpkg-query --status "$1" 2>/dev/null | grep -x 'Status: .* installed' >/dev/null
+}
+
+# Installs the Debian packages whose commands are missing, in one call of apt. A library is named by its package.
 debian() ( # COMMAND[:PACKAGE]...
   missing=()
   for wanted; do
-    command -v "${wanted%:*}" >/dev/null || missing+=("${wanted#*:}")
+    command -v "${wanted%:*}" >/dev/null || is_installed "${wanted#*:}" || missing+=("${wanted#*:}")
   done
   [ ${#missing[@]} != 0 ] || exit 0
   lock apt

@@ -438,7 +438,6 @@ def main() -> None:
     set_up()
     with sync_playwright() as playwright:
         browser = launch(playwright)
-        buy(Shopper(browser, "pointer", 1440, with_scripts=True))
         phone = Shopper(browser, "phone", 320, with_scripts=True)
         buy(phone)
         return_and_withdraw(phone)

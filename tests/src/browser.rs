@@ -16,7 +16,7 @@ use crate::{Dev, ports, turn, wait};
 const KILL: &str = "kill the leader";
 const SCRIPT_LIMIT: Duration = Duration::from_secs(600);
 /// A script opens more pages in a minute than a person.
-const UNLIMITED: (&str, &str) = ("SHOPNODE_RATE_LIMIT__ENABLED", "false");
+pub const UNLIMITED: (&str, &str) = ("SHOPNODE_RATE_LIMIT__ENABLED", "false");
 
 /// What a shop has when a script begins.
 #[derive(Clone, Copy)]

@@ -51,6 +51,13 @@ pub struct NodeEntry {
     pub data: PathBuf,
 }
 
+/// A shop's address with TLS.
+pub struct Https {
+    pub url: String,
+    /// The path of its self-signed certificate and its key.
+    pub pem_file: String,
+}
+
 /// A running shop.
 pub struct Dev {
     parent: Child,
@@ -315,6 +322,25 @@ impl Dev {
     /// Restarts the first node with `shopnode run`, as an admin would.
     pub async fn run_node(&mut self) -> Result<()> {
         self.run(0).await
+    }
+
+    /// Restarts the first node with TLS on a new port. Its old address then only redirects.
+    pub async fn restart_with_https(&mut self) -> Result<Https> {
+        let issued = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()])?;
+        // Only its owner can read a temporary file, as the node demands of a key.
+        let (_, path) = tempfile::NamedTempFile::new_in(&self.dir)?.keep()?;
+        std::fs::write(&path, issued.cert.pem() + &issued.signing_key.serialize_pem())?;
+        let plain = self.node().http.replace("http://", "");
+        let address = format!("127.0.0.1:{}", free_ports(1)?);
+        let https = Https { url: format!("https://{address}"), pem_file: path.display().to_string() };
+        self.kill_node().await?;
+        self.set_environment("SHOPNODE_HTTP__LISTEN", &address);
+        self.set_environment("SHOPNODE_HTTP__PUBLIC_URL", &https.url);
+        self.set_environment("SHOPNODE_HTTP__TLS__CERTIFICATE_FILE", &https.pem_file);
+        self.set_environment("SHOPNODE_HTTP__TLS__KEY_FILE", &https.pem_file);
+        self.set_environment("SHOPNODE_HTTP__TLS__REDIRECT_LISTEN", &plain);
+        self.run_node().await?;
+        Ok(https)
     }
 
     /// Kills a node, and waits until it has ended.

@@ -1,4 +1,4 @@
-//! Staff use the console in a real browser, Chromium. axe checks each page for barriers.
+//! Staff use the console in real browsers. axe checks each page for barriers.
 
 use std::time::Duration;
 
@@ -33,6 +33,11 @@ async fn the_owner_of_a_shop_without_https_signs_in_through_a_tunnel() -> Result
     let status = tokio::time::timeout(Duration::from_secs(300), script.status()).await??;
     ensure!(status.success(), "{}", node.output());
     Ok(())
+}
+
+#[tokio::test]
+async fn the_console_loses_no_key_and_no_click() -> Result<()> {
+    visit("console_input_check.py", Content::CopiedDemo, &[]).await
 }
 
 #[tokio::test]

@@ -4,6 +4,7 @@ mod console;
 mod http_cache;
 mod integrations;
 mod invoices;
+mod journey;
 mod lost_results;
 mod oathtool;
 mod oidc;

@@ -1,4 +1,4 @@
-//! Shoppers buy in a real browser, Chromium, and outside checkers judge the pages.
+//! Shoppers buy in real browsers, and outside checkers judge the pages.
 
 use anyhow::Result;
 use shopnode_tests::browser::{Content, Site, visit, visit_shop};
@@ -9,6 +9,11 @@ async fn shoppers_find_a_product_and_pay_for_it() -> Result<()> {
     let mut site = Site::start(&[]).await?;
     let file = site.dev.file.clone();
     site.visit("storefront_check.py", &[&file.admin_token, &file.sandbox]).await
+}
+
+#[tokio::test]
+async fn shoppers_buy_with_slow_fingers_and_old_browsers() -> Result<()> {
+    visit("storefront_input_check.py", Content::CopiedDemo, &[]).await
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
 use shopnode_tests::shopctl::shopctl;
-use shopnode_tests::{Api, Dev, node, orders, ports, turn, wait};
+use shopnode_tests::{Api, Dev, node, orders, turn, wait};
 
 use super::{PATIENCE, Program, UNLIMITED, buy, feed, insist, kill_leader};
 
@@ -122,24 +122,10 @@ async fn a_group_continues_from_its_offsets_and_the_port_refuses_the_rest() -> R
 
 #[tokio::test]
 async fn a_consumer_verifies_the_certificate_of_the_shop() -> Result<()> {
-    let (mut dev, home) = (Dev::with_kafka(1, &[UNLIMITED]).await?, tempfile::tempdir()?);
+    let mut dev = Dev::with_kafka(1, &[UNLIMITED]).await?;
     orders::sell(&dev.admin(), "TEA-01-1", 100).await?;
     buy(&dev.admin(), 1).await?;
-    let issued = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()])?;
-    let mut pem = tempfile::NamedTempFile::new_in(&home)?;
-    std::io::Write::write_all(
-        &mut pem,
-        (issued.cert.pem() + &issued.signing_key.serialize_pem()).as_bytes(),
-    )?;
-    let (path, https) = (pem.path().display().to_string(), format!("127.0.0.1:{}", ports::free_port()?));
-    dev.kill_node().await?;
-    let plain = dev.node().http.replace("http://", "");
-    for (name, value) in [("CERTIFICATE_FILE", &path), ("KEY_FILE", &path), ("REDIRECT_LISTEN", &plain)] {
-        dev.set_environment(&format!("SHOPNODE_HTTP__TLS__{name}"), value);
-    }
-    dev.set_environment("SHOPNODE_HTTP__LISTEN", &https);
-    dev.set_environment("SHOPNODE_HTTP__PUBLIC_URL", &format!("https://{https}"));
-    dev.run_node().await?;
+    let path = dev.restart_with_https().await?.pem_file;
     let mut command =
         kcat(&dev.file.kafka, "SASL_SSL", &format!("-X ssl.ca.location={path} -C -t orders -e"));
     let (output, errors) = ended(Program::start(command.env("KEY", &dev.file.admin_token))?).await?;
