@@ -7,6 +7,7 @@ console, where Chromium also reports violations of the content security policy.
 import email
 import email.policy
 import json
+import os
 import re
 import shutil
 import sys
@@ -14,12 +15,13 @@ import time
 import urllib.request
 
 from axe_playwright_python.base import AXE_SCRIPT, AxeResults
+from engines.chromium import QUIET
 from playwright.sync_api import Browser, ConsoleMessage, Page, Playwright, expect
 
 SHOP, CATCHER, *ARGUMENTS = sys.argv[1:]
 ADA = "ada@example.com"
-# Without them Chromium asks its maker's servers.
-QUIET = ["--disable-background-networking", "--disable-component-update", "--disable-quic", "--disable-sync", "--no-first-run"]
+# A sweep takes a fixed sample, except in `tests/run pages`.
+IS_WHOLE = os.environ.get("SHOPNODE_TEST_LONG") == "1"
 AUTHENTICATOR = {
     "protocol": "ctap2",
     "transport": "internal",

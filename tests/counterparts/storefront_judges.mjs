@@ -1,5 +1,5 @@
-// Runs outside checkers on pages of a storefront: `node storefront_judges.mjs CHROMIUM SHOP_URL < PAGES`. The input is a JSON object of HTML by
-// path. Prints the findings and Lighthouse's scores as one line of JSON.
+// Runs outside checkers on pages of a storefront: `node storefront_judges.mjs CHROMIUM SHOP_URL whole|sample MEASURED_PATH... < PAGES`.
+// The input is a JSON object of HTML by path. Prints the findings and Lighthouse's scores as one line of JSON.
 
 import { json } from 'node:stream/consumers'
 
@@ -10,7 +10,7 @@ import { HtmlValidate } from 'html-validate'
 import lighthouse from 'lighthouse'
 import { LinkChecker } from 'linkinator'
 
-const [chromePath, shop, ...measured] = process.argv.slice(2)
+const [chromePath, shop, size, ...measured] = process.argv.slice(2)
 const pages = await json(process.stdin)
 const findings = []
 let structured = 0
@@ -37,7 +37,8 @@ globalThis.fetch = (...request) => {
 // Images are left out, because the node would scale each to every width. So are the variants of all but the measured product.
 const isVariant = (url) => url.includes('?variant=') && !measured.includes(new URL(url).pathname)
 const linksToSkip = async (url) => !url.startsWith(shop) || url.includes('/store/v1/images/') || isVariant(url)
-const { links } = await new LinkChecker().check({ path: shop, recurse: true, cleanUrls: true, linksToSkip })
+const reach = size === 'whole' ? { path: shop, recurse: true } : { path: measured.map((path) => shop + path) }
+const { links } = await new LinkChecker().check({ ...reach, cleanUrls: true, linksToSkip })
 findings.push(...links.filter((link) => link.state === 'BROKEN').map((link) => `${link.parent}: ${link.url} returns ${link.status}`))
 
 const quiet = ['--disable-background-networking', '--disable-component-update', '--disable-quic', '--no-first-run']

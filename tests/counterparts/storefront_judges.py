@@ -1,5 +1,5 @@
 """Has the demo's pages judged by axe, html-validate, a structured-data validator, a link checker and Lighthouse, and weighs them.
-Each preset is then weighed and checked with axe.
+Each preset is then weighed, and checked with axe; in the sample, only the last one is checked.
 
 Usage: storefront_judges.py SHOP_URL CATCHER_URL DEV_JSON
 
@@ -17,14 +17,20 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from browser import SHOP, Visitor, launch
+from browser import IS_WHOLE, SHOP, Visitor, launch
 from merchant import api
 from playwright.sync_api import Browser, Response, expect, sync_playwright
+from sample import Coverage
 
 PRODUCT = "/products/clothing-everyday-overshirt"
-MEASURED = ["/", "/collections/pantry", PRODUCT]
+MAIN = ["/", "/collections/pantry", PRODUCT]
+MEASURED = MAIN if IS_WHOLE else [PRODUCT]
 OTHERS = ["/de", "/collections", "/de/collections/sale?sort=price&in_stock=true", "/collections/all?page=3", "/search?q=tea", "/search?q=zzzzzz",
           f"/de{PRODUCT}", "/pages/about", "/policies/legal-notice", "/nothing", "/cart"]
+# What axe judges in the sample, beside the home page and the product of one preset. The validators always get every page.
+SAMPLE = {"/collections/pantry", PRODUCT, "a full cart", "a refused checkout", "an order"}
+# The sample has the links of the measured page, and follows them no further.
+MIN_LINKS = 600 if IS_WHOLE else 30
 MAX_BYTES = {"script": 8_000, "stylesheet": 12_000}
 
 
@@ -43,19 +49,22 @@ def collect(visitor: Visitor) -> dict[str, str]:
     """Returns the HTML of each kind of page, as the shop has sent it."""
     page, pages = visitor.page, {}
     page.emulate_media(reduced_motion="reduce")
+    coverage = Coverage()
 
     def keep(name: str, response: Response | None) -> None:
         assert response
         pages[name] = response.text()
         page.wait_for_load_state()
-        visitor.look()
+        coverage.add(page, name in SAMPLE)
+        if IS_WHOLE or name in SAMPLE:
+            visitor.look()
 
     def order(name: str) -> None:
         with page.expect_navigation() as navigation:
             page.locator("button.order").click()
         keep(name, navigation.value)
 
-    for path in MEASURED + OTHERS:
+    for path in MAIN + OTHERS:
         keep(path, page.goto(SHOP + path))
     page.goto(SHOP + PRODUCT)
     page.locator(".pill:not([data-sold-out])").first.click()
@@ -68,6 +77,7 @@ def collect(visitor: Visitor) -> dict[str, str]:
         page.fill(f"#{name}", text)
     page.get_by_role("radio", name="transfer").click()
     order("an order")
+    assert not coverage.gaps(), "\n".join(coverage.gaps())
     return pages
 
 
@@ -97,6 +107,9 @@ def check_presets(browser: Browser) -> None:
         api("POST", "/admin/v1/design/publish", {})
         desktop = Visitor(browser, "en", 1440, with_scripts=True)
         weigh(desktop)
+        if not IS_WHOLE and preset != list(declared["presets"])[-1]:
+            desktop.context.close()
+            continue
         desktop.look()
         phone = Visitor(browser, "en", 320, with_scripts=False)
         phone.open("/")
@@ -121,13 +134,13 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as directory:
         Path(directory, "node_modules").symlink_to(os.environ["SHOPNODE_TEST_NODE_MODULES"])
         script = shutil.copy(Path(__file__).with_suffix(".mjs"), directory)
-        judged = subprocess.run(["node", script, str(shutil.which("chromium")), SHOP, *MEASURED], input=json.dumps(pages), text=True,
-                                stdout=subprocess.PIPE, check=True, timeout=500)
+        command = ["node", script, str(shutil.which("chromium")), SHOP, "whole" if IS_WHOLE else "sample", *MEASURED]
+        judged = subprocess.run(command, input=json.dumps(pages), text=True, stdout=subprocess.PIPE, check=True, timeout=500)
     verdict = json.loads(judged.stdout)
     findings = verdict.pop("findings")
     print(verdict, file=sys.stderr)
     assert not findings, "\n".join(findings)
-    assert verdict["links"] > 600 and verdict["structured"] >= 6, "the checkers have not seen the shop"
+    assert verdict["links"] > MIN_LINKS and verdict["structured"] >= 6, "the checkers have not seen the shop"
     assert all(scores[name] == 100 for scores in verdict["scores"].values() for name in ["accessibility", "best-practices", "seo"])
     with sync_playwright() as playwright:
         check_presets(launch(playwright))
