@@ -10,11 +10,16 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
+    # Ubuntu has no packages of the browsers. Machines of the tests are network namespaces, which need the privileges.
+    container:
+      image: rust:1-bookworm
+      options: --init --shm-size 2g --privileged
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
-      # Machines of the tests are network namespaces, and what they need is installed: both take root.
-      - run: sudo -E env "PATH=$PATH" .ci/run
+      # The checkout belongs to another user than the container's.
+      - run: git config --global safe.directory "$PWD" && rustup toolchain install
+      - run: .ci/run
   deny:
     runs-on: ubuntu-24.04
     timeout-minutes: 20

@@ -64,7 +64,26 @@ jobs:
           persist-credentials: false
           # The last release is built from its commit.
           fetch-depth: 0
-      - run: sudo -E env "PATH=$PATH" tests/run release
+      - run: sudo -E env "PATH=$PATH" tests/run upgrade packaging
+
+  # The rest of `tests/run release`: every page and task, of which CI takes a sample.
+  pages:
+    needs: notes
+    runs-on: ubuntu-24.04
+    # Ubuntu has no packages of the browsers.
+    container:
+      image: rust:1-bookworm
+      options: --init --shm-size 2g
+    timeout-minutes: 90
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      # The checkout belongs to another user than the container's.
+      - run: git config --global safe.directory "$PWD" && rustup toolchain install
+      - run: tests/run pages
 
   packages:
     name: packages (${{ matrix.architecture }})
@@ -121,7 +140,7 @@ jobs:
 
   # The only job that can write to the repository and its registry. It runs none of the repository's code.
   publish:
-    needs: [notes, packages, tests]
+    needs: [notes, packages, pages, tests]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
