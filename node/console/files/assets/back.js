@@ -16,8 +16,9 @@ for (const field of paying) {
 }
 if (paying.length) history.replaceState(keys, '')
 
-addEventListener('submit', ({ target, defaultPrevented }) => {
-  if (!defaultPrevented && target instanceof HTMLFormElement && target.getAttribute('method') === 'post') sent = target
+addEventListener('submit', ({ target, submitter, defaultPrevented }) => {
+  if (defaultPrevented || submitter?.hasAttribute('formtarget')) return
+  if (target instanceof HTMLFormElement && target.getAttribute('method') === 'post') sent = target
 })
 
 // Some browsers bring the page back as it was left, in spite of `no-store`.

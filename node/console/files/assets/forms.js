@@ -134,10 +134,12 @@ addEventListener('input', ({ target }) => {
   if (form.hasAttribute('data-previews')) previewSoon(form)
 })
 
-// The browser refuses a half-typed date, but cannot point at it in a closed panel.
+// The browser refuses a half-typed date, but cannot point at it in a closed panel or menu.
 addEventListener('invalid', ({ target }) => {
   if (!(target instanceof Element)) return
   unfold(target)
+  const menu = target.closest('.menu:not(:popover-open)')
+  if (menu instanceof HTMLElement) menu.showPopover()
   target.closest('.field')?.querySelector('[data-incomplete]')?.removeAttribute('hidden')
 }, true)
 
