@@ -124,6 +124,10 @@ impl Theme {
                     let (text, is_own) = (text(&path, &bytes)?.to_owned(), matches!(bytes, Cow::Owned(_)));
                     declared.push(declarations::File { path, text, is_own });
                 }
+                Kind::Asset(media) if path.ends_with(".css") && matches!(bytes, Cow::Borrowed(_)) => {
+                    let rules = without_comments(text(&path, &bytes)?);
+                    assets.insert(path, (media, Cow::Owned(rules.into_bytes())));
+                }
                 Kind::Asset(media) => _ = assets.insert(path, (media, bytes)),
             }
         }
@@ -279,6 +283,12 @@ impl Theme {
     fn values(&self, texts: &Arc<Texts>, assets: String, shop: &Prepared, page: &impl Serialize) -> Value {
         context! { shop => Value::from(Serde(shop)), page => Value::from(Serde(page)), t => self.locales.value(texts), assets }
     }
+}
+
+/// Shoppers need not download the comments of a built-in style sheet. Each has a line of its own.
+fn without_comments(styles: &str) -> String {
+    let is_comment = |line: &str| line.starts_with("/*") && line.find("*/") == Some(line.len() - 2);
+    styles.split_inclusive('\n').filter(|line| !is_comment(line.trim())).collect()
 }
 
 fn check_sizes(files: &BTreeMap<String, Vec<u8>>) -> Result<(), ThemeError> {
