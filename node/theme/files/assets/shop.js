@@ -105,6 +105,11 @@ function patch(old, fresh) {
   return old;
 }
 
+/** @param {Element | null} [field] */
+function unfold(field) {
+  for (let panel; (panel = field?.closest("details:not([open])")); ) panel.setAttribute("open", "");
+}
+
 /**
  * Updates the content of an element. The focus stays, and so does input that is newer than the request.
  * @type {(old: Element, fresh: Element, sentAt: number) => void}
@@ -117,11 +122,13 @@ function update(old, fresh, sentAt) {
   for (const field of inputs(old).filter((each) => (editedAt.get(each) ?? 0) > sentAt)) {
     const next = inputs(fresh).find((other) => identity(other) === identity(field));
     if (next) Object.assign(next, { value: field.value, checked: field.checked });
+    unfold(next);
   }
   patchChildren(old, fresh);
   if (!hadFocus || active.isConnected) return;
   const controls = all(`${FIELDS}, button:not([hidden]), a`, old);
   const next = controls.find((other) => identity(other) === identity(active));
+  unfold(next);
   (next ?? controls[0])?.focus({ preventScroll: true });
   if (next && selectionEnd) Object.assign(next, { selectionStart, selectionEnd });
 }
@@ -159,6 +166,11 @@ function showCart(page, sentAt = Infinity) {
   if (!old || !fresh) throw new Error("no cart");
   update(old, fresh, sentAt);
   showUnits();
+}
+
+/** @param {Document} page */
+function openCart(page) {
+  showCart(page);
   if (!pageCart && !drawer?.open) drawer?.showModal();
 }
 
@@ -200,7 +212,7 @@ one("[data-open-cart]")?.addEventListener("click", (event) => {
   const link = /** @type {HTMLAnchorElement} */ (event.currentTarget);
   if (pageCart || event.metaKey || event.ctrlKey) return;
   event.preventDefault();
-  load(link.href).then(showCart).catch(() => location.assign(link.href));
+  load(link.href).then(openCart).catch(() => location.assign(link.href));
 });
 
 // Forms
@@ -208,9 +220,17 @@ one("[data-open-cart]")?.addEventListener("click", (event) => {
 /** How long a form waits for its response before it can be sent again, in milliseconds. */
 const PATIENCE = 8000;
 const loadCheckout = latest();
+/** The last update by a button. A later one would undo its code, so it waits. */
+let lastPressed = Promise.resolve();
+
+/** @type {(form: HTMLFormElement, button?: HTMLElement | null) => void} */
+function updateCheckout(form, button) {
+  const done = lastPressed.then(() => sendCheckout(form, button)).catch(() => {});
+  if (button) lastPressed = done;
+}
 
 /** @type {(form: HTMLFormElement, button?: HTMLElement | null) => Promise<void>} */
-async function updateCheckout(form, button) {
+async function sendCheckout(form, button) {
   const body = fields(form, button);
   const sentAt = performance.now();
   if (!button) body.delete("code");
@@ -226,7 +246,7 @@ addEventListener("submit", async (event) => {
   if (form.method !== "post" || event.defaultPrevented) return;
   if (form.dataset.checkout && button?.matches("[formaction]:not([data-navigates])")) {
     event.preventDefault();
-    return updateCheckout(form, button).catch(() => {});
+    return updateCheckout(form, button);
   }
   if (form.matches("[data-change]")) {
     event.preventDefault();
@@ -246,7 +266,7 @@ addEventListener("submit", async (event) => {
     const [old, fresh] = [one("[data-problem]", form), one("[data-problem]", page)];
     old?.replaceChildren(...(fresh?.childNodes ?? []));
     if (!fresh) {
-      showCart(page);
+      openCart(page);
       document.dispatchEvent(new CustomEvent("shop:added", { detail: { sku, quantity: Number(body.get("quantity") || 1) } }));
     } else if (old) old.scrollIntoView({ block: "center" });
     else throw new Error("a card has no room for the reason");
@@ -261,6 +281,15 @@ addEventListener("submit", async (event) => {
 const checkout = /** @type {HTMLFormElement | undefined} */ (one("[data-checkout]"));
 if (checkout) history.replaceState(null, "", checkout.action);
 checkout?.addEventListener("input", ({ target }) => /** @type {Element} */ (target).removeAttribute("aria-invalid"));
+
+checkout?.addEventListener("change", ({ target }) => {
+  const { name, value, dataset } = /** @type {HTMLInputElement} */ (target);
+  for (const field of inputs(checkout)) {
+    if (value && field.name === dataset.fills) unfold(Object.assign(field, { value }));
+    // California's code is Cagliari's in Italy.
+    if (target === document.activeElement && /^(billing_)?country$/.test(name) && field.name === name.replace("country", "region")) field.value = "";
+  }
+});
 
 // The shop keeps the input with the cart. Autofill changes many fields at once.
 let saving = 0;
@@ -277,7 +306,7 @@ const loadList = latest();
 addEventListener("change", ({ target }) => {
   const { form, name } = /** @type {HTMLInputElement} */ (target);
   if (form?.matches("[data-change]") && form.reportValidity()) changeCart(form, null);
-  if (form?.dataset.checkout && /(country|region|postal_code|delivery|shipping_method|pickup_point|vat_id)$/.test(name)) updateCheckout(form).catch(() => {});
+  if (form?.dataset.checkout && /(country|region|postal_code|delivery|shipping_method|pickup_point|vat_id)$/.test(name)) updateCheckout(form);
   if (form?.matches("[data-filters]")) {
     const chosen = [...fields(form)].filter(([, value]) => value).map(([name, value]) => [name.replace("[]", ""), value]);
     const url = `${form.action}?${new URLSearchParams(chosen)}`;
