@@ -36,6 +36,7 @@ mod tests {
 
     #[test]
     fn copies_of_the_built_in_files_are_up_to_date() {
-        assert_eq!(find(&starter()), []);
+        let found = find(&starter());
+        assert!(found.is_empty(), "{found:?}");
     }
 }

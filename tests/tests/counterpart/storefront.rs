@@ -13,7 +13,7 @@ async fn shoppers_find_a_product_and_pay_for_it() -> Result<()> {
 
 #[tokio::test]
 async fn shoppers_buy_with_slow_fingers_and_old_browsers() -> Result<()> {
-    visit("storefront_input_check.py", Content::CopiedDemo, &[]).await
+    visit("storefront_input_check.py", Content::Empty, &[]).await
 }
 
 #[tokio::test]

@@ -131,7 +131,7 @@ async fn an_older_theme_gets_the_fallbacks_and_the_console_names_its_faulty_file
     publish_theme(&shop, &files).await;
     has(
         &home().await,
-        &["Your theme needs an update", "assets/shop.css", "assets/shop.js", "pages/checkout.html"],
+        &["Your theme needs an update", "shop.css has styles", "shop.js can lose", "checkout.html can lose"],
     );
     has(&styles().await, &["@supports not (color: light-dark", "@supports not selector(:popover-open)"]);
 
