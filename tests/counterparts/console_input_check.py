@@ -161,16 +161,32 @@ def a_cached_form_starts_afresh(merchant: Merchant) -> None:
 def back_does_not_refund_twice(merchant: Merchant) -> None:
     order = paid_order(f"{new_product(M=5000)}-M", 1)
     page = visit(merchant, f"orders/{order['id']}/refund")
-    for _ in range(2):
-        merchant.send("Refund €5.00", {"Different total": "5"})
-        page.go_back()
+    merchant.send("Refund €5.00", {"Different total": "5"})
+    page.go_back()
+    # Enter loads the preview as a new page.
+    merchant.fill({"Different total": "5"})
+    with page.expect_navigation():
+        page.keyboard.press("Enter")
+    merchant.send("Refund €5.00")
     assert len(read(order)["refunds"]) == 1
+    merchant.sees("nothing was done a second time")
+    with page.expect_navigation():
+        page.evaluate("history.go(-2)")
     merchant.fill({"Different total": "7"})
     merchant.click("Refund €7.00")
     merchant.sees("This form was already sent with other values")
     assert len(read(order)["refunds"]) == 1
     merchant.send("Refund €7.00")
     assert len(read(order)["refunds"]) == 2
+
+
+def back_does_not_pass_an_old_gift_card_off_as_new(merchant: Merchant) -> None:
+    page = visit(merchant, "gift-cards/new")
+    merchant.send("Issue €5.00", {"Amount": "5"})
+    expect(page.locator("main")).not_to_contain_text("no further card was issued")
+    page.go_back()
+    merchant.send("Issue €5.00", {"Amount": "5"})
+    merchant.sees("no further card was issued")
 
 
 def rows_and_menus_need_no_newer_positioning(merchant: Merchant) -> None:
@@ -202,7 +218,7 @@ ALWAYS = [dates_alone_are_whole_days, a_scanner_does_not_save, dialogs_need_no_i
 WITH_SCRIPTS = [
     rich_text_gets_every_key, altgr_and_input_methods_give_no_commands, a_press_outlasts_a_preview, a_press_outlasts_new_suggestions,
     typing_outlasts_an_added_row, an_autofilled_state_is_kept, back_starts_another_product, a_cached_form_starts_afresh,
-    back_does_not_refund_twice, rows_and_menus_need_no_newer_positioning,
+    back_does_not_refund_twice, back_does_not_pass_an_old_gift_card_off_as_new, rows_and_menus_need_no_newer_positioning,
 ]
 
 

@@ -7,8 +7,8 @@ const isResponse = Boolean(document.querySelector('form[data-sent]'))
 
 /** @type {Record<string, string | null>} The first keys of this entry of the history, by the id of their form. */
 const keys = history.state ?? {}
-// Only the shop knows whether a refused form needs a new key.
-const paying = document.querySelectorAll('[data-pays]:not([data-sent]:has(> [role=alert])) [name=_key]')
+// In the response to a form, the shop has chosen the key.
+const paying = document.querySelectorAll('[data-pays]:not([data-sent]) [name=_key]')
 for (const field of paying) {
   const id = field.closest('form')?.getAttribute('id') ?? ''
   keys[id] ??= field.getAttribute('value')
@@ -26,6 +26,7 @@ addEventListener('pageshow', ({ persisted }) => {
   if (!persisted || !sent) return
   // What was sent is no reason to warn of unsaved changes.
   for (const name of ['data-dirty', 'data-sent']) sent.removeAttribute(name)
+  sent.querySelector(':scope > [role=alert]')?.remove()
   if (!isResponse) location.reload()
   else if (sent.hasAttribute('data-saves')) location.replace(sent.getAttribute('action') ?? '')
 })

@@ -81,5 +81,6 @@ pub async fn renew(page: Page, PathId(id): PathId<GiftCardId>, form: Form) -> Re
 
 async fn with_code(page: &Page, form: &Form, card: Option<GiftCardView>) -> Option<Response> {
     let screen = gift_cards::screen(page, &card?).await;
-    Some(screen.map(|screen| screen.and(json!({"sent_to": form.text("email/to")}))).into_response())
+    let more = json!({"sent_to": form.text("email/to"), "is_repeated": form.was_paid_before()});
+    Some(screen.map(|screen| screen.and(more)).into_response())
 }

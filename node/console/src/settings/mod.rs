@@ -15,7 +15,6 @@ mod wholesale;
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use shop::Code;
-use shop::pricing::SetTax;
 use shopnode_gateway::{Media, Problem, Routes, recent_staff};
 use shopnode_operations::{self as op, Operation};
 
@@ -63,8 +62,7 @@ fn check_revision(form: &Form, current: u64) -> Result<(), Problem> {
 
 /// Returns whether a form of the tax or shipping table was saved before. Saving it again would add its new rows twice.
 async fn is_saved(form: &Form) -> Result<bool, Problem> {
-    // Only the form's key is looked up, so any command will do.
-    form.call.is_repeated(SetTax { table: None }).await
+    form.is_repeated().await
 }
 
 /// Tells a template whether the member has to sign in again before they change access.

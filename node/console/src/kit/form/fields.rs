@@ -126,9 +126,15 @@ impl Fields {
         })
     }
 
-    /// Returns the hidden fields. A form keeps its key until it is known that it changed nothing.
+    /// A form keeps its key until it is known that it changed nothing. One that moves money keeps it until the member has been
+    /// told that it is used up, because Back leads to its earlier copies.
+    fn keeps_key(&self, form: &Form) -> bool {
+        let is_used_up = self.problem().is_some_and(|problem| problem.code() == Code::IdempotencyKeyReused);
+        self.is_outcome_unknown() || (form.moves_money() && !is_used_up)
+    }
+
     fn hidden(&self) -> Result<Value, Error> {
-        let key = match self.sent.as_ref().filter(|_| self.is_outcome_unknown()) {
+        let key = match self.sent.as_ref().filter(|(form, _)| self.keeps_key(form)) {
             Some((form, _)) => form.text("_key").to_owned(),
             None => self
                 .reader

@@ -25,6 +25,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use shop::Code;
+use shop::audit::UndoChange;
 use shopnode_api_types::{Checks, etag, from_value};
 use shopnode_gateway::cookies::refuse_cross_site;
 use shopnode_gateway::{App, Call, Problem, Raw, form_pairs};
@@ -53,6 +54,7 @@ pub struct Sent {
     /// The JSON pointer of each field in the last document that was made.
     pointers: Mutex<Vec<(String, String)>>,
     is_partly_saved: AtomicBool,
+    was_paid_before: AtomicBool,
 }
 
 struct Typed {
@@ -118,6 +120,7 @@ impl FromRequest<App> for Form {
             files,
             pointers: Mutex::default(),
             is_partly_saved: AtomicBool::new(false),
+            was_paid_before: AtomicBool::new(false),
         })))
     }
 }
@@ -215,6 +218,24 @@ impl Form {
         Ok(call.with_key(format!("{} {step}", self.text("_key"))))
     }
 
+    /// Returns whether a form with this key was carried out.
+    ///
+    /// # Errors
+    /// As [`Call::read`].
+    pub async fn is_repeated(&self) -> Result<bool, Problem> {
+        // Only the key counts, not the command.
+        self.call.is_repeated(UndoChange { commands: Vec::new() }).await
+    }
+
+    fn moves_money(&self) -> bool {
+        self.typed.values.contains_key("_pays")
+    }
+
+    /// Returns whether [`Form::submit`] has only repeated the result of a form that moves money.
+    pub fn was_paid_before(&self) -> bool {
+        self.was_paid_before.load(Ordering::Relaxed)
+    }
+
     /// Notes that one of several commands has succeeded, so that a refusal of the next does not say that nothing was changed.
     pub fn mark_partly_saved(&self) {
         self.is_partly_saved.store(true, Ordering::Relaxed);
@@ -307,6 +328,12 @@ impl Form {
         save: BoxFuture<'_, Result<String, Problem>>,
         screen: BoxFuture<'_, Result<Screen, Problem>>,
     ) -> Response {
+        let save = async {
+            self.was_paid_before.store(self.moves_money() && self.is_repeated().await?, Ordering::Relaxed);
+            let path = save.await?;
+            let page = path.split(['?', '#']).next().unwrap_or_default();
+            Ok::<_, Problem>(if self.was_paid_before() { done(page, "repeated") } else { path })
+        };
         let problem = match self.action() == "preview" || self.action().starts_with("more:") {
             true => None,
             false => match save.await {
