@@ -110,8 +110,9 @@ impl Node {
         let store = Replica::open_store(&config, &directory).await;
         let store = store.map_err(|error| advised(error, identity.node, root))?;
         duplicate_node::refuse(&config, &store, proof.clone()).await?;
-        let read_model = read_model::start(&config, root, &store)?;
-        let takes_copy = fresh_copy::is_requested(root);
+        // The read model follows the replay of the log. A fresh copy deletes its files, so it then starts afterwards.
+        let keeps_state = !fresh_copy::is_requested(root);
+        let read_model = keeps_state.then(|| read_model::start(&config, root, &store)).transpose()?;
         let seeds = config.cluster.seeds.clone();
         let endpoint = QuicConfig { seeds, ..QuicConfig::new(proof, config.cluster.listen) };
         let endpoint = Arc::new(QuicTransport::new(endpoint));
@@ -133,9 +134,7 @@ impl Node {
         )
         .await;
         let replica = replica.map_err(|error| advised(error, identity.node, root))?;
-        if takes_copy {
-            read_model.rebuild("a fresh copy has replaced the state");
-        }
+        let read_model = read_model.map_or_else(|| read_model::start(&config, root, &replica.store), Ok)?;
         // With a different seal key, this node could not decrypt the secrets of its peers.
         let signer = signing_authority(&replica.store.view().in_scope(STORE), &seal);
         let signs = match signer.map(|signer| signer.is_some()).with_context(fresh_copy::without_seal_key) {
