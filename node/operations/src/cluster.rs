@@ -83,13 +83,15 @@ operations! { "cluster":
 
     /// Promotes a learner to voter.
     ///
-    /// The learner must be reachable, and its lag must be within the autopilot's limit.
+    /// The learner must be reachable, and its lag must be within the autopilot's limit. While it lacks images or files, the
+    /// response is 409 `member_behind`.
     PromoteNode: POST "/admin/v1/cluster/nodes/{id}/promote", Policy::only(ClusterWrite).recent(),
         (Named<NodeId>, MaybeJson<Empty>) -> 200 "The updated node": NodeView;
 
     /// Demotes a voter to learner.
     ///
-    /// The request is rejected if the remaining voters would have no reachable majority.
+    /// The request is rejected if the remaining voters would have no reachable majority. While too few of them have the
+    /// node's images and files, the response is 409 `member_behind`.
     DemoteNode: POST "/admin/v1/cluster/nodes/{id}/demote", Policy::only(ClusterWrite).recent(),
         (Named<NodeId>, MaybeJson<Empty>) -> 200 "The updated node": NodeView;
 
@@ -114,7 +116,8 @@ operations! { "cluster":
     ///
     /// The other nodes reject its certificate from now on, and its id is never reused.
     ///
-    /// The request is rejected if the remaining voters would have no reachable majority.
+    /// The request is rejected if the remaining voters would have no reachable majority. While the node is running and too
+    /// few of them have its images and files, the response is 409 `member_behind`.
     RemoveNode: DELETE "/admin/v1/cluster/nodes/{id}", Policy::only(ClusterWrite).recent(),
         (Named<NodeId>) -> 204 "The node was removed";
 

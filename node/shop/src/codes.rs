@@ -89,7 +89,7 @@ codes! {
     NotLeader, "not_leader", 503, "The leader could not be reached", "Retry after the number of seconds in the Retry-After header. `shopctl leader show` shows the current leader.";
     MemberUnknown, "member_unknown", 404, "The node is not a member of the Raft group", "`shopctl member list` shows the members. A node that has just joined becomes a member within seconds.";
     MemberNotVoter, "member_not_voter", 409, "The node is not a voter", "Promote the node first: `shopctl member promote`.";
-    MemberBehind, "member_behind", 409, "The node has not caught up with the log", "Wait until `shopctl member list` shows a small lag for the node, then retry.";
+    MemberBehind, "member_behind", 409, "A node has not caught up with the log, the images or the files", "Wait until `shopctl member list` shows a small lag and nothing left to copy, then retry. If the figures do not fall, check that node's log and free disk space.";
     MemberSilent, "member_silent", 409, "The node is not responding", "Check whether the node is down or disconnected, or specify another node.";
     LastVoter, "last_voter", 409, "The node is the only voter in service", "Promote, undrain or restart another node first.";
     QuorumWouldBeLost, "quorum_would_be_lost", 409, "The remaining nodes would lose quorum", "Bring the unreachable nodes listed in the detail back online, or first remove those that are permanently lost.";

@@ -280,6 +280,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Buyers cannot download it. If a node is down, start it: the others copy the file from there. Otherwise upload the file again under the same key, with `shopctl file upload PATH --key KEY --replace`. If you no longer have it, download it from a copy of the shop that `shopnode restore --rehearse` makes.",
     ),
     page(
+        "image_missing",
+        "An image, a video or a font is missing or damaged on every node that can be reached",
+        "The finding names the product or page that shows it. If a node is down, start it: the others copy the file from there. Otherwise upload the same file again, or replace it on that product or page. If you still have the data directory of a removed node, copy its `blobs/` into that of a stopped node, and start that node.",
+    ),
+    page(
         "read_model_behind",
         "A node's read model is more than five minutes behind, or its rebuild takes that long",
         "Search, filtered lists, reports and SQL on this node are outdated or return 503. Orders are not affected. The node catches up by itself once it has spare CPU time and disk throughput: `shopctl top` shows its load. If this recurs, use a faster machine. Do not restart the node, because it would have to rebuild from the start.",
