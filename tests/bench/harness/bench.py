@@ -48,6 +48,10 @@ class Bench:
     kills: int = 7
     #: How long a shop is under full load without failures; less than the 15 minutes of an access token.
     soak_seconds: float = 600.0
+    #: For the row `distance`: the delays between nodes, how long each is watched, and the size of an import.
+    round_trips_ms: list[int] = field(default_factory=lambda: [2, 30, 80, 150])
+    steady_seconds: float = 120.0
+    imported_products: int = 5_000
     #: Notes that are printed below the table.
     notes: list[str] = field(default_factory=list)
     opened: int = 0
@@ -56,13 +60,14 @@ class Bench:
     def quick(cls, directory: Path) -> "Bench":
         """Makes the settings for a run of a few minutes."""
         return cls(directory, seconds=2.0, clients=[1, 64], some_clients=[64], sale=5_000, grown_orders=200_000, small_orders=20_000,
-                   orders=10_000, kills=3, soak_seconds=20.0, log_bytes=10**8, max_photos=20)
+                   orders=10_000, kills=3, soak_seconds=20.0, log_bytes=10**8, max_photos=20, steady_seconds=20.0, imported_products=500)
 
     @classmethod
     def smoke(cls, directory: Path) -> "Bench":
         """Makes the settings for a test that every row produces figures. The figures themselves mean nothing."""
         return cls(directory, rounds=1, seconds=1.0, clients=[4], some_clients=[4], skus=20, sale=50, grown_orders=500, small_orders=50,
-                   orders=50, kills=1, soak_seconds=2.0, log_bytes=10**5, max_photos=2)
+                   orders=50, kills=1, soak_seconds=2.0, log_bytes=10**5, max_photos=2, round_trips_ms=[30], steady_seconds=2.0,
+                   imported_products=20)
 
     @contextlib.contextmanager
     def open(self, kind: Callable[Concatenate[Path, P], S], name: str, *arguments: P.args, **options: P.kwargs) -> Iterator[S]:

@@ -46,9 +46,9 @@ def free_ports(count: int) -> list[int]:
             one.close()
 
 
-def answers(port: int) -> bool:
+def answers(port: int, address: str = "127.0.0.1") -> bool:
     with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
+        return probe.connect_ex((address, port)) == 0
 
 
 def busy_seconds() -> float:

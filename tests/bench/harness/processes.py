@@ -33,8 +33,9 @@ class Member(TypedDict):
 _started: list[Server] = []
 
 
-def start(command: Sequence[object], log: str | Path, environment: Mapping[str, str] | None = None, user: str | None = None) -> Server:
-    """Starts a server. It ends with this process, however this one ends."""
+def start(command: Sequence[object], log: str | Path, environment: Mapping[str, str] | None = None, user: str | None = None,
+          files: Sequence[int] = ()) -> Server:
+    """Starts a server, which inherits `files`. It ends with this process, however this one ends."""
     prefix = ["setpriv", "--pdeathsig", "KILL"]
     if user and os.geteuid() == 0:
         # A change of user clears the signal for the parent's death, so the inner setpriv sets it.
@@ -42,7 +43,7 @@ def start(command: Sequence[object], log: str | Path, environment: Mapping[str, 
     with open(log, "ab") as output:
         process = Server(
             [*prefix, "--", *map(str, command)],
-            stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=environment, cwd="/",
+            stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=environment, cwd="/", pass_fds=files,
         )
     process.log = Path(log)
     _started.append(process)

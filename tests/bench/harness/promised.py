@@ -47,6 +47,9 @@ BOUNDS = [
     (GROWN, "peak memory MB", "at most", 600),
     (GROWN, "ready s", "at most", 5),
     (GROWN, "disk bytes per order", "at most", 1_000),
+    *((f"distance / shopnode, {round_trip_ms} ms, {phase} / 0", what, "exactly", 0)
+      for round_trip_ms in (2, 30, 80, 150) for phase in ("steady", "importing") for what in ("elections", "failed")),
+    ("distance / shopnode, 80 ms, joining 100,000 orders / 0", "share of the link", "at least", 0.5),
 ]
 RELATIONS = {"at least": operator.ge, "at most": operator.le, "under": operator.lt, "exactly": operator.eq}
 #: The disk is bounded only from so many orders on. In a smaller shop, the log and telemetry take most of it.
@@ -69,7 +72,7 @@ def missed(figures: list[Figure], ratios: Mapping[str, float]) -> Iterator[str]:
     for name, what, relation, bound in BOUNDS:
         if name not in by_key:
             continue
-        values = {"per second": by_key[name]["per_second"], **(by_key[name]["further"] or {})}
+        values = {"per second": by_key[name].get("per_second"), **(by_key[name]["further"] or {})}
         if what == "disk bytes per order" and known(values["orders"]) < FULL_SIZE:
             continue
         if not RELATIONS[relation](known(values[what]), bound):

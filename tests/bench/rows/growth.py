@@ -48,7 +48,7 @@ def run(bench: Bench) -> list[Figure]:
     small = Case(ROW, SMALL, CLIENTS, lambda _: _small(bench, configuration))
     tenth = bench.grown_orders // 10
     with bench.open(Shop, "shop-growing", 1, bench.skus, configuration) as shop:
-        _write_history(shop, 9 * tenth)
+        write_history(shop, 9 * tenth)
         rebuilt = [_await_read_model(shop)] if bench.read_model else []
         small.samples.append(small.operate(0))
         processes.forget_peak(shop.nodes[1]["process"].pid)
@@ -75,7 +75,7 @@ def _small(bench: Bench, configuration: dict[str, str]) -> Sample:
         return _load(shop, bench.small_orders)
 
 
-def _write_history(shop: Shop, orders: int) -> None:
+def write_history(shop: Shop, orders: int) -> None:
     settle(shop)
     shop.stop(1)
     state = shop.nodes[1]["data"] / "state"

@@ -7,8 +7,6 @@ from pathlib import Path
 from harness import load, machine, processes
 from harness.figures import Roles
 
-PROGRAM = load.TARGET / "shopnode-commits"
-
 
 class Commits:
     """A cluster of that program. `switches` are its options, such as `--fast`."""
@@ -17,7 +15,7 @@ class Commits:
         directory.mkdir(parents=True)
         self.directory, self.switches = directory, switches
         self.members: list[processes.Member] = []
-        subprocess.run([PROGRAM, "prepare", "--directory", directory], check=True, timeout=60)
+        subprocess.run([load.TARGET / "shopnode-commits", "prepare", "--directory", directory], check=True, timeout=60)
         ports = machine.free_ports(2 * nodes)
         self.members = [{"client": ports[at], "peer": ports[at + nodes]} for at in range(nodes)]
         # The first node adds the others, so they are started before it.
@@ -34,7 +32,7 @@ class Commits:
         member = self.members[at]
         others = [f"--peer={n + 1}=127.0.0.1:{other['peer']}" for n, other in enumerate(self.members) if n != at]
         member["process"] = processes.start(
-            [PROGRAM, "run", "--directory", self.directory, "--node", at + 1, "--cluster", f"127.0.0.1:{member['peer']}",
+            [load.TARGET / "shopnode-commits", "run", "--directory", self.directory, "--node", at + 1, "--cluster", f"127.0.0.1:{member['peer']}",
              "--serve", f"127.0.0.1:{member['client']}", *others, *self.switches],
             self.directory / f"node-{at + 1}.log")
 

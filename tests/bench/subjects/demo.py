@@ -8,6 +8,7 @@ from typing import Any
 
 from harness import load, machine, processes
 from harness.figures import Roles
+from harness.network import LOOPBACK
 from subjects.providers import Providers
 from subjects.shop import Shop, inherited
 
@@ -41,7 +42,7 @@ class Demo(Shop):
     def _create(self) -> None:
         home, (http,) = self.directory / "demo", machine.free_ports(1)
         dev = processes.start([self.program, "dev", "--data", home, "--http", f"127.0.0.1:{http}"], self.directory / "dev.log", inherited())
-        self.nodes[1] = {"http": http, "cluster": 0, "data": home / "node-1", "process": dev}
+        self.nodes[1] = {"host": LOOPBACK, "http": http, "cluster": 0, "data": home / "node-1", "process": dev}
         file = home / "dev.json"
         processes.until("the demo", lambda: file.exists() and json.loads(file.read_text())["seeding"] == "done", PATIENCE_S, dev, 0.2)
         self.key = json.loads(file.read_text())["admin_token"]

@@ -11,12 +11,13 @@ import time
 import urllib.error
 import urllib.parse
 import urllib.request
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import NotRequired, TypedDict
+from typing import Literal, NotRequired, TypedDict
 
 from harness import load, machine, processes
 from harness.figures import Roles
+from harness.network import LOOPBACK, Host
 
 SCOPES = ["catalog:read", "catalog:write", "stock:write", "orders:place"]
 #: A node begins to write changes to its state's files within this time: `flush_every` in raft/src/config.rs.
@@ -24,7 +25,8 @@ FLUSH_S = 5.0
 
 
 class Node(TypedDict):
-    #: The node's ports on loopback.
+    host: Host
+    #: The node's ports.
     http: int
     cluster: int
     data: Path
@@ -64,13 +66,17 @@ class Answer(TypedDict, total=False):
     totp: dict[str, str]
     session: dict[str, str]
     payment_status: str
+    finished_at: str | None
+    errors: list[object]
     archive: Archive | None
 
 
 class Shop:
-    """A shop. `environment` overrides configuration keys: `{"SHOPNODE_RAFT__PROFILE": "fast"}`."""
+    """A shop. `environment` overrides configuration keys: `{"SHOPNODE_RAFT__PROFILE": "fast"}`. The nodes are spread over `hosts`."""
 
-    def __init__(self, directory: Path, nodes: int, skus: int, environment: Mapping[str, str] | None = None, program: str = "shopnode") -> None:
+    def __init__(self, directory: Path, nodes: int, skus: int, environment: Mapping[str, str] | None = None, program: str = "shopnode",
+                 hosts: Sequence[Host] = (LOOPBACK,)) -> None:
+        self.hosts = hosts
         self.program = load.TARGET / program
         self.directory, self.environment, self.skus = directory, environment or {}, skus
         self.nodes: dict[int, Node] = {}
@@ -110,7 +116,7 @@ class Shop:
         token = self.call("POST", "/admin/v1/cluster/tokens", {})["token"]
         node = self._new_node()
         some = self._some_that_runs()
-        self._make("join", node, f"127.0.0.1:{some['cluster']}", "--token", token)
+        self._make("join", node, _address(some, "cluster"), "--token", token)
         number = max(self.nodes) + 1
         self.nodes[number] = node
         self.run(number, within)
@@ -118,13 +124,14 @@ class Shop:
 
     def _new_node(self) -> Node:
         http, cluster = machine.free_ports(2)
-        return {"http": http, "cluster": cluster, "data": self.directory / f"node-{http}"}
+        host = self.hosts[len(self.nodes) % len(self.hosts)]
+        return {"host": host, "http": http, "cluster": cluster, "data": self.directory / f"node-{http}"}
 
     def _make(self, verb: str, node: Node, *arguments: str) -> str:
         made = subprocess.run(
-            [self.program, verb, *arguments, "--data", node["data"],
-             "--http", f"127.0.0.1:{node['http']}", "--cluster", f"127.0.0.1:{node['cluster']}"],
-            capture_output=True, text=True, check=False, timeout=60, env=inherited())
+            [*node["host"].prefix, self.program, verb, *arguments, "--data", node["data"],
+             "--http", _address(node), "--cluster", _address(node, "cluster")],
+            capture_output=True, text=True, check=False, timeout=600, env=inherited())
         if made.returncode:
             raise RuntimeError(f"shopnode {verb}: {made.stderr}")
         return made.stdout
@@ -133,10 +140,12 @@ class Shop:
         """Starts a node's directory and waits until it is ready; returns how many seconds that took."""
         node = self.nodes[number]
         began = time.monotonic()
+        # Over the relay, the probes count as traffic of the node.
+        pause = 0.005 if node["host"] == LOOPBACK else 0.1
         node["process"] = processes.start(
-            [self.program, "run", "--data", node["data"]],
+            [*node["host"].prefix, self.program, "run", "--data", node["data"]],
             self.directory / f"node-{node['http']}.log", {**inherited(), **self.environment})
-        processes.until("a node to be ready", lambda: self._is_ready(node), within, node["process"], 0.005)
+        processes.until("a node to be ready", lambda: self._is_ready(node), within, node["process"], pause)
         return time.monotonic() - began
 
     def become(self, other: "Shop") -> None:
@@ -148,6 +157,22 @@ class Shop:
         shutil.copytree(other.nodes[1]["data"], data)
         (data / "config.toml").write_text(configuration)
         self.key, self.client, self.skus = other.key, other.client, other.skus
+
+    def restore_itself(self) -> None:
+        """Replaces the only node by a restore of its backup. Its log is then empty, so a node that joins gets a snapshot."""
+        usual = self.environment
+        backups = backups_in(self.directory)
+        self.stop(1)
+        self.environment = {**usual, **backups}
+        self.run(1)
+        processes.until("a backup", lambda: (archive := self.call("GET", "/admin/v1/cluster/findings").get("archive")) and archive["proven_at"],
+                        1_800, pause=1)
+        self.stop(1)
+        shutil.rmtree(self.nodes[1]["data"])
+        self._make("restore", self.nodes[1], "--from", backups["SHOPNODE_BACKUP__DIRECTORY"],
+                   "--passphrase-file", backups["SHOPNODE_BACKUP__PASSPHRASE_FILE"])
+        self.environment = usual
+        self.run(1)
 
     def kill(self, number: int) -> None:
         processes.stop(self.nodes[number]["process"], how=9)
@@ -169,18 +194,18 @@ class Shop:
 
     def _is_ready(self, node: Node) -> bool:
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{node['http']}/readyz", timeout=2) as answer:
+            with urllib.request.urlopen(f"http://{_address(node)}/readyz", timeout=2) as answer:
                 return bool(answer.status == 200)
         except OSError:
             return False
 
     # -- what it tells
 
-    def call(self, method: str, path: str, body: Mapping[str, object] | None = None, headers: Mapping[str, str] | None = None,
+    def call(self, method: str, path: str, body: Mapping[str, object] | bytes | None = None, headers: Mapping[str, str] | None = None,
              form: Mapping[str, str] | None = None, at: Node | None = None) -> Answer:
         """Sends one request as the shop's admin, by default to the first running node."""
         node = at or self._some_that_runs()
-        request = urllib.request.Request(f"http://127.0.0.1:{node['http']}{path}", method=method)
+        request = urllib.request.Request(f"http://{_address(node)}{path}", method=method)
         if form is not None:
             request.data = urllib.parse.urlencode(form).encode()
         else:
@@ -188,7 +213,7 @@ class Shop:
             request.add_header("Content-Type", kind)
             request.add_header("Authorization", f"Bearer {self.key}")
             request.add_header("Idempotency-Key", f"bench-{time.monotonic_ns()}")
-            request.data = None if body is None else json.dumps(body).encode()
+            request.data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
         for name, value in (headers or {}).items():
             request.add_header(name, value)
         try:
@@ -208,11 +233,11 @@ class Shop:
         form = {"grant_type": "client_credentials", **client}
         return self.call("POST", "/oauth/token", form=form)["access_token"]
 
-    def place(self, token: str, payment: Mapping[str, str], email: str) -> str:
+    def place(self, token: str, payment: Mapping[str, str], email: str, at: Node | None = None) -> str:
         """Places an order like those of the load generator, and returns its path."""
         order = {"currency": "EUR", "payment": payment, "email": email, "lines": [{"sku": f"BENCH-{sku}", "quantity": 1} for sku in range(3)],
                  "shipping_address": {"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"}}
-        return "/store/v1/orders/" + self.call("POST", "/store/v1/orders", order, {"Authorization": f"Bearer {token}"})["id"]
+        return "/store/v1/orders/" + self.call("POST", "/store/v1/orders", order, {"Authorization": f"Bearer {token}"}, at=at)["id"]
 
     def join_staff(self) -> str:
         """Invites a member of staff, accepts the invitation, and returns the token of the session, valid for 12 hours."""
@@ -227,12 +252,12 @@ class Shop:
 
     def metric(self, number: int, name: str) -> float:
         """Returns a node's metric, by its name with labels as in `/metrics`."""
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.nodes[number]['http']}/metrics", timeout=30) as answer:
+        with urllib.request.urlopen(f"http://{_address(self.nodes[number])}/metrics", timeout=30) as answer:
             lines = answer.read().decode().splitlines()
         return next(float(line.rsplit(" ", 1)[1]) for line in lines if line.startswith(f"{name} "))
 
     def id_of(self, number: int) -> int:
-        http = f"http://127.0.0.1:{self.nodes[number]['http']}"
+        http = f"http://{_address(self.nodes[number])}"
         return next(node["id"] for node in self.view()["nodes"] if node["http"] == http)
 
     def leader(self) -> int:
@@ -250,7 +275,7 @@ class Shop:
         return [number for number, node in self.nodes.items() if node["cluster"] in ports]
 
     def addresses(self) -> str:
-        return ",".join(f"127.0.0.1:{node['http']}" for node in self.nodes.values())
+        return ",".join(_address(node) for node in self.nodes.values())
 
     def roles(self) -> Roles:
         """Returns the processes by their roles. Followers are together, because they can change places with the leader."""
@@ -273,6 +298,10 @@ class Shop:
         """Waits until there are so many voters."""
         processes.until(f"{count} voters", lambda: count == sum(
             node["role"] == "voter" for node in self.view()["nodes"]), within, pause=0.1)
+
+
+def _address(node: Node, port: Literal["http", "cluster"] = "http") -> str:
+    return f"{node['host'].address}:{node[port]}"
 
 
 def backups_in(directory: Path) -> dict[str, str]:
