@@ -52,7 +52,7 @@ impl BrowserCart {
         if named.is_none() && customer.is_none() {
             return Ok(None);
         }
-        let found = call.read_records(|view| Ok(Self::choose(view, named, customer)?)).await?.value;
+        let found = call.find_record(|view| Ok(Self::choose(view, named, customer)?)).await?;
         let change =
             found.as_ref().filter(|_| keeps_carts(call)).and_then(|cart| cart.change(customer, reopens));
         let Some(command) = change else { return Ok(found) };

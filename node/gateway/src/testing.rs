@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "test support")]
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
 use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -73,6 +73,10 @@ pub struct Direct {
     pub gate: Arc<tokio::sync::RwLock<()>>,
     /// Commands that are committed, but that only a linearizable barrier applies.
     pub unapplied: Mutex<Vec<Envelope>>,
+    /// The number of commands and linearizable reads. In a cluster, each waits for a majority.
+    pub quorum_calls: AtomicUsize,
+    /// How long ago the node last heard from the cluster.
+    pub silence_ms: AtomicU64,
     /// The size of all commands, as a log would hold them.
     pub log_bytes: AtomicUsize,
     /// The size of all records that commands have written.
@@ -123,6 +127,7 @@ impl Core for Direct {
     fn submit<'a>(&'a self, envelope: &'a Envelope, _: Instant) -> BoxFuture<'a, Result<Reply, Unavailable>> {
         let envelope = envelope.clone();
         Box::pin(async move {
+            self.quorum_calls.fetch_add(1, Ordering::Relaxed);
             let _open = self.gate.read().await;
             if let Some(error) = self.refuse.lock().unwrap().clone() {
                 return Err(error);
@@ -142,6 +147,7 @@ impl Core for Direct {
     ) -> BoxFuture<'_, Result<(), Unavailable>> {
         Box::pin(async move {
             if consistency == Consistency::Linearizable {
+                self.quorum_calls.fetch_add(1, Ordering::Relaxed);
                 self.unapplied.lock().unwrap().drain(..).for_each(|envelope| _ = self.apply(&envelope));
             }
             let applied = self.applied.load(Ordering::Acquire);
@@ -197,7 +203,7 @@ impl Health for Direct {
     }
 
     fn silence(&self) -> Option<Duration> {
-        Some(Duration::from_millis(7))
+        Some(Duration::from_millis(self.silence_ms.load(Ordering::Relaxed)))
     }
 
     fn metrics_text(&self) -> Result<String, prometheus::Error> {
@@ -233,8 +239,12 @@ impl Images for DirectBlobs {
         Box::pin(async move { Ok(hashes.into_iter().filter(|hash| !self.blobs.contains(*hash)).collect()) })
     }
 
-    fn gather(&self) -> BoxFuture<'_, ()> {
-        Box::pin(std::future::ready(()))
+    fn lost(&self, hashes: BTreeSet<BlobHash>) -> BoxFuture<'_, Result<BTreeSet<BlobHash>, Unavailable>> {
+        Box::pin(async move { Ok(hashes.into_iter().filter(|hash| !self.blobs.contains(*hash)).collect()) })
+    }
+
+    fn gather(&self) -> BoxFuture<'_, bool> {
+        Box::pin(std::future::ready(true))
     }
 }
 
@@ -243,6 +253,8 @@ impl Cluster for Direct {
         Box::pin(async move {
             ClusterView {
                 is_rehearsal: false,
+                failure_tolerance: None,
+                preferred_zones: Vec::new(),
                 name: "shop".into(),
                 leader: Some(1),
                 term: 1,
@@ -393,6 +405,8 @@ impl<S: Site> Harness<S> {
             heartbeats: Mutex::default(),
             gate: Arc::new(tokio::sync::RwLock::new(())),
             unapplied: Mutex::default(),
+            quorum_calls: AtomicUsize::new(0),
+            silence_ms: AtomicU64::new(7),
             log_bytes: AtomicUsize::new(0),
             state_bytes: AtomicUsize::new(0),
         });

@@ -23,6 +23,7 @@ use shopnode_operations::Policy;
 use shopnode_telemetry::{current_trace, tracestate_for_command};
 use storage::View;
 
+use super::own_writes::OwnWrites;
 use super::problem::Problem;
 use super::read::run_query;
 use crate::handler::response::{CommandResult, ReadResult};
@@ -32,6 +33,7 @@ use crate::steps::hygiene::ClientAddress;
 use crate::steps::idempotency::dedupe;
 use crate::steps::observe::{record_order, record_wanted};
 use crate::steps::rate_limit::RouteClass;
+use crate::steps::route::CONSISTENCY;
 use crate::viewer::Viewer;
 
 /// An authorized request. Clones share the same data.
@@ -56,6 +58,9 @@ pub struct Authorized {
     pub(crate) policy: Policy,
     pub(crate) consistency: Consistency,
     pub(crate) min_index: Option<u64>,
+    pub(crate) own_writes: Option<Arc<OwnWrites>>,
+    /// Whether `own_writes` takes the place of `consistency`.
+    pub(crate) reads_own_writes: bool,
     pub(crate) key: Option<String>,
     pub(crate) viewer: OnceLock<Viewer>,
 }
@@ -135,13 +140,28 @@ impl Call {
     /// Returns the call as if the request had asked for `Consistency: linearizable`.
     #[must_use]
     pub fn linearizable(&self) -> Call {
-        Authorized { consistency: Consistency::Linearizable, ..Authorized::clone(self) }.into()
+        self.with_consistency(Consistency::Linearizable)
     }
 
     /// Returns a call whose reads do not ask the leader. Once the request has read, this node is as fresh as the caller asked.
     #[must_use]
     pub fn local(&self) -> Call {
-        Authorized { consistency: Consistency::Local, ..Authorized::clone(self) }.into()
+        self.with_consistency(Consistency::Local)
+    }
+
+    fn with_consistency(&self, consistency: Consistency) -> Call {
+        Authorized { consistency, reads_own_writes: false, ..Authorized::clone(self) }.into()
+    }
+
+    /// Returns a call whose reads have this browser's writes, but may lack the latest of others. They rarely ask the leader.
+    /// A command that is made from such a read must check in apply what it relies on.
+    #[must_use]
+    pub fn reading_own_writes(self) -> Call {
+        match &self.own_writes {
+            Some(own) if !self.headers.contains_key(CONSISTENCY) => own.want_cookie(),
+            _ => return self,
+        }
+        Authorized { reads_own_writes: true, ..Authorized::clone(&self) }.into()
     }
 
     /// Returns a call for a further command of this request. Under the same id, it would get the first one's outcome.
@@ -182,7 +202,13 @@ impl Call {
     /// # Errors
     /// `index_not_reached`, `no_quorum` or `not_ready` when it is not fresh enough in time.
     pub async fn catch_up(&self) -> Result<(), Problem> {
-        Ok(self.app.core.barrier(self.consistency, self.min_index, self.read_deadline()).await?)
+        let mut consistency = self.consistency;
+        if let Some(own) = self.own_writes.as_ref().filter(|_| self.reads_own_writes) {
+            // Boxed, so that the futures of all other reads stay small.
+            Box::pin(own.catch_up(self)).await?;
+            consistency = Consistency::Local;
+        }
+        Ok(self.app.core.barrier(consistency, self.min_index, self.read_deadline()).await?)
     }
 
     /// Runs one bounded query on a consistent view of the state, on a blocking thread. The view is as fresh as the
@@ -211,6 +237,25 @@ impl Call {
     {
         self.catch_up().await?;
         run_query(&*self.app.core, query)
+    }
+
+    /// As [`Call::read_records`], for a record that the caller has reason to expect. With [`Call::reading_own_writes`], the leader
+    /// confirms that it is missing, because a late response to another tab can set the browser's index back.
+    ///
+    /// # Errors
+    /// As [`Call::read`].
+    pub async fn find_record<T, Q>(&self, query: Q) -> Result<Option<T>, Problem>
+    where
+        Q: Fn(&View<'_>) -> Result<Option<T>, Problem> + Copy,
+    {
+        if let Some(found) = self.read_records(query).await?.value {
+            return Ok(Some(found));
+        }
+        match &self.own_writes {
+            Some(own) if self.reads_own_writes => own.distrust_cookie(),
+            _ => return Ok(None),
+        }
+        Ok(self.read_records(query).await?.value)
     }
 
     /// As [`Call::read`], for data that a response shows besides the outcome. It waits until this node has applied
@@ -288,7 +333,7 @@ impl Call {
     async fn propose(&self, envelope: &Envelope) -> Result<Reply, Problem> {
         let is_public =
             matches!(envelope.command, Command::Catalog(_) | Command::Pricing(_) | Command::Storefront(_));
-        let reply = self.app.core.submit(envelope, self.submit_deadline()).await?;
+        let reply = self.send(envelope).await?;
         record_order(&reply);
         if is_public {
             // Another node may have carried it out. After the response, this node shows no old price either. If it stays
@@ -379,7 +424,15 @@ impl Call {
         command: impl Into<Command>,
     ) -> Result<CommandResult, Problem> {
         let envelope = Envelope { actor, ..self.envelope(Dedupe::Idempotent, command.into()) };
-        CommandResult::of(self.app.core.submit(&envelope, self.submit_deadline()).await?)
+        CommandResult::of(self.send(&envelope).await?)
+    }
+
+    async fn send(&self, envelope: &Envelope) -> Result<Reply, Problem> {
+        let result = self.app.core.submit(envelope, self.submit_deadline()).await;
+        if let Some(own) = &self.own_writes {
+            own.record(&result);
+        }
+        Ok(result?)
     }
 
     fn envelope(&self, dedupe: Dedupe, command: Command) -> Envelope {

@@ -50,6 +50,8 @@ pub const STAFF_PASS: &str = "__Host-shop-staff-pass";
 pub const LANGUAGE: &str = "__Host-shop-language";
 /// The cookie with the discount codes of a link, until the checkout keeps them with the cart.
 pub const DISCOUNT: &str = "__Host-shop-discount";
+/// The cookie with the log index of what a shopper last changed or saw.
+pub const INDEX: &str = "__Host-shop-index";
 
 /// The cookies that a storefront behind this node neither sees nor sets.
 pub const OWN: [&str; 10] =

@@ -8,6 +8,7 @@ pub mod document;
 pub mod erased;
 pub(crate) mod host;
 pub mod json;
+pub(crate) mod own_writes;
 pub(crate) mod pieces;
 pub(crate) mod problem;
 pub(crate) mod query;

@@ -24,6 +24,7 @@ use super::{authorize, cache, idempotency};
 use crate::handler::call::{Authorized, Call};
 use crate::handler::document;
 use crate::handler::erased::{Erased, Methods};
+use crate::handler::own_writes::OwnWrites;
 use crate::handler::problem::Problem;
 use crate::handler::response;
 use crate::state::app::App;
@@ -150,7 +151,7 @@ async fn admit(contract: Arc<Contract>, mut request: Request, target: Target) ->
         true => cache::take_conditions(&contract.app, &mut request),
         false => None,
     };
-    let mut response = match (call(&contract, &request), conditions) {
+    let mut response = match (call(&contract, &request, &target), conditions) {
         (Ok(call), Some(conditions)) => {
             let key = cache::key(&request).unwrap_or_default().into_owned();
             let (route, is_stateful) = (name.clone(), contract.policy.stateful);
@@ -196,6 +197,9 @@ async fn build(contract: &Contract, call: Call, mut request: Request, target: Ta
     if let Some(viewer) = call.viewer.get().filter(|_| contract.policy.is_same_for_all) {
         viewer.restrict_caching(&contract.app, since, response.headers_mut());
     }
+    if let Some(own) = &call.own_writes {
+        own.update_cookie(&contract.app, response.headers_mut());
+    }
     let code = response.extensions().get::<Problem>().map(Problem::code);
     match second_choice.filter(|_| code == Some(Code::ReadModelUnavailable)) {
         Some(read) => Box::pin(balancer.ask(read)).await.unwrap_or(response),
@@ -211,7 +215,7 @@ async fn check_viewer(call: &Call, shown: Hidden) -> Result<(), Problem> {
     call.viewer()?.require(shown)
 }
 
-fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {
+fn call(contract: &Contract, request: &Request, target: &Target) -> Result<Call, Problem> {
     let extensions = request.extensions();
     if let Some(RefusedCaller(problem)) = extensions.get() {
         return Err(problem.clone());
@@ -235,6 +239,11 @@ fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {
         crate::handler::conditional::expected_revision(headers)?;
     }
     let usual = if contract.policy.is_local { Consistency::Local } else { Consistency::Linearizable };
+    // A response that is shared with others sets no cookie.
+    let own_writes = match contract.policy.is_same_for_all {
+        true => None,
+        false => OwnWrites::of(&contract.app, headers, matches!(target, Target::Page(_))),
+    };
     Ok(Call::from(Authorized {
         app: contract.app.clone(),
         principal,
@@ -248,6 +257,8 @@ fn call(contract: &Contract, request: &Request) -> Result<Call, Problem> {
         policy: contract.policy,
         consistency: consistency(headers)?.unwrap_or(usual),
         min_index: min_index(headers)?,
+        own_writes: own_writes.map(Arc::new),
+        reads_own_writes: false,
         viewer: OnceLock::new(),
         key,
     }))

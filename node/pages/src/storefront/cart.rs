@@ -19,6 +19,7 @@ use shopnode_app::carts::{ChangedCart, add_to_cart, remove_item, update_item};
 use shopnode_auth::CART_TOKEN;
 use shopnode_gateway::cookies::{self, cookie, set_cookie, set_readable_cookie};
 use shopnode_gateway::{Call, Problem};
+use storage::View;
 
 use super::card::Card;
 use super::cart_edit::take_replaced;
@@ -61,6 +62,15 @@ impl OwnCart {
         Ok(Box::pin(OwnCart::read(call, named(call), true))
             .await?
             .filter(|cart| cart.view.status == CartStatus::Open))
+    }
+
+    /// As [`OwnCart::open`]. A cart in another currency than the visitor's is about to be rewritten, so it has to be the latest.
+    async fn open_for(visit: &Visit, call: &Call) -> Result<Option<OwnCart>, Problem> {
+        let cart = OwnCart::open(call).await?;
+        if cart.as_ref().is_some_and(|cart| cart.view.currency != visit.frame.currency) {
+            return OwnCart::open(&call.linearizable()).await;
+        }
+        Ok(cart)
     }
 
     async fn read(call: &Call, id: Option<CartId>, reopens: bool) -> Result<Option<OwnCart>, Problem> {
@@ -165,7 +175,7 @@ pub async fn show(visit: Visit, call: Call, uri: Uri) -> Result<Response, Proble
         [true, false] => Some("items_missing"),
         [false, is_adjusted] => is_adjusted.then_some("adjusted"),
     };
-    page(&visit, &call, problem).await
+    page(&visit, &call.reading_own_writes(), problem).await
 }
 
 /// Leads to the cart's unpaid order.
@@ -175,7 +185,7 @@ pub async fn to_unpaid_order(visit: Visit, call: Call) -> Result<Response, Probl
 }
 
 async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Result<Response, Problem> {
-    let mut cart = OwnCart::open(call).await?;
+    let mut cart = OwnCart::open_for(visit, call).await?;
     if let Some(cart) = &mut cart {
         // A link can change the visitor's currency on any page.
         if cart.view.currency != visit.frame.currency {
@@ -237,14 +247,12 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
 /// replaces that item.
 pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
     let Ok(id) = form.text("product").parse::<ProductId>() else { return not_found(&visit).await };
-    let mut cart = OwnCart::open(&call).await?;
+    // Replacing an item rewrites the whole cart, which must not undo a change that this node has yet to apply.
+    let call = if form.optional("item").is_some() { call } else { call.reading_own_writes() };
+    let mut cart = OwnCart::open_for(&visit, &call).await?;
     let own = cart.as_ref().map(|cart| cart.view.id);
-    // Finding a cart has done this already.
-    if own.is_none() {
-        call.catch_up().await?;
-    }
     let fields = line_fields::values(&form);
-    let found = call.app.read_now(|view| {
+    let choose = |view: &View<'_>| -> Result<_, Problem> {
         let Some(product) = published(view, id)? else { return Ok(Err("unavailable")) };
         let offered = Offered::new(&visit, view, id, &product);
         Ok(match chosen_variant(&product, &form) {
@@ -264,9 +272,14 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
             }
             None => Err("unavailable"),
         })
-    });
+    };
+    let mut found = call.app.read_now(choose)?.value;
+    // The product's page may have come from a node that is ahead of this one.
+    if found.is_err() {
+        found = call.linearizable().read_records(choose).await?.value;
+    }
     let quantity = form.optional("quantity").map_or(Some(1), quantity).filter(|quantity| *quantity > 0);
-    let (mut item, url) = match (found?.value, quantity) {
+    let (mut item, url) = match (found, quantity) {
         (Ok((sku, url)), Some(quantity)) => {
             (LineInput { sku, quantity, recipient: Some(Private(product::recipient(&form))), fields }, url)
         }

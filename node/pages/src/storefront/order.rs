@@ -216,6 +216,7 @@ pub fn with_token(call: &Call, order: OrderId) -> Call {
 
 pub(super) type Link = Path<(String, String)>;
 
+/// The read is linearizable, because others change an order: the payment provider, the workers and the staff.
 pub async fn show(visit: Visit, call: Call, link: Link) -> Result<Response, Problem> {
     let Some(mut opened) = Opened::read(&visit, &call, link).await? else { return not_found(&visit).await };
     // A shopper who returns from the provider often arrives before its webhook.
@@ -255,6 +256,7 @@ pub async fn invoice(
 
 /// Leads to the provider's page, or else to the order's. A form cannot redirect there itself: see `response.rs`.
 pub async fn continue_payment(visit: Visit, call: Call, link: Link) -> Result<Response, Problem> {
+    let call = call.reading_own_writes();
     let Some(mut opened) = Opened::read(&visit, &call, link).await? else { return not_found(&visit).await };
     if let Ok(_place) = call.app.waiting_buyers.try_acquire() {
         opened.wait(PROVIDER_WAIT, &[Payment::Checking]).await?;
@@ -354,8 +356,8 @@ impl Opened {
         let (Ok(id), Ok(header)) = (id.parse::<OrderId>(), HeaderValue::from_str(&token)) else {
             return Ok(None);
         };
-        let order = call.read_records(|view| Ok(queries::get(view, id)?)).await?.value;
-        let order = order.filter(|order| call.app.keys.guests.opens_order(id, order.link_generation, &token));
+        let opens = |order: &Order| call.app.keys.guests.opens_order(id, order.link_generation, &token);
+        let order = call.find_record(|view| Ok(queries::get(view, id)?.filter(opens))).await?;
         let path = format!("/orders/{id}/{token}");
         Ok(order.map(|order| Opened {
             visit: visit.clone(),

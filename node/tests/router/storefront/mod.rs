@@ -38,6 +38,7 @@ mod postal_codes;
 mod quick_order;
 mod releases;
 mod reuse;
+mod round_trips;
 mod rush;
 mod subscribers;
 mod tags;

@@ -95,6 +95,7 @@ struct CheckoutPage<'a> {
 }
 
 pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
+    let call = call.reading_own_writes();
     let cart = match orderable(&visit, &call).await? {
         Ok(cart) => cart,
         Err(elsewhere) => return Ok(elsewhere),
@@ -111,6 +112,7 @@ pub async fn show(visit: Visit, call: Call) -> Result<Response, Problem> {
 
 /// Shows the page again after a change of the country, the shipping method or the codes.
 pub async fn update(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
+    let call = call.reading_own_writes();
     let cart = match orderable(&visit, &call).await? {
         Ok(cart) => cart,
         Err(elsewhere) => return Ok(elsewhere),
@@ -126,6 +128,7 @@ pub async fn update(visit: Visit, call: Call, form: Form) -> Result<Response, Pr
 
 /// Keeps what the shopper has typed so far. The script sends it, and may overtake a change of the codes, so they stay.
 pub async fn save(_: Visit, call: Call, form: Form) -> Result<Response, Problem> {
+    let call = call.reading_own_writes();
     if let Ok(Some(cart)) = BrowserCart::find(&call, named(&call), false).await {
         saved::keep(&call, &cart, Some(&fields::with_regions(form)), None).await;
     }
@@ -133,6 +136,7 @@ pub async fn save(_: Visit, call: Call, form: Form) -> Result<Response, Problem>
 }
 
 pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
+    let call = call.reading_own_writes();
     let cart = match orderable(&visit, &call).await? {
         Ok(cart) => cart,
         Err(elsewhere) => return Ok(elsewhere),

@@ -1,0 +1,120 @@
+//! Read-your-writes consistency for browsers. A cookie has the index of what the browser last changed or saw. A node that has
+//! applied this index, and keeps up with the cluster, can show the cart without asking the leader.
+//!
+//! The cookie is not signed, because it grants nothing: without a usable index, the read is linearizable.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use http::header::{HeaderMap, SET_COOKIE};
+use shop::Reply;
+use shopnode_base::terms::Consistency;
+use shopnode_base::unavailable::Unavailable;
+
+use super::call::Call;
+use super::cookies::{self, cookie, set_cookie};
+use crate::state::app::App;
+
+/// Below this active version, a node of an earlier release may change a cart without updating the cookie.
+const SINCE: u32 = 11;
+/// How long a node that is cut off can go on showing carts.
+const MAX_SILENCE: Duration = Duration::from_secs(1);
+/// How long a read waits for the index before it asks the leader. An index from before a restore may never come.
+const INDEX_WAIT: Duration = Duration::from_millis(250);
+const COOKIE_AGE_S: u64 = 30 * 24 * 3_600;
+
+/// What one request knows of its browser's writes. All clones of its [`Call`] share it.
+#[derive(Debug)]
+pub(crate) struct OwnWrites(Mutex<Known>);
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Known {
+    /// An index that includes all of them, if one is known.
+    index: Option<u64>,
+    /// Whether this request has made a linearizable read.
+    is_confirmed: bool,
+    /// Whether this request has read or written, so that the cookie is out of date.
+    is_used: bool,
+    /// Whether the browser has the cookie, or is on a page that needs it.
+    wants_cookie: bool,
+}
+
+impl OwnWrites {
+    /// Returns `None` for a request that can neither get the cookie nor outdate it.
+    pub(crate) fn of(app: &App, headers: &HeaderMap, is_page: bool) -> Option<Self> {
+        let sent = cookie(headers, cookies::INDEX);
+        let index = sent.and_then(|text| text.parse().ok());
+        let known = Known { index, wants_cookie: sent.is_some(), ..Known::default() };
+        ((is_page || sent.is_some()) && app.health.active_version() >= SINCE).then(|| Self(Mutex::new(known)))
+    }
+
+    pub(super) fn want_cookie(&self) {
+        self.known().wants_cookie = true;
+    }
+
+    /// Makes the next read linearizable, unless an earlier one of this request was.
+    pub(super) fn distrust_cookie(&self) {
+        let mut known = self.known();
+        if !known.is_confirmed {
+            known.index = None;
+        }
+    }
+
+    /// Waits until this node has applied the browser's writes.
+    pub(super) async fn catch_up(&self, call: &Call) -> Result<(), Unavailable> {
+        let core = &call.app.core;
+        let deadline = call.read_deadline();
+        let Known { index, is_confirmed, .. } = *self.known();
+        // A customer also writes from other devices, and may have revoked this session there.
+        let is_enough = is_confirmed || (call.principal.customer().is_none() && keeps_up(&call.app));
+        let patience = deadline.min(Instant::now() + INDEX_WAIT);
+        let is_reached =
+            is_enough && index.is_some() && core.barrier(Consistency::Local, index, patience).await.is_ok();
+        if !is_reached {
+            core.barrier(Consistency::Linearizable, None, deadline).await?;
+        }
+        let mut known = self.known();
+        known.index = Some(core.applied());
+        known.is_confirmed |= !is_reached;
+        known.is_used = true;
+        Ok(())
+    }
+
+    /// Records the result of a command. A rejection counts too, so that the page can show its cause.
+    pub(super) fn record(&self, result: &Result<Reply, Unavailable>) {
+        let mut known = self.known();
+        known.is_used = true;
+        known.index = match result {
+            // A stored reply has an old index.
+            Ok(reply) if reply.replayed => known.index.map(|index| index.max(reply.index)),
+            Ok(reply) => Some(reply.index),
+            // The command may have been committed all the same.
+            Err(_) => None,
+        };
+    }
+
+    pub(crate) fn update_cookie(&self, app: &App, response: &mut HeaderMap) {
+        let known = *self.known();
+        let cookie = match known.index {
+            _ if !(known.is_used && known.wants_cookie) => return,
+            // The next page must not show older prices than this one.
+            Some(index) => {
+                set_cookie(cookies::INDEX, &index.max(app.core.applied()).to_string(), COOKIE_AGE_S)
+            }
+            None => set_cookie(cookies::INDEX, "", 0),
+        };
+        if let Ok(cookie) = cookie {
+            response.append(SET_COOKIE, cookie);
+        }
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Bounds the age of what the cookie does not cover: changes by others, and a write whose response was lost. A node can hear its
+/// leader and still apply nothing, which makes it unready.
+fn keeps_up(app: &App) -> bool {
+    app.health.silence().is_some_and(|silence| silence <= MAX_SILENCE) && app.health.unready().is_empty()
+}
