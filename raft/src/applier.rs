@@ -197,6 +197,7 @@ impl Applier {
         let mut answers = Vec::with_capacity(batch.len());
         for (entry, responder) in batch {
             let outcome = self.apply_entry(&mut txn, entry, responder.is_some())?;
+            self.observer.entry_applied();
             answers.extend(responder.map(|responder| (responder, outcome)));
         }
         txn.set_scope(Scope::NODE);

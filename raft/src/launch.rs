@@ -365,8 +365,13 @@ async fn watch_consensus(inner: Arc<Inner>, applier: ApplyThread, leader_changed
             let current = Some((now.current_term, now.current_leader));
             (now.running_state.clone().err(), now.membership_config.clone(), current)
         };
-        if std::mem::replace(&mut leadership, current) != current {
+        let before = std::mem::replace(&mut leadership, current);
+        if before != current {
             leader_changed.send_replace(());
+            // The first leader is the one in the files.
+            if let (Some(_), Some((term, leader))) = (before, current) {
+                inner.observe_election(term, leader);
+            }
         }
         if members.as_ref() != Some(&membership) {
             // openraft gives the addresses only to nodes that replicate or campaign. A follower needs them

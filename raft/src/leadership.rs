@@ -21,16 +21,27 @@ pub(crate) struct LeaderContact {
     /// The highest commit index that any leader has sent. If it is beyond the end of this node's log, the log
     /// lacks entries.
     committed: AtomicU64,
+    /// The last term whose leader has announced a transfer of leadership.
+    transferred_term: AtomicU64,
 }
 
 impl LeaderContact {
     pub(crate) fn new() -> LeaderContact {
-        LeaderContact { started: Instant::now(), after_ms: AtomicU64::new(0), committed: AtomicU64::new(0) }
+        LeaderContact {
+            started: Instant::now(),
+            after_ms: AtomicU64::new(0),
+            committed: AtomicU64::new(0),
+            transferred_term: AtomicU64::new(0),
+        }
     }
 
     /// Records an append, which has entries or is a heartbeat.
     pub(crate) fn record(&self, request: &AppendEntriesRequest<TypeConfig>) {
         self.record_commit(request.leader_commit.map_or(0, |id| id.index));
+    }
+
+    pub(crate) fn record_transfer(&self, from_term: u64) {
+        self.transferred_term.fetch_max(from_term, Ordering::Relaxed);
     }
 
     fn record_commit(&self, committed: u64) {
@@ -95,6 +106,14 @@ impl Host {
 }
 
 impl Inner {
+    /// Tells the observer if the new leader of `term` is this node, and nobody planned that.
+    pub(crate) fn observe_election(&self, term: u64, leader: Option<NodeId>) {
+        let is_transfer = self.leader_contact.transferred_term.load(Ordering::Relaxed) + 1 == term;
+        if leader == Some(self.config.node) && !is_transfer && !self.is_sole_voter() {
+            self.config.observer.elected();
+        }
+    }
+
     pub(crate) async fn leader_other_than(&self, known: NodeId) {
         let mut changes = self.leader_changes.clone();
         changes.mark_unchanged();

@@ -23,6 +23,18 @@ pub trait Observer: Send + Sync + 'static {
     /// This node has transferred leadership to another one. That increases the term, as an unplanned election
     /// does.
     fn lead_transferred(&self) {}
+
+    /// This node has won an election among several voters that no transfer of leadership caused.
+    fn elected(&self) {}
+
+    /// One more entry of a batch was executed. A long batch shows its progress this way.
+    fn entry_applied(&self) {}
+
+    /// The log begins a write and its fsync. It makes one at a time.
+    fn write_began(&self) {}
+
+    /// That write is on stable storage.
+    fn write_ended(&self) {}
 }
 
 /// Observes nothing.

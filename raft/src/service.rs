@@ -84,6 +84,7 @@ impl Group {
             }
             rpc::TRANSFER_LEADER => {
                 let request = decode::<TransferLeaderRequest<TypeConfig>>(body)?;
+                self.leader_contact.record_transfer(request.from_leader().leader_id.term);
                 encode(self.raft.handle_transfer_leader(request).await)
             }
             rpc::READ_INDEX => {

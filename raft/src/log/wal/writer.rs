@@ -167,11 +167,13 @@ impl Writer {
         let _report_panic = ReportPanic(self.shared.clone());
         let Some((mut batch, begins)) = self.take(max_bytes) else { return };
         let began = Instant::now();
+        self.shared.observer.write_began();
         if let Err(source) = self.write(&batch, begins) {
             self.shared.fail(batch.waiters, &Fault::Log { doing: "making an append durable", source });
             return;
         }
         self.last_write = began.elapsed();
+        self.shared.observer.write_ended();
         self.shared.lock().written(&mut batch);
         for waiter in std::mem::take(&mut batch.waiters) {
             self.shared.notify(waiter, Ok(()));
