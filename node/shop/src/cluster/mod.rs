@@ -24,7 +24,9 @@ pub use node::{
     MAX_ADDRESS_BYTES, MAX_NAME_CHARS, MAX_NODES, MAX_VERSION_BYTES, NodeInfo, NodeRecord, Nodes, Standing,
 };
 pub use outcome::Outcome;
-pub use queries::{authorities, autopilot, join_token, join_tokens, node, nodes, raise, trusted_authorities};
+pub use queries::{
+    authorities, autopilot, join_token, join_tokens, node, nodes, preferred_zones, raise, trusted_authorities,
+};
 pub use raise::{Raise, Raises};
 pub use settings::{Autopilot, ClusterSettings, ClusterSettingsTable};
 pub use token::{

@@ -53,6 +53,11 @@ pub fn autopilot(read: &dyn ReadBytes) -> Result<Autopilot, Fault> {
     Ok(read.get::<ClusterSettingsTable>(&())?.unwrap_or_default().autopilot)
 }
 
+/// Returns the zones in which the leader should be, the best first.
+pub fn preferred_zones(read: &dyn ReadBytes) -> Result<Vec<String>, Fault> {
+    Ok(read.get::<ClusterSettingsTable>(&())?.unwrap_or_default().preferred_zones)
+}
+
 /// Returns the raise to `version`; `None` for the first version, which needed no raise.
 pub fn raise(read: &dyn ReadBytes, version: u32) -> Result<Option<Raise>, Fault> {
     read.get::<Raises>(&version)

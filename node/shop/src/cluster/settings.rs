@@ -1,6 +1,7 @@
 //! The cluster's settings, in one record.
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use crate::codes::Code;
 use crate::rejection::Rejection;
@@ -17,6 +18,9 @@ table!(
 pub struct ClusterSettings {
     pub autopilot: Autopilot,
     pub updated_at: Timestamp,
+    /// The zones in which the leader should be, the best first.
+    #[serde(with = "Since::<11>")]
+    pub preferred_zones: Vec<String>,
 }
 
 storage::versioned!(ClusterSettings, 1);

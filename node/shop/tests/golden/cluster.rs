@@ -96,7 +96,11 @@ fn cluster() {
         value("NodeRecord removed", &node(Standing::Removed)),
         value("JoinToken", &token),
         value("Authority", &authority),
-        value("ClusterSettings", &ClusterSettings { autopilot, updated_at: AT }),
+        value("ClusterSettings", &ClusterSettings { autopilot, updated_at: AT, preferred_zones: Vec::new() }),
+        value(
+            "ClusterSettings with zones",
+            &ClusterSettings { autopilot, updated_at: AT, preferred_zones: vec!["z2".into()] },
+        ),
         value("Raise", &Raise { program: "0.2.0".into(), at: AT }),
     ];
     check("cluster", golden);

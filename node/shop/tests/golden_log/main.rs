@@ -55,6 +55,7 @@ mod payments;
 mod phone_customers;
 mod pickup_points;
 mod places;
+mod preferred_zones;
 mod pricing;
 mod private_files;
 mod providers;
@@ -150,6 +151,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_fields", fields::play),
     ("from7_private_files", private_files::play),
     ("from7_findings", findings::play),
+    ("from7_preferred_zones", preferred_zones::play),
     ("from7_pricing", pricing::play),
     ("from7_tax_transactions", tax_transactions::play),
     ("from7_pickup_points", pickup_points::play),

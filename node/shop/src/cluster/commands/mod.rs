@@ -11,6 +11,7 @@ mod retire_authority;
 mod revoke_join_token;
 mod set_autopilot;
 mod set_node_standing;
+mod set_preferred_zones;
 mod update_node;
 
 crate::commands! {
@@ -25,4 +26,5 @@ crate::commands! {
     "set_node_standing" => set_node_standing::SetNodeStanding { adds_data: false, audited: true, restore: Discard },
     "set_autopilot" => set_autopilot::SetAutopilot { adds_data: false, audited: true, restore: Discard },
     "raise_active_version" => raise_active_version::RaiseActiveVersion { adds_data: false, audited: true, restore: Discard },
+    "set_preferred_zones" => set_preferred_zones::SetPreferredZones { adds_data: false, audited: true, restore: Discard, since: 11 },
 }

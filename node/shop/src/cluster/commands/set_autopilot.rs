@@ -17,7 +17,7 @@ impl Execute for SetAutopilot {
         self.autopilot.check()?;
         let before = ctx.tx.get::<ClusterSettingsTable>(&())?.unwrap_or_default();
         if before.autopilot != self.autopilot {
-            let after = ClusterSettings { autopilot: self.autopilot, updated_at: ctx.now };
+            let after = ClusterSettings { autopilot: self.autopilot, updated_at: ctx.now, ..before };
             ctx.tx.put::<ClusterSettingsTable>(&(), &after)?;
             ctx.emit(crate::Event::Cluster(Event::AutopilotUpdated));
         }
