@@ -94,15 +94,28 @@ fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
     let (now, goes_on) = (holder.context.now(), || holder.goes_on());
     let mut archived = writer.images()?;
     if !holder.node.service.settings.continuous {
+        images::gather(holder);
         archived = images::copy_missing(holder, writer, archived)?;
     }
     let point = writer.add_backup(
         &holder.node.replica.store,
-        archived.into_iter().collect(),
+        archived.iter().copied().collect(),
         (&holder.node.files.store, &|hash| files::read(holder, hash)),
         now,
         goes_on,
     )?;
+    if !holder.node.service.settings.continuous {
+        // The backup may name images that were uploaded during the first copy.
+        if !images::gather(holder) {
+            let source = std::io::Error::other("too few nodes respond, or a transfer failed");
+            return Err(BackupError::Io {
+                action: "fetch",
+                what: "the images of other nodes".to_owned(),
+                source,
+            });
+        }
+        images::copy_missing(holder, writer, archived)?;
+    }
     holder.progress.backed_up(point);
     info!(index = point.index, "scheduled backup created");
     // Only logged, because credentials without the right to delete are a good idea.

@@ -8,6 +8,7 @@ use shopnode_backup::BackupError;
 use shopnode_backup::archive::ArchiveWriter;
 use shopnode_base::terms::STORE;
 use shopnode_base::throttle::rest_after;
+use shopnode_cluster::replica::images::Blobs;
 use storage::BlobHash;
 
 use super::Holder;
@@ -23,21 +24,38 @@ pub(super) fn copy_missing(
         let (index, view) = (raft::applied_index(&view)?, view.in_scope(STORE));
         (index, holder.node.files.store.hold(file_pieces(&view)?))
     };
-    let added = writer.add_files(index, &(&*pieces - archived), &|hash| read(holder, hash))?;
+    let missing = &*pieces - archived;
+    let added = writer.add_files(index, &missing, &|hash| {
+        // Pieces are archived in order.
+        let left = missing.range(hash..).count();
+        holder.progress.backlog(|backlog| backlog.pieces = left);
+        read(holder, hash)
+    })?;
+    holder.progress.backlog(|backlog| backlog.pieces = 0);
     Ok(pieces.intersection(archived).copied().chain(added).collect())
 }
 
-/// Returns a piece from any node. A piece that no node has must not stop the backups of everything else.
+/// Returns a piece, after a pause for the shop.
 pub(super) fn read(holder: &Holder, hash: BlobHash) -> Result<Option<Vec<u8>>, BackupError> {
-    let (files, began) = (&holder.node.files, Instant::now());
-    let mut bytes = files.store.get(hash).ok().flatten();
-    if bytes.is_none() {
-        holder.runtime.block_on(files.image(hash)).map_err(|error| BackupError::Io {
-            action: "fetch",
-            what: "a piece of a private file".to_owned(),
-            source: std::io::Error::other(error.to_string()),
-        })?;
-        bytes = files.store.get(hash)?;
-    }
+    let began = Instant::now();
+    let bytes = read_from_any_node(holder, &holder.node.files, hash)?;
     holder.pause(rest_after(began.elapsed())).then_some(bytes).ok_or(BackupError::Stopped)
+}
+
+/// Returns `None` for a blob that no node has, which must not stop the backups of everything else.
+pub(super) fn read_from_any_node(
+    holder: &Holder,
+    blobs: &Blobs,
+    hash: BlobHash,
+) -> Result<Option<Vec<u8>>, BackupError> {
+    if let Ok(Some(bytes)) = blobs.store.get(hash) {
+        return Ok(Some(bytes));
+    }
+    let fetched = holder.runtime.block_on(holder.stop.run_until_cancelled(blobs.image(hash)));
+    fetched.ok_or(BackupError::Stopped)?.map_err(|error| BackupError::Io {
+        action: "fetch",
+        what: format!("the image or piece of a file {hash}"),
+        source: std::io::Error::other(error.to_string()),
+    })?;
+    Ok(blobs.store.get(hash)?)
 }

@@ -2,11 +2,13 @@
 
 use std::time::{Duration, Instant};
 
+use raft::Position;
 use shop::Timestamp;
 use shopnode_backup::archive::{ArchiveWriter, MAX_SEGMENT_BYTES, MAX_SEGMENT_ENTRIES};
 use shopnode_backup::{BackupError, RetryPolicy};
 use tracing::warn;
 
+use super::backlog::Change;
 use super::status::{Cursor, Part};
 use super::{EVERY, Holder};
 use crate::supervisor::Pass;
@@ -37,7 +39,11 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
 
 /// Archives one segment, if the log has new commands. Before an upload is due, it archives only a full one.
 fn archive(holder: &Holder, writer: &ArchiveWriter, is_due: bool) -> Result<Pass, BackupError> {
-    let (host, position) = (&holder.node.replica.host, holder.position()?);
+    let host = &holder.node.replica.host;
+    let (position, digests) = {
+        let view = holder.node.replica.store.view();
+        (Position::of(&view)?, view.digests().clone())
+    };
     let (cursor, backup) = holder.progress.place();
     let Some(Cursor { run, archived }) = cursor else {
         // A backup that the log still follows saves another one.
@@ -54,6 +60,10 @@ fn archive(holder: &Holder, writer: &ArchiveWriter, is_due: bool) -> Result<Pass
     };
     let first_command =
         entries.iter().find(|entry| entry.command().is_some()).and_then(|entry| entry.stamp_ms());
+    let noticed_at = holder.context.now();
+    let change = Change { since: first_command.map_or(noticed_at, Timestamp::from_millis), noticed_at };
+    let images = holder.node.blobs.store.count();
+    holder.progress.backlog(|backlog| backlog.observe(&digests, images, change));
     let is_all = entries.last().is_none_or(|entry| entry.index() == position.index);
     // Checkpoints and elections change nothing in the shop, so they wait for the next command. But the log must reach
     // the newest backup, or a restore from an older one would end at a gap.

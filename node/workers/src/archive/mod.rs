@@ -4,6 +4,7 @@
 //! the state and the log, so a slow destination never delays an order. They write nothing to the log either: the next
 //! holder finds its place in the archive itself. So does this one, whenever a check finds that the destination has lost a file.
 
+mod backlog;
 mod backups;
 mod check;
 mod files;
@@ -26,10 +27,12 @@ use tokio::task::{JoinHandle, spawn_blocking};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::{info, warn};
 
+use self::backlog::Change;
 pub use self::backups::test_restore;
 pub use self::status::{ArchiveStatus, follow};
 use self::status::{Part, Progress};
 use crate::context::{WorkerContext, WorkerError};
+use crate::payments::restored::cluster_created_at;
 use crate::supervisor::{Fences, Pass, Reconciler};
 
 const QUEUE: &str = "archive";
@@ -192,6 +195,12 @@ impl Holder {
         }
         if let Some(fault) = &survey.fault {
             warn!(fault, "repairing the archive");
+        }
+        if self.node.service.settings.continuous {
+            let noticed_at = self.context.now();
+            let created_at = self.context.read_blocking(|view| cluster_created_at(view)).ok().flatten();
+            let since = survey.backup.map(|backup| backup.at).or(created_at).unwrap_or(noticed_at);
+            self.progress.backlog(|backlog| backlog.restart(Change { since, noticed_at }));
         }
         self.progress.found(survey, is_versioned);
         Ok(name)

@@ -16,6 +16,7 @@ use storage::BlobHash;
 use tokio::sync::watch;
 
 use super::Archiving;
+use super::backlog::Backlog;
 
 /// How often a node asks for the progress of the archive.
 const FOLLOW_EVERY: Duration = Duration::from_secs(2);
@@ -57,6 +58,7 @@ struct Known {
     restorable_until: Timestamp,
     /// The images that no segment names yet.
     new_images: Vec<BlobHash>,
+    backlog: Backlog,
     errors: BTreeMap<Part, String>,
     /// Whether the images were copied since the last survey.
     has_images: bool,
@@ -134,6 +136,10 @@ impl Progress {
         // Entries without a command are not archived again.
         let is_current = reach.is_some() && known.waiting_since.is_none();
         known.loss.take_if(|(_, index)| is_current || reach >= Some(*index)).is_some()
+    }
+
+    pub(super) fn backlog<T>(&self, update: impl FnOnce(&mut Backlog) -> T) -> T {
+        update(&mut self.lock().backlog)
     }
 
     pub(super) fn set_has_images(&self, has_images: bool) {
@@ -246,10 +252,12 @@ impl Progress {
             true => MAX_LAG_MILLIS + settings.upload_every_s * 1_000,
             false => 2 * u64::from(settings.every_hours) * 3_600_000,
         };
+        let files = known.backlog.oldest().filter(|_| !storage::planted!("claim-ignores-files"));
+        let waits_since = unsaved_since.into_iter().chain(files.map(|change| change.noticed_at)).min();
         ArchiveCondition {
             archived_index: known.cursor.map_or(0, |cursor| cursor.archived),
-            unsaved_since,
-            is_behind: unsaved_since.is_some_and(|since| now.since(since) > allowed),
+            unsaved_since: unsaved_since.into_iter().chain(files.map(|change| change.since)).min(),
+            is_behind: waits_since.is_some_and(|since| now.since(since) > allowed),
             backup_at: known.backup.map(|backup| backup.at),
             proven_at: known.proven_at,
             error: known.errors.values().next().cloned().or(loss),
@@ -294,6 +302,7 @@ impl ArchiveStatus {
             waiting_since: None,
             restorable_until: self.clock.now(),
             new_images: Vec::new(),
+            backlog: Backlog::default(),
             errors: BTreeMap::new(),
             has_images: false,
             loss: None,
@@ -309,6 +318,12 @@ impl ArchiveStatus {
         let own = self.lock();
         let archive = own.progress.upgrade().map(|progress| progress.condition(settings, self.clock.now()));
         BackupCondition { destination: own.destination.clone(), archive }
+    }
+
+    /// Returns how many images and pieces of private files are known to wait, if this node archives.
+    pub fn files_to_archive(&self) -> Option<u64> {
+        let progress = self.lock().progress.upgrade()?;
+        Some(progress.backlog(|backlog| backlog.images + backlog.pieces) as u64)
     }
 
     pub fn destination(&self) -> DestinationCondition {
