@@ -27,19 +27,21 @@ use crate::scenario::{Counts, DestinationFault, Fault, Plan};
 use crate::simulation::in_parallel;
 
 /// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
-const BUGS: [(&str, &[&str], u64); 21] = [
+const BUGS: [(&str, &[&str], u64); 23] = [
     ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
     ("apply-reads-the-clock", &["digests_agree", "no_gaps", "fresh_reads", "repeated_keys"], 10),
     ("archive-not-checked", &["claim_restorable"], 10),
     ("cancellation-not-refunded", &["money_conserved"], 10),
     ("capture-without-stock", &["captures_held"], 10),
     ("charge-under-new-key", &["one_charge"], 10),
+    ("claim-ignores-files", &["files_readable"], 10),
     ("gift-card-not-credited", &["gift_cards_conserved"], 10),
     ("held-code-not-counted", &["codes_conserved"], 10),
     ("held-units-not-counted", &["limits_hold"], 10),
     ("key-applied-twice", &["repeated_keys"], 10),
     ("label-bought-twice", &["one_label"], 10),
     ("lost-charge-not-reported", &["charges_accounted"], 10),
+    ("membership-ignores-files", &["files_readable"], 10),
     ("read-model-skips-changes", &["read_model_agrees"], 10),
     ("refund-after-key-lapsed", &["one_charge"], 10),
     ("refund-paid-twice", &["one_charge"], 10),
@@ -177,6 +179,7 @@ fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> 
         .into_iter()
         .chain(DestinationFault::ALL.map(DestinationFault::name))
         .chain(actions.chain(trade::CONSEQUENCES).chain(trade::CONNECTED_RESULTS).map(str::to_owned))
+        .chain(trade::UPLOADS.map(str::to_owned))
         .chain(datagrams)
         .collect();
     // Whether a fault has an effect depends on the code, so a few more seeds may have to make up for one.

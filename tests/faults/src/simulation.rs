@@ -25,6 +25,8 @@ const FAULTS_PER_SEED: usize = 6;
 const SEEDS_PER_DISASTER: u64 = 3;
 /// The planted bugs that only a restore reveals.
 const BUGS_OF_RESTORES: [&str; 2] = ["archive-not-checked", "lost-charge-not-reported"];
+/// The planted bugs that need a plan which few seeds draw. They always get their short plan.
+const BUGS_OF_FILES: [&str; 2] = ["claim-ignores-files", "membership-ignores-files"];
 /// The planted bugs that only the connected services reveal.
 const BUGS_OF_SERVICES: [&str; 3] =
     ["capture-without-stock", "label-bought-twice", "refund-after-key-lapsed"];
@@ -172,12 +174,14 @@ fn connects(bug: Option<&str>) -> bool {
 
 /// Returns a plan with only the nodes and faults that a planted bug needs.
 fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
-    use Fault::{Crash, OddWebhooks, PowerCut, Restart, SlowDisk};
+    use Fault::{Crash, NodeRemoved, OddWebhooks, PowerCut, Restart, SlowDisk};
     let (nodes, faults, disaster) = match bug.unwrap_or_default() {
         "ack-before-fsync" => (1, vec![PowerCut; 2], None),
         "apply-reads-the-clock" => (3, vec![Crash], None),
         "archive-not-checked" => (1, vec![Crash], Some(DestinationFault::PieceLost)),
+        "claim-ignores-files" => (1, vec![Crash], Some(DestinationFault::Outrun)),
         "lost-charge-not-reported" => (1, vec![Crash], Some(DestinationFault::Away)),
+        "membership-ignores-files" => (2, vec![NodeRemoved], None),
         "unknown-reported-as-failed" => (3, [SlowDisk, Restart].repeat(3), None),
         _ => (1, vec![OddWebhooks, OddWebhooks, Crash], None),
     };
@@ -202,10 +206,12 @@ fn full_plan(seed: u64, bug: Option<&str>, random: &mut Random) -> (Plan, Vec<Fa
     faults.rotate_right(random.below(FAULTS_PER_SEED as u64) as usize);
     let nodes = [3, 1, 3, 2, 3, 5, 3, 4, 3, 1, 3][seed as usize % 11];
     let has_disasters = bug.map_or(seed % SEEDS_PER_DISASTER == 1, |bug| BUGS_OF_RESTORES.contains(&bug));
+    let dealt_before = (seed / SEEDS_PER_DISASTER * 2) as usize % DestinationFault::ALL.len().pow(2);
     let disasters = DestinationFault::ALL
         .into_iter()
         .cycle()
-        .skip((seed / SEEDS_PER_DISASTER * 2) as usize % DestinationFault::ALL.len());
+        // Each round begins one further, so that every fault is sometimes the first, which meets several nodes.
+        .skip(dealt_before + dealt_before / DestinationFault::ALL.len());
     let disasters = disasters.take(if has_disasters { 2 } else { 0 }).collect();
     (
         Plan {
@@ -222,6 +228,7 @@ fn full_plan(seed: u64, bug: Option<&str>, random: &mut Random) -> (Plan, Vec<Fa
 
 async fn play(seed: u64, bug: Option<&str>, is_short: bool, home: &Path) -> Result<Counts> {
     let mut random = Random::new(!seed);
+    let is_short = is_short || bug.is_some_and(|bug| BUGS_OF_FILES.contains(&bug));
     let (plan, faults) = if is_short { short_plan(seed, bug) } else { full_plan(seed, bug, &mut random) };
     let (disks, mut faults) = (Disks(home.join(DISKS)), faults.into_iter());
     let platform = Simulated::new(disks.clone(), &mut random)?;

@@ -9,6 +9,7 @@ pub mod claim_restorable;
 mod codes_conserved;
 pub mod digests_agree;
 mod evidence;
+pub mod files_readable;
 pub mod fresh_reads;
 mod funds;
 mod gift_cards_conserved;

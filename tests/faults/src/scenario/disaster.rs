@@ -12,7 +12,7 @@ use shopnode_tests::backups::files_in;
 
 use super::{Fault, Scenario};
 use crate::disk::{Command, DESTINATION, Disks, Failing};
-use crate::invariants::{Evidence, charges_accounted, claim_restorable, one_label};
+use crate::invariants::{Evidence, charges_accounted, claim_restorable, files_readable, one_label};
 use crate::os;
 use crate::platform::Platform;
 use crate::trade::{self, STOCK, text};
@@ -34,10 +34,12 @@ pub enum DestinationFault {
     Swapped,
     PieceLost,
     PieceDamaged,
+    /// It keeps up with the log, but not with images and files.
+    Outrun,
 }
 
 impl DestinationFault {
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Away,
         Self::Full,
         Self::Emptied,
@@ -45,6 +47,7 @@ impl DestinationFault {
         Self::Swapped,
         Self::PieceLost,
         Self::PieceDamaged,
+        Self::Outrun,
     ];
 
     pub fn name(self) -> String {
@@ -63,6 +66,10 @@ pub fn configure(disks: &Disks, passphrase: &Path) -> Result<String> {
 
 impl<P: Platform> Scenario<P> {
     pub(super) async fn survive(&mut self, fault: DestinationFault, passphrase: &Path) -> Result<()> {
+        if fault == DestinationFault::Outrun {
+            return self.survive_uploads(passphrase).await;
+        }
+        self.trade.upload().await?;
         let mut orders = vec![self.buy("automatic").await?, self.buy("manual").await?];
         let (reduced, retried) =
             (self.buy("automatic").await?, self.place("card_declined", "automatic").await?);
@@ -82,6 +89,10 @@ impl<P: Platform> Scenario<P> {
         self.platform.skip(NOTICED_WITHIN);
         self.wait(Duration::from_secs(1)).await?;
         let claim = self.claim(|_| true).await?;
+        if !claim_restorable::covers(&claim, &orders[0])? {
+            // All uploads came before that order, but it is unknown how long.
+            self.trade.history.borrow_mut().uploads.clear();
+        }
 
         self.say("the destination goes down, and money moves");
         self.disks.command(DESTINATION, Command::Fail(Failing::Writes))?;
@@ -125,7 +136,29 @@ impl<P: Platform> Scenario<P> {
             }
             self.platform.skip(NOTICED_WITHIN);
         }
+        files_readable::check(&self.trade).await?;
         accounted
+    }
+
+    /// Uploads faster than the destination stores, and loses all machines as soon as `doctor` says that nothing would be lost.
+    async fn survive_uploads(&mut self, passphrase: &Path) -> Result<()> {
+        self.claim(|archive| archive["unsaved_since"].is_null()).await?;
+        self.say("uploads outrun the destination");
+        os::with(|world| world.destination_sync_time = Some(Duration::from_millis(500)));
+        for _ in 0..3 {
+            self.trade.upload().await?;
+        }
+        let newest = self.trade.history.borrow().uploads.last().map(|upload| upload.index);
+        self.until("the uploads to be archived", WITHIN, async |scenario| {
+            scenario.wait(Duration::from_millis(400)).await?;
+            let archive = scenario.findings().await?["archive"].take();
+            let is_current = archive["archived_index"].as_u64() >= newest;
+            Ok(is_current && claim_restorable::is_claim(&archive) && archive["unsaved_since"].is_null())
+        })
+        .await?;
+        self.restore(passphrase).await?;
+        self.trade.count(&DestinationFault::Outrun.name(), 1);
+        files_readable::check(&self.trade).await
     }
 
     async fn disturb(&mut self, fault: DestinationFault, orders: &mut Vec<Value>) -> Result<()> {
@@ -161,7 +194,7 @@ impl<P: Platform> Scenario<P> {
             DestinationFault::Swapped => files.iter().try_for_each(fs::remove_file)?,
             DestinationFault::PieceLost => fs::remove_file(piece?)?,
             DestinationFault::PieceDamaged => self.damage(piece?).await?,
-            DestinationFault::Full | DestinationFault::Slow => {}
+            DestinationFault::Full | DestinationFault::Slow | DestinationFault::Outrun => {}
         }
         Ok(())
     }

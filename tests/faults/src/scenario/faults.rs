@@ -242,6 +242,9 @@ impl<P: Platform> Scenario<P> {
             // A damaged node needs two others.
             Fault::NodeRemoved if others.len() > if self.suspect.is_some() { 2 } else { 0 } => {
                 self.recover().await?;
+                // The others have had no time to copy these by themselves.
+                self.trade.upload().await?;
+                self.promote_a_learner(&others).await?;
                 return self.remove(machine).await;
             }
             Fault::ClockJump => {
@@ -265,6 +268,16 @@ impl<P: Platform> Scenario<P> {
             _ => return Ok(false),
         }
         Ok(true)
+    }
+
+    /// Promotes by hand, as an operator does who moves the shop to another machine.
+    async fn promote_a_learner(&mut self, machines: &[usize]) -> Result<()> {
+        let view = self.view().await?;
+        let mut nodes = machines.iter().map(|machine| self.node(&view, *machine));
+        if let Some(learner) = nodes.find(|node| node["role"] == "learner") {
+            self.try_once(&format!("/admin/v1/cluster/nodes/{}/promote", learner["id"])).await?;
+        }
+        Ok(())
     }
 
     /// Sends an admin's request, which other faults may keep from succeeding.

@@ -22,7 +22,8 @@ pub use self::faults::Fault;
 use self::operator::Slot;
 use crate::disk::Disks;
 use crate::invariants::{
-    self, Evidence, digests_agree, no_write_lost, one_charge, one_email, one_label, outcomes_resolved,
+    self, Evidence, digests_agree, files_readable, no_write_lost, one_charge, one_email, one_label,
+    outcomes_resolved,
 };
 use crate::platform::{MACHINES, Platform};
 use crate::providers::Providers;
@@ -256,6 +257,7 @@ impl<P: Platform> Scenario<P> {
             self.wait(Duration::from_millis(700)).await?;
         };
         invariants::check_at_rest(&evidence, &self.trade.history.borrow())?;
+        files_readable::check(&self.trade).await?;
         one_email::check(&evidence.last_emails)?;
         let paid =
             evidence.orders.iter().filter(|order| evidence.moved(order, &["charge"]) > 0).count() as u64;

@@ -5,6 +5,7 @@ mod connected;
 mod incidents;
 mod limited;
 mod reads;
+mod uploads;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -23,11 +24,14 @@ pub use self::actions::{ACTIONS, ADDED_BY_EDITS, STOCK, order};
 pub use self::connected::{CONNECTED, CONNECTED_RESULTS};
 pub use self::incidents::{CONSEQUENCES, INCIDENTS};
 pub use self::limited::{LIMIT, LIMITED};
+pub use self::uploads::{UPLOADS, Upload};
 use crate::invariants::no_write_lost;
 use crate::services::Services;
 
 const BUYERS: usize = 5;
 const READERS: usize = 2;
+/// The number of the client that uploads.
+const UPLOADER: usize = BUYERS + READERS;
 /// How long a client waits for a response. A node may execute the request later.
 const PATIENCE: Duration = Duration::from_secs(4);
 /// How often a request is sent. The limit is no time, because blackouts skip hours.
@@ -60,6 +64,7 @@ pub struct History {
     pub leaders: BTreeMap<u64, u64>,
     pub digests: BTreeMap<u64, String>,
     pub events: BTreeMap<u64, Value>,
+    pub uploads: Vec<Upload>,
     pub promotions: BTreeSet<String>,
     pub counts: BTreeMap<String, u64>,
     /// The first broken promise.
@@ -122,16 +127,19 @@ impl Trade {
             let trade = self.clone();
             spawn_local(async move {
                 while !trade.is_over.get() {
-                    let done = if number < BUYERS { trade.act().await } else { trade.read().await };
+                    let (done, longest_pause_ms) = match number {
+                        0..BUYERS => (trade.act().await, 600),
+                        UPLOADER => (trade.upload().await, 4_000),
+                        _ => (trade.read().await, 300),
+                    };
                     if let Err(error) = done {
                         trade.history.borrow_mut().violation.get_or_insert(error);
                     }
-                    sleep(Duration::from_millis(trade.between(20, if number < BUYERS { 600 } else { 300 })))
-                        .await;
+                    sleep(Duration::from_millis(trade.between(20, longest_pause_ms))).await;
                 }
             })
         };
-        (0..BUYERS + READERS).map(client).collect()
+        (0..=UPLOADER).map(client).collect()
     }
 
     pub fn finish(&self) {
