@@ -23,7 +23,7 @@ use anyhow::{Context, Result};
 use net::{ClusterId, Isolated, QuicConfig, QuicTransport, Transport};
 use raft::NodeInfo;
 use shop::Timestamp;
-use shopnode_api_types::cluster::CertificateExpiry;
+use shopnode_api_types::cluster::{CertificateExpiry, RoundTrip};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::Config;
 use shopnode_base::data_dir::DataDir;
@@ -153,14 +153,14 @@ impl Node {
         let images = directory.blobs();
         let images = tokio::task::spawn_blocking(move || BlobStore::open(&images)).await?;
         let images = images.context("cannot open this node's image store")?;
-        let blobs =
-            Blobs::new(BlobClass::Images, Arc::new(images), replica.host.clone(), replica.peers.clone());
+        let blobs = Blobs::new(BlobClass::Images, Arc::new(images), &replica);
         let files = directory.files();
         let files = tokio::task::spawn_blocking(move || BlobStore::open(&files)).await?;
         let files = Arc::new(files.context("cannot open this node's private files")?);
-        let files = Blobs::new(BlobClass::PrivateFiles, files, replica.host.clone(), replica.peers.clone());
+        let files = Blobs::new(BlobClass::PrivateFiles, files, &replica);
         let membership = Membership::new(replica.clone(), identity.node);
         endpoint.set_registrar(Arc::new(JoinServer {
+            host: replica.host.clone(),
             store: replica.store.clone(),
             proposer: replica.proposer.clone(),
             seal: seal.clone(),
@@ -255,13 +255,25 @@ impl Node {
             backup_destination: self.config.archives().then(|| self.archive.destination()),
             kafka: self.config.kafka.advertised(),
             mirror: self.mirror_condition(),
+            health: Some(self.replica.health.report(self.round_trips())),
+            files_to_archive: self.archive.files_to_archive(),
         }
+    }
+
+    fn round_trips(&self) -> Vec<RoundTrip> {
+        let peers = self.endpoint.peer_stats().into_iter();
+        peers
+            .filter_map(|stats| {
+                Some(RoundTrip { node: stats.peer, time_us: stats.round_trip?.as_micros() as u64 })
+            })
+            .collect()
     }
 
     /// Returns the reasons why this node cannot serve now; empty when it can.
     pub fn why_unready(&self) -> Vec<String> {
         let mut reasons = self.replica.unready();
         reasons.extend(self.replica.lag(&self.config.http));
+        reasons.extend(self.replica.health.unready());
         if self.shutdown.is_announced() {
             reasons.push("this node is shutting down".to_owned());
         }

@@ -1,13 +1,21 @@
 //! `shopctl member`: the nodes of the cluster, and which of them vote.
 
+use std::time::{Duration, Instant};
+
 use serde::Deserialize;
+use shop::Code;
 use shopnode_api_types::Reference;
 use shopnode_operations::{self as op, Operation, Target};
 
-use crate::client::Payload;
+use crate::client::{Answer, Payload};
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table};
+
+const RETRY_AFTER: Duration = Duration::from_secs(1);
+/// How long a change waits for nodes that make no progress, and how long in all.
+const STALL_LIMIT: Duration = Duration::from_secs(180);
+const WAIT_LIMIT: Duration = Duration::from_secs(24 * 3_600);
 
 /// List, promote, demote and remove the cluster's nodes
 #[derive(Debug, clap::Subcommand)]
@@ -24,7 +32,7 @@ pub enum Member {
         /// The node's id or name
         node: Reference<u64>,
     },
-    /// Remove a node permanently. Its machine can only rejoin as a new node
+    /// Remove a node permanently, once the others have its images and files. Its machine can only rejoin as a new node
     Remove {
         /// The node's id or name
         node: Reference<u64>,
@@ -50,6 +58,7 @@ pub(super) struct Node {
     cluster: String,
     applied_index: u64,
     lag: u64,
+    files_to_copy: Option<u64>,
 }
 
 impl Member {
@@ -68,7 +77,7 @@ impl Member {
                 order(context, &op::DemoteNode.at([&node]), &node, "is no longer a voter").await
             }
             Self::Remove { node } => {
-                let answer = context.client.change(&op::RemoveNode.at([&node]), Payload::Nothing).await?;
+                let answer = change_when_caught_up(context, &op::RemoveNode.at([&node])).await?;
                 context.ended(&answer, &format!("removed node {node}"))
             }
         }
@@ -82,15 +91,42 @@ pub(super) async fn order(
     node: &Reference<u64>,
     then: &str,
 ) -> Result<(), Failure> {
-    let answer = context.client.change(target, Payload::Nothing).await?;
+    let answer = change_when_caught_up(context, target).await?;
     context.changed(&answer, |now: &Node| {
         (format!("node {node} {then}"), vec![table(std::slice::from_ref(now), None)])
     })
 }
 
+/// Repeats a change while the nodes catch up, and shows their progress.
+async fn change_when_caught_up(context: &Context, target: &Target) -> Result<Answer, Failure> {
+    let began = Instant::now();
+    let mut progressed_at = began;
+    let mut shown = None;
+    loop {
+        let refusal = match context.client.change(target, Payload::Nothing).await {
+            Err(Failure::Refused(refusal)) if refusal.code() == Some(Code::MemberBehind) => refusal,
+            result => return result,
+        };
+        if let Some(problem) =
+            refusal.problem.as_ref().filter(|problem| shown.as_ref() != Some(&problem.detail))
+        {
+            if !context.output.is_json() {
+                context.output.say(&format!("waiting: {}", problem.detail));
+            }
+            shown = Some(problem.detail.clone());
+            progressed_at = Instant::now();
+        }
+        if progressed_at.elapsed() > STALL_LIMIT || began.elapsed() > WAIT_LIMIT {
+            return Err(Failure::Refused(refusal));
+        }
+        tokio::time::sleep(RETRY_AFTER).await;
+    }
+}
+
 fn table(nodes: &[Node], leader: Option<u64>) -> Table {
-    let mut table =
-        Table::new(&["NODE", "NAME", "ROLE", "STANDING", "STATE", "APPLIED", "LAG", "ZONE", "ADDRESS"]);
+    let mut table = Table::new(&[
+        "NODE", "NAME", "ROLE", "STANDING", "STATE", "APPLIED", "LAG", "ZONE", "ADDRESS", "TO COPY",
+    ]);
     for node in nodes {
         let leads = if leader == Some(node.id) { ", leader" } else { "" };
         table.row(vec![
@@ -103,6 +139,7 @@ fn table(nodes: &[Node], leader: Option<u64>) -> Table {
             Cell::number(node.lag),
             Cell::text(&node.zone),
             Cell::text(&node.cluster),
+            node.files_to_copy.map_or_else(|| Cell::text(""), Cell::number),
         ]);
     }
     table

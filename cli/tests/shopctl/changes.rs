@@ -263,3 +263,11 @@ fn an_invitation_s_link_is_printed_once_on_stdout() {
     assert!(ran.code == 0 && ran.stdout.contains("#c=s3cr3t") && !ran.stderr.contains("s3cr3t"), "{ran:?}");
     assert_eq!(shop.received()[0].body, r#"{"email":"ada@example.com","name":"Ada","role":"support"}"#);
 }
+
+#[test]
+fn a_removal_waits_for_copies() {
+    let shop = FakeShop::start(vec![problem(409, "member_behind"), json(204, "")]);
+    let ran = run(&shop, &["member", "remove", "1"]);
+    assert_eq!((ran.code, shop.received().len()), (0, 2), "{ran:?}");
+    assert!(ran.stderr.contains("waiting: what member_behind is about"), "{ran:?}");
+}

@@ -15,7 +15,7 @@ use futures::stream::BoxStream;
 use shopnode_api_types::media::{MediaFormat, MediaName, MediaView};
 use shopnode_base::unavailable::Unavailable;
 use shopnode_gateway::{App, Problem, read_pieces};
-use storage::{BlobHash, Fault};
+use storage::{BlobHash, BlobStore, Fault};
 use tokio::fs::File;
 use tokio::io::AsyncReadExt;
 
@@ -58,13 +58,23 @@ impl StoredMedia {
         let mut list = Vec::new();
         let read = File::from_std(blob.file).take(MAX_LIST_BYTES).read_to_end(&mut list).await;
         read.map_err(|error| Fault::io("read", "an uploaded file", error))?;
+        Ok(Self::parse(&list, name))
+    }
+
+    /// Returns the blobs of a file, as far as this node knows them. This call blocks.
+    pub(crate) fn blobs(store: &BlobStore, name: MediaName) -> Vec<BlobHash> {
+        let file = store.peek(name.hash, MAX_LIST_BYTES).and_then(|list| Self::parse(&list, name));
+        file.into_iter().flat_map(|file| file.pieces).chain([name.hash]).collect()
+    }
+
+    fn parse(list: &[u8], name: MediaName) -> Option<Self> {
         let parts =
             list.strip_prefix(header(name.format).as_slice()).and_then(<[u8]>::split_first_chunk::<8>);
         let found = parts.map(|(length, hashes)| Self {
             length: u64::from_be_bytes(*length),
             pieces: hashes.as_chunks().0.iter().copied().map(BlobHash).collect(),
         });
-        Ok(found.filter(|file| file.length.div_ceil(PIECE_BYTES) == file.pieces.len() as u64))
+        found.filter(|file| file.length.div_ceil(PIECE_BYTES) == file.pieces.len() as u64)
     }
 
     pub fn read(self, app: &App, range: Range<u64>) -> BoxStream<'static, io::Result<Bytes>> {

@@ -1,7 +1,7 @@
 //! The traits through which the gateway uses the node, one for each topic. An order needs only [`Core`]. Tests
 //! implement the same traits with a shop in memory.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -99,8 +99,11 @@ pub trait Images: Send + Sync + 'static {
     /// Copies these images until a majority of the voters has them. Returns those that no node has.
     fn confirm(&self, hashes: Vec<BlobHash>) -> BoxFuture<'_, Result<Vec<BlobHash>, Unavailable>>;
 
-    /// Fetches all images that the state names from the nodes that answer.
-    fn gather(&self) -> BoxFuture<'_, ()>;
+    /// Returns those of these images that no reachable node has. It copies nothing.
+    fn lost(&self, hashes: BTreeSet<BlobHash>) -> BoxFuture<'_, Result<BTreeSet<BlobHash>, Unavailable>>;
+
+    /// Fetches the images of the other nodes. Returns whether a majority has answered, and all were fetched.
+    fn gather(&self) -> BoxFuture<'_, bool>;
 }
 
 /// Shows and changes the nodes of the cluster.

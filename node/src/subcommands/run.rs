@@ -18,6 +18,7 @@ use shopnode_base::node_info::node_name;
 use shopnode_base::quarantine::Reason;
 use shopnode_cluster::clock_skew::{self, ClockSkewWatch};
 use shopnode_cluster::disk_reserve::DiskReserveWatch;
+use shopnode_cluster::health::{StartsFile, Watchdog};
 use shopnode_cluster::membership;
 use shopnode_cluster::replica::{ReplicaError, fresh_copy, scrub};
 use shopnode_gateway::App;
@@ -146,6 +147,7 @@ pub async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Re
     let _ = node.replica.ready(READY_BEFORE_LISTENING).await;
     shopnode_app::passkeys::warn_if_host_changed(&app);
     let clients = ClientListeners::open(&node)?;
+    let starts = StartsFile::add(data, node.clock.now_ms(), &node.replica.health);
     let address = clients.address;
     let cluster = node.cluster_address();
     if node.config.cluster.is_unreachable() {
@@ -161,6 +163,9 @@ pub async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Re
     let preparer = prepare_images(&node, &app);
     let stop_traffic = crate::node::traffic::start(&node, &app);
     let ended = serve_until_shutdown(&node, app, clients).await;
+    if matches!(ended, Ok(Ending::Asked)) {
+        starts.clear();
+    }
     if tokio::time::timeout(TRAFFIC_LIMIT, stop_traffic).await.is_err() {
         tracing::warn!("timed out saving the traffic counters");
     }
@@ -371,6 +376,8 @@ async fn serve_until_shutdown(node: &Node, app: App, clients: ClientListeners) -
     });
     let clock_watch = ClockSkewWatch::new(node.replica.clone(), node.clock, node.metrics.clone());
     let clock_watch = AbortOnDropHandle::new(tokio::spawn(clock_watch.run(clock_skew::CHECK_EVERY)));
+    let watchdog = Watchdog::new(node.replica.clone(), &node.config.http);
+    let watchdog = AbortOnDropHandle::new(tokio::spawn(watchdog.run()));
     let reserve = DiskReserveWatch::new(
         node.replica.clone(),
         vec![node.directory.wal(), node.directory.state()],
@@ -380,7 +387,9 @@ async fn serve_until_shutdown(node: &Node, app: App, clients: ClientListeners) -
     let reserve = AbortOnDropHandle::new(tokio::spawn(reserve.run()));
     let consumers = node.consumers.clone().watch(node.replica.clone(), node.metrics.clone());
     let consumers = AbortOnDropHandle::new(tokio::spawn(consumers));
-    let blobs = AbortOnDropHandle::new(tokio::spawn(node.blobs.clone().follow()));
+    let blobs = [&node.blobs, &node.files]
+        .map(|blobs| AbortOnDropHandle::new(tokio::spawn(blobs.clone().follow(node.config.storage.clone()))));
+    let images = AbortOnDropHandle::new(tokio::spawn(shopnode_app::catalog::lost_images::watch(app.clone())));
     let files =
         AbortOnDropHandle::new(tokio::spawn(shopnode_app::private_files::replicate::follow(app.clone())));
     let archive = archiving(node, &app).map(|archiving| archive::follow(archiving, node.metrics.clone()));
@@ -406,7 +415,7 @@ async fn serve_until_shutdown(node: &Node, app: App, clients: ClientListeners) -
     // The gateway enforces the drain time itself: it cuts the remaining connections when it is over.
     let (served, worked) = tokio::join!(serving, tokio::time::timeout(drain, workers.stop()));
     exchange.abort();
-    drop((reads, clock_watch, reserve, consumers, blobs, files));
+    drop((reads, clock_watch, watchdog, reserve, consumers, blobs, images, files));
     // These tasks hold the state. Closing the state waits for the piece that they are working on.
     if !compaction.is_finished() && tokio::time::timeout(drain, compaction).await.is_err() {
         tracing::warn!("a compaction was still writing new files; the next start removes them");

@@ -2,6 +2,7 @@
 
 use axum::body::Body;
 use http::Request;
+use serde_json::json;
 use shopnode_api_types::media::{read_font, read_video};
 use shopnode_gateway::testing::TestResponse;
 use storage::{BlobHash, MAX_BLOB_BYTES};
@@ -78,4 +79,37 @@ fn a_video_is_an_upload_or_a_link() {
         assert!(read_video(typed).is_err(), "{typed}");
     }
     assert!(read_font(&video).is_err());
+}
+
+#[tokio::test]
+async fn a_lost_image_or_video_is_a_finding_that_names_its_product() {
+    let harness = Harness::new();
+    let store = harness.app.images.blobs();
+    let image = store.put(b"GIF89a").unwrap();
+    let video = upload(&harness, "media", MP4).await.expect(201);
+    let foreign = format!("https://other.example/store/v1/images/{}", "0".repeat(64));
+    for (slug, images, description) in [
+        ("coffee", vec![foreign], String::new()),
+        ("mate", vec![], format!("<a href={}>Film</a>", video["url"])),
+        ("tea", vec![format!("/store/v1/images/{image}")], String::new()),
+    ] {
+        let product = json!({"title": slug, "slug": slug, "images": images, "description": description, "variants": [{"sku": slug}]});
+        let key = format!("idempotency-key: {slug}");
+        harness.admin("POST /admin/v1/products", &[&key], &product.to_string()).await.expect(201);
+    }
+    let reported = async || {
+        shopnode_app::catalog::lost_images::search(&harness.app).await.unwrap();
+        let findings = shopnode_app::findings::find(&harness.app).await.unwrap().into_iter();
+        Vec::from_iter(
+            findings.filter(|found| found.code == "image_missing").filter_map(|found| found.subject),
+        )
+    };
+    assert!(reported().await.is_empty());
+    for hash in [image, BlobHash::of(MP4)] {
+        std::fs::remove_file(store.directory().join(hash.to_string())).unwrap();
+        assert!(store.find(hash).unwrap().is_none());
+    }
+    assert_eq!(reported().await, ["product mate", "product tea"]);
+    upload(&harness, "media", MP4).await.expect(201);
+    assert_eq!(reported().await, ["product tea"]);
 }

@@ -134,3 +134,25 @@ fn images_outlive_the_node_that_took_them() -> Result<()> {
         Ok(())
     })
 }
+
+#[test]
+fn new_nodes_have_all_images_before_they_vote() -> Result<()> {
+    with_network(|network| async move {
+        let mut cluster = Cluster::start(network, 1, &[]).await?;
+        let admin = cluster.admin(0);
+        let mut urls = Vec::new();
+        for length in 1_000..1_400 {
+            urls.push(upload(&admin, &png(1, length)).await?);
+        }
+        let new = [cluster.join().await?, cluster.join().await?];
+        let lacking = |urls: &[String]| {
+            new.map(|place| urls.iter().filter(|url| !file(&cluster, place, url).exists()).count())
+        };
+        cluster.voters(3).await?;
+        ensure!(lacking(&urls) == [0, 0], "voters lack images: {:?}", lacking(&urls));
+        urls.push(upload(&admin, &png(2, 300_000)).await?);
+        cluster.shopctl(1, &["member", "remove", &cluster.members[0].id.to_string()])?.done()?;
+        ensure!(lacking(&urls) == [0, 0], "the removal did not wait: {:?}", lacking(&urls));
+        Ok(())
+    })
+}

@@ -53,6 +53,8 @@ async fn remove(call: Call, node: NodeId) -> Result<Response, Problem> {
     }
     if cluster.nodes.iter().any(|view| view.id == node && view.role == NodeRole::Voter) {
         call.app.cluster.change(MembershipChange::Demote { node }, call.deadline).await?;
+        // Until now, uploads counted this node towards their majority.
+        call.app.cluster.change(MembershipChange::MayRemove { node }, call.deadline).await?;
     }
     let done =
         call.execute(SetNodeStanding { id: node, standing: Standing::Removed }, call.no_body()).await?;

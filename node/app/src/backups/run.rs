@@ -114,6 +114,7 @@ fn run_blocking(app: &App, work: &Work, shared: &Shared) -> Result<String, Backu
             let index = |view: &storage::View<'_>| app.core.applied_index(view);
             let version = app.health.active_version();
             let mut lacks_files = false;
+            let mut has_images = false;
             let gather = |pieces: &storage::HeldBlobs| {
                 for hash in pieces
                     .iter()
@@ -123,7 +124,7 @@ fn run_blocking(app: &App, work: &Work, shared: &Shared) -> Result<String, Backu
                     lacks_files |=
                         !matches!(Handle::current().block_on(app.files.pieces.find(*hash)), Ok(Some(_)));
                 }
-                Handle::current().block_on(app.images.gather());
+                has_images = Handle::current().block_on(app.images.gather());
                 app.images.blobs().clone()
             };
             let now = app.clock.now();
@@ -142,8 +143,9 @@ fn run_blocking(app: &App, work: &Work, shared: &Shared) -> Result<String, Backu
                 .then(|| format!("; kept because they are unreadable or another shop's: {others}"));
             let lacking =
                 if lacks_files { "; a private file is incomplete: see `shopctl doctor`" } else { "" };
+            let images = if has_images { "" } else { "; images of other nodes may be missing: repeat it" };
             Ok(format!(
-                "backup {name} created at index {index}, digest {digest}{lacking}{}",
+                "backup {name} created at index {index}, digest {digest}{lacking}{images}{}",
                 left.unwrap_or_default()
             ))
         }

@@ -5,5 +5,6 @@ pub mod changes;
 pub mod duplicate;
 pub mod fields;
 pub mod images;
+pub mod lost_images;
 pub mod products;
 pub mod search;

@@ -60,7 +60,12 @@ pub async fn delete_file(call: &Call, key: Slug) -> Result<CommandResult, Proble
 }
 
 async fn variants_with(app: &App, key: &Slug) -> Result<Vec<FileVariant>, Problem> {
-    let (mut variants, mut after) = (Vec::new(), None);
+    Ok(variants_of_each(app, std::slice::from_ref(key)).await?.pop().unwrap_or_default())
+}
+
+/// Returns the variants that have each of these files, in the order of the keys.
+pub(crate) async fn variants_of_each(app: &App, keys: &[Slug]) -> Result<Vec<Vec<FileVariant>>, Problem> {
+    let (mut variants, mut after) = (vec![Vec::new(); keys.len()], None);
     loop {
         let read = app.read_local(move |view| {
             let skus = view.scan::<Skus>(after.as_ref().map_or_else(Span::all, Span::after));
@@ -68,14 +73,16 @@ async fn variants_with(app: &App, key: &Slug) -> Result<Vec<FileVariant>, Proble
         });
         let skus = read.await?.value;
         after = skus.get(SKUS_PER_READ - 1).map(|(sku, _)| sku.clone());
-        let found = skus.into_iter().filter(|(_, record)| record.details.downloads.contains(key));
-        variants.extend(found.map(|(sku, record)| FileVariant {
-            product_id: record.product,
-            title: record.title,
-            sku,
-        }));
-        if after.is_none() || variants.len() >= MAX_LIMIT {
+        for (key, variants) in keys.iter().zip(&mut variants) {
+            let found = skus.iter().filter(|(_, record)| record.details.downloads.contains(key));
+            variants.extend(found.map(|(sku, record)| FileVariant {
+                product_id: record.product,
+                title: record.title.clone(),
+                sku: sku.clone(),
+            }));
             variants.truncate(MAX_LIMIT);
+        }
+        if after.is_none() || variants.iter().all(|variants| variants.len() == MAX_LIMIT) {
             return Ok(variants);
         }
     }

@@ -1,4 +1,4 @@
-//! Makes this node's pieces match the state: it fetches those of complete files, and removes those that nothing names.
+//! Compares this node's pieces with the state: it removes those that nothing names, and notes those that no node has.
 //!
 //! Removal needs no grace period. A piece is named in the log before any node stores it. So a state that is newer than the
 //! stored piece names it, unless its upload or its file has ended.
@@ -8,11 +8,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use shop::catalog::{CancelUpload, FileUploads, file_pieces};
-use shop::cluster::Room;
 use shop::{Actor, tables};
-use shopnode_base::disk_space::FileSystem;
 use shopnode_base::terms::{Consistency, READ_TIMEOUT, SUBMIT_TIMEOUT};
-use shopnode_base::throttle::rest_after;
 use shopnode_base::unavailable::Unavailable;
 use shopnode_gateway::{App, Problem};
 use storage::{BlobHash, Read, Span, View};
@@ -21,8 +18,6 @@ use storage::{BlobHash, Read, Span, View};
 const EVERY: Duration = Duration::from_secs(1);
 /// The most looks between two passes.
 const LOOKS_PER_PASS: u64 = 10;
-/// After this many, a pass reads the state again.
-const FETCHES_PER_PASS: usize = 64;
 
 /// Runs until it is dropped.
 pub async fn follow(app: App) {
@@ -42,7 +37,7 @@ pub async fn follow(app: App) {
             .store()
             .digest()
             .only(|table| [tables::PRIVATE_FILES, tables::FILE_UPLOADS].contains(&table));
-        let state = Some((records, store.count()));
+        let state = Some(records);
         if is_due || state != seen {
             seen = state;
             if let Err(problem) = pass(&app).await {
@@ -54,7 +49,7 @@ pub async fn follow(app: App) {
 
 /// Takes each step once, even if an earlier one fails.
 pub async fn pass(app: &App) -> Result<(), Problem> {
-    expire_uploads(app).await.and(remove_unused(app).await).and(fetch_lacking(app).await)
+    expire_uploads(app).await.and(remove_unused(app).await).and(find_lost(app).await)
 }
 
 async fn expire_uploads(app: &App) -> Result<(), Problem> {
@@ -88,33 +83,12 @@ async fn remove_unused(app: &App) -> Result<(), Problem> {
 }
 
 fn named_pieces(view: &View<'_>) -> Result<BTreeSet<BlobHash>, Problem> {
-    let mut pieces = file_pieces(view)?;
-    for record in view.scan::<FileUploads>(Span::all()) {
-        pieces.extend(record?.1.pieces.into_values().map(BlobHash));
-    }
-    Ok(pieces)
+    Ok(shopnode_cluster::peers::named_pieces(view)?)
 }
 
-async fn fetch_lacking(app: &App) -> Result<(), Problem> {
-    let (files, store, mut fetched) = (&app.files, app.files.pieces.blobs(), 0);
-    let mut lacking = app.read_local(|view| Ok(file_pieces(view)?)).await?.value;
-    lacking.retain(|hash| !store.contains(*hash));
-    files.missing().retain(|hash| lacking.contains(hash));
-    for hash in lacking {
-        let disk = FileSystem::of(store.directory());
-        if disk.is_ok_and(|disk| disk.room(&files.settings, Room::Short) == Room::Short) {
-            return Err(Unavailable::DiskFull.into());
-        }
-        let began = Instant::now();
-        if files.pieces.find(hash).await?.is_none() {
-            files.missing().insert(hash);
-            continue;
-        }
-        fetched += 1;
-        if fetched == FETCHES_PER_PASS {
-            break;
-        }
-        tokio::time::sleep(rest_after(began.elapsed())).await;
-    }
+async fn find_lost(app: &App) -> Result<(), Problem> {
+    let pieces = app.read_local(|view| Ok(file_pieces(view)?)).await?.value;
+    let lost = app.files.pieces.lost(pieces).await?;
+    app.files.missing().pieces = lost;
     Ok(())
 }

@@ -7,6 +7,7 @@
 
 mod decide;
 mod health_history;
+mod preferred_zones;
 mod snapshot;
 
 use std::collections::BTreeMap;
@@ -21,25 +22,36 @@ use tokio_util::sync::CancellationToken;
 
 use self::decide::decide;
 use self::health_history::HealthHistory;
+use self::preferred_zones::ZonePreference;
+pub use self::preferred_zones::better_zone;
 use self::snapshot::{Action, ClusterSnapshot, Enrolled, Member};
+use crate::membership::copies::Transition;
 use crate::replica::Replica;
 
 /// The time between two passes.
 const PASS_EVERY: Duration = Duration::from_millis(500);
 /// The limit of one change. A change of voters waits for two commits.
 const CHANGE_LIMIT: Duration = Duration::from_secs(5);
+/// How long a pass waits for copies of images and files.
+const COPY_PATIENCE: Duration = Duration::from_secs(2);
 
 /// The reconciler of the Raft group's members.
 pub struct Autopilot {
     replica: Replica,
     history: HealthHistory,
+    preference: ZonePreference,
     /// The last logged error. A repeated error is logged once.
     logged: Option<String>,
 }
 
 impl Autopilot {
     pub fn new(replica: Replica) -> Autopilot {
-        Autopilot { replica, history: HealthHistory::default(), logged: None }
+        Autopilot {
+            replica,
+            history: HealthHistory::default(),
+            preference: ZonePreference::default(),
+            logged: None,
+        }
     }
 
     /// Runs a pass at every tick until `stop`.
@@ -62,6 +74,7 @@ impl Autopilot {
         let status = self.replica.host.status();
         if status.role != Role::Leader {
             self.history.forget();
+            self.preference.restart_wait();
             return;
         }
         let snapshot = match self.take_snapshot(&status).await {
@@ -72,10 +85,16 @@ impl Autopilot {
             }
         };
         for action in decide(&snapshot) {
+            if let Action::SetVoters(voters) = &action
+                && !self.has_copies(&status, Transition::to_voters(&status, voters.clone())).await
+            {
+                return;
+            }
             match execute(&self.replica.host, &action).await {
                 Ok(()) => {
                     tracing::info!(?action, "membership changed");
                     self.logged = None;
+                    self.preference.restart_wait();
                 }
                 Err(error) => {
                     self.log_once(&action, &error);
@@ -87,6 +106,31 @@ impl Autopilot {
                 }
             }
         }
+        if self.replica.host.leader() == Some(status.node) {
+            self.preference.pass(&self.replica, &snapshot).await;
+        }
+    }
+
+    /// Returns whether the images and files allow a change of voters that was decided at `status`.
+    async fn has_copies(&mut self, status: &Status, transition: Transition) -> bool {
+        let Replica { host, peers, .. } = &self.replica;
+        let Err(uncopied) = transition.wait(host, peers, COPY_PATIENCE).await else {
+            // An operator may have changed the members during the wait.
+            let roles = |status: &Status| {
+                Vec::from_iter(status.members.iter().map(|member| (member.id, member.voter)))
+            };
+            return roles(&host.status()) == roles(status);
+        };
+        // These have not caught up, so other learners get their turn.
+        for member in status.members.iter().filter(|member| uncopied.nodes.contains(&member.id)) {
+            self.history.note(member.id, member.answers, false, Instant::now());
+        }
+        let why = uncopied.rejection.detail;
+        if self.logged.as_ref() != Some(&why) {
+            tracing::info!(why, "a change of voters waits");
+            self.logged = Some(why);
+        }
+        false
     }
 
     async fn take_snapshot(&mut self, status: &Status) -> Result<ClusterSnapshot, String> {

@@ -4,8 +4,10 @@
 //! This module decides nothing about the shop and stores nothing. A node's standing is a record of the state, and raft
 //! owns the votes.
 
+pub(crate) mod copies;
 mod gossip_view;
 mod overview;
+pub mod tolerance;
 
 use std::fmt;
 use std::sync::Arc;
@@ -101,7 +103,7 @@ impl Membership {
             let taken = async {
                 match leader {
                     Some(leader) if leader == self.node || status.role == Role::Leader => {
-                        order.execute(&self.replica.host, deadline).await
+                        order.execute(&self.replica.host, &self.replica.peers, deadline).await
                     }
                     Some(leader) => order.send(&self.replica.peers, leader, deadline).await,
                     None => Err(ChangeRejected::not_leader(None)),

@@ -14,16 +14,22 @@
 //!
 //! Blobs travel in pieces on their own connection, so that they do not delay the messages of the log. A receiver holds
 //! one blob in memory for each transfer, and accepts only a few transfers at once. Further senders wait.
+//!
+//! Only the receiver sees progress, because a sender's bytes wait in buffers. So the receiver drops a channel that stands
+//! still, and the transport ends the connection to a receiver that is gone.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::Read;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
-use net::{Channel, FrameReceiver, GroupId, Kind, Lane, NetError, NodeId, Route};
-use storage::{BlobHash, BlobStore, Fault, MAX_BLOB_BYTES};
-use tokio::sync::Semaphore;
+use net::{Channel, FrameReceiver, FrameSender, GroupId, Kind, Lane, NetError, NodeId, Route};
+use shop::catalog::{FileUploads, file_pieces};
+use shopnode_base::terms::STORE;
+use storage::{BlobHash, BlobStore, Fault, MAX_BLOB_BYTES, Read as _, Span, Store, View};
+use tokio::sync::{Mutex as AsyncMutex, Notify, Semaphore, watch};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
 
@@ -32,13 +38,16 @@ use super::{Peers, Shared, kind};
 const VERSION: u8 = 1;
 /// The largest number of hashes in a request or an answer.
 pub const MAX_HASHES: usize = 1_000;
-const PIECE_BYTES: usize = 256 * 1024;
-/// How long a transfer may stand still before it fails.
-const STALL: Duration = Duration::from_millis(1_800);
-/// How long a peer may take to write a blob durably.
-const SYNC_LIMIT: Duration = Duration::from_secs(5);
-/// The limit of a whole transfer.
-const TRANSFER_LIMIT: Duration = Duration::from_secs(25);
+/// Each piece that arrives is progress, so pieces are small.
+const PIECE_BYTES: usize = 32 * 1024;
+/// The bytes that are read from a file at once.
+const READ_BYTES: usize = 256 * 1024;
+/// How long a channel may take to open.
+const OPEN_LIMIT: Duration = Duration::from_secs(5);
+/// How long a receiver waits for the next piece, and for its disk.
+const STALL: Duration = Duration::from_secs(15);
+/// Ends a transfer whose peer never does. The largest blob takes this long at 70 kbit/s.
+const TRANSFER_LIMIT: Duration = Duration::from_secs(600);
 /// The number of blobs that this node receives from peers at once.
 const MAX_INCOMING_BLOBS: usize = 4;
 
@@ -50,7 +59,7 @@ pub enum BlobClass {
 }
 
 impl BlobClass {
-    fn choose(self, for_images: Kind, for_files: Kind) -> Kind {
+    pub(super) fn choose(self, for_images: Kind, for_files: Kind) -> Kind {
         if self == Self::Images { for_images } else { for_files }
     }
 }
@@ -59,7 +68,9 @@ impl Shared {
     /// Returns the server for requests of this kind, once the node has opened its store.
     pub(super) fn blob_server(&self, kind: Kind) -> Option<Arc<BlobServer>> {
         let class = match kind {
-            kind::HAS_PIECES | kind::GIVE_PIECE | kind::TAKE_PIECE => BlobClass::PrivateFiles,
+            kind::HAS_PIECES | kind::GIVE_PIECE | kind::TAKE_PIECE | kind::COMPARE_PIECES => {
+                BlobClass::PrivateFiles
+            }
             _ => BlobClass::Images,
         };
         self.blob_servers[class as usize].get().cloned()
@@ -67,17 +78,49 @@ impl Shared {
 }
 
 /// This node's own blobs, as it serves them to peers.
-pub(super) struct BlobServer {
-    store: Arc<BlobStore>,
+pub(crate) struct BlobServer {
+    pub class: BlobClass,
+    pub store: Arc<BlobStore>,
+    pub state: Arc<Store>,
+    /// Signals that a change of membership waits for copies.
+    pub hurry: Notify,
+    /// How many blobs each node lacked at the last inventory.
+    pub lacking: watch::Sender<BTreeMap<NodeId, usize>>,
     places: Semaphore,
+    arriving: Mutex<BTreeMap<BlobHash, Weak<AsyncMutex<()>>>>,
+}
+
+/// Returns the pieces of all private files and unfinished uploads.
+pub fn named_pieces(view: &View<'_>) -> Result<BTreeSet<BlobHash>, Fault> {
+    let mut pieces = file_pieces(view)?;
+    for record in view.scan::<FileUploads>(Span::all()) {
+        pieces.extend(record?.1.pieces.into_values().map(BlobHash));
+    }
+    Ok(pieces)
 }
 
 impl Peers {
     /// Sets the store from which peers fetch blobs, and to which they give blobs. Only the first call has an effect.
-    pub fn share_blobs(&self, class: BlobClass, store: Arc<BlobStore>) {
-        // An error means that the store is already set.
-        let _ = self.0.blob_servers[class as usize]
-            .set(Arc::new(BlobServer { store, places: Semaphore::new(MAX_INCOMING_BLOBS) }));
+    pub(crate) fn share_blobs(
+        &self,
+        class: BlobClass,
+        store: Arc<BlobStore>,
+        state: Arc<Store>,
+    ) -> Arc<BlobServer> {
+        let server = BlobServer {
+            class,
+            store,
+            state,
+            hurry: Notify::new(),
+            lacking: watch::Sender::default(),
+            places: Semaphore::new(MAX_INCOMING_BLOBS),
+            arriving: Mutex::default(),
+        };
+        self.0.blob_servers[class as usize].get_or_init(|| Arc::new(server)).clone()
+    }
+
+    pub(crate) fn blob_servers(&self) -> impl Iterator<Item = &Arc<BlobServer>> {
+        self.0.blob_servers.iter().filter_map(std::sync::OnceLock::get)
     }
 
     /// Returns which of these blobs `node` has, or `None` if it does not answer.
@@ -120,26 +163,18 @@ impl Peers {
         hash: BlobHash,
         bytes: Bytes,
     ) -> Result<(), String> {
-        let giving = async {
-            let Channel { mut sender, mut receiver } =
-                self.open_blobs(node, class.choose(kind::GIVE_BLOB, kind::GIVE_PIECE)).await?;
-            in_time(sender.send(giving(hash, bytes.len()))).await?;
-            let mut rest = bytes;
-            while !rest.is_empty() {
-                let piece = rest.split_to(rest.len().min(PIECE_BYTES));
-                in_time(sender.send(piece)).await?;
-            }
-            in_time(sender.finish()).await?;
-            let kept = timeout(SYNC_LIMIT, receiver.receive())
-                .await
-                .map_err(|_| "the transfer timed out".to_owned())?;
-            match kept {
-                Ok(Some(kept)) if kept[..] == [VERSION] => Ok(()),
-                Ok(_) => Err("the peer has not stored the blob".to_owned()),
-                Err(error) => Err(error.to_string()),
-            }
+        let Channel { mut sender, mut receiver } =
+            self.open_blobs(node, class.choose(kind::GIVE_BLOB, kind::GIVE_PIECE)).await?;
+        let sending = async {
+            sender.send(giving(hash, bytes.len())).await?;
+            send_pieces(&mut *sender, bytes).await?;
+            sender.finish().await?;
+            receiver.receive().await
         };
-        timeout(TRANSFER_LIMIT, giving).await.unwrap_or_else(|_| Err("the transfer timed out".to_owned()))
+        match within(TRANSFER_LIMIT, sending).await? {
+            Some(kept) if kept[..] == [VERSION] => Ok(()),
+            _ => Err("the peer has not stored the blob".to_owned()),
+        }
     }
 
     /// Fetches a blob from `node`. The caller must check that the bytes match the hash.
@@ -156,16 +191,44 @@ impl Peers {
             let length = taken_length(&head).ok_or("unknown format of a blob response")?;
             receive(&mut *receiver, length).await
         };
-        timeout(TRANSFER_LIMIT, taking).await.unwrap_or_else(|_| Err("the transfer timed out".to_owned()))
+        within(TRANSFER_LIMIT, taking).await
     }
 
     async fn open_blobs(&self, peer: NodeId, kind: Kind) -> Result<Channel, String> {
         let route = Route { peer, group: GroupId::NODE, kind };
-        in_time(self.0.transport.open(route, Lane::Bulk, Instant::now() + STALL)).await
+        in_time(self.0.transport.open(route, Lane::Bulk, Instant::now() + OPEN_LIMIT)).await
     }
 }
 
 impl BlobServer {
+    /// Returns the blobs that the cluster must keep, or `None` if it keeps all.
+    pub(super) async fn named(&self) -> Result<Option<BTreeSet<BlobHash>>, String> {
+        if self.class == BlobClass::Images {
+            return Ok(None);
+        }
+        let state = self.state.clone();
+        blocking(move || named_pieces(&state.view().in_scope(STORE)).map(Some)).await
+    }
+
+    /// Returns the lock that is held while a blob arrives, so that a slow link does not carry it twice.
+    pub(crate) fn arrival(&self, hash: BlobHash) -> Arc<AsyncMutex<()>> {
+        let mut arriving = self.arriving.lock().unwrap_or_else(PoisonError::into_inner);
+        arriving.retain(|_, lock| lock.strong_count() > 0);
+        let lock = arriving.get(&hash).and_then(Weak::upgrade).unwrap_or_default();
+        arriving.insert(hash, Arc::downgrade(&lock));
+        lock
+    }
+
+    /// Stores bytes from a peer, if they match `hash`.
+    pub(crate) async fn put(&self, hash: BlobHash, bytes: Bytes) -> Result<(), String> {
+        let store = self.store.clone();
+        let kept = blocking(move || match BlobHash::of(&bytes) == hash {
+            true => store.put(&bytes).map(Some),
+            false => Ok(None),
+        });
+        kept.await?.map(drop).ok_or_else(|| format!("the received bytes do not match {hash}"))
+    }
+
     /// Answers which of the requested blobs this node has.
     pub(super) fn has(&self, question: &[u8]) -> Result<Bytes, String> {
         let hashes = hashes_in(question).ok_or("unknown format of a blob request")?;
@@ -182,14 +245,19 @@ impl BlobServer {
     /// Stores a blob that a peer sends. If the channel is dropped, the peer knows that the blob was not stored.
     pub(super) async fn keep(&self, channel: Channel) -> Result<(), String> {
         let Channel { mut sender, mut receiver } = channel;
-        let _place = timeout(STALL, self.places.acquire())
-            .await
-            .map_err(|_| "too many concurrent blob transfers".to_owned())?;
         let head = in_time(receiver.receive()).await?.ok_or("the peer sent nothing")?;
         let (hash, length) = given(&head).ok_or("unknown format of a blob")?;
-        let receiving = timeout(TRANSFER_LIMIT, receive(&mut *receiver, length));
-        let bytes = receiving.await.unwrap_or_else(|_| Err("the transfer timed out".to_owned()))?;
-        put(&self.store, hash, bytes).await?;
+        // The sender waits for an answer, so this goes on even if the blob is also being fetched.
+        let _arrival = self.arrival(hash).try_lock_owned();
+        let _place = within(TRANSFER_LIMIT, self.places.acquire()).await?;
+        let bytes = within(TRANSFER_LIMIT, receive(&mut *receiver, length)).await?;
+        let mut storing = std::pin::pin!(self.put(hash, bytes));
+        let Ok(stored) = timeout(STALL, &mut storing).await else {
+            // The sender gives up. The place stays taken, because the blob is still in memory.
+            drop((sender, receiver));
+            return storing.await;
+        };
+        stored?;
         in_time(sender.send(Bytes::from_static(&[VERSION]))).await?;
         in_time(sender.finish()).await
     }
@@ -208,23 +276,13 @@ impl BlobServer {
             while let Some(open) = file.take() {
                 let (piece, rest) = blocking(move || next_piece(open)).await?;
                 if !piece.is_empty() {
-                    in_time(sender.send(piece)).await?;
+                    within(TRANSFER_LIMIT, send_pieces(&mut *sender, piece)).await?;
                     file = Some(rest);
                 }
             }
         }
         in_time(sender.finish()).await
     }
-}
-
-/// Stores bytes from a peer, if they match `hash`.
-pub async fn put(store: &Arc<BlobStore>, hash: BlobHash, bytes: Bytes) -> Result<(), String> {
-    let store = store.clone();
-    let kept = blocking(move || match BlobHash::of(&bytes) == hash {
-        true => store.put(&bytes).map(Some),
-        false => Ok(None),
-    });
-    kept.await?.map(drop).ok_or_else(|| format!("the received bytes do not match {hash}"))
 }
 
 /// Reads or writes files on a blocking thread.
@@ -239,15 +297,29 @@ async fn blocking<T: Send + 'static>(
 }
 
 fn next_piece(file: File) -> Result<(Bytes, File), Fault> {
-    let mut piece = Vec::with_capacity(PIECE_BYTES);
-    let read = (&file).take(PIECE_BYTES as u64).read_to_end(&mut piece);
+    let mut piece = Vec::with_capacity(READ_BYTES);
+    let read = (&file).take(READ_BYTES as u64).read_to_end(&mut piece);
     read.map_err(|error| Fault::io("read", "a blob", error))?;
     Ok((piece.into(), file))
 }
 
 async fn in_time<T>(work: impl Future<Output = Result<T, NetError>>) -> Result<T, String> {
-    let done = timeout(STALL, work).await.map_err(|_| "the transfer has stalled".to_owned())?;
+    within(STALL, work).await
+}
+
+async fn within<T, E: ToString>(
+    limit: Duration,
+    work: impl Future<Output = Result<T, E>>,
+) -> Result<T, String> {
+    let done = timeout(limit, work).await.map_err(|_| "the transfer has stalled".to_owned())?;
     done.map_err(|error| error.to_string())
+}
+
+async fn send_pieces(sender: &mut dyn FrameSender, mut rest: Bytes) -> Result<(), NetError> {
+    while !rest.is_empty() {
+        sender.send(rest.split_to(rest.len().min(PIECE_BYTES))).await?;
+    }
+    Ok(())
 }
 
 /// Receives pieces of exactly `length` bytes in all.

@@ -38,3 +38,6 @@ pub const TRAFFIC: Kind = Kind(19);
 pub const HAS_PIECES: Kind = Kind(20);
 pub const GIVE_PIECE: Kind = Kind(21);
 pub const TAKE_PIECE: Kind = Kind(22);
+/// Compares the blobs of two nodes: see [`super::inventory`].
+pub const COMPARE_BLOBS: Kind = Kind(23);
+pub const COMPARE_PIECES: Kind = Kind(24);

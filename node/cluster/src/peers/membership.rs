@@ -14,15 +14,18 @@ use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use net::{NetError, NodeId};
-use raft::{Host, MembershipError, SubmitError};
+use raft::{Host, MembershipError, Role, SubmitError};
 use shop::Code;
 use tokio::time::Instant;
 
+use crate::membership::copies::Transition;
 use crate::peers::Peers;
 
 const VERSION: u8 = 1;
 /// The longest time that a change is tried, even if the request would wait longer.
 pub const ORDER_LIMIT: Duration = Duration::from_secs(10);
+/// How long a change waits for copies of images and files, before it is rejected with their number.
+const COPY_PATIENCE: Duration = Duration::from_secs(4);
 
 /// A membership change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,7 +34,7 @@ pub enum MembershipChange {
     Promote { node: NodeId, max_lag: u64 },
     /// Makes a voter a learner.
     Demote { node: NodeId },
-    /// Changes nothing. It only checks whether [`MembershipChange::Remove`] would be rejected.
+    /// Changes nothing. It checks that the quorum, the images and the files can do without the node.
     MayRemove { node: NodeId },
     /// Removes a member from the group.
     Remove { node: NodeId },
@@ -75,7 +78,16 @@ impl From<MembershipError> for ChangeRejected {
 
 impl MembershipChange {
     /// Executes the change on this node, which must be the leader.
-    pub(crate) async fn execute(self, host: &Host, deadline: Instant) -> Result<(), ChangeRejected> {
+    pub(crate) async fn execute(
+        self,
+        host: &Host,
+        peers: &Peers,
+        deadline: Instant,
+    ) -> Result<(), ChangeRejected> {
+        if let Some(transition) = self.transition(host, deadline).await? {
+            let patience = COPY_PATIENCE.min(deadline.saturating_duration_since(Instant::now()) / 2);
+            transition.wait(host, peers, patience).await.map_err(|uncopied| uncopied.rejection)?;
+        }
         let done = match self {
             MembershipChange::Promote { node, max_lag } => host.promote(node, max_lag, deadline).await,
             MembershipChange::Demote { node } => host.demote(node, deadline).await,
@@ -85,6 +97,27 @@ impl MembershipChange {
             MembershipChange::Transfer { to: None } => host.hand_over(deadline).await.map(drop),
         };
         done.map_err(ChangeRejected::from)
+    }
+
+    /// Returns what the change does to the members, if it has to wait for images and files.
+    async fn transition(self, host: &Host, deadline: Instant) -> Result<Option<Transition>, ChangeRejected> {
+        let status = host.status();
+        match self {
+            MembershipChange::Promote { .. } if status.role != Role::Leader => {
+                Err(ChangeRejected::not_leader(status.leader))
+            }
+            MembershipChange::Promote { node, .. } => {
+                let is_member = status.members.iter().any(|member| member.id == node);
+                Ok(is_member.then(|| Transition::promoting(&status, node)))
+            }
+            MembershipChange::Demote { node } | MembershipChange::MayRemove { node } => {
+                // Raft's reasons come first, because waiting does not end them.
+                host.may_remove(node, deadline).await?;
+                Ok(Some(Transition::without(&status, node)))
+            }
+            // By then the other nodes refuse the removed one, and can copy nothing from it.
+            MembershipChange::Remove { .. } | MembershipChange::Transfer { .. } => Ok(None),
+        }
     }
 
     /// Sends the change to `leader`, and returns its answer.
@@ -141,10 +174,10 @@ impl MembershipChange {
 }
 
 /// Executes a change that another node has forwarded.
-pub(crate) async fn serve(host: &Host, body: Bytes) -> Result<Bytes, String> {
+pub(crate) async fn serve(host: &Host, peers: &Peers, body: Bytes) -> Result<Bytes, String> {
     let (order, remaining) = MembershipChange::decode(body)
         .ok_or_else(|| "this node does not support this membership change".to_owned())?;
-    let done = order.execute(host, Instant::now() + remaining.min(ORDER_LIMIT)).await;
+    let done = order.execute(host, peers, Instant::now() + remaining.min(ORDER_LIMIT)).await;
     Ok(encode_answer(&done))
 }
 

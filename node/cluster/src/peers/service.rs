@@ -197,7 +197,7 @@ impl Service for NodeService {
                     let asked = StatusRequest::decode(&body)?;
                     shared.report(asked).encode(asked)
                 }
-                kind::ORDER => membership::serve(&shared.host, body).await,
+                kind::ORDER => membership::serve(&shared.host, &super::Peers(shared.clone()), body).await,
                 kind::READ => {
                     let question = ReadRequest::decode(body)?;
                     let answer = shared.answer_reads.get().ok_or("this node is not serving yet")?;
@@ -216,6 +216,9 @@ impl Service for NodeService {
                 kind::AUTHORITY => authority::answer(shared.own_authority.get(), &body),
                 kind::HAS_BLOBS | kind::HAS_PIECES => shared.blob_server(kind).ok_or(STARTING)?.has(&body),
                 kind::LIST_BLOBS => shared.blob_server(kind).ok_or(STARTING)?.list(&body),
+                kind::COMPARE_BLOBS | kind::COMPARE_PIECES => {
+                    shared.blob_server(kind).ok_or(STARTING)?.compare(&body)
+                }
                 kind::SEARCH => search::answer(&shared, &body).await,
                 kind::TRAFFIC => super::traffic::answer(&shared, &body).await,
                 Kind(other) => Err(format!("this node does not support requests of kind {other}")),

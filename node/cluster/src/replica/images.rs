@@ -4,6 +4,8 @@
 //! Blobs do not go through the log. The name of a blob is its hash. So its origin does not matter, and sending it
 //! twice does no harm. Images are never removed, so a node copies all that the others have. For pieces, it follows the state.
 
+mod catch_up;
+
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{Read, Seek};
@@ -16,27 +18,22 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use net::NodeId;
 use raft::Host;
 use shop::catalog::ImageType;
-use shopnode_base::throttle::LONGEST_REST;
 use shopnode_base::unavailable::Unavailable;
 use storage::{BlobHash, BlobStore, Fault};
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
 
-use crate::peers::{BlobClass, MAX_HASHES, Peers, put_blob};
+use crate::peers::{BlobClass, BlobServer, MAX_HASHES, Peers};
+use crate::replica::Replica;
 use crate::services::Images;
 
 /// How long a node may take to answer which blobs it has.
-const ASK_LIMIT: Duration = Duration::from_millis(500);
-/// How long a page of a listing may take. No request waits for it.
-const LIST_LIMIT: Duration = Duration::from_secs(5);
+const ASK_LIMIT: Duration = Duration::from_millis(1_500);
 /// The most requests that wait for blobs of other nodes at once. Each holds one blob in memory.
 const MAX_CONCURRENT_FETCHES: usize = 8;
 /// How long a request waits for a free slot.
-const SLOT_TIMEOUT: Duration = Duration::from_secs(1);
-/// How often this node fetches missing blobs from another one, and the pause after that has failed.
-const FETCH_EVERY: Duration = Duration::from_secs(60);
-const RETRY_AFTER: Duration = Duration::from_secs(2);
+const SLOT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// An image that is about to be sent, read from its file.
 #[derive(Debug)]
@@ -66,7 +63,7 @@ impl Image {
 #[derive(Clone)]
 pub struct Blobs {
     pub store: Arc<BlobStore>,
-    class: BlobClass,
+    server: Arc<BlobServer>,
     host: Host,
     peers: Peers,
     slots: Arc<Semaphore>,
@@ -90,9 +87,14 @@ impl BlobHolders {
 
 impl Blobs {
     /// Serves the blobs of `store` to the other nodes from now on.
-    pub fn new(class: BlobClass, store: Arc<BlobStore>, host: Host, peers: Peers) -> Blobs {
-        peers.share_blobs(class, store.clone());
-        Blobs { store, class, host, peers, slots: Arc::new(Semaphore::new(MAX_CONCURRENT_FETCHES)) }
+    pub fn new(class: BlobClass, store: Arc<BlobStore>, replica: &Replica) -> Blobs {
+        Blobs {
+            server: replica.peers.share_blobs(class, store.clone(), replica.store.clone()),
+            store,
+            host: replica.host.clone(),
+            peers: replica.peers.clone(),
+            slots: Arc::new(Semaphore::new(MAX_CONCURRENT_FETCHES)),
+        }
     }
 
     /// Stores a blob on this node and on a majority of the voters.
@@ -115,8 +117,18 @@ impl Blobs {
         if let Some(image) = self.image_here(hash).await {
             return Ok(Some(image));
         }
-        let slot = timeout(SLOT_TIMEOUT, self.slots.acquire()).await;
-        let _slot = slot.map_err(|_| Unavailable::Overloaded)?;
+        let slot = timeout(SLOT_TIMEOUT, self.slots.clone().acquire_owned()).await;
+        let slot = slot.map_err(|_| Unavailable::Overloaded)?;
+        // On a slow link the transfer can outlast its request. The next request must not have to start again.
+        let blobs = self.clone();
+        let fetching = tokio::spawn(async move {
+            let _slot = slot;
+            blobs.image_from_others(hash).await
+        });
+        fetching.await.map_err(|_| Unavailable::NotReady)?
+    }
+
+    async fn image_from_others(&self, hash: BlobHash) -> Result<Option<Image>, Unavailable> {
         // An earlier request may have fetched the image meanwhile.
         if let Some(image) = self.image_here(hash).await {
             return Ok(Some(image));
@@ -126,7 +138,7 @@ impl Blobs {
             return if self.is_majority(&found.answered) { Ok(None) } else { Err(Unavailable::NoQuorum) };
         }
         for node in &found.holders[0] {
-            if self.fetch(*node, hash).await {
+            if self.fetch(*node, hash).await.is_some() {
                 return Ok(self.image_here(hash).await);
             }
         }
@@ -157,45 +169,6 @@ impl Blobs {
         Ok(missing)
     }
 
-    /// Fetches the missing images from all nodes that answer.
-    pub async fn gather(&self) {
-        for turn in 0..self.others().len() {
-            self.catch_up(turn).await;
-        }
-    }
-
-    /// Fetches missing images from the other nodes until dropped. So a node that joins or returns gets all of them.
-    pub async fn follow(self) {
-        for turn in 0.. {
-            let caught_up = self.catch_up(turn).await;
-            tokio::time::sleep(if caught_up { FETCH_EVERY } else { RETRY_AFTER }).await;
-        }
-    }
-
-    /// Fetches the missing images from one other node. Returns whether this node now has all of them.
-    async fn catch_up(&self, turn: usize) -> bool {
-        let others = self.others();
-        let Some(node) = turn.checked_rem(others.len()).map(|at| others[at]) else { return false };
-        let (mut after, mut brought, mut failed) = (None, 0, 0);
-        while let Some(page) = self.peers.list_blobs(node, after, Instant::now() + LIST_LIMIT).await {
-            after = page.last().copied();
-            for hash in page.into_iter().filter(|hash| !self.store.contains(*hash)) {
-                match self.fetch(node, hash).await {
-                    true => brought += 1,
-                    false => failed += 1,
-                }
-                tokio::time::sleep(LONGEST_REST / 4).await;
-            }
-            if after.is_none() {
-                if brought + failed > 0 {
-                    tracing::info!(node, brought, failed, "fetched images from another node");
-                }
-                return failed == 0;
-            }
-        }
-        false
-    }
-
     /// Sends a blob to voters until a majority has it.
     async fn spread(
         &self,
@@ -203,14 +176,14 @@ impl Blobs {
         bytes: Bytes,
         mut holders: BTreeSet<NodeId>,
     ) -> Result<(), Unavailable> {
-        let lacking = self.voters().into_iter().filter(|node| !holders.contains(node));
-        let mut sends: FuturesUnordered<_> = lacking
-            .map(|node| {
-                let bytes = bytes.clone();
-                async move { (node, self.send(node, hash, bytes).await) }
-            })
-            .collect();
+        let mut asked = holders.clone();
+        let mut sends = FuturesUnordered::new();
         while !self.is_majority(&holders) {
+            // The voters can change during a transfer.
+            for node in self.voters().into_iter().filter(|node| asked.insert(*node)) {
+                let bytes = bytes.clone();
+                sends.push(async move { (node, self.send(node, hash, bytes).await) });
+            }
             match sends.next().await {
                 Some((node, sent)) if sent => {
                     holders.insert(node);
@@ -226,21 +199,28 @@ impl Blobs {
         if node == self.peers.node() {
             return self.keep_here(bytes).await.is_ok();
         }
-        let sent = self.peers.give_blob(self.class, node, hash, bytes).await;
+        let sent = self.peers.give_blob(self.server.class, node, hash, bytes).await;
         sent.inspect_err(|why| tracing::debug!(node, %hash, why, "a blob was not sent")).is_ok()
     }
 
-    /// Fetches a blob from `node` and stores it here.
-    async fn fetch(&self, node: NodeId, hash: BlobHash) -> bool {
-        let fetched =
-            async { put_blob(&self.store, hash, self.peers.take_blob(self.class, node, hash).await?).await };
-        fetched.await.inspect_err(|why| tracing::warn!(node, %hash, why, "a blob was not fetched")).is_ok()
+    /// Fetches a blob from `node` and stores it here. Returns how long the disk took, or `None` after a failure.
+    async fn fetch(&self, node: NodeId, hash: BlobHash) -> Option<Duration> {
+        let _arrival = self.server.arrival(hash).lock_owned().await;
+        if self.store.contains(hash) && self.image_here(hash).await.is_some() {
+            return Some(Duration::ZERO);
+        }
+        let fetched = async {
+            let bytes = self.peers.take_blob(self.server.class, node, hash).await?;
+            let began = Instant::now();
+            self.server.put(hash, bytes).await.map(|()| began.elapsed())
+        };
+        fetched.await.inspect_err(|why| tracing::warn!(node, %hash, why, "a blob was not fetched")).ok()
     }
 
     /// Returns the bytes of a blob from one of the nodes that have it.
     async fn bytes(&self, hash: BlobHash, holders: &BTreeSet<NodeId>) -> Option<Bytes> {
         for node in holders {
-            if *node == self.peers.node() || self.fetch(*node, hash).await {
+            if *node == self.peers.node() || self.fetch(*node, hash).await.is_some() {
                 let store = self.store.clone();
                 let read = spawn_blocking(move || store.get(hash)).await.ok()?;
                 if let Some(bytes) = read.inspect_err(damaged).ok().flatten() {
@@ -261,7 +241,9 @@ impl Blobs {
         let mut answers: FuturesUnordered<_> = self
             .others()
             .into_iter()
-            .map(|node| async move { (node, self.peers.has_blobs(self.class, node, hashes, deadline).await) })
+            .map(|node| async move {
+                (node, self.peers.has_blobs(self.server.class, node, hashes, deadline).await)
+            })
             .collect();
         while !enough(&found)
             && let Some((node, has)) = answers.next().await
@@ -319,7 +301,11 @@ impl Images for Blobs {
         Box::pin(Blobs::confirm(self, hashes))
     }
 
-    fn gather(&self) -> BoxFuture<'_, ()> {
+    fn lost(&self, hashes: BTreeSet<BlobHash>) -> BoxFuture<'_, Result<BTreeSet<BlobHash>, Unavailable>> {
+        Box::pin(Blobs::lost(self, hashes))
+    }
+
+    fn gather(&self) -> BoxFuture<'_, bool> {
         Box::pin(Blobs::gather(self))
     }
 }

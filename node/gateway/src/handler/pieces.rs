@@ -3,6 +3,7 @@
 use std::io::{self, SeekFrom};
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Instant;
 
 use axum::body::Body;
 use axum::response::Response;
@@ -82,7 +83,10 @@ pub async fn send_private_file(call: &Call, file: PrivateFile) -> Result<Respons
     // A download that has begun gets the same content to its end, even if the file is replaced.
     let held = (files.admit(call.address)?, files.pieces.blobs().hold(file.hashes().collect()));
     let mut chunks = read_pieces(files.pieces.clone(), file.hashes().collect(), FILE_PIECE_BYTES, range);
-    let first = chunks.try_next().await.map_err(|error| {
+    // Over a slow link, the first piece can take longer than a request may. The body has no such limit.
+    let patience = call.deadline.saturating_duration_since(Instant::now()) / 2;
+    let first = tokio::time::timeout(patience, chunks.try_next()).await.unwrap_or(Ok(None));
+    let first = first.map_err(|error| {
         tracing::warn!(%error, name = file.name, "a private file cannot be read");
         Problem::new(Code::NotReady, "the file cannot be read at the moment").retry_after(10)
     })?;

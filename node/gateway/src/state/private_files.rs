@@ -1,6 +1,6 @@
 //! What a node has for private files: their pieces, and the places for downloads.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
@@ -16,11 +16,19 @@ const MAX_DOWNLOADS: usize = 256;
 const MAX_DOWNLOADS_PER_ADDRESS: usize = 16;
 const RETRY_AFTER_S: u64 = 10;
 
+/// What the shop needs, and no reachable node had when this node last asked.
+#[derive(Debug, Clone, Default)]
+pub struct Missing {
+    pub pieces: BTreeSet<BlobHash>,
+    /// By the product or page that shows them.
+    pub images: BTreeMap<String, BTreeSet<BlobHash>>,
+}
+
 pub struct PrivateFileStore {
     /// No public route reads these blobs.
     pub pieces: Arc<dyn Images>,
     pub settings: Storage,
-    missing: Mutex<BTreeSet<BlobHash>>,
+    missing: Mutex<Missing>,
     /// The client of each running download.
     downloads: Mutex<Vec<Weak<IpAddr>>>,
     max_downloads: usize,
@@ -34,8 +42,7 @@ impl PrivateFileStore {
         Self { pieces, settings, missing: Mutex::default(), downloads: Mutex::default(), max_downloads }
     }
 
-    /// Returns the pieces that this node has asked for, and that no node had.
-    pub fn missing(&self) -> MutexGuard<'_, BTreeSet<BlobHash>> {
+    pub fn missing(&self) -> MutexGuard<'_, Missing> {
         self.missing.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -21,7 +21,7 @@ fn voters(replica: &Replica) -> BTreeSet<NodeId> {
     replica.host.status().members.iter().filter(|member| member.voter).map(|member| member.id).collect()
 }
 
-async fn order(replica: &Replica, node: NodeId, order: MembershipChange) -> Result<(), Code> {
+pub(super) async fn order(replica: &Replica, node: NodeId, order: MembershipChange) -> Result<(), Code> {
     let membership = Membership::new(replica.clone(), node);
     membership.order(order, Instant::now() + LIMIT).await.map_err(|refusal| refusal.code)
 }

@@ -1,4 +1,5 @@
 mod alone;
+mod blobs;
 mod clock_skew;
 mod failover;
 mod forwarding;

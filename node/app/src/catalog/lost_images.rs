@@ -1,0 +1,147 @@
+//! Looks for products and pages whose images, videos or fonts no node has. That reads the whole catalogue, so it runs in the
+//! background, and the findings show its last result.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+use shop::catalog::{Categories, Products, image_in};
+use shop::design::LiveDesign;
+use shop::storefront::{Articles, Pages, StorefrontTable};
+use shopnode_api_types::media::MediaName;
+use shopnode_base::throttle::rest_after;
+use shopnode_gateway::{App, Problem};
+use storage::{BlobHash, BlobStore, Read, Span, Table};
+
+use crate::media::StoredMedia;
+
+const EVERY: Duration = Duration::from_secs(10);
+/// How many times as long as a search the pause after it is.
+const PAUSE_FACTOR: u32 = 25;
+/// Commits wait for an open view, so records are read in steps.
+const RECORDS_PER_READ: usize = 100;
+const SEARCHED: [u8; 6] = [
+    Products::PREFIX,
+    Categories::PREFIX,
+    Pages::PREFIX,
+    Articles::PREFIX,
+    StorefrontTable::PREFIX,
+    LiveDesign::PREFIX,
+];
+
+/// The blobs that this node lacks, by the product or page that shows them.
+type Lacking = BTreeMap<String, BTreeSet<BlobHash>>;
+/// The names of products or pages, each with its content.
+type Places = Vec<(String, Value)>;
+
+/// Runs until it is dropped.
+pub async fn watch(app: App) {
+    let store = app.images.blobs();
+    let mut verified = None;
+    let mut complete_at = None;
+    let mut due = Instant::now();
+    loop {
+        tokio::time::sleep(EVERY).await;
+        if app.files.settings.scrub_every_hours > 0 {
+            verified = store.list(verified, 1).pop();
+            if let Some(hash) = verified {
+                // Reading replaces a damaged image. If that fails, the search finds the image missing.
+                let _ = app.images.find(hash).await;
+            }
+        }
+        let state = Some((app.core.store().digest().only(|table| SEARCHED.contains(&table)), store.count()));
+        let began = Instant::now();
+        if state == complete_at || began < due {
+            continue;
+        }
+        match search(&app).await {
+            Ok(has_all) => complete_at = state.filter(|_| has_all),
+            Err(problem) => tracing::debug!(detail = %problem.detail(), "the search for lost images failed"),
+        }
+        due = began + began.elapsed() * PAUSE_FACTOR;
+    }
+}
+
+/// Notes what is lost for the findings. Returns whether this node itself has all that the shop shows.
+pub async fn search(app: &App) -> Result<bool, Problem> {
+    let mut lacking = Lacking::new();
+    scan::<Products>(app, &mut lacking, |_, product| {
+        let details = &product.details;
+        let content = json!([
+            product.images,
+            product.description,
+            details.swatches,
+            details.fields,
+            details.field_translations
+        ]);
+        vec![(format!("product {}", product.slug), content)]
+    })
+    .await?;
+    scan::<Categories>(app, &mut lacking, |slug, category| {
+        vec![(format!("category {slug}"), json!(category.details))]
+    })
+    .await?;
+    scan::<Pages>(app, &mut lacking, |slug, page| vec![(format!("page {slug}"), json!(page.content))])
+        .await?;
+    scan::<Articles>(app, &mut lacking, |(blog, slug), article| {
+        vec![(format!("article {blog}/{slug}"), json!(article.content))]
+    })
+    .await?;
+    scan::<StorefrontTable>(app, &mut lacking, |(), storefront| {
+        vec![("storefront".to_owned(), json!(storefront.settings))]
+    })
+    .await?;
+    scan::<LiveDesign>(app, &mut lacking, |(), design| {
+        let shared =
+            [("storefront".to_owned(), json!(design.settings)), ("home page".to_owned(), json!(design.home))];
+        let pages = design.pages.iter().map(|(slug, sections)| (format!("page {slug}"), json!(sections)));
+        pages.chain(shared).collect()
+    })
+    .await?;
+    let has_all = lacking.is_empty();
+    let hashes = lacking.values().flatten().copied().collect();
+    let lost = app.images.lost(hashes).await?;
+    lacking.values_mut().for_each(|hashes| hashes.retain(|hash| lost.contains(hash)));
+    lacking.retain(|_, hashes| !hashes.is_empty());
+    app.files.missing().images = lacking;
+    Ok(has_all)
+}
+
+async fn scan<T: Table<Key: Send>>(
+    app: &App,
+    lacking: &mut Lacking,
+    places: fn(&T::Key, &T::Value) -> Places,
+) -> Result<(), Problem> {
+    let mut after: Option<T::Key> = None;
+    loop {
+        let store = app.images.blobs().clone();
+        let began = Instant::now();
+        let read = app.read_local(move |view| {
+            let records = view.scan::<T>(after.as_ref().map_or_else(Span::all, Span::after));
+            let records = records.take(RECORDS_PER_READ).collect::<Result<Vec<_>, _>>()?;
+            let found = records.iter().flat_map(|(key, record)| places(key, record));
+            let found = Vec::from_iter(found.map(|(place, content)| (place, lacking_in(&content, &store))));
+            Ok((found, records.into_iter().nth(RECORDS_PER_READ - 1).map(|(key, _)| key)))
+        });
+        let (found, last) = read.await?.value;
+        for (place, hashes) in found.into_iter().filter(|(_, hashes)| !hashes.is_empty()) {
+            lacking.entry(place).or_default().extend(hashes);
+        }
+        if last.is_none() {
+            return Ok(());
+        }
+        after = last;
+        tokio::time::sleep(rest_after(began.elapsed())).await;
+    }
+}
+
+/// Finds this shop's URLs as whole values, and within HTML or Markdown.
+fn lacking_in(content: &Value, store: &BlobStore) -> Vec<BlobHash> {
+    let mut hashes = Vec::new();
+    for word in content.to_string().split(['"', '\'', '\\', '(', ')', '?', ' ']) {
+        hashes.extend(image_in(word).and_then(Result::ok));
+        hashes.extend(MediaName::in_url(word).into_iter().flat_map(|name| StoredMedia::blobs(store, name)));
+    }
+    hashes.retain(|hash| !store.contains(*hash));
+    hashes
+}
