@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use crate::api::Api;
 use crate::backups::Destination;
 use crate::dev::{binary, signal};
+use crate::hung_thread::HungThread;
 use crate::network::{Machine, Network};
 use crate::shopctl::{Ran, shopctl};
 use crate::{turn, wait};
@@ -515,6 +516,14 @@ impl Cluster {
     /// When it does not run.
     pub fn resume(&self, place: usize) -> Result<()> {
         self.signal(place, libc::SIGCONT)
+    }
+
+    /// Makes the node's thread with this name hang.
+    ///
+    /// # Errors
+    /// When the node does not run, or has no such thread.
+    pub fn hang(&self, place: usize, thread: &str) -> Result<HungThread> {
+        HungThread::new(self.members[place].process.as_ref().context("it does not run")?.id(), thread)
     }
 
     fn signal(&self, place: usize, number: i32) -> Result<()> {

@@ -16,6 +16,7 @@ pub mod dev;
 pub mod disk;
 pub mod front;
 pub mod history;
+pub mod hung_thread;
 pub mod network;
 pub mod node;
 pub mod orders;

@@ -26,6 +26,7 @@ const VERSIONED: &str = "The bucket keeps versions. Expired backups, with erased
 struct Findings {
     data: Vec<Finding>,
     archive: Option<Archive>,
+    files_to_archive: Option<u64>,
     backup_destination: Option<DestinationCondition>,
 }
 
@@ -74,6 +75,9 @@ impl Doctor {
         let findings: Findings = output::read(&answer.body)?;
         if let Some(archive) = findings.archive.as_ref().filter(|_| !context.output.is_json()) {
             context.output.say(&archive.summary());
+            if let Some(count @ 1..) = findings.files_to_archive {
+                context.output.say(&format!("Images and pieces of files still to be archived: {count}."));
+            }
             if findings.backup_destination.as_ref().is_some_and(|destination| destination.is_versioned) {
                 context.output.say(VERSIONED);
             }

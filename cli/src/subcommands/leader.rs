@@ -1,7 +1,8 @@
-//! `shopctl leader`: shows the leader, and transfers leadership.
+//! `shopctl leader`: shows the leader, transfers leadership, and sets its preferred zones.
 
 use serde::{Deserialize, Serialize};
 use shopnode_api_types::Reference;
+use shopnode_api_types::cluster::{PreferredZonesInput, PreferredZonesView};
 use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
@@ -20,6 +21,15 @@ pub enum Leader {
         #[arg(long, value_name = "NODE")]
         to: Option<Reference<u64>>,
     },
+    /// Keep the leader in the first of these zones that has a stable voter
+    Prefer {
+        /// Values of node.zone, the best first
+        #[arg(value_name = "ZONE", required_unless_present = "none")]
+        zones: Vec<String>,
+        /// Let the leader be in any zone
+        #[arg(long, conflicts_with = "zones")]
+        none: bool,
+    },
 }
 
 /// The leader, as the cluster and transfer endpoints return it.
@@ -27,6 +37,7 @@ pub enum Leader {
 struct Lead {
     leader: Option<u64>,
     term: u64,
+    returns_to_zone: Option<String>,
 }
 
 /// The body of a transfer.
@@ -48,11 +59,29 @@ impl Leader {
                 context.changed(&answer, |lead: &Lead| {
                     let who =
                         lead.leader.map_or_else(|| "another node".to_owned(), |id| format!("node {id}"));
-                    (format!("{who} is the leader"), vec![table(lead)])
+                    let until = lead.returns_to_zone.as_ref().map(|zone| {
+                        format!(
+                            ", until a voter in the preferred zone {zone} is stable: to keep it, run \
+                             `shopctl leader prefer --none`"
+                        )
+                    });
+                    (format!("{who} is the leader{}", until.unwrap_or_default()), vec![table(lead)])
+                })
+            }
+            Self::Prefer { zones, none: _ } => {
+                let body = Payload::json(&PreferredZonesInput { zones })?;
+                let answer = context.client.change(&op::PutPreferredZones.at([]), body).await?;
+                context.changed(&answer, |preferred: &PreferredZonesView| {
+                    let table = Table::details([zones_row(&preferred.zones)]);
+                    ("updated the preferred zones".to_owned(), vec![table])
                 })
             }
         }
     }
+}
+
+pub(super) fn zones_row(zones: &[String]) -> (&'static str, Cell) {
+    ("preferred zones", Cell::maybe((!zones.is_empty()).then(|| zones.join(", "))))
 }
 
 fn table(lead: &Lead) -> Table {

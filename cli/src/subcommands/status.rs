@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use shopnode_api_types::cluster::{FailureTolerance, NodeHealth};
 use shopnode_operations::{self as op, Operation};
 
+use super::leader::zones_row;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
@@ -12,7 +14,7 @@ use crate::table::{Cell, Table, Tone};
 
 /// Show the health of the shop and its nodes
 ///
-/// Exits with 1 if a node is not alive, no leader is known, or the data of two nodes differs.
+/// Exits with 1 if a node is not alive or stuck, no leader is known, or the data of two nodes differs.
 #[derive(Debug, clap::Args)]
 pub struct Status {}
 
@@ -27,6 +29,9 @@ struct Cluster {
     nodes: Vec<Node>,
     #[serde(default)]
     is_rehearsal: bool,
+    failure_tolerance: Option<FailureTolerance>,
+    #[serde(default)]
+    preferred_zones: Vec<String>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -41,6 +46,7 @@ struct Node {
     disk: Option<Disk>,
     read_model: Option<ReadModel>,
     digest: Option<Digest>,
+    health: Option<NodeHealth>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -104,11 +110,18 @@ fn summary(cluster: &Cluster) -> Table {
         ("term", Cell::number(cluster.term)),
         ("commit index", Cell::maybe(cluster.commit_index)),
         ("active version", Cell::number(cluster.active_version)),
+        (
+            "machines that may fail",
+            Cell::maybe(cluster.failure_tolerance.map(|tolerance| tolerance.machines)),
+        ),
+        ("zones that may fail", Cell::maybe(cluster.failure_tolerance.map(|tolerance| tolerance.zones))),
+        zones_row(&cluster.preferred_zones),
     ])
 }
 
 fn nodes(cluster: &Cluster) -> Table {
-    let mut table = Table::new(&["NODE", "ROLE", "STATE", "APPLIED", "DIGEST", "VERSION", "ZONE", "HTTP"]);
+    let mut table =
+        Table::new(&["NODE", "ROLE", "STATE", "APPLIED", "DIGEST", "VERSION", "ZONE", "HTTP", "ROUND TRIPS"]);
     for node in &cluster.nodes {
         let role = if cluster.live_leader() == Some(node.id) {
             format!("{}, leader", node.role)
@@ -128,9 +141,17 @@ fn nodes(cluster: &Cluster) -> Table {
             Cell::maybe(node.version.as_ref()),
             Cell::maybe(node.zone.as_ref()),
             Cell::text(&node.http),
+            Cell::maybe(round_trips(node)),
         ]);
     }
     table
+}
+
+fn round_trips(node: &Node) -> Option<String> {
+    let trips = node.health.as_ref()?.round_trips.iter();
+    let trips: Vec<String> =
+        trips.map(|trip| format!("{}: {:.1} ms", trip.node, trip.time_us as f64 / 1_000.0)).collect();
+    (!trips.is_empty()).then(|| trips.join(", "))
 }
 
 /// Returns a sentence for each node whose disk is nearly full.
@@ -168,6 +189,11 @@ fn troubles(cluster: &Cluster) -> Vec<String> {
     for node in cluster.nodes.iter().filter(|node| node.state != "alive") {
         troubles.push(format!("node {} is {}", node.id, node.state));
     }
+    for node in &cluster.nodes {
+        if let Some(why) = node.health.as_ref().and_then(|health| health.stuck.as_ref()) {
+            troubles.push(format!("node {} is stuck: {why}", node.id));
+        }
+    }
     if cluster.nodes.iter().filter_map(|node| node.disk.as_ref()).any(|disk| disk.refuses) {
         troubles.push("the disks are nearly full: the shop rejects orders and other new data".to_owned());
     }
@@ -203,6 +229,8 @@ mod tests {
     #[test]
     fn what_somebody_has_to_look_at_is_told() {
         check(|_| {}, &[]);
+        let stuck = NodeHealth { stuck: Some("why".into()), ..NodeHealth::default() };
+        check(|c| c["nodes"][1]["health"] = serde_json::json!(stuck), &["node 2 is stuck: why"]);
         check(
             |c| c["leader"] = serde_json::Value::Null,
             &["no leader is known: the shop cannot accept changes"],

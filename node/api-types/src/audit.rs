@@ -287,9 +287,13 @@ fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
             crate::cluster::JoinTokenView::of(id, &token, token.created_at)
         }),
         tables::AUTHORITIES => of::<cluster::Authorities, _>(key, bytes, |_, authority| authority),
-        tables::CLUSTER_SETTINGS => {
-            of::<cluster::ClusterSettingsTable, _>(key, bytes, |(), settings| settings.autopilot)
-        }
+        tables::CLUSTER_SETTINGS => of::<cluster::ClusterSettingsTable, _>(key, bytes, |(), settings| {
+            let mut shown = serde_json::json!(settings.autopilot);
+            if !settings.preferred_zones.is_empty() {
+                shown["preferred_zones"] = settings.preferred_zones.into();
+            }
+            shown
+        }),
         tables::RAISES => of::<cluster::Raises, _>(
             key,
             bytes,

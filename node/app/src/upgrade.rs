@@ -185,6 +185,9 @@ mod tests {
             read_model: None,
             kafka: None,
             mirror: None,
+            health: None,
+            files_to_copy: None,
+            files_to_archive: None,
             backup: None,
             backup_destination: None,
             digest: None,
@@ -192,6 +195,8 @@ mod tests {
         let nodes = most.iter().enumerate().map(node).collect();
         ClusterView {
             is_rehearsal: false,
+            failure_tolerance: None,
+            preferred_zones: Vec::new(),
             name: "s".into(),
             leader: Some(1),
             term: 1,

@@ -6,6 +6,7 @@ pub mod autopilot;
 pub mod clock_skew;
 pub mod disk_reserve;
 pub mod enrolment;
+pub mod health;
 pub mod membership;
 pub mod peers;
 pub mod replica;

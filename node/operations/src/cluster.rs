@@ -7,8 +7,8 @@ use shopnode_api_types::Empty;
 use shopnode_api_types::cache::CacheView;
 use shopnode_api_types::cluster::{
     AuthoritiesView, AuthorityView, ClocksView, ClusterView, FindingsView, JoinTokenCreated, JoinTokenInput,
-    JoinTokenView, JoinTokensQuery, LeaderView, NodeId, NodeView, RetireAuthorityInput, TransferInput,
-    UpgradeView,
+    JoinTokenView, JoinTokensQuery, LeaderView, NodeId, NodeView, PreferredZonesInput, PreferredZonesView,
+    RetireAuthorityInput, TransferInput, UpgradeView,
 };
 use shopnode_api_types::read_model::{ReadModelCheckView, ReadModelRebuildView};
 
@@ -20,7 +20,7 @@ use crate::schema::{JSON_LINES, List};
 operations! { "cluster":
     /// Lists the cluster's certificate authorities (CAs), including retired ones, and the nodes that use each.
     ///
-    /// This node queries every other node, with a timeout of half a second.
+    /// This node queries every other node, with a timeout of half a second and four round trips.
     ListAuthorities: GET "/admin/v1/cluster/authorities", Policy::only(ClusterRead),
         () -> 200 "Certificate authorities, oldest first": AuthoritiesView;
 
@@ -73,13 +73,24 @@ operations! { "cluster":
 
     /// Lists problems across the cluster that need an operator's attention, each with a command to fix it.
     ///
-    /// This node queries every other node, with a timeout of one second. An unreachable node is itself reported as a finding.
+    /// This node queries every other node, with a timeout of one second and four round trips.
+    /// An unreachable node is itself reported as a finding.
     ListFindings: GET "/admin/v1/cluster/findings", Policy::only(ClusterRead).stateless(),
         () -> 200 "The findings": FindingsView;
 
     /// Transfers leadership to another node, and responds once that node is the leader.
     TransferLeader: POST "/admin/v1/cluster/leader/transfer", Policy::only(ClusterWrite).recent(),
         (MaybeJson<TransferInput>) -> 200 "The new leader": LeaderView;
+
+    /// Returns the zones in which the leader should be.
+    GetPreferredZones: GET "/admin/v1/cluster/leader/preferred-zones", Policy::only(ClusterRead),
+        () -> 200 "The zones": PreferredZonesView;
+
+    /// Replaces the zones in which the leader should be.
+    ///
+    /// Leadership moves to the first of them that has a stable voter. Requires active version 11.
+    PutPreferredZones: PUT "/admin/v1/cluster/leader/preferred-zones", Policy::only(ClusterWrite).recent(),
+        (Json<PreferredZonesInput>) -> 200 "The updated zones": PreferredZonesView;
 
     /// Promotes a learner to voter.
     ///
@@ -151,8 +162,8 @@ operations! { "cluster":
 
     /// Returns the cluster's status, as this node sees it.
     ///
-    /// This node queries every other node. A node that does not respond within half a second is reported as `down`. Digests
-    /// are for the latest index at which all responding nodes have one.
+    /// This node queries every other node. A node that does not respond within half a second and four round trips is reported
+    /// as `down`. Digests are for the latest index at which all responding nodes have one.
     GetCluster: GET "/admin/v1/cluster", Policy::only(ClusterRead).stateless(),
         () -> 200 "The leader, indexes and nodes": ClusterView;
 

@@ -15,6 +15,7 @@ mod cluster_failover;
 mod cluster_files;
 mod cluster_findings;
 mod cluster_growth;
+mod cluster_health;
 mod cluster_image_sizes;
 mod cluster_images;
 mod cluster_keys;

@@ -21,4 +21,22 @@ pub struct LeaderView {
     /// The node id of the leader; null while there is none.
     pub leader: Option<u64>,
     pub term: u64,
+    /// A preferred zone to which leadership will move once a voter there is stable; null if it stays.
+    pub returns_to_zone: Option<String>,
+}
+
+/// The body that replaces the preferred zones.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PreferredZonesInput {
+    /// Values of `node.zone`, the best first. An empty list ends the preference.
+    #[schema(max_items = 7)]
+    pub zones: Vec<String>,
+}
+
+/// The zones in which the leader should be.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreferredZonesView {
+    /// The best first; empty if the leader may be anywhere.
+    pub zones: Vec<String>,
 }

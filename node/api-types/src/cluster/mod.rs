@@ -1,6 +1,7 @@
 //! The cluster in the HTTP API: its status, upgrades, join tokens and certificate authorities.
 
 mod condition;
+mod health;
 mod leader;
 mod upgrade;
 mod view;
@@ -17,6 +18,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{Checks, Cursor, Limit};
 pub use condition::*;
+pub use health::*;
 pub use leader::*;
 pub use upgrade::*;
 pub use view::*;

@@ -8,8 +8,8 @@ use shop::{Detail, Timestamp, VersionRange};
 use utoipa::ToSchema;
 
 use super::{
-    ArchiveCondition, BackupCondition, CertificateExpiry, DestinationCondition, MirrorCondition,
-    ReadModelCondition,
+    ArchiveCondition, BackupCondition, CertificateExpiry, DestinationCondition, FailureTolerance,
+    MirrorCondition, NodeHealth, ReadModelCondition,
 };
 
 /// The cluster, as this node sees it.
@@ -26,6 +26,11 @@ pub struct ClusterView {
     /// Whether this is a copy from `shopnode restore --rehearse`.
     #[serde(default)]
     pub is_rehearsal: bool,
+    /// Null if no majority of the voters is known to work.
+    pub failure_tolerance: Option<FailureTolerance>,
+    /// The zones in which the leader should be, the best first.
+    #[serde(default)]
+    pub preferred_zones: Vec<String>,
 }
 
 impl ClusterView {
@@ -84,6 +89,12 @@ pub struct NodeView {
     pub kafka: Option<String>,
     /// Null when the node is not configured for a copy in PostgreSQL, or does not respond.
     pub mirror: Option<MirrorCondition>,
+    /// Null when the node does not report it, and for other nodes below active version 10.
+    pub health: Option<NodeHealth>,
+    /// The images and pieces of files that the node has yet to copy from others; null if unknown.
+    pub files_to_copy: Option<u64>,
+    /// The images and pieces of files that the archive still lacks; null unless this node is archiving.
+    pub files_to_archive: Option<u64>,
     /// The digest of its state, with the index.
     pub digest: Option<DigestView>,
 }
@@ -116,7 +127,7 @@ pub struct DigestView {
     pub value: String,
     /// The digest of each table with records, by the table's prefix in hexadecimal. It shows which table differs.
     /// Tables below 20 belong to the log; one of them is its clock, which changes with every entry, also with rejected
-    /// ones.
+    /// ones. It can be empty for a node whose digest differs at an old index.
     pub tables: BTreeMap<String, String>,
 }
 
@@ -173,6 +184,9 @@ pub struct FindingsView {
     /// What a restore would lose now, and when one was last proven. Absent if no node is archiving.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub archive: Option<ArchiveCondition>,
+    /// The images and pieces of files that the archive still lacks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub files_to_archive: Option<u64>,
     /// What the node that is archiving knows of the destination.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup_destination: Option<DestinationCondition>,

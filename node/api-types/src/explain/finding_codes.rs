@@ -304,4 +304,39 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "An older API key or client can change stock through imports without the scope stock:write",
         "It was created before active version 10, and keeps this right so that its imports continue to work. Create a replacement, with `stock:write` only if it should set stock, and revoke the old one.",
     ),
+    page(
+        "follower_stuck",
+        "A follower is running, but makes no progress",
+        "Its carts and orders fail, so it reports that it is not ready. Check its disk, and that it can reach the leader's cluster address over UDP. It returns to service by itself once it makes progress.",
+    ),
+    page(
+        "commits_stalled",
+        "The leader makes no progress, so the shop cannot accept orders",
+        "A change must reach the disks of a majority of the voters. Check those disks and the network between the voters: `shopctl status` shows the round trips. If only the leader's machine is at fault, stop its node, so that the others elect a leader.",
+    ),
+    page(
+        "elections_repeated",
+        "The cluster has lost its leader at least three times in ten minutes",
+        "Orders wait or fail during each election. Look for packet loss, paused or overloaded machines, and slow disks. If the round trips in `shopctl status` are long or vary widely, set raft.profile to `wan` on every node.",
+    ),
+    page(
+        "disk_slow",
+        "A node needs 100 ms or more for a write to its log",
+        "Every order waits for the disks of a majority of the voters. Look for other programs that use this disk, an exhausted IOPS quota, or a failing drive.",
+    ),
+    page(
+        "crash_loop",
+        "A node has restarted without a clean shutdown at least three times in ten minutes",
+        "Its log shows why it ended. If it shows no error, the process was killed: `journalctl -k -g oom` shows whether memory ran out. The finding ends after ten minutes, or with a clean restart.",
+    ),
+    page(
+        "majority_in_one_zone",
+        "The shop stops if one particular zone fails",
+        "Only voters in at least three zones survive the loss of any zone. Add a node in a further zone: the autopilot moves a vote there. If the nodes are not meant to survive the loss of a zone, give all of them the same node.zone.",
+    ),
+    page(
+        "preferred_zone_empty",
+        "A preferred zone for the leader has no voter",
+        "Compare its spelling with the zones in `shopctl status`. Add a node in that zone, or change the list with `shopctl leader prefer`.",
+    ),
 ];

@@ -12,9 +12,15 @@ pub fn routes(api: &mut Api) {
     api.add(op::ListFindings, async |call, ()| {
         let (data, cluster) = tokio::join!(find(&call.app), call.app.cluster.view());
         let archive = cluster.archive().map(|(_, archive)| archive.clone());
+        let files_to_archive = cluster.nodes.iter().filter_map(|node| node.files_to_archive).max();
         json(
             StatusCode::OK,
-            &FindingsView { data: data?, archive, backup_destination: cluster.backup_destination().cloned() },
+            &FindingsView {
+                data: data?,
+                archive,
+                files_to_archive,
+                backup_destination: cluster.backup_destination().cloned(),
+            },
             None,
         )
     });

@@ -2,6 +2,7 @@
 
 pub mod backups;
 mod payments;
+mod replication;
 
 use shop::cluster::{Room, Standing};
 use shop::settings::Settings;
@@ -60,6 +61,7 @@ pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Times
     findings.extend(nodes().filter_map(unreachable));
     findings.extend(nodes().filter_map(not_ready));
     findings.extend(voter_missing(cluster));
+    findings.extend(replication::apply(cluster));
     findings.extend(nodes().filter_map(|node| digest_differs(node, cluster)));
     findings.extend(clocks_apart(clocks));
     findings.extend(nodes().filter_map(disk_low));

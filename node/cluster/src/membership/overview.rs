@@ -12,6 +12,7 @@ use shopnode_base::quarantine;
 use shopnode_base::terms::STORE;
 
 use super::Membership;
+use super::tolerance::failure_tolerance;
 use crate::peers::{Report, Unanswered};
 
 type Reports = BTreeMap<NodeId, Result<Report, Unanswered>>;
@@ -22,12 +23,13 @@ impl Membership {
     pub async fn overview(&self, name: &str, is_rehearsal: bool) -> ClusterView {
         let status = self.replica.host.status();
         let store = self.replica.store.clone();
-        let read = tokio::task::spawn_blocking(move || cluster::nodes(&store.view().in_scope(STORE)));
-        let nodes: BTreeMap<NodeId, NodeRecord> = match read.await {
-            Ok(Ok(nodes)) => nodes.into_iter().collect(),
-            // The members of the Raft group are known anyway.
-            _ => BTreeMap::new(),
-        };
+        let read = tokio::task::spawn_blocking(move || {
+            let view = store.view().in_scope(STORE);
+            cluster::nodes(&view).ok().zip(cluster::preferred_zones(&view).ok())
+        });
+        // Without the records, the members of the Raft group are known anyway.
+        let (nodes, preferred_zones) = read.await.ok().flatten().unwrap_or_default();
+        let nodes: BTreeMap<NodeId, NodeRecord> = nodes.into_iter().collect();
         let members: BTreeMap<NodeId, &Member> =
             status.members.iter().map(|member| (member.id, member)).collect();
         let belong = nodes.iter().filter(|(_, node)| node.is_member()).map(|(id, _)| *id);
@@ -41,6 +43,7 @@ impl Membership {
                 ..self.node_view(id, nodes.get(&id), members.get(&id).copied(), report, &status)
             }
         };
+        let views: Vec<NodeView> = ids.into_iter().map(view).collect();
         ClusterView {
             name: name.to_owned(),
             is_rehearsal,
@@ -48,7 +51,9 @@ impl Membership {
             term: status.term,
             commit_index: status.commit_index,
             active_version: status.active_version,
-            nodes: ids.into_iter().map(view).collect(),
+            failure_tolerance: failure_tolerance(&views),
+            preferred_zones,
+            nodes: views,
         }
     }
 
@@ -99,6 +104,9 @@ impl Membership {
             backup_destination: report.and_then(|report| report.condition.backup_destination.clone()),
             kafka: report.and_then(|report| report.condition.kafka.clone()),
             mirror: report.and_then(|report| report.condition.mirror.clone()),
+            health: report.and_then(|report| report.condition.health.clone()),
+            files_to_copy: self.replica.peers.blobs_to_copy(id),
+            files_to_archive: report.and_then(|report| report.condition.files_to_archive),
             digest: None,
         }
     }
@@ -165,6 +173,8 @@ mod tests {
             read_model: None,
             kafka: None,
             mirror: None,
+            health: None,
+            files_to_archive: None,
             backup: None,
             backup_destination: None,
         };

@@ -18,6 +18,11 @@ use super::{Peers, kind};
 const VERSION: u8 = 1;
 
 impl Peers {
+    /// Returns the time that this node reports to others.
+    pub(crate) fn own_clock(&self) -> u64 {
+        self.0.clock.now_ms()
+    }
+
     /// Returns the time that the clock of `node` showed at some moment between request and answer.
     ///
     /// # Errors

@@ -12,6 +12,7 @@
 //!           version u8 = 7 | as version 6 | the condition of its backups
 //!           version u8 = 8 | as version 7 | its address for Kafka consumers | the condition of its copy in PostgreSQL
 //!           version u8 = 9 | as version 8 | the condition of its destination for backups
+//!           version u8 = 10 | as version 9 | its health | the files to archive. Only the newest digests have tables
 //! ```
 //!
 //! A node responds in the newest version that the sender understands, and ignores unknown flags. So nodes of different
@@ -29,7 +30,7 @@ use shop::cluster::DiskSpace;
 use shop::version::NUMBERED_STATUS_SINCE;
 use shop::{VERSIONS, VersionRange};
 use shopnode_api_types::cluster::{
-    BackupCondition, CertificateExpiry, DestinationCondition, MirrorCondition, ReadModelCondition,
+    BackupCondition, CertificateExpiry, DestinationCondition, MirrorCondition, NodeHealth, ReadModelCondition,
 };
 use tokio::time::Instant;
 
@@ -44,7 +45,7 @@ const WITH_CERTIFICATES: u8 = 5;
 const WITH_READ_MODEL: u8 = 6;
 const WITH_BACKUP: u8 = 7;
 const WITH_MIRROR: u8 = 8;
-const WITH_DESTINATION: u8 = 9;
+const WITH_HEALTH: u8 = 10;
 const DIGESTS_FLAG: u8 = 1;
 const PROGRAM_FLAG: u8 = 2;
 const SERVICES_FLAG: u8 = 4;
@@ -59,6 +60,8 @@ const DEADLINE: Duration = Duration::from_millis(500);
 const FRESH: Duration = Duration::from_secs(1);
 /// The number of reasons in a report.
 const MAX_REASONS: usize = 8;
+/// The number of digests that are sent with their tables. All of them would take many round trips on a link with loss.
+const DETAILED_DIGESTS: usize = 3;
 
 /// The part of a node's status that only the node itself knows.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -99,6 +102,12 @@ pub struct Condition {
     /// Reported since version 9.
     #[serde(skip)]
     pub backup_destination: Option<DestinationCondition>,
+    /// Reported since version 10.
+    #[serde(skip)]
+    pub health: Option<NodeHealth>,
+    /// Reported since version 10, by the node that is archiving.
+    #[serde(skip)]
+    pub files_to_archive: Option<u64>,
 }
 
 /// The outside services that a node is configured for. Other nodes do the work that needs a service which this node
@@ -148,6 +157,11 @@ impl Default for ExternalServices {
 }
 
 impl Condition {
+    /// Returns whether the node reports that it makes no progress.
+    pub fn is_stuck(&self) -> bool {
+        self.health.as_ref().is_some_and(|health| health.stuck.is_some())
+    }
+
     /// Returns the condition of a node that has reported nothing yet.
     pub fn starting() -> Condition {
         Condition {
@@ -165,6 +179,8 @@ impl Condition {
             backup_destination: None,
             kafka: None,
             mirror: None,
+            health: None,
+            files_to_archive: None,
         }
     }
 }
@@ -227,7 +243,10 @@ impl Report {
     ) -> Report {
         let status = host.status();
         condition.unready.truncate(MAX_REASONS);
-        let digests = if asked.with_digests { known_digests(host) } else { Vec::new() };
+        let mut digests = if asked.with_digests { known_digests(host) } else { Vec::new() };
+        if asked.newest >= WITH_HEALTH {
+            digests.iter_mut().rev().skip(DETAILED_DIGESTS).for_each(|digest| digest.tables.clear());
+        }
         Report {
             condition,
             term: status.term,
@@ -242,7 +261,7 @@ impl Report {
 
     /// Encodes the report in the newest version that the sender understands.
     pub(super) fn encode(&self, asked: StatusRequest) -> Result<Bytes, String> {
-        let version = asked.newest.clamp(WITH_PROGRAM, WITH_DESTINATION);
+        let version = asked.newest.clamp(WITH_PROGRAM, WITH_HEALTH);
         let mut bytes = vec![version];
         bytes.extend(storage::encode(&(self, self.program)).map_err(|fault| fault.to_string())?);
         for part in added_parts(&self.condition).into_iter().take(usize::from(version - WITH_PROGRAM)) {
@@ -253,8 +272,7 @@ impl Report {
 
     fn decode(body: &[u8]) -> Result<Report, String> {
         type Newest = (Report, Release, ExternalServices, Option<DiskSpace>, CertificateExpiry);
-        let known =
-            body.split_first().filter(|(version, _)| (WITH_PROGRAM..=WITH_DESTINATION).contains(version));
+        let known = body.split_first().filter(|(version, _)| (WITH_PROGRAM..=WITH_HEALTH).contains(version));
         let (version, report) = known.ok_or("unknown version of a status report")?;
         // An older report gets the parts that it lacks from a node that has reported nothing.
         let defaults = added_parts(&Condition::starting());
@@ -269,7 +287,9 @@ impl Report {
             kafka,
             mirror,
             backup_destination,
-        ): (Newest, _, _, _, _, _) = storage::decode(&whole).map_err(|fault| fault.to_string())?;
+            health,
+            files_to_archive,
+        ): (Newest, _, _, _, _, _, _, _) = storage::decode(&whole).map_err(|fault| fault.to_string())?;
         let condition = Condition {
             services,
             disk,
@@ -279,6 +299,8 @@ impl Report {
             kafka,
             mirror,
             backup_destination,
+            health,
+            files_to_archive,
             ..report.condition
         };
         Ok(Report { program, condition, ..report })
@@ -286,7 +308,7 @@ impl Report {
 }
 
 /// Encodes what each version from 3 on adds to a report, in the order on the wire.
-fn added_parts(condition: &Condition) -> [Result<Vec<u8>, storage::Fault>; 7] {
+fn added_parts(condition: &Condition) -> [Result<Vec<u8>, storage::Fault>; 8] {
     [
         storage::encode(&condition.services),
         storage::encode(&condition.disk),
@@ -295,6 +317,7 @@ fn added_parts(condition: &Condition) -> [Result<Vec<u8>, storage::Fault>; 7] {
         storage::encode(&condition.backup),
         storage::encode(&(&condition.kafka, &condition.mirror)),
         storage::encode(&condition.backup_destination),
+        storage::encode(&(&condition.health, condition.files_to_archive)),
     ]
 }
 
@@ -406,19 +429,16 @@ impl Peers {
     /// # Errors
     /// [`Unanswered`] when the node does not answer. That too is reused for a second.
     pub async fn status(&self, node: NodeId) -> Result<Report, Unanswered> {
-        let mut asked = StatusRequest::new(true);
-        if self.0.host.active_version() >= NUMBERED_STATUS_SINCE {
-            asked.newest = WITH_DESTINATION;
-        }
+        let asked = self.status_request(true);
         if node == self.node() {
-            return Ok(self.0.report(asked));
+            return Ok(self.with_tables(self.0.report(asked)));
         }
         if let Some((at, known)) = self.0.cache.lock().get(&node)
             && at.elapsed() < FRESH
         {
             return known.clone();
         }
-        let answer = self.ask(node, asked).await;
+        let answer = self.ask(node, asked).await.map(|report| self.with_tables(report));
         let mut cache = self.0.cache.lock();
         // Members come and go, so entries that were not requested for a minute are removed.
         cache.retain(|_, (at, _)| at.elapsed() < FRESH * 60);
@@ -435,8 +455,30 @@ impl Peers {
         futures::future::join_all(asked).await.into_iter().collect()
     }
 
-    /// Asks `node` for its status, without the cache.
-    pub(super) async fn ask(&self, node: NodeId, asked: StatusRequest) -> Result<Report, Unanswered> {
+    /// Asks another node for its status, without digests and without the cache.
+    pub(crate) async fn brief_status(&self, node: NodeId) -> Result<Report, Unanswered> {
+        self.ask(node, self.status_request(false)).await
+    }
+
+    fn status_request(&self, with_digests: bool) -> StatusRequest {
+        match self.0.host.active_version() >= NUMBERED_STATUS_SINCE {
+            true => StatusRequest { with_digests, newest: WITH_HEALTH },
+            false => StatusRequest::new(with_digests),
+        }
+    }
+
+    /// Adds the tables that a report leaves out, wherever this node has the same digest.
+    fn with_tables(&self, mut report: Report) -> Report {
+        for own in known_digests(&self.0.host) {
+            let is_same = |digest: &&mut DigestAt| (digest.index, digest.overall) == (own.index, own.overall);
+            if let Some(digest) = report.digests.iter_mut().find(is_same) {
+                *digest = own;
+            }
+        }
+        report
+    }
+
+    async fn ask(&self, node: NodeId, asked: StatusRequest) -> Result<Report, Unanswered> {
         let answer = self.call(node, kind::STATUS, asked.encode(), Instant::now() + DEADLINE).await;
         let answer = answer.map_err(|error| Unanswered(error.to_string()))?;
         Report::decode(&answer).map_err(Unanswered)
@@ -449,7 +491,7 @@ mod tests {
     use shop::{Timestamp, VersionRange};
     use shopnode_api_types::cluster::{
         ArchiveCondition, BackupCondition, CertificateExpiry, DestinationCondition, MirrorCondition,
-        ReadModelCondition, ReadModelState,
+        NodeHealth, ReadModelCondition, ReadModelState, RoundTrip,
     };
 
     use super::{Condition, DigestAt, ExternalServices, Release, Report, StatusRequest};
@@ -489,6 +531,8 @@ mod tests {
                 backup_destination: None,
                 kafka: None,
                 mirror: None,
+                health: None,
+                files_to_archive: None,
             },
             term: 4,
             leader: Some(5),
@@ -567,6 +611,21 @@ mod tests {
         });
         let expect = [&[9][..], &bytes[1..], &[1, 1, 1, b'p', 1, 0, 1, 1, b'c', 1, 1, b'a']].concat();
         let bytes = report.encode(asked).unwrap();
+        assert_eq!(bytes.as_ref(), expect);
+        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
+
+        report.condition.files_to_archive = Some(28);
+        report.condition.health = Some(NodeHealth {
+            stuck: Some("s".into()),
+            log_write_ms: Some(22),
+            elections_won: 23,
+            leaderships_ended: 24,
+            crashes: 25,
+            round_trips: vec![RoundTrip { node: 26, time_us: 27 }],
+        });
+        assert_eq!(report.encode(asked), Ok(bytes.clone()));
+        let expect = [&[10][..], &bytes[1..], &[1, 1, 1, b's', 1, 22, 23, 24, 25, 1, 26, 27, 1, 28]].concat();
+        let bytes = report.encode(StatusRequest { newest: 10, ..asked }).unwrap();
         assert_eq!(bytes.as_ref(), expect);
         assert_eq!(Report::decode(&bytes), Ok(report));
         shopnode_fuzz::fuzz(&[bytes], |bytes| Report::decode(bytes).is_ok());

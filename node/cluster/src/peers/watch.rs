@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::Peers;
-use super::status::{ExternalService, Report, StatusRequest};
+use super::status::{Condition, ExternalService, Report};
 
 /// The time between two rounds of requests.
 const ROUND: Duration = Duration::from_millis(500);
@@ -116,9 +116,7 @@ impl Peers {
     async fn round(&self, seen: &mut BTreeMap<NodeId, Observation>) {
         let own = self.node();
         let others: Vec<NodeId> = seen.keys().copied().filter(|id| *id != own).collect();
-        let asked = others
-            .into_iter()
-            .map(|node| async move { (node, self.ask(node, StatusRequest::new(false)).await) });
+        let asked = others.into_iter().map(|node| async move { (node, self.brief_status(node).await) });
         for (node, answer) in futures::future::join_all(asked).await {
             if let (Ok(report), Some(seen)) = (answer, seen.get_mut(&node)) {
                 self.0.loads.note(node, &report.condition);
@@ -143,6 +141,10 @@ impl Peers {
             seen.has_served |= own.as_ref().is_some_and(|condition| condition.unready.is_empty());
             let condition = own.as_ref().or_else(|| seen.report.as_ref().map(|report| &report.condition));
             if own.is_none() && seen.answered.elapsed() >= GONE_AFTER {
+                continue;
+            }
+            // A stuck follower responds, but sees no new work. The others take over its queues.
+            if status.leader != Some(*node) && condition.is_some_and(Condition::is_stuck) {
                 continue;
             }
             let serving = condition.filter(|condition| !condition.draining && seen.has_served);

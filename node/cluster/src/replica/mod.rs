@@ -32,6 +32,7 @@ use shopnode_telemetry::metrics::RaftSample;
 use storage::Store;
 
 use self::catch_up::CatchUp;
+use crate::health::HealthRecorder;
 use crate::peers::{Peers, Release};
 use crate::replica::changes::Changes;
 use crate::replica::compaction::segments::open_state;
@@ -109,6 +110,7 @@ pub struct Replica {
     /// The index at which each part of the catalogue last changed.
     pub changes: Arc<Changes>,
     pub proposer: Proposer,
+    pub health: Arc<HealthRecorder>,
     state_directory: PathBuf,
     /// Whether the state is wrong: a majority of the voters has another one, or its records are damaged.
     pub quarantine: Quarantine,
@@ -169,9 +171,10 @@ impl Replica {
         let (known, changes): (Arc<CredentialCache>, Arc<Changes>) = Default::default();
         let machine =
             ShopMachine::new(cluster_changed.clone(), known.clone(), changes.clone(), metrics.clone());
+        let health = Arc::new(HealthRecorder::new(metrics.clone()));
         let settings = raft::Config {
             timings: timings(config.raft.profile),
-            observer: Arc::new(metrics.clone()),
+            observer: health.clone(),
             supported_versions: VERSIONS.least..=VERSIONS.most,
             initial_version: FOUNDED_AT,
             hold_log_bytes: (config.archives() && config.backup.continuous)
@@ -204,6 +207,7 @@ impl Replica {
             known,
             changes,
             proposer,
+            health,
             state_directory: directory.state(),
             quarantine,
             took_copy,

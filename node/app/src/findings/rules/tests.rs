@@ -4,9 +4,11 @@ use shop::cluster::{DiskSpace, Room, Standing};
 use shop::{Timestamp, VersionRange};
 use shopnode_api_types::cluster::{
     ArchiveCondition, BackupCondition, CertificateExpiry, ClockView, ClocksView, ClusterView, DigestView,
-    FindingView, MirrorCondition, NodeRole, NodeState, NodeView, ReadModelCondition, ReadModelState,
+    FindingView, MirrorCondition, NodeHealth, NodeRole, NodeState, NodeView, ReadModelCondition,
+    ReadModelState,
 };
 use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
+use shopnode_cluster::membership::tolerance::failure_tolerance;
 use shopnode_telemetry::metrics::Backlog;
 
 use super::backups::{self, Backups, FailedBackup};
@@ -40,6 +42,9 @@ fn node(id: u64) -> NodeView {
         read_model: None,
         kafka: None,
         mirror: None,
+        health: None,
+        files_to_copy: None,
+        files_to_archive: None,
         backup: None,
         backup_destination: None,
         digest: None,
@@ -49,6 +54,8 @@ fn node(id: u64) -> NodeView {
 fn cluster(nodes: Vec<NodeView>) -> ClusterView {
     ClusterView {
         is_rehearsal: false,
+        failure_tolerance: None,
+        preferred_zones: Vec::new(),
         name: "s".into(),
         leader: Some(1),
         term: 1,
@@ -109,6 +116,50 @@ fn a_node_that_does_not_answer_or_serve_is_named() {
     let draining = NodeView { standing: Standing::Draining, unready: vec!["it drains".into()], ..node(1) };
     let found = not_ready(&draining).unwrap();
     assert_eq!((found.cause.as_str(), found.command.as_str()), ("it drains", "shopctl node undrain 1"));
+}
+
+#[test]
+fn stalls_slow_disks_crashes_and_elections_are_found() {
+    let found = |change: fn(&mut NodeHealth)| {
+        let mut health =
+            NodeHealth { log_write_ms: Some(99), elections_won: 1, crashes: 2, ..NodeHealth::default() };
+        change(&mut health);
+        let nodes = [1, 2].map(|id| NodeView { health: Some(health.clone()), ..node(id) });
+        super::replication::apply(&cluster(nodes.into()))
+    };
+    check(found(|_| {}), &[]);
+    check(
+        found(|node| node.stuck = Some("why".into())),
+        &[("commits_stalled", Some(1)), ("follower_stuck", Some(2))],
+    );
+    check(found(|node| node.log_write_ms = Some(100)), &[("disk_slow", Some(1)), ("disk_slow", Some(2))]);
+    check(found(|node| node.crashes = 3), &[("crash_loop", Some(1)), ("crash_loop", Some(2))]);
+    check(found(|node| node.elections_won = 2), &[("elections_repeated", None)]);
+}
+
+/// Each letter is a voter in that zone. A capital one is down.
+#[test]
+fn zones_decide_which_failures_are_tolerated() {
+    for (zones, tolerance, code) in [
+        ("a", Some((0, 0)), None),
+        ("aaa", Some((1, 0)), None),
+        ("aab", Some((1, 0)), Some("majority_in_one_zone")),
+        ("abc", Some((1, 1)), None),
+        ("abC", Some((0, 0)), None),
+        ("aBC", None, None),
+        ("aabb", Some((1, 0)), Some("majority_in_one_zone")),
+        ("abbcc", Some((2, 1)), None),
+        ("bcdef", Some((2, 2)), Some("preferred_zone_empty")),
+    ] {
+        let nodes = zones.chars().zip(1..).map(|(zone, id)| {
+            let state = if zone.is_uppercase() { NodeState::Down } else { NodeState::Alive };
+            NodeView { zone: zone.to_lowercase().to_string(), state, ..node(id) }
+        });
+        let cluster = ClusterView { preferred_zones: vec!["a".into()], ..cluster(nodes.collect()) };
+        let found = failure_tolerance(&cluster.nodes).map(|found| (found.machines, found.zones));
+        assert_eq!(found, tolerance, "{zones}");
+        check(super::replication::apply(&cluster), code.map(|code| (code, None)).as_slice());
+    }
 }
 
 #[test]

@@ -9,7 +9,7 @@ use shopnode_base::terms::STORE;
 
 use super::Resources;
 
-pub(super) const QUEUE: &str = "compaction";
+pub(crate) const QUEUE: &str = "compaction";
 /// The holder of a lease that was released.
 const NOBODY: u64 = 0;
 

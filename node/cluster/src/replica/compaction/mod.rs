@@ -11,7 +11,7 @@
 //!
 //! A state with [`segments`] reclaims its space by itself, and is compacted only on request.
 
-mod lease;
+pub(crate) mod lease;
 pub mod measure;
 mod old_log;
 pub mod segments;

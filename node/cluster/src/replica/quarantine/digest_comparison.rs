@@ -59,8 +59,11 @@ pub fn compare_digests(
     newest
 }
 
-/// Returns the prefixes of the tables that differ.
+/// Returns the prefixes of the tables that differ; none if the other node's digest is too old to come with its tables.
 fn differing(one: &DigestAt, other: &DigestAt) -> Vec<u8> {
+    if other.tables.is_empty() {
+        return Vec::new();
+    }
     let (one, other): (BTreeSet<_>, BTreeSet<_>) =
         (one.tables.iter().copied().collect(), other.tables.iter().copied().collect());
     let prefixes: BTreeSet<u8> = one.symmetric_difference(&other).map(|(prefix, _)| *prefix).collect();
