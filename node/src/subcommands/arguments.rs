@@ -287,6 +287,9 @@ pub struct JoinArguments {
     /// The zone (failure domain) of this node: nodes in one zone are expected to fail together
     #[arg(long, value_name = "ZONE")]
     pub zone: Option<String>,
+    /// Join even if the cluster cannot reach this machine yet
+    #[arg(long)]
+    pub skip_address_check: bool,
     #[command(flatten)]
     pub https: HttpsArguments,
 }

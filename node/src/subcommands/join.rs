@@ -4,12 +4,13 @@
 //! the cluster gives the same key the same node id. Only the last step turns the directory into a node's.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
-use net::{ClusterId, JoinError, NodeKey, request_join};
+use net::{ClusterId, JoinError, NodeKey, Transport, request_join};
 use shop::VERSIONS;
 use shopnode_base::config::{Config, is_loopback, text_with};
 use shopnode_base::data_dir::{DataDir, DataDirError, write_private};
@@ -17,8 +18,9 @@ use shopnode_base::identity::Identity;
 use shopnode_base::node_info::own_record;
 use shopnode_base::peers_file::PeersFile;
 use shopnode_base::secrets::SealKey;
+use shopnode_cluster::enrolment::address_check::{self, ADDRESS_UNREACHABLE};
 use shopnode_cluster::enrolment::credentials::Credentials;
-use shopnode_cluster::enrolment::message::{Answer, Enrolled, Request, decode};
+use shopnode_cluster::enrolment::message::{Answer, BAD_REQUEST, Enrolled, Request, decode};
 use shopnode_cluster::enrolment::token::JoinTokenText;
 use zeroize::Zeroizing;
 
@@ -44,6 +46,10 @@ pub enum Failed {
     Refused { code: String, detail: String },
     #[error("the cluster cannot add this machine right now: {detail}; retry this command [join_unavailable]")]
     Unavailable { detail: String },
+    #[error(
+        "{0}; correct --cluster or cluster.listen, and retry this command: the token was not used [{ADDRESS_UNREACHABLE}]"
+    )]
+    Listen(String),
     #[error("the join request cannot be encoded: {0}")]
     Request(String),
     #[error("the cluster's response cannot be decoded: {0} [join_bad_answer]")]
@@ -98,7 +104,13 @@ pub fn enrol_here(arguments: &JoinArguments) -> Result<Joined> {
         let credentials = Credentials::within(&directory.secrets());
         let key = credentials.key()?;
         let request = request(&token, &key, config, &advertised)?;
-        let enrolled = runtime.block_on(enrol(&arguments.peer, &token, request)).context("cannot join")?;
+        let listen = config.cluster.listen;
+        // With port 0, the node has no address until it runs.
+        let enrolled = match arguments.skip_address_check || listen.port() == 0 {
+            true => runtime.block_on(enrol(&arguments.peer, &token, &request)),
+            false => runtime.block_on(enrol_if_reachable(&arguments.peer, &token, request, listen)),
+        };
+        let enrolled = enrolled.context("cannot join")?;
         let name = [("cluster.name", enrolled.cluster_name.as_str().into())];
         let text = match directory.config_file().exists() {
             true => setup.text.clone(),
@@ -133,11 +145,38 @@ fn request(token: &JoinTokenText, key: &NodeKey, config: &Config, advertised: &s
         certificate_request: key.request()?,
         info: own_record(config, advertised),
         levels: VERSIONS,
+        listener_sha256: None,
     })
 }
 
+/// Listens at the node's address during the request, so that the cluster can check it.
+async fn enrol_if_reachable(
+    peer: &str,
+    token: &JoinTokenText,
+    mut request: Request,
+    listen: SocketAddr,
+) -> Result<Enrolled, Failed> {
+    let listening = address_check::listen(token.pin.cluster, listen).await;
+    let (endpoint, pin) = listening.map_err(|error| Failed::Listen(error.to_string()))?;
+    request.listener_sha256 = Some(pin);
+    let enrolled = enrol(peer, token, &request).await;
+    endpoint.stop().await;
+    match enrolled {
+        // Releases up to 0.4.0 do not know this request.
+        Err(Failed::Refused { code, .. }) if code == BAD_REQUEST => {
+            eprintln!(
+                "shopnode: {peer} cannot check that {} is reachable; joining without that check",
+                request.info.cluster
+            );
+            request.listener_sha256 = None;
+            enrol(peer, token, &request).await
+        }
+        enrolled => enrolled,
+    }
+}
+
 /// Sends the request until it gets an answer that a retry would not change.
-async fn enrol(peer: &str, token: &JoinTokenText, request: Request) -> Result<Enrolled, Failed> {
+async fn enrol(peer: &str, token: &JoinTokenText, request: &Request) -> Result<Enrolled, Failed> {
     let request = request.encode().map(Bytes::from).map_err(|fault| Failed::Request(fault.to_string()))?;
     let deadline = Instant::now() + RETRY_FOR;
     loop {

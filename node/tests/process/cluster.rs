@@ -142,6 +142,29 @@ fn a_token_makes_one_node() {
     assert!(!data.join("JOINING").exists());
 }
 
+#[test]
+fn an_unreachable_address_spends_nothing() {
+    let first = Founder::start();
+    let silent = UdpSocket::bind("127.0.0.1:0").unwrap();
+    silent.set_nonblocking(true).unwrap();
+    let advertised = silent.local_addr().unwrap().to_string();
+    let join = |token: &str| {
+        let mut join = command(&["join", &first.address, "--token", token, "--cluster", &free_udp()]);
+        join.arg("--data").arg(first.directory("2")).env("SHOPNODE_CLUSTER__ADVERTISE", &advertised);
+        output(join)
+    };
+    let (id, revoked) = first.new_token();
+    request(first.http(), "DELETE", &format!("/admin/v1/cluster/tokens/{id}"), &first.admin, "");
+    refused(&join(&revoked), 1, "token_revoked");
+    assert!(silent.recv(&mut [0; 2_000]).is_err(), "the cluster dialled without a valid token");
+
+    let failed = join(&first.token);
+    refused(&failed, 1, "join_address_unreachable");
+    assert!(failed.stderr.contains(&advertised) && silent.recv(&mut [0; 2_000]).is_ok(), "{}", failed.stderr);
+    let again = first.join("2", &first.token);
+    assert!(again.stderr.contains("node 2 of tea"), "{}", again.stderr);
+}
+
 /// It may be a node that lost a file: only its owner can tell.
 fn refused_half_made(done: &Ended) {
     assert!(done.code == Some(1) && done.stderr.contains("secrets/"), "{}", done.stderr);

@@ -68,6 +68,11 @@ pub const JOIN_CODES: &[LocalCode] = &[
         "The join token was created by a newer version of shopnode",
         "Install the cluster's version on this machine first.",
     ),
+    page(
+        "join_address_unreachable",
+        "The cluster cannot reach this machine at the address that it advertises",
+        "No node was added, and the token is still valid. Correct --cluster, cluster.listen or cluster.advertise, or allow UDP traffic to that port, and run the command again. If the address only works once the node runs, pass --skip-address-check.",
+    ),
 ];
 
 #[cfg(test)]

@@ -7,16 +7,18 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use bytes::Bytes;
-use net::{BoxFuture, CertificateRequest, ClusterId, Registrar};
+use net::{BoxFuture, CertificateRequest, ClusterId, Pin, Registrar};
+use raft::{Consistency, Host};
 use sha2::{Digest, Sha256};
-use shop::cluster::{self, NodeRecord, RedeemJoinToken};
+use shop::cluster::{self, NodeRecord, RedeemJoinToken, TokenState};
 use shop::codes::Code;
 use shop::{Actor, Outcome, Rejection, VersionRange};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::secrets::SealKey;
-use shopnode_base::terms::STORE;
+use shopnode_base::terms::{READ_TIMEOUT, STORE};
 use storage::Store;
 
+use super::address_check::{ADDRESS_UNREACHABLE, dial};
 use super::authorities::{node_validity, signing_authority};
 use super::message::{Answer, BAD_REQUEST, Enrolled, Request, encode};
 use crate::replica::proposer::Proposer;
@@ -27,6 +29,7 @@ const CHECK_EVERY: Duration = Duration::from_millis(50);
 
 /// Enrols machines that have a join token.
 pub struct JoinServer {
+    pub host: Host,
     pub store: Arc<Store>,
     pub proposer: Proposer,
     pub seal: Arc<SealKey>,
@@ -98,6 +101,11 @@ impl JoinServer {
             );
             return Ok(refused(Code::AddressTaken.as_str(), detail));
         }
+        if let Some(listener) = request.listener_sha256
+            && let Some(failure) = self.check_address(&redeem, listener).await?
+        {
+            return Ok(failure);
+        }
         let reply = match self.proposer.run(Actor::System, redeem.into()).await {
             Ok(reply) => reply,
             Err(error) => return Ok(Answer::Unavailable { detail: error.to_string() }),
@@ -131,6 +139,33 @@ impl JoinServer {
             }
             tokio::time::sleep(CHECK_EVERY).await;
         }
+    }
+
+    /// Dials the joining machine, and returns the answer if the join cannot continue. Only an unused, valid token makes
+    /// this node dial. The command rejects any other, or repeats an earlier enrolment.
+    async fn check_address(&self, redeem: &RedeemJoinToken, listener: [u8; 32]) -> Result<Option<Answer>> {
+        // The token may just have been created or revoked on another node.
+        let deadline = Instant::now() + READ_TIMEOUT;
+        if let Err(error) = self.host.read(Consistency::Linearizable, None, deadline.into()).await {
+            return Ok(Some(Answer::Unavailable { detail: error.to_string() }));
+        }
+        let token = cluster::join_token(&self.store.view().in_scope(STORE), redeem.token)?;
+        let is_valid = token.is_some_and(|token| {
+            token.secret_sha256 == redeem.secret_sha256 && token.state(self.clock.now()) == TokenState::Open
+        });
+        if !is_valid || redeem.info.check().is_err() {
+            return Ok(None);
+        }
+        let address = &redeem.info.cluster;
+        let Err(why) = dial(address, Pin { authority_sha256: listener, cluster: self.cluster }).await else {
+            return Ok(None);
+        };
+        let detail = format!(
+            "node {} cannot reach this machine at {address} ({why}); correct --cluster, cluster.listen or \
+             cluster.advertise, or open that UDP port, and retry this command: the token is still valid",
+            self.host.node()
+        );
+        Ok(Some(refused(ADDRESS_UNREACHABLE, detail)))
     }
 
     /// Issues a certificate to a registered node.

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! request  version u8 = 2 | the request | of the joining program: least level, most level
+//!          version u8 = 3 | as version 2 | the pin for a check of its address
 //! answer   version u8 = 1 | the answer
 //! ```
 
@@ -14,6 +15,7 @@ use zeroize::Zeroize;
 
 const VERSION: u8 = 1;
 const WITH_LEVELS: u8 = 2;
+const WITH_ADDRESS_CHECK: u8 = 3;
 
 /// The code for a request that cannot be decoded.
 pub const BAD_REQUEST: &str = "join_bad_request";
@@ -30,6 +32,9 @@ pub struct Request {
     /// The levels that its program supports. They follow the other fields on the wire.
     #[serde(skip, default = "own_levels")]
     pub levels: VersionRange,
+    /// The authority with which the machine listens meanwhile, if it does: see [`super::address_check`].
+    #[serde(skip)]
+    pub listener_sha256: Option<[u8; 32]>,
 }
 
 /// Returns the levels that a request has until its end was read.
@@ -83,7 +88,7 @@ impl Drop for Enrolled {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
     #[error(
-        "the message has version {0}, but this binary supports up to {WITH_LEVELS}: install the same \
+        "the message has version {0}, but this binary supports up to {WITH_ADDRESS_CHECK}: install the same \
          version on both sides"
     )]
     OtherVersion(u8),
@@ -101,24 +106,28 @@ impl Request {
     /// # Errors
     /// When it is too large.
     pub fn encode(&self) -> Result<Vec<u8>, storage::Fault> {
-        let mut bytes = vec![WITH_LEVELS];
+        let mut bytes = vec![if self.listener_sha256.is_some() { WITH_ADDRESS_CHECK } else { WITH_LEVELS }];
         bytes.append(&mut storage::encode(&(self, self.levels))?);
+        bytes.extend(self.listener_sha256.iter().flatten());
         Ok(bytes)
     }
 
     /// # Errors
     /// See [`MessageError`].
     pub fn decode(bytes: &[u8]) -> Result<Self, MessageError> {
-        match bytes.split_first() {
-            Some((&WITH_LEVELS, body)) => {
-                let (mut request, levels) =
-                    storage::decode::<(Self, VersionRange)>(body).map_err(|_| MessageError::Damaged)?;
-                request.levels = levels;
-                Ok(request)
+        let (body, listener_sha256) = match bytes.split_first().ok_or(MessageError::Damaged)? {
+            (&WITH_LEVELS, body) => (body, None),
+            (&WITH_ADDRESS_CHECK, body) => {
+                let (body, pin) = body.split_last_chunk::<32>().ok_or(MessageError::Damaged)?;
+                (body, Some(*pin))
             }
-            Some((&other, _)) => Err(MessageError::OtherVersion(other)),
-            None => Err(MessageError::Damaged),
-        }
+            (&other, _) => return Err(MessageError::OtherVersion(other)),
+        };
+        let (mut request, levels) =
+            storage::decode::<(Self, VersionRange)>(body).map_err(|_| MessageError::Damaged)?;
+        request.levels = levels;
+        request.listener_sha256 = listener_sha256;
+        Ok(request)
     }
 }
 
@@ -163,17 +172,23 @@ mod tests {
     /// Nodes of other versions read these bytes.
     #[test]
     fn the_bytes_are_pinned() {
-        let request = Request {
+        let mut request = Request {
             token: JoinTokenId([1; 16]),
             secret: [2; 32],
             cluster: [3; 16],
             certificate_request: vec![4, 5],
             info: info(),
             levels: VersionRange { least: 3, most: 4 },
+            listener_sha256: None,
         };
         let expect =
             [&[2][..], &[1; 16], &[2; 32], &[3; 16], &[2, 4, 5], b"\x01b\x01z\x03h:1\x03h:2\x011\x03\x04"]
                 .concat();
+        assert_eq!(request.encode().unwrap(), expect);
+        assert_eq!(Request::decode(&expect), Ok(request.clone()));
+
+        request.listener_sha256 = Some([6; 32]);
+        let expect = [&[3][..], &expect[1..], &[6; 32]].concat();
         assert_eq!(request.encode().unwrap(), expect);
         assert_eq!(Request::decode(&expect), Ok(request));
 
@@ -197,7 +212,8 @@ mod tests {
 
     #[test]
     fn other_bytes_are_refused() {
-        assert_eq!(Request::decode(&[3, 0]), Err(MessageError::OtherVersion(3)));
+        assert_eq!(Request::decode(&[4, 0]), Err(MessageError::OtherVersion(4)));
+        assert_eq!(Request::decode(&[3, 0]), Err(MessageError::Damaged));
         assert_eq!(Request::decode(&[]), Err(MessageError::Damaged));
         assert_eq!(Request::decode(&[1; 70]), Err(MessageError::OtherVersion(1)));
         assert_eq!(Request::decode(&[2, 0]), Err(MessageError::Damaged));

@@ -3,6 +3,7 @@
 //! This module owns the text of join tokens, the messages of the join exchange, and the certificates and keys on disk.
 //! It never decides which nodes vote. It trusts only what a CA in the replicated records has signed.
 
+pub mod address_check;
 pub mod authorities;
 pub mod credentials;
 mod establish;

@@ -11,6 +11,7 @@ use net::JoinError;
 use shopnode_base::config::{Config, SHIPPED, SecretFileError, is_loopback, text_with};
 use shopnode_base::data_dir::{DataDir, DataDirError, write_private};
 use shopnode_base::node_info::node_name;
+use shopnode_cluster::enrolment::address_check::ADDRESS_UNREACHABLE;
 use shopnode_cluster::enrolment::token::JoinTokenText;
 
 use super::environment::{Environment, Token};
@@ -147,6 +148,7 @@ fn attempt(arguments: &InitArguments, peer: &str, token: &Token) -> Result<Attem
             http: arguments.http,
             cluster: None,
             zone: None,
+            skip_address_check: false,
             https: arguments.https.clone(),
         });
         match joined {
@@ -170,6 +172,8 @@ fn is_temporary(error: &anyhow::Error) -> bool {
         Some(Failed::Exchange { source }) => {
             matches!(source, JoinError::Unreachable { .. } | JoinError::Busy { .. } | JoinError::Lost { .. })
         }
+        // The name of a new pod takes a while to resolve.
+        Some(Failed::Refused { code, .. }) => code == ADDRESS_UNREACHABLE,
         other => matches!(other, Some(Failed::Unavailable { .. })),
     }
 }

@@ -116,6 +116,7 @@ impl Cluster {
             http: None,
             cluster: None,
             zone: None,
+            skip_address_check: false,
             https: Default::default(),
         };
         // `enrol_here` starts its own runtime, so it needs a blocking thread.

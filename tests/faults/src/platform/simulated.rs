@@ -127,7 +127,16 @@ impl Platform for Simulated {
         let (peer, token) = (self.addresses(peer).1, token.to_owned());
         let join = |data| {
             let https = Default::default();
-            join::join(&JoinArguments { peer, token, data, http: None, cluster: None, zone: None, https })
+            join::join(&JoinArguments {
+                peer,
+                token,
+                data,
+                http: None,
+                cluster: None,
+                zone: None,
+                skip_address_check: false,
+                https,
+            })
         };
         self.execute(machine, join).await
     }
