@@ -19,8 +19,7 @@ use crate::{
 /// The version of all formats in this file.
 pub const VERSION: u8 = 1;
 
-/// The largest body of a frame, in bytes. An append holds at most 64 entries of 256 KiB each; chunks of a
-/// snapshot are smaller.
+/// The largest body of a frame, in bytes. Releases up to 0.4 send appends of up to 64 entries of 256 KiB each.
 pub const MAX_FRAME_BYTES: usize = 24 * 1024 * 1024;
 
 /// The length of [`Opening::encode`].

@@ -31,6 +31,6 @@ pub use members::{Liveness, Members, Peer, Profile};
 pub use quic::{PROTOCOLS, PeerStats, QuicConfig, QuicTransport};
 pub use swim::{Gossip, GossipConfig, ProbeTimings};
 pub use transport::{
-    BoxFuture, Channel, FrameReceiver, FrameSender, GroupId, Kind, Lane, Listener, MAX_DATAGRAM_BYTES,
-    NodeId, Route, Service, Transport,
+    BoxFuture, Channel, EXCHANGE_ROUND_TRIPS, FrameReceiver, FrameSender, GroupId, Kind, Lane, Listener,
+    MAX_DATAGRAM_BYTES, NodeId, Route, STALL_LIMIT, STEP_BYTES, Service, Transport,
 };

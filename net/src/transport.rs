@@ -1,6 +1,6 @@
 //! The interface between the protocols of nodes and the network.
 
-use std::{future::Future, pin::Pin, sync::Arc};
+use std::{future::Future, pin::Pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use tokio::time::Instant;
@@ -38,12 +38,20 @@ pub struct Route {
 /// The largest datagram, in bytes: a path with an MTU of 1,200 bytes, minus the overhead of QUIC.
 pub const MAX_DATAGRAM_BYTES: usize = 1_100;
 
+/// A transfer of any size moves in steps of about this size, and fails only if a step takes [`STALL_LIMIT`].
+pub const STEP_BYTES: usize = 256 << 10;
+/// See [`STEP_BYTES`]. A link of 140 kbit/s meets it.
+pub const STALL_LIMIT: Duration = Duration::from_secs(15);
+
+/// The round trips to allow for a request and its answer, because packets are lost and queued.
+pub const EXCHANGE_ROUND_TRIPS: u32 = 4;
+
 /// The connection that a channel uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Lane {
     /// The peer's long-lived connection, for small and frequent frames.
     Steady,
-    /// A separate connection, closed with the channel, for megabytes that must not delay heartbeats.
+    /// A second connection, for megabytes that must not delay heartbeats. Its channels take turns.
     Bulk,
 }
 
@@ -68,6 +76,11 @@ pub trait Transport: Send + Sync + 'static {
 
     /// Opens a channel of frames, ordered in each direction. `deadline` applies only to the opening.
     fn open(&self, route: Route, lane: Lane, deadline: Instant) -> BoxFuture<'_, Result<Channel, NetError>>;
+
+    /// Returns the usual round trip to `peer`, as last measured; zero if there is no measurement.
+    fn round_trip(&self, _peer: NodeId) -> Duration {
+        Duration::ZERO
+    }
 
     /// Sends one datagram of at most [`MAX_DATAGRAM_BYTES`]. It may be lost, without an error. While a known
     /// peer has no connection, a few datagrams are kept for it.

@@ -19,7 +19,7 @@ use super::{
     datagram::{SharedListener, listen},
     endpoint::{CLOSE_UNWELCOME, JOIN_ALPN, NODE_WINDOW},
     hello::{HelloStatus, answer_hello},
-    stream::{StreamReceiver, channel, lost},
+    stream::{StreamReceiver, channel, lost, prefer_if_small},
 };
 use crate::{
     error::NetError,
@@ -182,6 +182,8 @@ async fn write_answer(
     peer: NodeId,
     answer: Result<Bytes, String>,
 ) -> Result<(), NetError> {
-    tx.write_chunk(encode_answer(&answer)?).await.map_err(|error| lost(peer, &error))?;
+    let answer = encode_answer(&answer)?;
+    prefer_if_small(tx, &answer);
+    tx.write_chunk(answer).await.map_err(|error| lost(peer, &error))?;
     tx.finish().map_err(|error| lost(peer, &error))
 }

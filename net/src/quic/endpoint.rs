@@ -9,12 +9,13 @@ use std::{
 
 use aws_lc_rs::{error::Unspecified, hmac, rand::SystemRandom};
 use quinn::{
-    AckFrequencyConfig, ClientConfig, ConnectionId, ConnectionIdGenerator, Endpoint, EndpointConfig,
-    IdleTimeout, ServerConfig, TokioRuntime, TransportConfig, VarInt,
+    AckFrequencyConfig, AsyncUdpSocket, ClientConfig, ConnectionId, ConnectionIdGenerator, Endpoint,
+    EndpointConfig, IdleTimeout, Runtime, ServerConfig, TokioRuntime, TransportConfig, VarInt,
     crypto::rustls::{QuicClientConfig, QuicServerConfig},
 };
 use rustls::{RootCertStore, crypto::CryptoProvider, server::WebPkiClientVerifier, version::TLS13};
 
+use super::congestion;
 use crate::{
     error::{NetError, explain_bind_error},
     identity::Identity,
@@ -120,17 +121,21 @@ pub(super) fn configs(identity: &Identity) -> Result<Configs, NetError> {
     Ok(Configs { server, client })
 }
 
-/// Binds the socket to `address`.
+/// Binds a socket to `address`, unless one is given.
 pub(super) fn bind(
     identity: &Identity,
     server: ServerConfig,
     address: SocketAddr,
+    socket: Option<Arc<dyn AsyncUdpSocket>>,
 ) -> Result<Endpoint, NetError> {
     let failed = |why: String| NetError::Endpoint(format!("{address} cannot be bound: {why}"));
     let config = with_resets(identity)
         .map_err(|_| failed("cannot get random bytes from the operating system".into()))?;
-    UdpSocket::bind(address)
-        .and_then(|socket| Endpoint::new(config, Some(server), socket, Arc::new(TokioRuntime)))
+    socket
+        .map_or_else(|| TokioRuntime.wrap_udp_socket(UdpSocket::bind(address)?), Ok)
+        .and_then(|socket| {
+            Endpoint::new_with_abstract_socket(config, Some(server), socket, Arc::new(TokioRuntime))
+        })
         .map_err(|error| failed(explain_bind_error(&error)))
 }
 
@@ -191,7 +196,7 @@ fn transport_config(window: VarInt) -> TransportConfig {
         .max_concurrent_uni_streams(VarInt::from_u32(0))
         .receive_window(window)
         .datagram_receive_buffer_size(Some(DATAGRAM_BUFFER))
-        .send_fairness(false)
+        .congestion_controller_factory(Arc::new(congestion::Factory))
         .ack_frequency_config(Some(acknowledgements()));
     config
 }

@@ -20,6 +20,7 @@ use tokio::{
 
 use super::{
     addresses::PeerAddresses,
+    bulk::BulkConnection,
     connections::{Connections, PEER_REMOVED},
     datagram::{Waiting, send},
     endpoint::{CLOSE_RENEWED, CLOSE_UNWELCOME},
@@ -146,6 +147,7 @@ enum State {
 #[derive(Debug)]
 pub(super) struct Link {
     pub addresses: PeerAddresses,
+    pub bulk: Arc<BulkConnection>,
     state: watch::Receiver<State>,
     waiting: Waiting,
     renew: Arc<Notify>,
@@ -170,7 +172,7 @@ impl Link {
             counters,
         };
         let task = tokio::spawn(link_task.run());
-        Link { addresses, state, waiting, renew, task, runtime: Handle::current() }
+        Link { addresses, bulk: Arc::default(), state, waiting, renew, task, runtime: Handle::current() }
     }
 
     /// Sends a datagram, or keeps it until the connection is up again.
@@ -279,13 +281,14 @@ impl LinkTask {
     /// loss.
     async fn hold(&self, mut connection: Connection) -> String {
         let mut silence = SilenceDetector::new(&connection);
+        self.counters.record_round_trip(connection.rtt());
         loop {
             self.state.send_replace(State::Up(connection.clone()));
             self.waiting.drain().into_iter().for_each(|datagram| send(&connection, datagram));
             let silent = tokio::select! {
                 why = connection.closed() => return why.to_string(),
                 () = self.renew.notified() => false,
-                () = silence.detected() => true,
+                () = silence.detected(&self.counters) => true,
             };
             // Dial first, so that a connection always exists. If the dial fails, the old connection stays in
             // use.
@@ -341,13 +344,14 @@ impl SilenceDetector {
     }
 
     /// Returns when the peer has been silent for [`SILENCE_LIMIT`]. If called again, it returns again while
-    /// the silence lasts.
-    async fn detected(&mut self) {
+    /// the silence lasts. Until then it records the round trip.
+    async fn detected(&mut self, counters: &Counters) {
         loop {
             sleep(SILENCE_CHECK).await;
             let (heard, asked) = SilenceDetector::count(&self.connection);
             if heard != self.heard {
                 (self.heard, self.asked, self.unanswered) = (heard, asked, None);
+                counters.record_round_trip(self.connection.rtt());
             } else if asked != self.asked {
                 self.unanswered.get_or_insert_with(Instant::now);
             }

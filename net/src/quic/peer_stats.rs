@@ -10,13 +10,16 @@ use std::{
 
 use crate::{error::NetError, transport::NodeId};
 
+/// Time limits grow with the usual round trip, so it has a limit too.
+const MAX_ROUND_TRIP: Duration = Duration::from_millis(500);
+
 /// The statistics of one peer, over all connections since the endpoint was created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PeerStats {
     pub peer: NodeId,
     /// Whether a connection with an accepted hello is open, in either direction.
     pub connected: bool,
-    /// The number of such connections: the long-lived ones, and one for each channel with its own connection.
+    /// The number of such connections: the long-lived ones, and those for bulk work.
     pub connections: u64,
     /// The protocol on these connections; the oldest one, if connections from before an upgrade are still
     /// open.
@@ -43,6 +46,7 @@ struct Counts {
     in_flight: AtomicU64,
     failures: AtomicU64,
     reconnects: AtomicU64,
+    round_trip_us: AtomicU64,
 }
 
 /// Counts a call as in flight until it is dropped.
@@ -65,6 +69,17 @@ impl Counters {
 
     pub(super) fn reconnected(&self) {
         self.0.reconnects.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// The usual round trip falls at once and rises slowly, because a peer that pauses is no farther away.
+    pub(super) fn record_round_trip(&self, measured: Duration) {
+        let (usual, measured) = (self.round_trip(), measured.min(MAX_ROUND_TRIP));
+        let usual = if usual.is_zero() { measured } else { measured.min(usual * 3 / 2) };
+        self.0.round_trip_us.store(usual.as_micros() as u64, Ordering::Relaxed);
+    }
+
+    pub(super) fn round_trip(&self) -> Duration {
+        Duration::from_micros(self.0.round_trip_us.load(Ordering::Relaxed))
     }
 
     /// Returns the calls in flight, the failures and the reconnects.

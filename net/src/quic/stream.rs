@@ -18,15 +18,24 @@ const READ_BYTES: usize = 64 * 1024;
 /// The error code of a stream whose sender gave up.
 const ABANDONED: u32 = 1;
 
-/// Opens a channel over both directions of a stream. A channel with its own `connection` closes it when both
-/// halves are dropped.
+/// Heartbeats, votes and read indices are smaller than this.
+const SMALL_BYTES: usize = 512;
+
+/// Lets a small request or answer pass the other streams of its connection, which take turns.
+pub(super) fn prefer_if_small(tx: &SendStream, message: &[u8]) {
+    if message.len() <= SMALL_BYTES {
+        // An error means that the stream has already ended.
+        let _ = tx.set_priority(1);
+    }
+}
+
+/// Opens a channel over both directions of a stream. Each half keeps `connection` open.
 pub(super) fn channel(
     peer: NodeId,
     tx: SendStream,
     receiver: StreamReceiver,
-    connection: Option<OwnConnection>,
+    connection: Option<Arc<OwnConnection>>,
 ) -> Channel {
-    let connection = connection.map(Arc::new);
     let sender = StreamSender { peer, tx, finished: false, _connection: connection.clone() };
     Channel {
         sender: Box::new(sender),

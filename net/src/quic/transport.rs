@@ -10,7 +10,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use quinn::{Connection, Endpoint};
+use quinn::{AsyncUdpSocket, Connection, Endpoint};
 use tokio::{
     runtime::Handle,
     task::JoinHandle,
@@ -26,7 +26,7 @@ use super::{
     hello::PROTOCOLS,
     link::{Dialer, Link},
     peer_stats::{Counters, PeerStats},
-    stream::{OwnConnection, StreamReceiver, channel, lost},
+    stream::{OwnConnection, StreamReceiver, channel, lost, prefer_if_small},
 };
 use crate::{
     error::NetError,
@@ -68,6 +68,8 @@ impl QuicConfig {
 /// The transport between real nodes.
 pub struct QuicTransport {
     bind: SocketAddr,
+    /// A simulated socket, which takes the place of the one at `bind`.
+    socket: Option<Arc<dyn AsyncUdpSocket>>,
     protocols: RangeInclusive<u16>,
     seeds: Arc<[Arc<str>]>,
     services: Services,
@@ -108,6 +110,7 @@ impl QuicTransport {
         let state = State { identity, addresses: BTreeMap::new(), counters: BTreeMap::new(), running: None };
         QuicTransport {
             bind,
+            socket: None,
             protocols,
             seeds: seeds.into_iter().map(Arc::from).collect(),
             services: Services::default(),
@@ -116,6 +119,10 @@ impl QuicTransport {
             join_server: Arc::default(),
             state: Mutex::new(state),
         }
+    }
+
+    pub(crate) fn with_socket(self, socket: Arc<dyn AsyncUdpSocket>) -> QuicTransport {
+        QuicTransport { socket: Some(socket), ..self }
     }
 
     /// Sets the registrar that answers join requests. Without one, they are refused.
@@ -207,7 +214,7 @@ impl QuicTransport {
         }
         let (cluster, node) = (state.identity.cluster, state.identity.node);
         let Configs { server, client } = configs(&state.identity)?;
-        let endpoint = bind(&state.identity, server, self.bind)?;
+        let endpoint = bind(&state.identity, server, self.bind, self.socket.clone())?;
         let context = ServerContext {
             cluster,
             protocols: self.protocols.clone(),
@@ -266,17 +273,21 @@ impl QuicTransport {
         asked.unwrap_or_else(|_| Err(late(peer, started)))
     }
 
-    /// Opens a separate connection for one channel.
-    async fn bulk_connection(&self, peer: NodeId) -> Result<Connection, NetError> {
+    /// Returns the connection for bulk work.
+    async fn bulk_connection(&self, peer: NodeId) -> Result<Arc<OwnConnection>, NetError> {
         let unknown = |why: &str| NetError::Unreachable { peer, why: why.into() };
-        let (dialer, addresses) = {
+        let (dialer, addresses, bulk) = {
             let state = self.state();
             let running = state.running.as_ref().ok_or_else(|| unknown("this endpoint is not running"))?;
             let link = running.links.get(&peer).ok_or_else(|| unknown("its address is not known"))?;
-            (running.dialer.clone(), link.addresses.clone())
+            (running.dialer.clone(), link.addresses.clone(), link.bulk.clone())
         };
-        let address = addresses.current();
-        dialer.dial(peer, &address).await.inspect_err(|_| addresses.failed(&address))
+        let dial = async {
+            let address = addresses.current();
+            dialer.dial(peer, &address).await.inspect_err(|_| addresses.failed(&address))
+        };
+        let (_, _, reconnects) = self.counters(peer).read();
+        bulk.get(reconnects, dial).await
     }
 
     async fn call_peer(&self, route: Route, body: Bytes, deadline: Instant) -> Result<Bytes, NetError> {
@@ -289,7 +300,7 @@ impl QuicTransport {
             Lane::Steady => (self.connection(peer, deadline).await?, None),
             Lane::Bulk => {
                 let connection = self.bulk_connection(peer).await?;
-                (connection.clone(), Some(OwnConnection(connection)))
+                (connection.0.clone(), Some(connection))
             }
         };
         let (mut tx, rx) = connection.open_bi().await.map_err(|error| lost(peer, &error))?;
@@ -356,6 +367,10 @@ impl Transport for QuicTransport {
         })
     }
 
+    fn round_trip(&self, peer: NodeId) -> Duration {
+        self.state().counters.get(&peer).map_or(Duration::ZERO, Counters::round_trip)
+    }
+
     fn send_datagram(&self, peer: NodeId, datagram: Bytes) {
         let state = self.state();
         if let Some(link) = state.running.as_ref().and_then(|running| running.links.get(&peer))
@@ -409,6 +424,7 @@ async fn call_on(connection: &Connection, route: Route, body: Bytes) -> Result<B
     let peer = route.peer;
     let (mut tx, rx) = connection.open_bi().await.map_err(|error| lost(peer, &error))?;
     let opening = Opening { mode: Mode::Call, group: route.group, kind: route.kind }.encode();
+    prefer_if_small(&tx, &body);
     let mut chunks = [Bytes::copy_from_slice(&opening), frame::encode(&body)?];
     tx.write_all_chunks(&mut chunks).await.map_err(|error| lost(peer, &error))?;
     tx.finish().map_err(|error| lost(peer, &error))?;

@@ -4,6 +4,7 @@
 
 mod datagrams;
 mod join;
+mod links;
 mod quic;
 mod sim;
 mod swim;

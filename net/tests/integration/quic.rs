@@ -145,7 +145,7 @@ async fn channels_keep_order_and_say_how_they_end() {
 }
 
 #[tokio::test]
-async fn a_separate_connection_closes_with_its_channel() {
+async fn bulk_channels_share_a_connection_that_closes_after_them() {
     let (one, two) = pair().await;
     one.call(to_two(1), Bytes::new(), soon()).await.unwrap();
     let (until, mut open) = (soon(), Vec::new());
@@ -158,13 +158,13 @@ async fn a_separate_connection_closes_with_its_channel() {
     let connections = |at: &QuicTransport, peer| {
         at.peer_stats().iter().find(|stats| stats.peer == peer).unwrap().connections
     };
-    assert_eq!(connections(&one, 2), 4, "three beside the steady one");
+    assert_eq!(connections(&one, 2), 2, "one beside the steady one");
     let Channel { sender, mut receiver } = open.pop().unwrap();
     drop(sender);
     assert_eq!(receiver.receive().await.unwrap(), None, "its other half goes on");
     drop((receiver, open));
     while connections(&one, 2) > 1 {
-        assert!(Instant::now() < until, "they stay open");
+        assert!(Instant::now() < until, "it stays open");
         sleep(Duration::from_millis(5)).await;
     }
     one.stop().await;
