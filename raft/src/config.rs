@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The heartbeat interval and the election timeouts. A follower campaigns after its last contact with the
-/// leader, plus `election_max`, plus a random time between the two bounds.
+/// leader, plus `election_max`, plus a random time between the two bounds, plus a few round trips.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timings {
     pub heartbeat: Duration,
@@ -24,12 +24,17 @@ pub struct Timings {
 }
 
 impl Timings {
-    /// For one site with disks that stall now and then. The measured gap after a leader's death is 0.66 s.
+    /// For disks that stall now and then, and round trips of up to 150 ms. Within one site, the measured gap
+    /// after a leader's death is 0.66 s.
     pub const LAN: Timings = Timings::from_ms(60, 200, 400);
     /// For one site with good disks. The measured gap is 0.37 s.
     pub const FAST: Timings = Timings::from_ms(30, 100, 200);
-    /// For several sites, up to 150 ms apart.
-    pub const WAN: Timings = Timings::from_ms(300, 1500, 3000);
+    /// For links that are longer, or that fail for seconds. Its heartbeats suit followers with any profile.
+    pub const WAN: Timings = Timings::from_ms(100, 1500, 3000);
+
+    /// A follower votes for no other node for its own `election_max`. The leader does not know that profile, so reads
+    /// rely on the shortest.
+    pub(crate) const READ_LEASE: Duration = Timings::FAST.election_max;
 
     const fn from_ms(heartbeat: u64, election_min: u64, election_max: u64) -> Timings {
         Timings {
@@ -139,15 +144,11 @@ impl Config {
             // A leader that lost the unsynced end of its log must not continue in its old term. It would
             // reuse the log ids of entries that its followers have, and that may be committed.
             enable_leader_restore: Some(false),
-            // A leader without answers from a majority suspends its heartbeats, for phases of this length.
-            // The followers that hear it, but that it does not hear, can then elect another leader. This is
-            // the shortest phase that openraft allows.
-            quorum_loss_probe_interval: Some(millis(self.timings.election_max * 2)),
             // A node whose disk was restored from an older copy lacks entries that it had acknowledged, and
             // receives them again. Until then it votes for no candidate that lacks them (service.rs), and the
             // leader logs the loss (network.rs).
             allow_log_reversion: Some(true),
-            // openraft bounds entries, not bytes: 64 entries of 256 KiB are the largest append.
+            // The log also bounds the bytes of an append (log/range.rs).
             max_payload_entries: 64,
             snapshot_policy: SnapshotPolicy::LogsSinceLast(self.snapshot_entries),
             // With an archive, `archive.rs` decides when to purge.

@@ -190,10 +190,12 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
         transport: transport.clone(),
         node: config.node,
         group: config.group,
+        timings: config.timings,
+        metrics: Arc::default(),
         exports: exports.clone(),
         off_thread: in_threads,
     };
-    let node = config.node;
+    let (node, metrics) = (config.node, peers.metrics.clone());
     let (raft, wal) = match log {
         OpenLog::Disk(wal) => {
             let raft = Raft::new(node, openraft_config, peers, wal.clone(), machine).await;
@@ -204,6 +206,7 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
         }
     };
 
+    metrics.get_or_init(|| raft.metrics());
     running.store(true, Ordering::Release);
 
     let (proposals, batcher) = proposal_batcher();

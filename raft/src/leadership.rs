@@ -79,9 +79,9 @@ impl Host {
     }
 
     /// Returns whether this node has heard from its leader, or a leader from a majority, within two election
-    /// timeouts. If not, the others or this node have most likely failed or are cut off.
+    /// timeouts and a few round trips. If not, the others or this node have most likely failed or are cut off.
     pub fn is_in_touch(&self) -> bool {
-        self.silence().is_some_and(|silence| silence <= self.inner.config.timings.election_max * 2)
+        self.silence().is_some_and(|silence| silence <= self.inner.silence_limit())
     }
 
     /// Returns when a node other than `known` leads, or when the host has ended.

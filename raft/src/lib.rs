@@ -8,6 +8,7 @@ mod apply_thread;
 mod archive;
 mod codec;
 mod config;
+mod distance;
 mod error;
 mod flusher;
 mod forwarders;

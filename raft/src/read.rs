@@ -35,7 +35,7 @@ pub enum Consistency {
 
 impl Host {
     /// Waits until this node's state is current enough, and has at least `min_index`. Returns the applied
-    /// index. Then read from [`Host::view`].
+    /// index. Then read from [`Host::view`]. [`Host::distance_allowance`] is added to `deadline`.
     ///
     /// # Errors
     /// See [`ReadError`].
@@ -45,6 +45,8 @@ impl Host {
         min_index: Option<u64>,
         deadline: Instant,
     ) -> Result<u64, ReadError> {
+        let may_wait = consistency != Consistency::Local || min_index.is_some();
+        let deadline = if may_wait { deadline + self.distance_allowance() } else { deadline };
         let proven = match consistency {
             Consistency::Local => 0,
             Consistency::Lease if storage::planted!("stale-lease-read") => 0,

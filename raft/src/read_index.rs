@@ -28,10 +28,10 @@ pub(crate) fn read_index<'a>(
     timings: &Timings,
 ) -> BoxFuture<'a, Result<u64, ReadError>> {
     let age = match proof {
-        Proof::Fresh => Some(Duration::ZERO),
-        Proof::Lease => None,
+        Proof::Fresh => Duration::ZERO,
+        Proof::Lease => Timings::READ_LEASE,
     };
-    let option = LinearizerOption::new(age, true).with_wait_timeout(timings.election_max * 4);
+    let option = LinearizerOption::new(Some(age), true).with_wait_timeout(timings.election_max * 4);
     Box::pin(async move {
         match raft.get_read_linearizer(option).await {
             Ok(linearizer) => Ok(linearizer.read_log_id().log_id().index),

@@ -12,7 +12,7 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::{BufMut, Bytes, BytesMut};
-use net::{Channel, FrameReceiver, GroupId, Lane, NetError, NodeId, Route, Transport};
+use net::{Channel, FrameReceiver, GroupId, Lane, NetError, NodeId, Route, STALL_LIMIT, Transport};
 use openraft::storage::RaftLogStorage;
 use storage::{Received, Store};
 use tokio::time::{Instant, sleep, timeout};
@@ -29,8 +29,6 @@ use crate::{
 
 /// A peer that is up answers within this time.
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
-/// The other side must read or write something within this time.
-const STALL_LIMIT: Duration = Duration::from_secs(15);
 /// The pause after all peers were asked.
 const PAUSE: Duration = Duration::from_millis(500);
 

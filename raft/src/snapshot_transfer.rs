@@ -13,7 +13,7 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::{BufMut, Bytes, BytesMut};
-use net::{Channel, FrameReceiver, Lane, NetError, NodeId, Route, Transport};
+use net::{Channel, FrameReceiver, Lane, NetError, NodeId, Route, STALL_LIMIT, Transport};
 use openraft::raft::SnapshotResponse;
 use storage::{Incoming, Store};
 use tokio::{
@@ -32,9 +32,6 @@ use crate::{
 
 /// A running peer answers within this time.
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
-
-/// The peer must read or write something within this time.
-const STALL_LIMIT: Duration = Duration::from_secs(15);
 
 /// The longest pause after a frame. The receiver pauses for as long as the frame took, because its machine
 /// may also run nodes that serve buyers. A snapshot is not urgent.

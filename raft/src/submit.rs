@@ -118,9 +118,7 @@ impl Inner {
         }
         let heard = self.raft.metrics().borrow_watched().last_quorum_acked;
         match heard {
-            Some(at) if at.into_inner().elapsed() > self.config.timings.election_max * 2 => {
-                Err(SubmitError::NoQuorum)
-            }
+            Some(at) if at.into_inner().elapsed() > self.silence_limit() => Err(SubmitError::NoQuorum),
             _ => Ok(()),
         }
     }

@@ -15,7 +15,7 @@ use openraft::{
     storage::{IOFlushed, RaftLogStorage},
 };
 
-use super::range::half_open;
+use super::range::{half_open, one_append};
 use crate::types::{LogId, RaftEntry, TypeConfig, Vote};
 
 /// The content of a log.
@@ -172,6 +172,10 @@ impl RaftLogReader<TypeConfig> for MemoryLog {
     ) -> io::Result<Vec<RaftEntry>> {
         let (from, to) = half_open(&range);
         Ok(self.content().entries.range(from..to).map(|(_, entry)| entry.clone()).collect())
+    }
+
+    async fn limited_get_log_entries(&mut self, from: u64, to: u64) -> io::Result<Vec<RaftEntry>> {
+        one_append(self.content().entries.range(from..to).map(|(_, entry)| Ok(entry.clone())))
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {

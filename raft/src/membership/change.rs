@@ -21,6 +21,7 @@ use super::{
     guard::{GroupHealth, MemberHealth},
 };
 use crate::{
+    distance,
     error::SubmitError,
     host::{Host, check_node},
     launch::Inner,
@@ -34,8 +35,7 @@ const FIRST_ANSWER_LIMIT: Duration = Duration::from_millis(500);
 /// The interval of the checks while a new leader waits.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
-/// A member is reachable if it answered within this time, or within twice the longest election timeout if
-/// that is longer.
+/// A member is reachable if it answered within this time, or within [`Inner::silence_limit`] if that is longer.
 const MIN_REACHABLE: Duration = Duration::from_secs(1);
 
 type Change = ChangeMembers<NodeId, NodeInfo>;
@@ -228,7 +228,7 @@ impl Inner {
 
     /// Returns the time within which a reachable member has answered the leader.
     pub(crate) fn reachable_within(&self) -> Duration {
-        MIN_REACHABLE.max(self.config.timings.election_max * 2)
+        MIN_REACHABLE.max(self.silence_limit())
     }
 
     /// Checks the group's health with `guard`. A new leader repeats the check until its members have had time
@@ -238,7 +238,8 @@ impl Inner {
         deadline: Instant,
         guard: impl Fn(&GroupHealth) -> Result<T, MembershipError>,
     ) -> Result<T, MembershipError> {
-        let until = deadline.min(Instant::now() + FIRST_ANSWER_LIMIT);
+        let until =
+            deadline.min(Instant::now() + FIRST_ANSWER_LIMIT + self.round_trip() * distance::EXCHANGE);
         loop {
             let group = self.group_health()?;
             match guard(&group) {

@@ -7,7 +7,7 @@ use openraft::async_runtime::WatchReceiver;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::MembershipError;
-use crate::{error::SubmitError, host::Host, launch::Inner};
+use crate::{distance, error::SubmitError, host::Host, launch::Inner};
 
 /// The entries that a successor may lack. It receives them before it campaigns, because the leader accepts no
 /// commands meanwhile.
@@ -24,8 +24,8 @@ impl Host {
     /// accepted, for about a round trip and two fsyncs. Only the leader can.
     ///
     /// # Errors
-    /// [`MembershipError::NotTransferred`] if another node leads in the end, or no node leads by `deadline`.
-    /// After any other error `to` cannot lead, and the transfer has not begun.
+    /// [`MembershipError::NotTransferred`] if another node leads in the end, or no node leads a few round
+    /// trips after `deadline`. After any other error `to` cannot lead, and the transfer has not begun.
     pub async fn transfer_leader(&self, to: NodeId, deadline: Instant) -> Result<(), MembershipError> {
         self.inner.transfer_leader(to, deadline).await
     }
@@ -64,7 +64,7 @@ impl Inner {
             sleep(CHECK_INTERVAL).await;
         }
         self.raft.trigger().transfer_leader(to).await.map_err(|_| SubmitError::Stopped)?;
-        match self.next_leader(deadline).await {
+        match self.next_leader(deadline + self.round_trip() * distance::EXCHANGE).await {
             Some(leader) if leader == to => {
                 self.config.observer.lead_transferred();
                 Ok(())

@@ -22,7 +22,7 @@ impl Table for Words {
 struct Word(Vec<u8>);
 versioned!(Word, 1);
 
-struct Keeper;
+pub struct Keeper;
 
 impl Machine for Keeper {
     fn apply(&mut self, tx: &mut Txn<'_>, entry: &Entry<'_>) -> Result<Vec<u8>, Fault> {
@@ -33,7 +33,7 @@ impl Machine for Keeper {
     fn restored(&mut self, _index: u64) {}
 }
 
-struct FixedClock;
+pub struct FixedClock;
 
 impl Clock for FixedClock {
     fn now_ms(&self) -> u64 {

@@ -36,7 +36,11 @@ use segment::{SEGMENT_BYTES, Segment, SegmentPreparer, TrackedSegment, invalid};
 use state::{RecordLocation, State, Waiter};
 use writer::{SharedLog, Writer};
 
-use super::{format::sync_dir, open::BeforePurge, range::half_open};
+use super::{
+    format::sync_dir,
+    open::BeforePurge,
+    range::{half_open, one_append},
+};
 use crate::{
     codec,
     error::FaultReporter,
@@ -232,6 +236,10 @@ impl RaftLogReader<TypeConfig> for WalLog {
         let (from, to) = half_open(&range);
         let read: io::Result<Vec<_>> = self.entries(from, to).collect();
         read.map_err(|error| self.0.shared.report("reading entries", error))
+    }
+
+    async fn limited_get_log_entries(&mut self, from: u64, to: u64) -> io::Result<Vec<RaftEntry>> {
+        one_append(self.entries(from, to)).map_err(|error| self.0.shared.report("reading entries", error))
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
