@@ -2,8 +2,9 @@
 //! frame. Responses come back in the same way. A stream for each command would cost both nodes more than the command
 //! itself.
 //!
-//! Each leader has one channel, which is opened when there is a command to send. The leader sends a greeting first.
-//! So a node of a later version can reject the format before it gets a command.
+//! Each leader has one channel for small commands and one for large ones, so that an order passes an import. A channel
+//! is opened when there is a command to send. The leader sends a greeting first. So a node of a later version can reject
+//! the format before it gets a command.
 //!
 //! ```text
 //! greeting  version u8 = 1
@@ -29,11 +30,13 @@ const VERSION: u8 = 1;
 const MAX_WAITING: usize = 1024;
 /// The most commands in one frame, and the size after which no more are added.
 const MAX_FORWARDS: usize = 256;
-pub(super) const ENOUGH_BYTES: usize = 512 * 1024;
+pub(super) const ENOUGH_BYTES: usize = net::STEP_BYTES;
+/// The size from which a command is large.
+pub(crate) const LARGE_COMMAND_BYTES: usize = 16 * 1024;
 /// How long opening the channel may take, with the greeting.
 const OPEN_LIMIT: Duration = Duration::from_secs(1);
-/// A channel is closed after this time without a command.
-const IDLE_LIMIT: Duration = Duration::from_secs(30);
+/// A channel is closed after this time without a command. Opening it again costs a shopper a round trip.
+const IDLE_LIMIT: Duration = Duration::from_secs(3_600);
 
 /// The leader's answer to a command, or the reason why there is none.
 pub(super) type Delivery = Result<Bytes, Unavailable>;
@@ -51,8 +54,8 @@ struct PendingForward {
     reply: oneshot::Sender<Delivery>,
 }
 
-/// The queues to the nodes that led recently.
-type Queues = BTreeMap<NodeId, mpsc::Sender<PendingForward>>;
+/// The queues to the nodes that led recently, by whether their commands are large.
+type Queues = BTreeMap<(NodeId, bool), mpsc::Sender<PendingForward>>;
 
 #[derive(Default)]
 pub(super) struct ForwardBatchers(Arc<Mutex<Queues>>);
@@ -84,8 +87,9 @@ impl ForwardBatchers {
         leader: NodeId,
         forward: PendingForward,
     ) -> Result<(), Unavailable> {
+        let key = (leader, forward.envelope.len() >= LARGE_COMMAND_BYTES);
         let mut queues = lock(&self.0);
-        let forward = match queues.get(&leader) {
+        let forward = match queues.get(&key) {
             Some(queue) => match queue.try_send(forward) {
                 Ok(()) => return Ok(()),
                 Err(mpsc::error::TrySendError::Full(_)) => {
@@ -98,7 +102,7 @@ impl ForwardBatchers {
         let (queue, waiting) = mpsc::channel(MAX_WAITING);
         // An empty queue has room for one command.
         let _ = queue.try_send(forward);
-        queues.insert(leader, queue);
+        queues.insert(key, queue);
         let forward_batcher =
             ForwardBatcher { leader, waiting, taken: VecDeque::new(), queues: Arc::clone(&self.0) };
         tokio::spawn(forward_batcher.run(transport.clone()));
@@ -124,7 +128,8 @@ struct Sent(Mutex<HashMap<u32, oneshot::Sender<Delivery>>>);
 
 impl ForwardBatcher {
     async fn run(mut self, transport: Arc<dyn Transport>) {
-        let ended = match timeout(OPEN_LIMIT, self.open(&transport)).await {
+        let limit = OPEN_LIMIT + transport.round_trip(self.leader) * net::EXCHANGE_ROUND_TRIPS;
+        let ended = match timeout(limit, self.open(&transport)).await {
             Ok(Ok((sender, receiver))) => self.exchange(sender, receiver).await,
             Ok(Err(error)) => error.to_string(),
             Err(_) => format!("node {} does not respond", self.leader),
@@ -179,8 +184,10 @@ impl ForwardBatcher {
             }
             while !self.taken.is_empty() {
                 let frame = self.next_frame(sent, &mut next);
-                if let Err(error) = sender.send(frame).await {
-                    return error.to_string();
+                match timeout(net::STALL_LIMIT, sender.send(frame)).await {
+                    Ok(Ok(())) => {}
+                    Ok(Err(error)) => return error.to_string(),
+                    Err(_) => return format!("node {} has stopped reading", self.leader),
                 }
             }
         }

@@ -36,6 +36,7 @@ use tokio::time::Instant;
 pub(crate) use blobs::BlobServer;
 pub use blobs::{BlobClass, MAX_HASHES, named_pieces};
 use forward_batcher::ForwardBatchers;
+pub(crate) use forward_batcher::LARGE_COMMAND_BYTES;
 pub(crate) use inventory::{Inventory, Urgency};
 use load_cache::LoadCache;
 pub use load_cache::PeerLoad;
@@ -169,6 +170,7 @@ impl Peers {
         self.call(leader, kind::ORDER, order, deadline).await
     }
 
+    /// `deadline` is meant for a peer at the same site. A far one gets a few round trips more.
     async fn call(
         &self,
         peer: NodeId,
@@ -177,6 +179,7 @@ impl Peers {
         deadline: Instant,
     ) -> Result<Bytes, NetError> {
         let route = Route { peer, group: GroupId::NODE, kind };
+        let deadline = deadline + self.0.transport.round_trip(peer) * net::EXCHANGE_ROUND_TRIPS;
         self.0.transport.call(route, body, deadline).await
     }
 }

@@ -20,7 +20,7 @@ use shopnode_telemetry::{CommandSpan, Metrics, current_trace, tracestate_for_com
 use storage::Fault;
 use tokio::sync::Semaphore;
 
-use crate::peers::Peers;
+use crate::peers::{LARGE_COMMAND_BYTES, Peers};
 use submission::Submission;
 
 /// The most commands that wait for their outcome at once. The next one is rejected, because a queue would only delay
@@ -66,6 +66,8 @@ impl Proposer {
 
     /// Submits a command and waits for its reply, at most until `deadline`. The command is proposed here if this node
     /// leads, else it goes to the leader. It is tried again while the leader changes. A rejection is a reply.
+    ///
+    /// `deadline` is meant for a small command within one site. Distance and size extend it.
     ///
     /// # Errors
     /// See [`Unavailable`].
@@ -120,6 +122,7 @@ impl Proposer {
             }
             fault => Unavailable::NotUnderstood(fault.to_string()),
         })?;
+        let deadline = deadline + self.host.distance_allowance() + transfer_allowance(payload.len());
         let submission = Submission {
             host: &self.host,
             peers: &self.peers,
@@ -131,4 +134,9 @@ impl Proposer {
         };
         submission.run().await.map_err(|error| error.or_fault(&self.host))
     }
+}
+
+/// Returns the time that a large command needs at the slowest rate that counts as progress.
+fn transfer_allowance(bytes: usize) -> Duration {
+    net::STALL_LIMIT.mul_f64(bytes.saturating_sub(LARGE_COMMAND_BYTES) as f64 / net::STEP_BYTES as f64)
 }

@@ -204,3 +204,15 @@ async fn commands_of_tasks_that_are_ready_share_a_frame() {
     let _second = send(&forward_batchers, &transport, b"second");
     assert_eq!(forwards(at_leader.receive().await.unwrap().unwrap()).unwrap().len(), 2);
 }
+
+#[tokio::test]
+async fn a_small_command_does_not_wait_for_a_large_one() {
+    let (forward_batchers, transport, mut leader) = network(2);
+    let large = send(&forward_batchers, &transport, &[7; super::LARGE_COMMAND_BYTES]);
+    let _small = send(&forward_batchers, &transport, b"small");
+    let (mut out, mut at_leader) = leader.remove(1);
+    out.send(greeting()).await.unwrap();
+    let frame = tokio::time::timeout(Duration::from_secs(5), at_leader.receive()).await.unwrap();
+    assert!(frame.unwrap().unwrap().ends_with(b"small"));
+    large.abort();
+}
