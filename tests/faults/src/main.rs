@@ -27,8 +27,9 @@ use crate::scenario::{Counts, DestinationFault, Fault, Plan};
 use crate::simulation::in_parallel;
 
 /// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
-const BUGS: [(&str, &[&str], u64); 23] = [
+const BUGS: [(&str, &[&str], u64); 25] = [
     ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
+    ("append-times-out", &["majority_sells"], 10),
     ("apply-reads-the-clock", &["digests_agree", "no_gaps", "fresh_reads", "repeated_keys"], 10),
     ("archive-not-checked", &["claim_restorable"], 10),
     ("cancellation-not-refunded", &["money_conserved"], 10),
@@ -43,6 +44,7 @@ const BUGS: [(&str, &[&str], u64); 23] = [
     ("lost-charge-not-reported", &["charges_accounted"], 10),
     ("membership-ignores-files", &["files_readable"], 10),
     ("read-model-skips-changes", &["read_model_agrees"], 10),
+    ("ready-without-progress", &["ready_sells"], 10),
     ("refund-after-key-lapsed", &["one_charge"], 10),
     ("refund-paid-twice", &["one_charge"], 10),
     ("refund-under-new-key", &["one_charge"], 10),
@@ -58,7 +60,7 @@ const BUGS: [(&str, &[&str], u64); 23] = [
 enum Command {
     /// Simulate many seeds
     Sim {
-        #[arg(long, default_value_t = 12)]
+        #[arg(long, default_value_t = 13)]
         seeds: u64,
         /// The first seed
         #[arg(long, default_value_t = 0)]
@@ -180,6 +182,7 @@ fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> 
         .chain(DestinationFault::ALL.map(DestinationFault::name))
         .chain(actions.chain(trade::CONSEQUENCES).chain(trade::CONNECTED_RESULTS).map(str::to_owned))
         .chain(trade::UPLOADS.map(str::to_owned))
+        .chain(scenario::OBSERVED.map(str::to_owned))
         .chain(datagrams)
         .collect();
     // Whether a fault has an effect depends on the code, so a few more seeds may have to make up for one.

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::{Context, Result, anyhow};
-use net::sim::Random;
+use net::sim::{Link, Random};
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::filter::{EnvFilter, FilterExt, filter_fn};
 use tracing_subscriber::fmt::format::Writer;
@@ -17,7 +17,7 @@ use tracing_subscriber::prelude::*;
 
 use crate::disk::Disks;
 use crate::os;
-use crate::platform::Simulated;
+use crate::platform::{Simulated, links};
 use crate::scenario::{self, Counts, DestinationFault, Fault, Plan};
 
 const FAULTS_PER_SEED: usize = 6;
@@ -26,7 +26,8 @@ const SEEDS_PER_DISASTER: u64 = 3;
 /// The planted bugs that only a restore reveals.
 const BUGS_OF_RESTORES: [&str; 2] = ["archive-not-checked", "lost-charge-not-reported"];
 /// The planted bugs that need a plan which few seeds draw. They always get their short plan.
-const BUGS_OF_FILES: [&str; 2] = ["claim-ignores-files", "membership-ignores-files"];
+const BUGS_OF_RARE_PLANS: [&str; 4] =
+    ["append-times-out", "claim-ignores-files", "membership-ignores-files", "ready-without-progress"];
 /// The planted bugs that only the connected services reveal.
 const BUGS_OF_SERVICES: [&str; 3] =
     ["capture-without-stock", "label-bought-twice", "refund-after-key-lapsed"];
@@ -174,14 +175,18 @@ fn connects(bug: Option<&str>) -> bool {
 
 /// Returns a plan with only the nodes and faults that a planted bug needs.
 fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
-    use Fault::{Crash, NodeRemoved, OddWebhooks, PowerCut, Restart, SlowDisk};
+    use Fault::{
+        Blackout, Crash, HangingDisk, LostMachine, NodeRemoved, OddWebhooks, PowerCut, Restart, SlowDisk,
+    };
     let (nodes, faults, disaster) = match bug.unwrap_or_default() {
         "ack-before-fsync" => (1, vec![PowerCut; 2], None),
+        "append-times-out" => (3, vec![OddWebhooks, LostMachine], None),
         "apply-reads-the-clock" => (3, vec![Crash], None),
         "archive-not-checked" => (1, vec![Crash], Some(DestinationFault::PieceLost)),
         "claim-ignores-files" => (1, vec![Crash], Some(DestinationFault::Outrun)),
         "lost-charge-not-reported" => (1, vec![Crash], Some(DestinationFault::Away)),
         "membership-ignores-files" => (2, vec![NodeRemoved], None),
+        "ready-without-progress" => (2, vec![Blackout, HangingDisk], None),
         "unknown-reported-as-failed" => (3, [SlowDisk, Restart].repeat(3), None),
         _ => (1, vec![OddWebhooks, OddWebhooks, Crash], None),
     };
@@ -228,10 +233,16 @@ fn full_plan(seed: u64, bug: Option<&str>, random: &mut Random) -> (Plan, Vec<Fa
 
 async fn play(seed: u64, bug: Option<&str>, is_short: bool, home: &Path) -> Result<Counts> {
     let mut random = Random::new(!seed);
-    let is_short = is_short || bug.is_some_and(|bug| BUGS_OF_FILES.contains(&bug));
+    let is_short = is_short || bug.is_some_and(|bug| BUGS_OF_RARE_PLANS.contains(&bug));
     let (plan, faults) = if is_short { short_plan(seed, bug) } else { full_plan(seed, bug, &mut random) };
     let (disks, mut faults) = (Disks(home.join(DISKS)), faults.into_iter());
-    let platform = Simulated::new(disks.clone(), &mut random)?;
+    let links = match bug {
+        Some("append-times-out") => links::uniform(Link::new(150, 5, 0)),
+        Some(_) => links::uniform(Link::LAN),
+        None => links::draw(&mut random),
+    };
+    eprintln!("the links of the first three machines: {:?}", &links[..3]);
+    let platform = Simulated::new(disks.clone(), &links, &mut random)?;
     let next_fault = |_: &Counts| {
         // The bug waits until the shop is open, so that an invariant has to find it.
         bug.into_iter().for_each(storage::planted::plant);

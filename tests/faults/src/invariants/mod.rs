@@ -14,6 +14,7 @@ pub mod fresh_reads;
 mod funds;
 mod gift_cards_conserved;
 mod limits_hold;
+pub mod majority_sells;
 mod money_conserved;
 pub mod no_gaps;
 pub mod no_write_lost;
@@ -23,6 +24,7 @@ pub mod one_label;
 pub mod one_leader;
 pub mod outcomes_resolved;
 mod read_model_agrees;
+pub mod ready_sells;
 pub mod repeated_keys;
 mod stock_conserved;
 

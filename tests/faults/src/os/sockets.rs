@@ -8,6 +8,7 @@ use std::hash::Hash;
 use std::time::Duration;
 
 use libc::c_int;
+use net::sim::Direction;
 
 use super::{ProcessId, Timer, World, calls};
 use crate::platform::Noise;
@@ -20,6 +21,7 @@ const EPHEMERAL_PORTS: u16 = 32_768;
 pub struct Network {
     /// The pairs of machines between which nothing arrives, from the first to the second.
     pub cuts: BTreeSet<(usize, usize)>,
+    pub links: BTreeMap<(usize, usize), Direction>,
     pub noise: Noise,
     pub traffic: Traffic,
     sockets: BTreeMap<c_int, Socket>,
@@ -121,14 +123,18 @@ impl World {
         if self.network.cuts.contains(&path) {
             return self.network.traffic.cut_off += 1;
         }
-        if self.random.chance(self.network.noise.loss_per_mille) {
+        let arrival = match self.network.links.get_mut(&path) {
+            Some(link) => link.send(self.now, bytes.len(), &mut self.random),
+            None => Some(self.now),
+        };
+        let Some(arrival) = arrival.filter(|_| !self.random.chance(self.network.noise.loss_per_mille)) else {
             return self.network.traffic.lost += 1;
-        }
+        };
         let is_duplicated = self.random.chance(self.network.noise.duplicates_per_mille);
         self.network.traffic.duplicated += u64::from(is_duplicated);
         let datagram = Datagram { from, bytes, to, sent: self.now };
         for datagram in is_duplicated.then(|| datagram.clone()).into_iter().chain([datagram]) {
-            let arrival = self.now + Duration::from_micros(200) + self.up_to(self.network.noise.max_delay);
+            let arrival = arrival + Duration::from_micros(200) + self.up_to(self.network.noise.max_delay);
             self.set_timer(arrival, Timer::Deliver(datagram));
         }
     }

@@ -1,5 +1,6 @@
 //! The machines on which a scenario runs: simulated ones, or real processes in network namespaces.
 
+pub mod links;
 mod real;
 mod simulated;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use net::sim::Random;
+use net::sim::{Direction, Random};
 use shopnode::node::{Node, open_files};
 use shopnode::subcommands::arguments::{JoinArguments, RejoinArguments, RestoreArguments};
 use shopnode::subcommands::run::{Ending, serve};
@@ -16,6 +16,7 @@ use tokio::net::TcpListener;
 use tokio::sync::oneshot::{self, error::TryRecvError};
 use tokio_util::sync::CancellationToken;
 
+use super::links::Links;
 use super::{Exit, MACHINES, Noise, Platform};
 use crate::disk::{Command, Disks};
 use crate::os::{self, ProcessId};
@@ -39,13 +40,17 @@ struct Running {
 }
 
 impl Simulated {
-    pub fn new(disks: Disks, random: &mut Random) -> Result<Simulated> {
+    pub fn new(disks: Disks, links: &Links, random: &mut Random) -> Result<Simulated> {
         let sync_times = [(); MACHINES].map(|()| Duration::from_micros(200 << random.below(8)));
         let mut platform = Simulated { disks, sync_times, nodes: Default::default() };
         for machine in 0..MACHINES {
             let drift_ppm = random.between(0, 2 * MAX_DRIFT_PPM) as i32 - MAX_DRIFT_PPM as i32;
             os::with(|world| world.machines[machine].drift_ppm = drift_ppm);
             platform.set_sync_time(machine, None)?;
+        }
+        for ((one, other), link) in links {
+            let directions = [(*one, *other), (*other, *one)].map(|path| (path, Direction::new(*link)));
+            os::with(|world| world.network.links.extend(directions));
         }
         platform.heal()?;
         Ok(platform)

@@ -49,10 +49,13 @@ pub enum Fault {
     /// A blackout that lasts until unpaid orders have expired.
     LongBlackout,
     Upgrade,
+    /// These two last, while the shop must go on selling.
+    LostMachine,
+    HangingDisk,
 }
 
 impl Fault {
-    pub const ALL: [Fault; 24] = {
+    pub const ALL: [Fault; 26] = {
         use Fault::*;
         [
             Crash,
@@ -80,6 +83,8 @@ impl Fault {
             ClockJump,
             NodeRemoved,
             Upgrade,
+            LostMachine,
+            HangingDisk,
         ]
     };
     pub const OF_DISKS: [Fault; 7] = {
@@ -87,7 +92,8 @@ impl Fault {
         [PowerCut, PowerCutWhileWriting, Blackout, SlowDisk, FullDisk, DiskError, FlippedBit]
     };
     /// These need the simulation's clocks, or its shops at an earlier active version.
-    pub const ONLY_SIMULATED: [Fault; 3] = [Fault::ClockJump, Fault::LongBlackout, Fault::Upgrade];
+    pub const ONLY_SIMULATED: [Fault; 5] =
+        [Fault::LostMachine, Fault::HangingDisk, Fault::ClockJump, Fault::LongBlackout, Fault::Upgrade];
 
     pub fn name(self) -> String {
         format!("{self:?}")
@@ -111,7 +117,7 @@ impl<P: Platform> Scenario<P> {
         self.wait_between(300, 2_500).await
     }
 
-    fn pick<T: Copy>(&mut self, from: &[T]) -> T {
+    pub(super) fn pick<T: Copy>(&mut self, from: &[T]) -> T {
         from[self.random.below(from.len() as u64) as usize]
     }
 
@@ -156,11 +162,11 @@ impl<P: Platform> Scenario<P> {
             Fault::SlowDisk if is_up => {
                 let time =
                     if self.random.chance(500) { self.millis(20, 300) } else { self.millis(1_000, 6_000) };
-                self.platform.set_sync_time(machine, Some(time))?;
+                self.slow_down(machine, time)?;
                 // Shared storage stalls for all. Commands then outlast their requests, and still commit.
                 if self.random.chance(500) {
                     for member in self.members() {
-                        self.platform.set_sync_time(member, Some(time.max(STALL)))?;
+                        self.slow_down(member, time.max(STALL))?;
                     }
                 }
             }
@@ -265,6 +271,8 @@ impl<P: Platform> Scenario<P> {
                 self.connect().await?;
                 return Ok(!self.is_old);
             }
+            Fault::LostMachine => self.lose_machine(machine).await?,
+            Fault::HangingDisk => self.hang_disks(machine).await?,
             _ => return Ok(false),
         }
         Ok(true)
@@ -285,7 +293,12 @@ impl<P: Platform> Scenario<P> {
         Ok(self.trade.any_node()?.post(path, &json!({})).await.is_ok_and(|response| response.status < 300))
     }
 
-    fn cut(&mut self, from: &[usize], to: &[usize], is_both_ways: bool) -> Result<()> {
+    pub(super) fn slow_down(&mut self, machine: usize, sync_time: Duration) -> Result<()> {
+        self.slots[machine].had_slow_disk = true;
+        self.platform.set_sync_time(machine, Some(sync_time))
+    }
+
+    pub(super) fn cut(&mut self, from: &[usize], to: &[usize], is_both_ways: bool) -> Result<()> {
         for (from, to) in from.iter().flat_map(|from| to.iter().map(|to| (*from, *to))) {
             self.platform.cut(from, to)?;
             if is_both_ways {

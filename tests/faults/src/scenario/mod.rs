@@ -3,6 +3,7 @@
 mod connected;
 mod disaster;
 mod faults;
+mod lasting;
 mod operator;
 
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use tokio::time::Instant;
 
 pub use self::disaster::DestinationFault;
 pub use self::faults::Fault;
+pub use self::lasting::OBSERVED;
 use self::operator::Slot;
 use crate::disk::Disks;
 use crate::invariants::{

@@ -26,6 +26,7 @@ pub struct Slot {
     /// Whether its disk fails now, so that its node may exit.
     pub is_failing: bool,
     pub has_wrong_clock: bool,
+    pub had_slow_disk: bool,
     /// The times that its node has exited since it last served.
     exits: u32,
 }

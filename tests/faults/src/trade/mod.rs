@@ -4,6 +4,7 @@ mod actions;
 mod connected;
 mod incidents;
 mod limited;
+mod probes;
 mod reads;
 mod uploads;
 
@@ -24,6 +25,7 @@ pub use self::actions::{ACTIONS, ADDED_BY_EDITS, STOCK, order};
 pub use self::connected::{CONNECTED, CONNECTED_RESULTS};
 pub use self::incidents::{CONSEQUENCES, INCIDENTS};
 pub use self::limited::{LIMIT, LIMITED};
+pub use self::probes::Observation;
 pub use self::uploads::{UPLOADS, Upload};
 use crate::invariants::no_write_lost;
 use crate::services::Services;
