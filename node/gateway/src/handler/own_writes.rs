@@ -4,12 +4,13 @@
 //! The cookie is not signed, because it grants nothing: without a usable index, the read is linearizable.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use http::header::{HeaderMap, SET_COOKIE};
 use shop::Reply;
 use shopnode_base::terms::Consistency;
 use shopnode_base::unavailable::Unavailable;
+use tokio::time::timeout;
 
 use super::call::Call;
 use super::cookies::{self, cookie, set_cookie};
@@ -67,9 +68,9 @@ impl OwnWrites {
         let Known { index, is_confirmed, .. } = *self.known();
         // A customer also writes from other devices, and may have revoked this session there.
         let is_enough = is_confirmed || (call.principal.customer().is_none() && keeps_up(&call.app));
-        let patience = deadline.min(Instant::now() + INDEX_WAIT);
-        let is_reached =
-            is_enough && index.is_some() && core.barrier(Consistency::Local, index, patience).await.is_ok();
+        // The barrier extends its deadline by the distance between the nodes, so this wait has a timer of its own.
+        let wait = || timeout(INDEX_WAIT, core.barrier(Consistency::Local, index, deadline));
+        let is_reached = is_enough && index.is_some() && matches!(wait().await, Ok(Ok(())));
         if !is_reached {
             core.barrier(Consistency::Linearizable, None, deadline).await?;
         }
