@@ -14,7 +14,7 @@ use quinn::congestion::{Controller, ControllerFactory, CubicConfig};
 use quinn_proto::RttEstimator;
 
 /// A loss is congestion if packets wait this long in queues.
-const SHORT_QUEUE: Duration = Duration::from_millis(10);
+const SHORT_QUEUE: Duration = Duration::from_millis(25);
 /// A queue of this length is congestion even without a loss.
 const LONG_QUEUE: Duration = Duration::from_millis(50);
 
@@ -60,14 +60,15 @@ impl Controller for DelayAwareCubic {
     }
 
     fn on_congestion_event(&mut self, now: Instant, sent: Instant, is_persistent: bool, lost_bytes: u64) {
-        self.losses.record(0, lost_bytes);
         // Without lost bytes, a router has reported congestion (ECN).
-        let is_random = lost_bytes > 0
+        let may_be_random = lost_bytes > 0
             && !is_persistent
             && self.delays.shortest() >= LOCAL
-            && self.delays.queue() < SHORT_QUEUE
-            && self.losses.are_rare();
-        if !is_random {
+            && self.delays.queue() < SHORT_QUEUE;
+        if may_be_random {
+            self.losses.record(0, lost_bytes);
+        }
+        if !(may_be_random && self.losses.are_rare()) {
             self.cubic.on_congestion_event(now, sent, is_persistent, lost_bytes);
         }
     }
@@ -141,7 +142,7 @@ impl RecentMinimum {
     }
 }
 
-/// Counts the bytes that were recently delivered and lost.
+/// Counts the bytes that were recently delivered, and those that were lost without a queue.
 #[derive(Clone, Copy, Default)]
 struct Losses {
     total: u64,
