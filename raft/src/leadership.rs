@@ -132,7 +132,8 @@ impl Inner {
             return Some(Duration::ZERO);
         }
         let heard = self.raft.metrics().borrow_watched().last_quorum_acked;
-        heard.map(|at| at.into_inner().elapsed())
+        // A new leader waits a round trip for its first answers.
+        heard.map(|at| at.into_inner().elapsed()).or_else(|| self.leader_contact.since_last())
     }
 }
 
