@@ -180,7 +180,7 @@ fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
     };
     let (nodes, faults, disaster) = match bug.unwrap_or_default() {
         "ack-before-fsync" => (1, vec![PowerCut; 2], None),
-        "append-times-out" => (3, vec![OddWebhooks, LostMachine], None),
+        "append-times-out" => (3, vec![LostMachine], None),
         "apply-reads-the-clock" => (3, vec![Crash], None),
         "archive-not-checked" => (1, vec![Crash], Some(DestinationFault::PieceLost)),
         "claim-ignores-files" => (1, vec![Crash], Some(DestinationFault::Outrun)),

@@ -6,8 +6,8 @@ use anyhow::Result;
 use tokio::task::spawn_local;
 
 use super::Scenario;
-use super::operator::State;
-use crate::invariants::{majority_sells, ready_sells};
+use super::operator::{RECOVER_WITHIN, State};
+use crate::invariants::{each, majority_sells, ready_sells};
 use crate::platform::Platform;
 
 const LENGTH: Duration = Duration::from_secs(10);
@@ -58,9 +58,18 @@ impl<P: Platform> Scenario<P> {
         self.recover().await?;
         // A damaged node may exit at any time.
         let machine = self.suspect.unwrap_or(machine);
-        let (members, view) = (self.members(), self.view().await?);
-        let voters = members.iter().filter(|member| self.node(&view, **member)["role"] == "voter").count();
-        Ok((machine, members.into_iter().filter(|other| *other != machine).collect(), voters >= 3))
+        let members = self.members();
+        let has_majority = members.len() >= 3;
+        if has_majority {
+            self.until("three voters", RECOVER_WITHIN, async |scenario| {
+                let view = scenario.view().await?;
+                Ok(each(&view, "nodes").filter(|node| node["role"] == "voter").count() >= 3)
+            })
+            .await?;
+            // A node shows a change of voters before it is committed.
+            self.wait(Duration::from_secs(2)).await?;
+        }
+        Ok((machine, members.into_iter().filter(|other| *other != machine).collect(), has_majority))
     }
 
     async fn observe(&mut self, majority: &[usize]) -> Result<()> {

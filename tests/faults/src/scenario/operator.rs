@@ -16,7 +16,7 @@ use crate::providers::webhook_url;
 use crate::trade::text;
 
 /// How long a cluster without faults may take until all of its nodes serve, or until it accepts a request.
-const RECOVER_WITHIN: Duration = Duration::from_secs(120);
+pub(super) const RECOVER_WITHIN: Duration = Duration::from_secs(120);
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 /// What is known of a machine.
