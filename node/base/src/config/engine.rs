@@ -90,7 +90,7 @@ pub enum RaftProfile {
     Lan,
     /// Heartbeats every 30 ms, election after 100 to 200 ms.
     Fast,
-    /// For round trips of up to about 100 ms.
+    /// Heartbeats every 100 ms, election after 1.5 to 3 s.
     Wan,
 }
 
