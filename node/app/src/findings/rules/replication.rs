@@ -34,10 +34,7 @@ pub fn apply(cluster: &ClusterView) -> Vec<FindingView> {
 fn stuck(id: u64, health: &NodeHealth, cluster: &ClusterView) -> Option<FindingView> {
     health.stuck.as_ref()?;
     let (code, cause) = match cluster.leader == Some(id) {
-        true => (
-            "commits_stalled",
-            detail!("the leader makes no progress, so the shop cannot accept orders").into(),
-        ),
+        true => ("commits_stalled", detail!("node {id} leads, but makes no progress with orders", id)),
         false => ("follower_stuck", detail!("node {id} is running, but makes no progress", id)),
     };
     Some(finding(code, Some(id), cause, in_log("stalled")))
