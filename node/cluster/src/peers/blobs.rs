@@ -25,7 +25,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
-use net::{Channel, FrameReceiver, FrameSender, GroupId, Kind, Lane, NetError, NodeId, Route};
+use net::{Channel, FrameReceiver, FrameSender, GroupId, Kind, Lane, NetError, NodeId, Route, STALL_LIMIT};
 use shop::catalog::{FileUploads, file_pieces};
 use shopnode_base::terms::STORE;
 use storage::{BlobHash, BlobStore, Fault, MAX_BLOB_BYTES, Read as _, Span, Store, View};
@@ -44,8 +44,6 @@ const PIECE_BYTES: usize = 32 * 1024;
 const READ_BYTES: usize = 256 * 1024;
 /// How long a channel may take to open.
 const OPEN_LIMIT: Duration = Duration::from_secs(5);
-/// How long a receiver waits for the next piece, and for its disk.
-const STALL: Duration = Duration::from_secs(15);
 /// Ends a transfer whose peer never does. The largest blob takes this long at 70 kbit/s.
 const TRANSFER_LIMIT: Duration = Duration::from_secs(600);
 /// The number of blobs that this node receives from peers at once.
@@ -252,7 +250,7 @@ impl BlobServer {
         let _place = within(TRANSFER_LIMIT, self.places.acquire()).await?;
         let bytes = within(TRANSFER_LIMIT, receive(&mut *receiver, length)).await?;
         let mut storing = std::pin::pin!(self.put(hash, bytes));
-        let Ok(stored) = timeout(STALL, &mut storing).await else {
+        let Ok(stored) = timeout(STALL_LIMIT, &mut storing).await else {
             // The sender gives up. The place stays taken, because the blob is still in memory.
             drop((sender, receiver));
             return storing.await;
@@ -304,7 +302,7 @@ fn next_piece(file: File) -> Result<(Bytes, File), Fault> {
 }
 
 async fn in_time<T>(work: impl Future<Output = Result<T, NetError>>) -> Result<T, String> {
-    within(STALL, work).await
+    within(STALL_LIMIT, work).await
 }
 
 async fn within<T, E: ToString>(
