@@ -1,15 +1,17 @@
 //! Archives the pieces of private files.
 
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::time::Instant;
 
 use shop::catalog::file_pieces;
+use shop::tables;
 use shopnode_backup::BackupError;
 use shopnode_backup::archive::ArchiveWriter;
 use shopnode_base::terms::STORE;
 use shopnode_base::throttle::rest_after;
 use shopnode_cluster::replica::images::Blobs;
-use storage::BlobHash;
+use storage::{BlobHash, Digests};
 
 use super::Holder;
 
@@ -25,14 +27,34 @@ pub(super) fn copy_missing(
         (index, holder.node.files.store.hold(file_pieces(&view)?))
     };
     let missing = &*pieces - archived;
+    let newer = RefCell::new(NewerPieces::default());
     let added = writer.add_files(index, &missing, &|hash| {
         // Pieces are archived in order.
-        let left = missing.range(hash..).count();
+        let left = missing.range(hash..).count() + newer.borrow_mut().count(holder, &pieces)?;
         holder.progress.backlog(|backlog| backlog.pieces = left);
         read(holder, hash)
     })?;
     holder.progress.backlog(|backlog| backlog.pieces = 0);
     Ok(pieces.intersection(archived).copied().chain(added).collect())
+}
+
+/// Counts the pieces of the files that were uploaded since a copy began.
+#[derive(Default)]
+struct NewerPieces {
+    counted_at: Digests,
+    count: usize,
+}
+
+impl NewerPieces {
+    fn count(&mut self, holder: &Holder, earlier: &BTreeSet<BlobHash>) -> Result<usize, BackupError> {
+        let view = holder.node.replica.store.view();
+        let files = view.digests().only(|table| table == tables::PRIVATE_FILES);
+        if files != self.counted_at {
+            self.count = file_pieces(&view.in_scope(STORE))?.difference(earlier).count();
+            self.counted_at = files;
+        }
+        Ok(self.count)
+    }
 }
 
 /// Returns a piece, after a pause for the shop.
