@@ -118,6 +118,9 @@ impl Peer {
     /// openraft suggests shorter limits, but it also counts an answer that comes after them.
     fn call_deadline(&self) -> Instant {
         let Peers { timings, transport, .. } = &self.shared;
+        if storage::planted!("votes-ignore-distance") {
+            return Instant::now() + timings.election_min / 2;
+        }
         Instant::now() + timings.election_max + transport.round_trip(self.id) * distance::EXCHANGE
     }
 

@@ -159,9 +159,7 @@ where
         let full = self.in_flight.len() >= MAX_IN_FLIGHT
             || self.in_flight.iter().sum::<usize>() >= MAX_IN_FLIGHT_BYTES;
         let paced = (self.in_flight.len() >= UNPACED).then(|| self.last_sent + PACE);
-        let limit =
-            if storage::planted!("append-times-out") { Duration::from_millis(200) } else { STALL_LIMIT };
-        let deadline = (!self.in_flight.is_empty()).then(|| self.waiting_since + limit);
+        let deadline = (!self.in_flight.is_empty()).then(|| self.waiting_since + STALL_LIMIT);
         let due = self.delayed.as_ref().map(|(_, due)| *due);
         let delay = async {
             match due {

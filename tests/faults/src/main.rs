@@ -29,7 +29,6 @@ use crate::simulation::in_parallel;
 /// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
 const BUGS: [(&str, &[&str], u64); 25] = [
     ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
-    ("append-times-out", &["majority_sells"], 10),
     ("apply-reads-the-clock", &["digests_agree", "no_gaps", "fresh_reads", "repeated_keys"], 10),
     ("archive-not-checked", &["claim_restorable"], 10),
     ("cancellation-not-refunded", &["money_conserved"], 10),
@@ -52,6 +51,7 @@ const BUGS: [(&str, &[&str], u64); 25] = [
     ("stale-lease-read", &["fresh_reads"], 20),
     ("stock-not-checked", &["stock_conserved"], 10),
     ("unknown-reported-as-failed", &["no_write_lost"], 10),
+    ("votes-ignore-distance", &["majority_sells"], 10),
     ("worker-ignores-fence", &["one_email"], 60),
 ];
 

@@ -27,7 +27,7 @@ const SEEDS_PER_DISASTER: u64 = 3;
 const BUGS_OF_RESTORES: [&str; 2] = ["archive-not-checked", "lost-charge-not-reported"];
 /// The planted bugs that need a plan which few seeds draw. They always get their short plan.
 const BUGS_OF_RARE_PLANS: [&str; 4] =
-    ["append-times-out", "claim-ignores-files", "membership-ignores-files", "ready-without-progress"];
+    ["claim-ignores-files", "membership-ignores-files", "ready-without-progress", "votes-ignore-distance"];
 /// The planted bugs that only the connected services reveal.
 const BUGS_OF_SERVICES: [&str; 3] =
     ["capture-without-stock", "label-bought-twice", "refund-after-key-lapsed"];
@@ -180,7 +180,6 @@ fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
     };
     let (nodes, faults, disaster) = match bug.unwrap_or_default() {
         "ack-before-fsync" => (1, vec![PowerCut; 2], None),
-        "append-times-out" => (3, vec![LostMachine], None),
         "apply-reads-the-clock" => (3, vec![Crash], None),
         "archive-not-checked" => (1, vec![Crash], Some(DestinationFault::PieceLost)),
         "claim-ignores-files" => (1, vec![Crash], Some(DestinationFault::Outrun)),
@@ -188,6 +187,7 @@ fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
         "membership-ignores-files" => (2, vec![NodeRemoved], None),
         "ready-without-progress" => (2, vec![Blackout, HangingDisk], None),
         "unknown-reported-as-failed" => (3, [SlowDisk, Restart].repeat(3), None),
+        "votes-ignore-distance" => (3, vec![LostMachine], None),
         _ => (1, vec![OddWebhooks, OddWebhooks, Crash], None),
     };
     (
@@ -237,7 +237,7 @@ async fn play(seed: u64, bug: Option<&str>, is_short: bool, home: &Path) -> Resu
     let (plan, faults) = if is_short { short_plan(seed, bug) } else { full_plan(seed, bug, &mut random) };
     let (disks, mut faults) = (Disks(home.join(DISKS)), faults.into_iter());
     let links = match bug {
-        Some("append-times-out") => links::uniform(Link::new(150, 5, 0)),
+        Some("votes-ignore-distance") => links::uniform(Link::new(150, 5, 0)),
         Some(_) => links::uniform(Link::LAN),
         None => links::draw(&mut random),
     };
