@@ -11,7 +11,9 @@ use std::{
 };
 
 use net::{NodeId, Transport};
-use openraft::{RaftLogReader, async_runtime::WatchReceiver, errors::Fatal, storage::RaftLogStorage};
+use openraft::{
+    Instant as _, RaftLogReader, async_runtime::WatchReceiver, errors::Fatal, storage::RaftLogStorage,
+};
 use storage::Store;
 use tokio::{
     sync::{Semaphore, watch},
@@ -365,6 +367,9 @@ async fn watch_consensus(inner: Arc<Inner>, applier: ApplyThread, leader_changed
     loop {
         let (ended, membership, current) = {
             let now = metrics.borrow_watched();
+            if let Some(at) = now.last_quorum_acked {
+                inner.leader_contact.record_majority(at.into_inner().elapsed());
+            }
             let current = Some((now.current_term, now.current_leader));
             (now.running_state.clone().err(), now.membership_config.clone(), current)
         };

@@ -40,6 +40,12 @@ impl LeaderContact {
         self.record_commit(request.leader_commit.map_or(0, |id| id.index));
     }
 
+    /// Records when a majority last answered this node as its leader. That still counts after the leadership ends.
+    pub(crate) fn record_majority(&self, ago: Duration) {
+        let after_ms = self.elapsed_ms().saturating_sub(ago.as_millis() as u64);
+        self.after_ms.fetch_max(after_ms + 1, Ordering::Release);
+    }
+
     pub(crate) fn record_transfer(&self, from_term: u64) {
         self.transferred_term.fetch_max(from_term, Ordering::Relaxed);
     }

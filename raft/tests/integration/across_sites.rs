@@ -194,8 +194,12 @@ async fn a_leader_without_a_majority_releases_its_last_follower() {
 #[tokio::test(start_paused = true)]
 async fn leadership_is_transferred_to_a_far_node() {
     let sites = Sites::start(&[Timings::LAN; 3], Link::new(150, 20, 0)).await;
-    sites.hosts[0].transfer_leader(2, seconds(1)).await.unwrap();
-    assert!(sites.hosts[1].is_in_touch());
-    sleep(Duration::from_secs(5)).await;
+    let all_stay_in_touch = async {
+        for _ in 0..500 {
+            assert!(sites.hosts.iter().all(Host::is_in_touch));
+            sleep(Duration::from_millis(10)).await;
+        }
+    };
+    tokio::join!(sites.hosts[0].transfer_leader(2, seconds(1)), all_stay_in_touch).0.unwrap();
     sites.hosts[1].submit(ORDER, seconds(1)).await.unwrap();
 }

@@ -165,9 +165,7 @@ impl Membership {
 
     /// Returns once this node has heard nothing from the cluster for two election timeouts.
     async fn out_of_touch(&self) {
-        let host = &self.replica.host;
-        // A transfer can make this node the leader, whose silence is unknown for one round trip.
-        while host.silence().is_none() || host.is_in_touch() {
+        while self.replica.host.is_in_touch() {
             sleep(RETRY_AFTER).await;
         }
     }
