@@ -2,12 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 use shopnode_api_types::Reference;
-use shopnode_api_types::cluster::{PreferredZonesInput, PreferredZonesView};
+use shopnode_api_types::cluster::{FindingsView, PreferredZonesInput, PreferredZonesView};
 use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::output;
 use crate::table::{Cell, Table, Tone};
 
 /// Show the leader, or transfer leadership to another node
@@ -71,11 +72,23 @@ impl Leader {
             Self::Prefer { zones, none: _ } => {
                 let body = Payload::json(&PreferredZonesInput { zones })?;
                 let answer = context.client.change(&op::PutPreferredZones.at([]), body).await?;
+                warn_of_empty_zones(context).await;
                 context.changed(&answer, |preferred: &PreferredZonesView| {
                     let table = Table::details([zones_row(&preferred.zones)]);
                     ("updated the preferred zones".to_owned(), vec![table])
                 })
             }
+        }
+    }
+}
+
+/// A zone without a voter is allowed, but more often it is misspelt. The key may lack the scope to find out.
+async fn warn_of_empty_zones(context: &Context) {
+    let answer = context.client.get(&op::ListFindings.at([]), &()).await;
+    let findings = answer.and_then(|answer| output::read::<FindingsView>(&answer.body));
+    for finding in findings.iter().flat_map(|findings| &findings.data) {
+        if finding.code == "preferred_zone_empty" {
+            context.output.say(&format!("warning: {}: `shopctl status` shows the zones", finding.cause));
         }
     }
 }

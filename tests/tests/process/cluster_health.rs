@@ -50,7 +50,9 @@ fn a_node_whose_log_or_apply_hangs_is_not_ready_and_the_others_sell() -> Result<
 fn leadership_moves_to_the_preferred_zone() -> Result<()> {
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 3, &[("SHOPNODE_STORAGE__DISK_RESERVE_MB", "0")]).await?;
-        cluster.shopctl(0, &["leader", "prefer", "near"])?.done()?;
+        let preferred = cluster.shopctl(cluster.leader().await?, &["leader", "prefer", "near"])?;
+        ensure!(preferred.stderr.contains("the preferred zone near has no voter"), "{preferred:#?}");
+        preferred.done()?;
         // This writes the settings as a client of 0.4.0 does.
         cluster.shopctl(0, &["autopilot", "set", "--max-lag", "900"])?.done()?;
         cluster.stop(2).await?;
