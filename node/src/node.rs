@@ -271,9 +271,19 @@ impl Node {
 
     /// Returns the reasons why this node cannot serve now; empty when it can.
     pub fn why_unready(&self) -> Vec<String> {
+        if self.is_removed.load(Ordering::Relaxed) || self.endpoint.removed_by().is_some() {
+            return vec![
+                "this node was removed from the cluster: its machine can join as a new node, with an empty \
+                 data directory"
+                    .to_owned(),
+            ];
+        }
         let mut reasons = self.replica.unready();
         reasons.extend(self.replica.lag(&self.config.http));
         reasons.extend(self.replica.health.unready());
+        if reasons.is_empty() && self.replica.health.awaits_first_answer() {
+            reasons.push("the leader has not yet responded to a request of this node".to_owned());
+        }
         if self.shutdown.is_announced() {
             reasons.push("this node is shutting down".to_owned());
         }
@@ -282,13 +292,6 @@ impl Node {
                 "this node is draining: run `shopctl node undrain {}` to return it to service",
                 self.identity.node
             ));
-        }
-        if self.is_removed.load(Ordering::Relaxed) || self.endpoint.removed_by().is_some() {
-            reasons.push(
-                "this node was removed from the cluster: its machine can join as a new node, with an empty \
-                 data directory"
-                    .to_owned(),
-            );
         }
         reasons
     }

@@ -32,6 +32,7 @@ pub struct HealthRecorder {
 #[derive(Default)]
 struct Records {
     stall: Option<Stall>,
+    awaits_first_answer: bool,
     writing_since: Option<Instant>,
     /// When each write began, and how long it took.
     writes: VecDeque<(Instant, Duration)>,
@@ -60,6 +61,15 @@ impl HealthRecorder {
     /// Returns why this node cannot sell, if it lacks progress.
     pub fn unready(&self) -> Option<String> {
         self.stall().map(|stall| stall.to_string())
+    }
+
+    /// Returns whether the node has yet to reach a leader since it started. Hearing one does not prove that it can.
+    pub fn awaits_first_answer(&self) -> bool {
+        self.records().awaits_first_answer
+    }
+
+    pub(super) fn set_awaits_first_answer(&self, awaits: bool) {
+        self.records().awaits_first_answer = awaits;
     }
 
     pub(super) fn stall(&self) -> Option<Stall> {

@@ -41,7 +41,7 @@ pub enum Stall {
     #[error("this node leads, but cannot commit: check the voters' disks and the network between them")]
     Commit,
     #[error(
-        "this node hears the leader, node {0}, but its own requests get no response: check that node's address and firewall"
+        "this node has heard from the leader, node {0}, but its own requests get no response: check that node's address and firewall"
     )]
     LeaderUnreachable(NodeId),
     #[error("the leader, node {0}, makes no progress")]
@@ -57,8 +57,8 @@ impl Stall {
     }
 }
 
-/// Returns what has been wrong from the first of these samples to the last.
-pub fn judge(samples: &[Sample]) -> Option<Stall> {
+/// Returns what has been wrong from the first of these samples to the last. `before` is the previous result.
+pub fn judge(samples: &[Sample], before: Option<Stall>) -> Option<Stall> {
     let [first, .., last] = samples else { return None };
     let has_progress = (first.steps, first.applied_index) != (last.steps, last.applied_index);
     let disk_hangs = first.writing_since.is_some() && first.writing_since == last.writing_since;
@@ -73,6 +73,10 @@ pub fn judge(samples: &[Sample]) -> Option<Stall> {
     let entries_wait = first.last_log_index.min(last.last_log_index) > last.applied_index;
     if last.leads {
         return (first.leads && !has_progress && (entries_wait || !is_answered)).then_some(Stall::Commit);
+    }
+    // A leader that gets no answers sends less and less. Only an answer shows that the way to it is open again.
+    if !is_answered && matches!(before, Some(Stall::LeaderUnreachable(_))) {
+        return before;
     }
     // Without a leader, `http.ready_max_silence_ms` decides.
     let leader = last.follows?;
@@ -93,12 +97,15 @@ mod tests {
     #[track_caller]
     fn check(change: impl Fn(&mut Sample, u64), expect: [Option<Stall>; 2]) {
         let judged = [true, false].map(|leads| {
-            judge(&[0, 1, 2].map(|tick| {
-                let mut sample = Sample { leads, follows: (!leads).then_some(1), ..Sample::default() };
-                sample.probes.answered = tick;
-                change(&mut sample, tick);
-                sample
-            }))
+            judge(
+                &[0, 1, 2].map(|tick| {
+                    let mut sample = Sample { leads, follows: (!leads).then_some(1), ..Sample::default() };
+                    sample.probes.answered = tick;
+                    change(&mut sample, tick);
+                    sample
+                }),
+                None,
+            )
         });
         assert_eq!(judged, expect);
     }
@@ -133,6 +140,14 @@ mod tests {
             |sample, steps| *sample = Sample { writing_since: since, steps, ..*sample },
             [None, Some(Stall::Disk)],
         );
+    }
+
+    #[test]
+    fn an_unreachable_leader_stays_so_until_it_answers() {
+        let (mut samples, before) = ([Sample::default(); 2], Some(Stall::LeaderUnreachable(1)));
+        assert_eq!(judge(&samples, before), before);
+        samples[1].probes.answered = 1;
+        assert_eq!(judge(&samples, before), None);
     }
 
     #[test]

@@ -30,13 +30,14 @@ impl Watchdog {
     pub fn new(replica: Replica, limits: &Http) -> Watchdog {
         // A node that is cut off also lacks progress, and may stay ready for as long as the operator allows.
         let window = STALL_MS.max(limits.ready_max_silence_ms).div_ceil(SAMPLE_EVERY_MS) as usize + 1;
+        replica.health.set_awaits_first_answer(replica.host.leader() != Some(replica.host.node()));
         Watchdog { replica, window, probes: watch::Sender::default() }
     }
 
     /// Runs until dropped.
     pub async fn run(self) {
         if storage::planted!("ready-without-progress") {
-            return;
+            return self.probe_leader().await;
         }
         tokio::join!(self.judge_samples(), self.probe_leader(), self.hand_over_when_stuck());
     }
@@ -51,7 +52,7 @@ impl Watchdog {
             }
             samples.push_back(sample);
             if samples.len() == self.window {
-                let stall = judge(samples.make_contiguous());
+                let stall = judge(samples.make_contiguous(), health.stall());
                 if health.replace_stall(stall) != stall {
                     match stall {
                         Some(why) => tracing::warn!(%why, "this node is stalled and not ready"),
@@ -84,8 +85,10 @@ impl Watchdog {
             let before = *self.probes.borrow();
             if let Some(after) = self.probe(before).await {
                 self.probes.send_replace(after);
+                self.replica.health.set_awaits_first_answer(false);
             }
-            sleep(PROBE_EVERY).await;
+            sleep(if self.replica.health.awaits_first_answer() { PROBE_EVERY / 10 } else { PROBE_EVERY })
+                .await;
         }
     }
 
@@ -118,5 +121,34 @@ impl Watchdog {
             }
             sleep(HAND_OVER_AGAIN).await;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use shopnode_base::config::Config;
+    use tokio::time::timeout;
+
+    use super::{Duration, PROBE_EVERY, Watchdog, sleep};
+    use crate::testing::Cluster;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_follower_starts_unready_until_the_leader_answers() {
+        let (cluster, network) = Cluster::cuttable(3).await;
+        let follower = cluster.follower().await;
+        cluster.ids().for_each(|other| network.cut_one_way(follower, other));
+        let replica = cluster.replica(follower).clone();
+        let watchdog = tokio::spawn(Watchdog::new(replica.clone(), &Config::default().http).run());
+        sleep(PROBE_EVERY).await;
+        assert!(replica.health.awaits_first_answer());
+        network.heal();
+        let answered = async {
+            while replica.health.awaits_first_answer() {
+                sleep(PROBE_EVERY / 10).await;
+            }
+        };
+        timeout(Duration::from_secs(30), answered).await.unwrap();
+        watchdog.abort();
+        cluster.close().await;
     }
 }

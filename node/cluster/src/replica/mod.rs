@@ -236,7 +236,8 @@ impl Replica {
         }
         if !status.initialized {
             reasons.push("this node has not joined a cluster yet".to_owned());
-        } else if status.leader.is_none() {
+        } else if status.leader.is_none() && !self.host.is_in_touch() {
+            // During a transfer of leadership no node knows a leader, and requests simply wait.
             reasons.push(format!("no leader is known: {}", needed(&status)));
         } else if self.host.silence().is_none() {
             // The files name this node as leader. It is not yet known whether the other nodes still follow it.
@@ -248,7 +249,7 @@ impl Replica {
             // The log has not arrived yet, or this node was removed.
             reasons.push("this node is not a member of the cluster".to_owned());
         }
-        if status.leader.is_some() && self.host.silence().is_some() {
+        if self.host.silence().is_some() {
             let missing = self.catch_up.missing(status.commit_index, status.applied_index);
             if missing > 0 {
                 reasons.push(format!("{missing} log entries are still to be applied"));

@@ -66,7 +66,7 @@ impl OwnWrites {
         let core = &call.app.core;
         let deadline = call.read_deadline();
         let Known { index, is_confirmed, .. } = *self.known();
-        // A customer also writes from other devices, and may have revoked this session there.
+        // A customer also writes from other devices.
         let is_enough = is_confirmed || (call.principal.customer().is_none() && keeps_up(&call.app));
         // The barrier extends its deadline by the distance between the nodes, so this wait has a timer of its own.
         let wait = || timeout(INDEX_WAIT, core.barrier(Consistency::Local, index, deadline));

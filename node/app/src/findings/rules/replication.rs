@@ -35,7 +35,10 @@ fn stuck(id: u64, health: &NodeHealth, cluster: &ClusterView) -> Option<FindingV
     health.stuck.as_ref()?;
     let (code, cause) = match cluster.leader == Some(id) {
         true => ("commits_stalled", detail!("node {id} leads, but makes no progress with orders", id)),
-        false => ("follower_stuck", detail!("node {id} is running, but makes no progress", id)),
+        false => (
+            "follower_stuck",
+            detail!("node {id} is running, but makes no progress or cannot reach the leader", id),
+        ),
     };
     Some(finding(code, Some(id), cause, in_log("stalled")))
 }
