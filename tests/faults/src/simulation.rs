@@ -186,6 +186,8 @@ fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
         "lost-charge-not-reported" => (1, vec![Crash], Some(DestinationFault::Away)),
         "membership-ignores-files" => (2, vec![NodeRemoved], None),
         "ready-without-progress" => (2, vec![Blackout, HangingDisk], None),
+        // Few of the orders are refunded at the extension.
+        "refund-after-key-lapsed" => (1, vec![OddWebhooks; 8], None),
         "unknown-reported-as-failed" => (3, [SlowDisk, Restart].repeat(3), None),
         "votes-ignore-distance" => (3, vec![LostMachine], None),
         _ => (1, vec![OddWebhooks, OddWebhooks, Crash], None),

@@ -72,8 +72,9 @@ impl Fault {
             OneWayCut,
             Bridge,
             NoisyNetwork,
-            ProviderErrors,
-            ProviderOutage,
+            // The first seed that is dealt these has enough nodes to spare one.
+            LostMachine,
+            HangingDisk,
             OddWebhooks,
             LeaderTransfer,
             Compaction,
@@ -83,8 +84,8 @@ impl Fault {
             ClockJump,
             NodeRemoved,
             Upgrade,
-            LostMachine,
-            HangingDisk,
+            ProviderErrors,
+            ProviderOutage,
         ]
     };
     pub const OF_DISKS: [Fault; 7] = {
