@@ -13,7 +13,7 @@ function check(file, refused, accepted) {
 }
 
 check(
-  "node/theme/example.css",
+  "node/rendering/theme/example.css",
   [
     "a { --ink: light-dark(red, blue); }",
     "a { color: color-mix(in srgb, red, blue); }",
@@ -28,10 +28,10 @@ check(
   ],
   ["@supports (color: light-dark(red, blue)) { a { --ink: light-dark(red, blue); } }", "a { accent-color: red; }"],
 );
-check("node/console/example.css", ["a { position-area: bottom; }"], ["a:popover-open { color: color-mix(in srgb, red, blue); }"]);
+check("node/interfaces/console/example.css", ["a { position-area: bottom; }"], ["a:popover-open { color: color-mix(in srgb, red, blue); }"]);
 check(
-  "node/theme/example.js",
+  "node/rendering/theme/example.js",
   ["form.requestSubmit();", "form.ariaBusy = 'true';", "new FormData(form, button);", "list.toSorted();", "URL.parse(text);", "/(?<=a)b/;"],
   ["menu.showPopover?.();", "list.at(-1);", "JSON.parse(text);"],
 );
-check("node/console/example.js", ["field.checkVisibility();"], ["form.requestSubmit();"]);
+check("node/interfaces/console/example.js", ["field.checkVisibility();"], ["form.requestSubmit();"]);

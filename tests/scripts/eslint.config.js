@@ -36,7 +36,7 @@ export default [
     },
   },
   { files: ["node/**/*.js"], languageOptions: { ecmaVersion: 2022 }, rules: scriptRules(SHOPPERS) },
-  { files: ["node/console/**/*.js"], rules: scriptRules(STAFF) },
+  { files: ["node/interfaces/console/**/*.js"], rules: scriptRules(STAFF) },
   { files: ["node/**/*.css"], plugins: { css }, language: "css/css", rules: styleRules(SHOPPERS, SHOP_POLISH) },
-  { files: ["node/console/**/*.css"], rules: styleRules(STAFF, POLISH) },
+  { files: ["node/interfaces/console/**/*.css"], rules: styleRules(STAFF, POLISH) },
 ];

@@ -11,7 +11,7 @@ use crate::dev::Dev;
 use crate::orders::ledger;
 use crate::wait;
 
-/// Changes the processor's behaviour; `node/fakes/src/sandbox/control.rs` lists the members. Returns its
+/// Changes the processor's behaviour; `node/dev/fakes/src/sandbox/control.rs` lists the members. Returns its
 /// settings and counts.
 pub async fn control(dev: &Dev, settings: &Value) -> Result<Value> {
     dev.sandbox().post("/sandbox/control", settings).await?.expect(200)

@@ -1,4 +1,4 @@
-//! The catalogue search through the API. `node/sql` tests its matching, order and counts.
+//! The catalogue search through the API. `node/services/sql` tests its matching, order and counts.
 
 use std::sync::atomic::Ordering;
 

@@ -1,4 +1,4 @@
-//! Themes through the API. `node/theme` tests what templates can do.
+//! Themes through the API. `node/rendering/theme` tests what templates can do.
 
 use std::sync::atomic::Ordering;
 

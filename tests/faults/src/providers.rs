@@ -78,7 +78,7 @@ impl Providers {
         })
     }
 
-    /// Changes the card processor's behaviour: see `node/fakes/src/sandbox/control.rs`.
+    /// Changes the card processor's behaviour: see `node/dev/fakes/src/sandbox/control.rs`.
     pub async fn control(&self, settings: Value) -> Result<Value> {
         self.cards.post("/sandbox/control", &settings).await?.expect(200)
     }

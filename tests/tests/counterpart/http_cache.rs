@@ -7,7 +7,7 @@ use serde_json::Value;
 use shopnode_tests::node::counterpart;
 use shopnode_tests::{Dev, ports};
 
-/// The required tests that the proxy of `node/proxy/examples` passes.
+/// The required tests that the proxy of `node/edge/proxy/examples` passes.
 const LEAST_PASSED: u64 = 154;
 
 #[tokio::test]

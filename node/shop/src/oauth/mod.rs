@@ -3,7 +3,7 @@
 //! An [`App`] belongs to an API client. A [`Grant`] begins when the app redeems the code that a person brought it. It is the
 //! family of the app's refresh tokens, and every access token names it. Ending the grant ends all of them with that commit.
 //!
-//! The node makes codes, refresh tokens and access tokens (`node/auth/src/grant.rs`). The state holds none of them. It holds the number
+//! The node makes codes, refresh tokens and access tokens (`node/services/auth/src/grant.rs`). The state holds none of them. It holds the number
 //! of the newest refresh token:
 //!
 //! - The newest one gives its successor ([`RotateGrant`]).

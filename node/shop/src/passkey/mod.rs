@@ -7,7 +7,7 @@
 //! 4. The command that opens a session calls [`judge`]: every node decides alike whether the assertion counts. An assertion opens
 //!    one session only. [`SignInWithPasskey`] does so for customers, and `staff::SignInWithoutPassword` for staff.
 //!
-//! The state holds public keys only. The node makes and checks the challenges (`node/auth/src/passkey/`).
+//! The state holds public keys only. The node makes and checks the challenges (`node/services/auth/src/passkey/`).
 
 mod assertion;
 mod commands;

@@ -1,5 +1,5 @@
 //! Decides whether a product is in the collection that a promotion names. The storefront lists collections from the read
-//! model, which apply cannot ask: keep `node/sql/src/search/collection.rs` in step with this file.
+//! model, which apply cannot ask: keep `node/services/sql/src/search/collection.rs` in step with this file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};

@@ -11,7 +11,7 @@
 //! A role is a name for scopes. [`session`] reads member and role anew for each request. So a member who is disabled, or has
 //! another role, loses rights on every node with that commit.
 //!
-//! The node creates all secrets (`node/auth/src/staff.rs`). This slice holds them only as hashes, tags and sealed bytes.
+//! The node creates all secrets (`node/services/auth/src/staff.rs`). This slice holds them only as hashes, tags and sealed bytes.
 
 pub(crate) mod commands;
 mod event;

@@ -9,7 +9,7 @@
 //! 4. [`EndSessions`](crate::user::EndSessions) signs out. It deletes the session's record, which ends the session on every
 //!    node.
 //!
-//! The node creates the codes, the tags and the session tokens (`node/auth/src/sign_in.rs`). The state holds no session token. It holds
+//! The node creates the codes, the tags and the session tokens (`node/services/auth/src/sign_in.rs`). The state holds no session token. It holds
 //! a code, and the address that a code was requested for, only as a tag or sealed.
 //!
 //! No account is ever locked. A device that has signed in to an address before has its own limit of codes. The other devices of

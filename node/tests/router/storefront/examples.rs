@@ -175,7 +175,7 @@ async fn the_examples_have_what_the_pages_get() {
     assert_eq!(examples.len(), dumps.len() + 1, "a template has no example");
 
     for (name, values) in examples {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("theme/examples").join(&name);
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("rendering/theme/examples").join(&name);
         if std::env::var_os("THEME_EXAMPLES").is_some_and(|value| value == "write") {
             let lines: Vec<_> = values.iter().map(Value::to_string).collect();
             std::fs::write(&file, format!("[\n{}\n]\n", lines.join(",\n"))).unwrap();

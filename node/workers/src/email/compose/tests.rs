@@ -190,7 +190,7 @@ fn the_examples_of_the_theme_are_what_the_worker_makes() {
     assert_eq!(kinds.len(), 9, "{kinds:?}");
     for template in ["order.html", "order.txt"] {
         golden(
-            &format!("../theme/examples/emails/{template}.json"),
+            &format!("../rendering/theme/examples/emails/{template}.json"),
             &format!("[\n{}\n]\n", pages.join(",\n")),
         );
     }
