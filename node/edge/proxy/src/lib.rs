@@ -20,7 +20,6 @@ use http_body_util::combinators::UnsyncBoxBody;
 pub use builders::{Builders, Building};
 pub use fields::Client;
 pub use proxy::{Counts, Proxy};
-pub use upstreams::authority;
 
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 /// The body of a request or a response.

@@ -15,6 +15,7 @@ use hyper::body::{Body as HttpBody, Frame, Incoming, SizeHint};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
+use shopnode_base::config::upstream_authority;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Sleep, sleep, timeout};
 
@@ -60,7 +61,9 @@ impl Upstreams {
     /// # Errors
     /// [`Error::Address`] when an address is no `http://HOST:PORT`.
     pub fn new(settings: &Settings) -> Result<Upstreams, Error> {
-        let all = settings.addresses.iter().map(|address| authority(address).map(Upstream::new));
+        let all = settings.addresses.iter().map(|address| {
+            upstream_authority(address).map(Upstream::new).ok_or_else(|| Error::Address(address.clone()))
+        });
         let mut connector = HttpConnector::new();
         connector.set_connect_timeout(Some(CONNECT_WITHIN.min(settings.timeout)));
         connector.set_nodelay(true);
@@ -197,18 +200,6 @@ fn is_by_client(error: &dyn std::error::Error) -> bool {
     false
 }
 
-/// Reads `http://HOST:PORT`.
-///
-/// # Errors
-/// [`Error::Address`] for everything else.
-pub fn authority(address: &str) -> Result<Authority, Error> {
-    let wrong = || Error::Address(address.to_owned());
-    let uri: Uri = address.parse().map_err(|_| wrong())?;
-    let authority = uri.authority().filter(|authority| !authority.as_str().contains('@'));
-    let is_plain = uri.scheme() == Some(&Scheme::HTTP) && uri.path() == "/" && uri.query().is_none();
-    authority.filter(|_| is_plain).cloned().ok_or_else(wrong)
-}
-
 /// The body of an upstream's response. It ends with an error when the upstream sends nothing for too long.
 pub struct Passing {
     /// What was read already.
@@ -270,7 +261,7 @@ impl HttpBody for Passing {
 mod tests {
     use std::time::Duration;
 
-    use super::{Upstreams, authority};
+    use super::Upstreams;
     use crate::Settings;
 
     #[tokio::test]
@@ -286,13 +277,5 @@ mod tests {
         assert_eq!(upstreams.choose(&[1]), Some(0));
         assert_eq!(upstreams.choose(&[0, 1]), None);
         assert!(settings.set_aside > Duration::ZERO);
-    }
-
-    #[test]
-    fn addresses_are_plain() {
-        assert!(authority("http://10.0.0.5:3000").is_ok());
-        for wrong in ["10.0.0.5:3000", "https://a", "http://a/x", "http://u:p@a", "http://", ""] {
-            assert!(authority(wrong).is_err(), "{wrong}");
-        }
     }
 }

@@ -65,7 +65,7 @@ pub use sign_in::{SignIn, StaffSignIn};
 pub use tax::Tax;
 pub use telemetry::{LogFormat, Telemetry};
 pub use tls::Tls;
-pub use upstream::{Edge, Upstream};
+pub use upstream::{Edge, Upstream, upstream_authority};
 pub use webhooks::Webhooks;
 
 use document::Document;

@@ -1,5 +1,6 @@
 //! `[edge.upstream]`: the merchant's own storefront, which the node proxies under the shop's URL.
 
+use http::uri::{Authority, Scheme, Uri};
 use serde::{Deserialize, Serialize};
 
 use super::problems::Problems;
@@ -48,13 +49,22 @@ impl Default for Upstream {
     }
 }
 
+/// Reads `http://HOST:PORT`, and nothing else.
+pub fn upstream_authority(address: &str) -> Option<Authority> {
+    let uri: Uri = address.parse().ok()?;
+    let is_plain = uri.scheme() == Some(&Scheme::HTTP) && uri.path() == "/" && uri.query().is_none();
+    uri.authority().filter(|authority| is_plain && !authority.as_str().contains('@')).cloned()
+}
+
 impl Upstream {
     pub(super) fn check(&self, problems: &mut Problems<'_>) {
-        for address in &self.addresses {
-            if let Err(error) = shopnode_proxy::authority(address) {
-                problems
-                    .value("edge.upstream.addresses", format_args!("contains an invalid address: {error}"));
-            }
+        for address in self.addresses.iter().filter(|address| upstream_authority(address).is_none()) {
+            problems.value(
+                "edge.upstream.addresses",
+                format_args!(
+                    "contains an invalid address: {address:?} is not a URL of the form http://HOST:PORT"
+                ),
+            );
         }
         let path = &self.health_path;
         if !path.is_empty() && (!path.starts_with('/') || path.parse::<http::uri::PathAndQuery>().is_err()) {
@@ -81,7 +91,9 @@ mod tests {
             Config::parse(&text, Path::new("shop.toml"), [])
         };
         assert_eq!(read("http://10.0.0.5:3000").unwrap().edge.upstream.addresses.len(), 1);
-        for wrong in ["10.0.0.5:3000", "https://10.0.0.5", "http://10.0.0.5/shop"] {
+        for wrong in
+            ["10.0.0.5:3000", "https://10.0.0.5", "http://10.0.0.5/shop", "http://u:p@a", "http://", ""]
+        {
             let error = read(wrong).unwrap_err().to_string();
             assert!(error.contains("edge.upstream.addresses"), "{error}");
         }
