@@ -1,6 +1,7 @@
 //! Keys whose bytes sort in the order of their values.
 //!
-//! Every key in the engine is `[table prefix u8][scope u32 big-endian][key]`. These encodings are on disk:
+//! Every key in the engine is `[table prefix u8][scope u32 big-endian][key]`. Tables that share a prefix
+//! have their number, a `u16`, before the key. These encodings are on disk:
 //! changing one breaks every store. Each encoding is prefix-free, so the components of a tuple simply follow
 //! each other, and tuples sort by their components in turn.
 //!
@@ -16,7 +17,10 @@
 //! | `0xf0..=0xff` | reserved: no table may use it | |
 
 use crate::fault::Fault;
+use crate::table::TableId;
 
+/// The length of the prefix and the scope, with which every whole key begins.
+pub(crate) const HEAD_BYTES: usize = 5;
 /// The longest key, with prefix and scope, in bytes.
 pub const MAX_KEY_BYTES: usize = 4096;
 
@@ -170,10 +174,8 @@ tuple_keys!(A 0, B 1, C 2);
 tuple_keys!(A 0, B 1, C 2, D 3);
 
 /// Encodes the whole key of a record: prefix, scope, key.
-pub(crate) fn record_key(prefix: u8, scope: Scope, key: &impl Key) -> Result<Vec<u8>, Fault> {
-    let mut bytes = Vec::with_capacity(48);
-    bytes.push(prefix);
-    bytes.extend_from_slice(&scope.0.to_be_bytes());
+pub(crate) fn record_key(table: TableId, scope: Scope, key: &impl Key) -> Result<Vec<u8>, Fault> {
+    let mut bytes = table.head(scope);
     key.encode(&mut bytes);
     if bytes.len() > MAX_KEY_BYTES {
         return Err(Fault::TooLarge { what: "a key", found: bytes.len(), limit: MAX_KEY_BYTES });
@@ -182,7 +184,7 @@ pub(crate) fn record_key(prefix: u8, scope: Scope, key: &impl Key) -> Result<Vec
 }
 
 /// Returns the smallest key after all keys that begin with `prefix`; `None` if there is none.
-pub(crate) fn successor(mut prefix: Vec<u8>) -> Option<Vec<u8>> {
+pub fn successor(mut prefix: Vec<u8>) -> Option<Vec<u8>> {
     while let Some(last) = prefix.pop() {
         if last < 0xff {
             prefix.push(last + 1);
@@ -229,7 +231,7 @@ fn unescape(input: &mut &[u8]) -> Result<Vec<u8>, Fault> {
 mod tests {
     use proptest::prelude::{any, prop_assert, prop_assert_eq, proptest};
 
-    use super::{Key, Scope, record_key, successor};
+    use super::{Key, Scope, TableId, record_key, successor};
 
     fn bytes(key: &impl Key) -> Vec<u8> {
         let mut out = Vec::new();
@@ -264,7 +266,8 @@ mod tests {
         check(None::<u8>, &[0]);
         check(Some(5u8), &[1, 5]);
         check((1u8, "x".to_owned(), true, Some(2u16)), &[1, b'x', 0, 0, 1, 1, 0, 2]);
-        let whole = record_key(0x21, Scope(1), &(2u16, "k".to_owned())).unwrap();
+        let whole =
+            record_key(TableId { prefix: 0x21, number: None }, Scope(1), &(2u16, "k".to_owned())).unwrap();
         assert_eq!(whole, [0x21, 0, 0, 0, 1, 0, 2, b'k', 0, 0]);
     }
 
@@ -283,7 +286,8 @@ mod tests {
 
     #[test]
     fn keys_are_bounded() {
-        let fault = record_key(0x20, Scope(1), &"x".repeat(5000)).unwrap_err();
+        let fault =
+            record_key(TableId { prefix: 0x20, number: None }, Scope(1), &"x".repeat(5000)).unwrap_err();
         assert_eq!(fault.code(), "storage_too_large");
     }
 

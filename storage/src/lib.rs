@@ -58,7 +58,7 @@ pub use snapshot::{
     MAX_NOTE_BYTES, Received,
 };
 pub use store::{MAX_OPEN_EXPORTS, Store};
-pub use table::{Span, Table};
+pub use table::{Span, Table, TableId, key_of};
 pub use txn::{Change, Txn};
 pub use view::View;
 pub use watch::{Watch, WatchPosition};

@@ -5,8 +5,8 @@ use std::marker::PhantomData;
 use crate::codec::Value;
 use crate::engine::{Direction, KeyRange, Raw, Scan};
 use crate::fault::Fault;
-use crate::key::{Key, Scope, record_key};
-use crate::table::{Span, Table};
+use crate::key::{HEAD_BYTES, Scope, record_key};
+use crate::table::{Span, Table, TableId, key_of};
 
 /// Reads by whole keys. [`Read`] builds on it, and it can be used as a trait object.
 pub trait ReadBytes {
@@ -88,8 +88,7 @@ impl<R: ReadBytes + ?Sized> Read for R {}
 /// # Errors
 /// Only [`Fault::TooLarge`].
 pub(crate) fn table_key<T: Table>(scope: Scope, key: &T::Key) -> Result<Vec<u8>, Fault> {
-    const { assert!(T::PREFIX > 0 && T::PREFIX < 0xf0, "this prefix belongs to no table") };
-    record_key(T::PREFIX, scope, key)
+    record_key(TableId::of::<T>(), scope, key)
 }
 
 /// Encodes the whole key of a record of `T`, for a read. Returns `None` for a key that is too long to have
@@ -100,7 +99,5 @@ pub(crate) fn possible_key<T: Table>(scope: Scope, key: &T::Key) -> Option<Vec<u
 
 fn decode_key<T: Table>(bytes: &[u8]) -> Result<T::Key, Fault> {
     // The span fixes prefix and scope, so they need no check.
-    let mut rest = bytes.get(5..).ok_or_else(|| Fault::corrupt(T::NAME, "a key without its scope"))?;
-    let key = T::Key::decode(&mut rest)?;
-    if rest.is_empty() { Ok(key) } else { Err(Fault::corrupt(T::NAME, "a key has trailing bytes")) }
+    key_of::<T>(bytes.get(HEAD_BYTES..).ok_or_else(|| Fault::corrupt(T::NAME, "a key without its scope"))?)
 }

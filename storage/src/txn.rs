@@ -9,15 +9,12 @@ use std::sync::Arc;
 use crate::codec::Value;
 use crate::engine::{Direction, Engine, KeyRange, Raw, Scan};
 use crate::fault::Fault;
-use crate::key::{Scope, is_replicated};
+use crate::key::{HEAD_BYTES, Scope, is_replicated};
 use crate::overlay::{Merge, WrittenRange};
 use crate::read::{ReadBytes, possible_key, table_key};
 use crate::store::Store;
 use crate::table::Table;
 use crate::writer_cache::WriterCache;
-
-/// The length of the prefix and the scope, with which every whole key begins.
-const KEY_HEAD_BYTES: usize = 5;
 
 /// The changes of a transaction, by whole key.
 pub(crate) type Written = BTreeMap<Raw, Slot>;
@@ -38,7 +35,7 @@ pub(crate) struct Slot {
 pub struct Change<'t> {
     /// The prefix of its table.
     pub prefix: u8,
-    /// The encoded key within its scope.
+    /// What follows the scope in the whole key: see [`key_of`](crate::key_of).
     pub key: &'t [u8],
     /// The stored bytes at the savepoint; `None` if there was no record.
     pub before: Option<&'t Raw>,
@@ -125,7 +122,7 @@ impl<'s> Txn<'s> {
         self.undo.iter().filter_map(|(key, before)| {
             let now = self.written.get(key)?;
             let before = before.as_ref().map_or(&now.old, |before| &before.new);
-            let (prefix, key) = (*key.first()?, key.get(KEY_HEAD_BYTES..)?);
+            let (prefix, key) = (*key.first()?, key.get(HEAD_BYTES..)?);
             let change = Change { prefix, key, before: before.as_ref(), after: now.new.as_ref() };
             is_replicated(prefix).then_some(change)
         })

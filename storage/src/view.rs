@@ -9,6 +9,7 @@ use crate::key::Scope;
 use crate::read::ReadBytes;
 use crate::snapshot::{Export, ExportLimits};
 use crate::store::{Current, Store};
+use crate::table::TableId;
 use crate::watch::Watch;
 
 /// The store at one commit. Commits and installs wait until every view is dropped. Keep a view for one
@@ -32,9 +33,9 @@ impl View<'_> {
         &self.current.digests
     }
 
-    /// Starts to collect the keys that change after this moment, in the tables with these prefixes.
-    pub fn watch(&self, prefixes: &[u8], max_bytes: usize) -> Watch {
-        let watch = Watch::new(prefixes, max_bytes);
+    /// Starts to collect the keys that change after this moment, in these tables.
+    pub fn watch(&self, tables: &[TableId], max_bytes: usize) -> Watch {
+        let watch = Watch::new(tables, max_bytes);
         self.store.add_watch(&watch);
         watch
     }

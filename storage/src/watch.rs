@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use crate::table::TableId;
 use crate::txn::Written;
 
 /// The changed keys of some tables, in commit order. A key appears once for each commit that changed it.
@@ -12,7 +13,7 @@ use crate::txn::Written;
 pub struct Watch(pub(crate) Arc<Journal>);
 
 pub(crate) struct Journal {
-    is_watched: [bool; 256],
+    tables: Vec<TableId>,
     max_bytes: usize,
     keys: Mutex<Keys>,
 }
@@ -38,9 +39,8 @@ pub struct WatchPosition {
 }
 
 impl Watch {
-    pub(crate) fn new(prefixes: &[u8], max_bytes: usize) -> Watch {
-        let is_watched = std::array::from_fn(|prefix| prefixes.contains(&(prefix as u8)));
-        Watch(Arc::new(Journal { is_watched, max_bytes, keys: Mutex::default() }))
+    pub(crate) fn new(tables: &[TableId], max_bytes: usize) -> Watch {
+        Watch(Arc::new(Journal { tables: tables.to_vec(), max_bytes, keys: Mutex::default() }))
     }
 
     pub fn position(&self) -> WatchPosition {
@@ -72,7 +72,8 @@ impl Journal {
     pub(crate) fn note(&self, written: &Written) {
         let mut keys = self.keys();
         for (key, slot) in written {
-            if keys.position.has_gap || !self.is_watched[usize::from(key[0])] || slot.old == slot.new {
+            let is_watched = self.tables.iter().any(|table| table.has_whole_key(key));
+            if keys.position.has_gap || !is_watched || slot.old == slot.new {
                 continue;
             }
             keys.bytes.extend((key.len() as u16).to_le_bytes());
@@ -106,7 +107,7 @@ impl Keys {
 mod tests {
     use std::sync::Arc;
 
-    use crate::{MemoryEngine, Store, Table};
+    use crate::{MemoryEngine, Store, Table, TableId};
 
     #[derive(serde::Serialize, serde::Deserialize)]
     struct Number(u8);
@@ -130,7 +131,7 @@ mod tests {
     #[test]
     fn a_watch_has_the_changed_keys_of_its_tables() {
         let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();
-        let watch = store.view().watch(&[0x20], 1024);
+        let watch = store.view().watch(&[TableId::of::<Numbers<0x20>>()], 1024);
         put::<0x20>(&store, 2, 1);
         put::<0x21>(&store, 3, 1);
         put::<0x20>(&store, 2, 1);
@@ -143,7 +144,7 @@ mod tests {
     #[test]
     fn a_full_watch_and_a_new_state_leave_a_gap() {
         let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();
-        let watch = store.view().watch(&[0x20], 20);
+        let watch = store.view().watch(&[TableId::of::<Numbers<0x20>>()], 20);
         (0..2).for_each(|key| put::<0x20>(&store, key, 1));
         assert!(watch.position().is_half_full && !watch.position().has_gap);
         put::<0x20>(&store, 2, 1);

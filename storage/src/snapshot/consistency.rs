@@ -92,7 +92,7 @@ impl RunningScan {
 
 fn raw(model: &Model) -> Vec<(Raw, Raw)> {
     let record = |(key, value): (&u8, &Thing)| {
-        let key = record_key(Things::PREFIX, Scope::NODE, key).unwrap();
+        let key = record_key(crate::TableId::of::<Things>(), Scope::NODE, key).unwrap();
         (Raw::from(key), Raw::from(value.encode().unwrap()))
     };
     model.iter().map(record).collect()

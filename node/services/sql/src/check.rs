@@ -51,7 +51,7 @@ impl ReadModel {
         let replica = self.shared.replica.clone();
         let (watch, index) = {
             let view = replica.store.view();
-            (view.watch(&record::prefixes(), WATCH_BYTES), (replica.index_of)(&view)?)
+            (view.watch(&record::source_ids(), WATCH_BYTES), (replica.index_of)(&view)?)
         };
         self.reach(index, deadline).await?;
         Ok(Check { snapshot: self.snapshot(Lane::Long, deadline).await?, replica, watch })
@@ -97,8 +97,7 @@ impl Comparison<'_> {
     fn run(mut self, mut progress: impl FnMut(&Report) -> ControlFlow<()>) -> Result<Report, Error> {
         let store = self.replica.store.clone();
         self.report.total = record::digests(&store.view()).count();
-        let mut finished = Vec::new();
-        for source in SOURCES {
+        for (at, source) in SOURCES.iter().enumerate() {
             let mut after: Option<Raw> = None;
             loop {
                 let (records, noted) = {
@@ -107,8 +106,8 @@ impl Comparison<'_> {
                 };
                 let is_compared = |key: &[u8]| {
                     let is_passed =
-                        key[0] == source.prefix && after.as_deref().is_some_and(|after| key <= after);
-                    is_passed || finished.contains(&key[0])
+                        source.id.has_whole_key(key) && after.as_deref().is_some_and(|after| key <= after);
+                    is_passed || SOURCES[..at].iter().any(|finished| finished.id.has_whole_key(key))
                 };
                 self.take_changes(noted, is_compared)?;
                 let Some((last, _)) = records.last() else { break };
@@ -122,7 +121,6 @@ impl Comparison<'_> {
                     return Err(Error::rejected(Code::NotReady, "the check was canceled"));
                 }
             }
-            finished.push(source.prefix);
         }
         for key in std::mem::take(&mut self.changed) {
             self.compare(&key, None)?;

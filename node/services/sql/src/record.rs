@@ -3,7 +3,8 @@
 use rusqlite::types::Value;
 use rusqlite::{Connection, params_from_iter};
 use shopnode_base::terms::STORE;
-use storage::{Digests, Direction, Fault, Key, KeyRange, Raw, ReadBytes, Value as _, View};
+use storage::key::successor;
+use storage::{Digests, Direction, Fault, KeyRange, Raw, ReadBytes, TableId, Value as _, View};
 
 use crate::schema::{Row, Rows, Table};
 use crate::tables::SOURCES;
@@ -25,7 +26,7 @@ pub(crate) trait Projected: storage::Table {
 
 /// A [`Projected`] table without its types.
 pub(crate) struct Source {
-    pub prefix: u8,
+    pub id: TableId,
     pub tables: &'static [&'static Table],
     project: Project,
 }
@@ -34,19 +35,19 @@ type Project = fn(&[u8], Option<&Raw>, &mut Rows) -> Result<Vec<Value>, Fault>;
 
 impl Source {
     pub const fn of<T: Projected>() -> Source {
-        let project: Project = |mut key, value, rows| {
-            let key = T::Key::decode(&mut key)?;
+        let project: Project = |key, value, rows| {
+            let key = storage::key_of::<T>(key)?;
             if let Some(value) = value {
                 T::rows(&key, &T::Value::decode(value)?, rows);
             }
             Ok(T::owner(&key))
         };
-        Source { prefix: T::PREFIX, tables: T::TABLES, project }
+        Source { id: TableId::of::<T>(), tables: T::TABLES, project }
     }
 
-    /// Returns the prefix and scope with which all its whole keys start.
+    /// Returns the bytes with which all its whole keys start.
     pub fn head(&self) -> Vec<u8> {
-        [&[self.prefix][..], &STORE.0.to_be_bytes()].concat()
+        self.id.head(STORE)
     }
 
     /// Returns the lowest possible key after a whole key, or else of the table.
@@ -56,7 +57,7 @@ impl Source {
 
     /// Returns the lowest key beyond the table.
     pub fn end(&self) -> Vec<u8> {
-        [&[self.prefix][..], &(STORE.0 + 1).to_be_bytes()].concat()
+        successor(self.head()).unwrap_or_else(|| vec![u8::MAX])
     }
 
     /// Reads the next few records after the whole key `after`. The result is empty at the end of the table.
@@ -75,13 +76,13 @@ impl Source {
     }
 }
 
-pub(crate) fn prefixes() -> Vec<u8> {
-    SOURCES.iter().map(|source| source.prefix).collect()
+pub(crate) fn source_ids() -> Vec<TableId> {
+    SOURCES.iter().map(|source| source.id).collect()
 }
 
-/// Returns the digests of the records that have rows.
+/// Returns the digests of the records that have rows, and of any that share a prefix with them.
 pub(crate) fn digests(view: &View<'_>) -> Digests {
-    view.digests().only(|prefix| SOURCES.iter().any(|source| source.prefix == prefix))
+    view.digests().only(|prefix| SOURCES.iter().any(|source| source.id.prefix == prefix))
 }
 
 /// The rows that one record should have. A deleted record has none.
@@ -94,7 +95,7 @@ pub(crate) struct Record {
 impl Record {
     /// Returns `None` for a whole key that belongs to no source.
     pub fn of(key: &[u8], value: Option<&Raw>) -> Result<Option<Record>, Fault> {
-        let Some(source) = SOURCES.iter().find(|source| key.first() == Some(&source.prefix)) else {
+        let Some(source) = SOURCES.iter().find(|source| source.id.has_whole_key(key)) else {
             return Ok(None);
         };
         let Some(key) = key[1..].strip_prefix(&STORE.0.to_be_bytes()[..]) else { return Ok(None) };

@@ -41,7 +41,7 @@ impl Follower {
 
         // Small tables come first, so that the catalogue does not wait for the orders.
         let (mut sources, digests) = (Vec::from_iter(SOURCES), store.digest());
-        sources.sort_by_key(|source| digests.table(source.prefix).count);
+        sources.sort_by_key(|source| digests.table(source.id.prefix).count);
         let (mut batch, mut bytes, mut written) = (Batch::new(), 0, 0);
         for source in sources {
             let mut after: Option<Vec<u8>> = None;

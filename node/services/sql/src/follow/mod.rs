@@ -94,7 +94,7 @@ impl Follower {
         let (watch, first) = {
             let view = shared.replica.store.view();
             let index = (shared.replica.index_of)(&view)?;
-            (view.watch(&record::prefixes(), WATCH_BYTES), Position::exactly(index, &view))
+            (view.watch(&record::source_ids(), WATCH_BYTES), Position::exactly(index, &view))
         };
         Ok(Follower { shared, watch, first, marks: VecDeque::new(), pace: Pace::new() })
     }

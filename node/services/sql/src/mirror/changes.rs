@@ -46,7 +46,7 @@ pub(super) struct Copied {
 
 impl Changes {
     pub fn begin(replica: Replica, with_personal_data: bool) -> Self {
-        let watch = replica.store.view().watch(&record::prefixes(), WATCH_BYTES);
+        let watch = replica.store.view().watch(&record::source_ids(), WATCH_BYTES);
         Self { replica, watch, with_personal_data }
     }
 
@@ -71,9 +71,8 @@ impl Changes {
         mut copied: BTreeMap<Key, i64>,
         page: usize,
     ) -> Result<(Vec<Key>, Option<Key>), Fault> {
-        let mut sources =
-            Vec::from_iter(SOURCES.iter().filter(|source| after.first() <= Some(&source.prefix)));
-        sources.sort_by_key(|source| source.prefix);
+        let mut sources = Vec::from_iter(SOURCES.iter().filter(|source| after < source.end().as_slice()));
+        sources.sort_by_key(|source| source.id);
         let (mut own, mut bytes) = (BTreeMap::<Key, i64>::new(), 0);
         let mut is_full = false;
         for source in sources {

@@ -94,7 +94,7 @@ impl Database {
         let delete = format!("DELETE FROM {RECORDS} WHERE key = ANY($1) RETURNING key");
         let known = tx.query_typed(&delete, &[(&keys, Type::BYTEA_ARRAY)]).await?;
         let known = known.iter().map(|row| row.try_get(0)).collect::<Result<BTreeSet<Key>, _>>()?;
-        for records in records.chunk_by(|one, other| one.source.prefix == other.source.prefix) {
+        for records in records.chunk_by(|one, other| one.source.id == other.source.id) {
             replace(&tx, records, &known).await?;
         }
         let mut hashes = String::new();
