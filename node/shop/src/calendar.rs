@@ -13,7 +13,8 @@ const DAY_MILLIS: i64 = 86_400_000;
 
 table!(
     /// One record. Without it, days are those of UTC.
-    UtcOffsetsTable, UTC_OFFSETS, () => UtcOffsets
+    UtcOffsetsTable: () => UtcOffsets,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// A day. It is displayed as `YYYY-MM-DD`.

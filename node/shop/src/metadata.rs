@@ -14,7 +14,8 @@ use crate::tables::Present;
 
 table!(
     /// Records by a hash of their kind, a key and its value.
-    ByMetadata, BY_METADATA, ([u8; 32], [u8; 16]) => Present
+    ByMetadata: ([u8; 32], [u8; 16]) => Present,
+    audit: None, secrets: None, files: None, personal: Index;
 );
 
 /// Up to 20 keys of up to 64 characters. Each value is a string of up to 500 characters, an integer or a

@@ -3,15 +3,17 @@
 
 mod record;
 
-use storage::{Fault, Read, Span, Table, Txn};
+use std::sync::LazyLock;
+
+use storage::{Fault, Txn};
 
 use crate::actor::Actor;
 use crate::apply::read_counters;
 use crate::broker::{self, Events};
 use crate::event::{Batch, Counters, Event};
 use crate::ids::RequestId;
+use crate::tables;
 use crate::time::Timestamp;
-use crate::{certificate, cluster, meta, oauth, passkey, providers, staff, user, webhook};
 
 pub use record::{LastRestore, PROCESSORS, Reconciliation, Reconciliations, Restore};
 
@@ -23,8 +25,11 @@ crate::commands! {
 
 /// Returns whether a table belongs to the shop, and not to the machines of the old cluster.
 pub fn is_kept(prefix: u8) -> bool {
-    let machines = [cluster::Nodes::PREFIX, cluster::JoinTokens::PREFIX, cluster::Authorities::PREFIX];
-    storage::key::is_replicated(prefix) && !machines.contains(&prefix)
+    // A restore asks for each record.
+    static MACHINES: LazyLock<Vec<u8>> = LazyLock::new(|| {
+        tables::ALL.iter().filter(|table| table.is_of_machines).map(|table| table.id.prefix).collect()
+    });
+    storage::key::is_replicated(prefix) && !MACHINES.contains(&prefix)
 }
 
 /// Deletes the replicated records that are not [kept](is_kept). A replay needs them until its end.
@@ -32,9 +37,10 @@ pub fn is_kept(prefix: u8) -> bool {
 /// # Errors
 /// A fault of the store, as in the other functions.
 pub fn forget_machines(tx: &mut Txn<'_>) -> Result<(), Fault> {
-    clear::<cluster::Nodes>(tx)?;
-    clear::<cluster::JoinTokens>(tx)?;
-    clear::<cluster::Authorities>(tx)
+    let machines = tables::ALL.iter().filter(|table| table.is_of_machines);
+    machines
+        .filter_map(|table| table.forget_secrets)
+        .try_for_each(|forget| forget(tx, Timestamp::from_millis(0)))
 }
 
 /// Deletes everything that the seal key protects, for a copy that gets a new one, and revokes the real shop's other
@@ -43,30 +49,8 @@ pub fn forget_machines(tx: &mut Txn<'_>) -> Result<(), Fault> {
 /// # Errors
 /// As [`forget_machines`].
 pub fn forget_secrets(tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
-    change_all::<user::ApiKeys>(tx, |key| key.revoked_at = key.revoked_at.or(Some(now)))?;
-    change_all::<user::Clients>(tx, |client| client.revoked_at = client.revoked_at.or(Some(now)))?;
-    clear::<passkey::Passkeys>(tx)?;
-    clear::<passkey::PasskeysByCredential>(tx)?;
-    clear::<staff::Invitations>(tx)?;
-    clear::<user::SigningKeys>(tx)?;
-    clear::<user::AccountMails>(tx)?;
-    change_all::<crate::cart::CartCheckouts>(tx, |checkout| checkout.sealed_codes.clear())?;
-    clear::<oauth::IdTokenKeys>(tx)?;
-    clear::<providers::StripeTable>(tx)?;
-    clear::<providers::health::StripeHealthTable>(tx)?;
-    clear::<providers::ConnectionTable>(tx)?;
-    clear::<providers::MailServerTable>(tx)?;
-    clear::<meta::MetaAccountTable>(tx)?;
-    clear::<meta::Purchases>(tx)?;
-    clear::<meta::PurchasesDue>(tx)?;
-    clear::<meta::PurchasesByStatus>(tx)?;
-    clear::<webhook::Endpoints>(tx)?;
-    clear::<webhook::Progresses>(tx)?;
-    clear::<webhook::Deliveries>(tx)?;
-    clear::<certificate::Accounts>(tx)?;
-    clear::<certificate::Certificates>(tx)?;
-    clear::<certificate::RequestedCertificate>(tx)?;
-    change_all::<staff::Members>(tx, |member| (member.credentials, member.invitation) = (None, None))
+    let kept = tables::ALL.iter().filter(|table| !table.is_of_machines);
+    kept.filter_map(|table| table.forget_secrets).try_for_each(|forget| forget(tx, now))
 }
 
 /// Makes order numbers and event numbers continue at `next`, if that is later. The first event there announces the
@@ -97,19 +81,4 @@ pub fn continue_at(
         tracestate: None,
     };
     tx.insert::<Events>(&seq, &batch)
-}
-
-fn clear<T: Table>(tx: &mut Txn<'_>) -> Result<(), Fault> {
-    for (key, _) in tx.scan::<T>(Span::all()).collect::<Result<Vec<_>, _>>()? {
-        tx.delete::<T>(&key)?;
-    }
-    Ok(())
-}
-
-fn change_all<T: Table>(tx: &mut Txn<'_>, change: impl Fn(&mut T::Value)) -> Result<(), Fault> {
-    for (key, mut value) in tx.scan::<T>(Span::all()).collect::<Result<Vec<_>, _>>()? {
-        change(&mut value);
-        tx.put::<T>(&key, &value)?;
-    }
-    Ok(())
 }

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use shop::actor::Actor;
-use shop::audit::kept::key_of;
 use shop::audit::queries::Filter;
 use shop::audit::{Change, Entry, Kept};
 use shop::ids::RequestId;
@@ -15,7 +14,7 @@ use shop::{
     broker, catalog, cluster, email, inventory, oauth, order, passkey, payment, sms, staff, storefront,
     tables, user,
 };
-use storage::{Fault, ReadBytes, Table, Value as _};
+use storage::{Fault, ReadBytes, Table, Value as _, key_of};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{Cursor, Limit, item, member};

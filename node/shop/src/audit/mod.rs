@@ -12,6 +12,7 @@
 //! from is truncated after 90 days. No command edits an entry, and only [`TrimTrail`] deletes one.
 
 mod commands;
+pub mod fields;
 pub mod kept;
 mod model;
 pub mod queries;

@@ -19,22 +19,20 @@ pub const DEFAULT_DAYS: u32 = 730;
 
 table!(
     /// The entries, by the index of their first command in the log.
-    Trail, AUDIT, u64 => Entry
-);
+    Trail: u64 => Entry,
+    audit: None, secrets: None, files: None, personal: Exempt("staff's IP addresses, for 90 days");
 
-table!(
     /// The records that an entry keeps, by the entry and their number, from 0.
-    Changes, AUDIT_CHANGES, (u64, u8) => Change
-);
+    Changes: (u64, u8) => Change,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The entries by actor and by object.
-    TrailBySubject, AUDIT_BY_SUBJECT, (u8, String, u64) => Present
-);
+    TrailBySubject: (u8, String, u64) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// How long the trail is kept: one record.
-    RetentionTable, AUDIT_RETENTION, () => Retention
+    RetentionTable: () => Retention,
+    audit: Whole(|()| "audit/retention".into()), secrets: None, files: None, personal: None;
 );
 
 /// What one request changed by commands of one name.

@@ -32,8 +32,11 @@ pub(crate) fn record(tx: &mut Txn<'_>, index: u64, now: Timestamp, envelope: &En
     let mut is_changed = false;
     for change in tx.changes().filter(|change| change.before != change.after) {
         is_changed |= !WRITTEN_ALWAYS.contains(&change.prefix);
-        let rank = kept::TABLES.iter().position(|table| *table == change.prefix);
-        found.extend(rank.map(|rank| (rank, change)));
+        if let Some(rank) = tables::ALL.iter().position(|table| table.id.has(change.prefix, change.key))
+            && let Some(audited) = &tables::ALL[rank].audit
+        {
+            found.push((rank, audited.change, change));
+        }
     }
     let told = match &envelope.command {
         Command::Audit(audit::Command::TellOperation(told)) => Some(*told),
@@ -43,7 +46,7 @@ pub(crate) fn record(tx: &mut Txn<'_>, index: u64, now: Timestamp, envelope: &En
         return Ok(());
     }
     let name = told_as(&envelope.command);
-    found.sort_by_key(|(rank, _)| *rank);
+    found.sort_by_key(|(rank, ..)| *rank);
     let mut earlier = of_request(tx, envelope)?;
     let same = earlier.iter().position(|(_, entry)| entry.command == name);
     let (first, mut entry) = match same {
@@ -52,7 +55,7 @@ pub(crate) fn record(tx: &mut Txn<'_>, index: u64, now: Timestamp, envelope: &En
         None => (index, begin(now, envelope, name, earlier.first().and_then(|(_, entry)| entry.address))),
     };
     let numbers = entry.kept()..MAX_CHANGES;
-    let changes = numbers.zip(&found).map(|(number, (_, change))| Ok((number, kept::change(change)?)));
+    let changes = numbers.zip(&found).map(|(number, (_, keep, change))| Ok((number, keep(change)?)));
     let changes: Vec<_> = changes.collect::<Result<_, Fault>>()?;
     entry.until = now;
     entry.commands = entry.commands.saturating_add(1);

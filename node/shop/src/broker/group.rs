@@ -17,17 +17,16 @@ pub const MAX_NAME_BYTES: usize = 64;
 
 table!(
     /// Consumer groups by name.
-    Groups, GROUPS, String => Group
-);
+    Groups: String => Group,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The position of a group in each partition, by group, topic and partition.
-    Offsets, OFFSETS, (String, String, u16) => Offset
-);
+    Offsets: (String, String, u16) => Offset,
+    audit: Whole(|(group, ..)| format!("groups/{group}")), secrets: None, files: None, personal: None;
 
-table!(
     /// The offsets that groups of Kafka consumers have committed. Their members are only in their coordinator's memory.
-    KafkaGroups, KAFKA_GROUPS, String => KafkaGroup
+    KafkaGroups: String => KafkaGroup,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// By topic and partition: the next sequence number to read, and the consumer's own note.

@@ -27,5 +27,6 @@ pub use topic::{
 
 crate::table!(
     /// The feed: each batch is stored under the sequence number of its first event.
-    Events, EVENTS, u64 => crate::event::Batch
+    Events: u64 => crate::event::Batch,
+    audit: None, secrets: None, files: None, personal: None;
 );

@@ -30,7 +30,8 @@ pub const STANDARD_TOPICS: [&str; 9] = [
 
 table!(
     /// Topics by name.
-    Topics, TOPICS, String => Topic
+    Topics: String => Topic,
+    audit: Whole(|key| format!("topics/{key}")), secrets: None, files: None, personal: None;
 );
 
 /// A topic. Its number of partitions never changes, because it decides the partition of each key.

@@ -16,18 +16,18 @@ use crate::user::ascii_email;
 
 table!(
     /// The checkouts of the storefront's carts, from active version 10 on.
-    CartCheckouts, CART_CHECKOUTS, CartId => CheckoutState
-);
+    CartCheckouts: CartId => CheckoutState,
+    audit: None, secrets: Change(|checkout, _| checkout.sealed_codes.clear()),
+    files: None, personal: OfOrder + OfCustomer + OfAddress;
 
-table!(
     /// Carts by the SHA-256 of the email address in their checkout, for privacy requests. A customer's carts with values of
     /// line fields are also under the SHA-256 of the customer's id.
-    CartsByEmail, CARTS_BY_EMAIL, ([u8; 32], CartId) => Present
-);
+    CartsByEmail: ([u8; 32], CartId) => Present,
+    audit: None, secrets: None, files: None, personal: Index;
 
-table!(
     /// The cart that the storefront shows to a customer on every device.
-    CustomerCarts, CUSTOMER_CARTS, CustomerId => CartId
+    CustomerCarts: CustomerId => CartId,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -23,7 +23,8 @@ const MAX_FIELD_BYTES: usize = 64 << 10;
 
 table!(
     /// The inputs of the open carts that have any.
-    CartRecipients, CART_RECIPIENTS, CartId => ItemInputs
+    CartRecipients: CartId => ItemInputs,
+    audit: None, secrets: None, files: None, personal: OfAddress;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

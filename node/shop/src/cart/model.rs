@@ -13,17 +13,16 @@ pub const MAX_ITEMS: usize = crate::order::MAX_LINES;
 
 table!(
     /// Carts.
-    Carts, CARTS, CartId => Cart
-);
+    Carts: CartId => Cart,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The unit prices of a cart's items when they were put in, from active version 8 on.
-    CartPrices, CART_PRICES, CartId => ItemPrices
-);
+    CartPrices: CartId => ItemPrices,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The customer who created a cart while signed in. This customer needs no cart token. From active version 8 on.
-    CartCustomers, CART_CUSTOMERS, CartId => CustomerId
+    CartCustomers: CartId => CustomerId,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The unit prices of a cart's items, in the cart's currency. An item that had no price is missing.

@@ -14,7 +14,8 @@ use crate::time::Timestamp;
 
 table!(
     /// Categories by slug.
-    Categories, CATEGORIES, Slug => Category
+    Categories: Slug => Category,
+    audit: Whole(|key| format!("categories/{key}")), secrets: None, files: Public, personal: None;
 );
 
 /// A category. Its slug never changes; its title may.

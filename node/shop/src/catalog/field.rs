@@ -19,12 +19,12 @@ pub const MAX_FIELDS: usize = 250;
 
 table!(
     /// Custom fields by key.
-    Fields, PRODUCT_FIELDS, Slug => Field
-);
+    Fields: Slug => Field,
+    audit: Whole(|key| format!("product-fields/{key}")), secrets: None, files: None, personal: None;
 
-table!(
     /// The keys of fields that were deleted. Products may still have their values, so an import never makes one public.
-    DeletedFields, DELETED_PRODUCT_FIELDS, Slug => Present
+    DeletedFields: Slug => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -8,7 +8,8 @@ use crate::table;
 
 table!(
     /// The sizes of images by hash. Images that were uploaded before active version 9 are missing.
-    ImageSizes, IMAGE_SIZES, [u8; 32] => ImageSize
+    ImageSizes: [u8; 32] => ImageSize,
+    audit: None, secrets: None, files: Public, personal: None;
 );
 
 /// The size of an image in pixels, as it is displayed.

@@ -8,7 +8,7 @@ use storage::{BlobHash, Fault, Read, ReadBytes, Span};
 
 use crate::catalog::{Content, Product, Slug};
 use crate::ids::UploadId;
-use crate::{Code, Halt, Rejection, Timestamp, detail, table};
+use crate::{Code, Halt, Rejection, Timestamp, detail, table, tables};
 
 /// The length of each piece but the last. Stored files rely on it.
 pub const FILE_PIECE_BYTES: u64 = 4 << 20;
@@ -18,12 +18,17 @@ pub(super) const UPLOAD_LIFETIME_MS: u64 = 3_600_000;
 
 table!(
     /// Private files by key.
-    PrivateFiles, PRIVATE_FILES, Slug => PrivateFile
-);
+    PrivateFiles: Slug => PrivateFile,
+    audit: Redacted(|key| format!("files/{key}"), |file| {
+        file.pieces.clear();
+        file.upload.0 = [0; 16];
+    }),
+    secrets: None, files: Private(|file| file.pieces), personal: None;
 
-table!(
     /// Uploads that are not complete. A key has at most one.
-    FileUploads, FILE_UPLOADS, UploadId => FileUpload
+    FileUploads: UploadId => FileUpload,
+    audit: None, secrets: None,
+    files: Uploading(|upload| upload.pieces.into_values().collect()), personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,11 +95,7 @@ pub fn file_upload(read: &dyn ReadBytes, id: UploadId) -> Result<FileUpload, Hal
 
 /// Returns the pieces of all complete files.
 pub fn file_pieces(read: &dyn ReadBytes) -> Result<BTreeSet<BlobHash>, Fault> {
-    let mut pieces = BTreeSet::new();
-    for record in read.scan::<PrivateFiles>(Span::all()) {
-        pieces.extend(record?.1.hashes());
-    }
-    Ok(pieces)
+    tables::pieces(read, |table| table.has_private_files)
 }
 
 /// Returns the keys of the files that have a piece which is lacking.

@@ -25,27 +25,24 @@ pub const MAX_DESCRIPTION_BYTES: usize = 32 * 1024;
 
 table!(
     /// Products, in the order of their creation.
-    Products, PRODUCTS, ProductId => Product
-);
+    Products: ProductId => Product,
+    audit: Whole(|id| id.to_string()), secrets: None, files: Public, personal: None;
 
-table!(
     /// Products by slug, which is unique in the shop.
-    ProductsBySlug, PRODUCTS_BY_SLUG, Slug => ProductId
-);
+    ProductsBySlug: Slug => ProductId,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// Slugs that products had before, so that old links keep working. The product may have been deleted since.
-    OldSlugs, OLD_SLUGS, Slug => ProductId
-);
+    OldSlugs: Slug => ProductId,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// Products by status, in the order of their creation.
-    ProductsByStatus, PRODUCTS_BY_STATUS, (Status, ProductId) => Present
-);
+    ProductsByStatus: (Status, ProductId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// Products by category and status, in the order of their creation.
-    ProductsByCategory, PRODUCTS_BY_CATEGORY, (Slug, Status, ProductId) => Present
+    ProductsByCategory: (Slug, Status, ProductId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Whether customers can see and buy a product. Stored by position: append only.

@@ -138,7 +138,8 @@ pub enum Backorder {
 
 table!(
     /// The record of each SKU. A SKU is unique in the shop.
-    Skus, SKUS, Sku => SkuRecord
+    Skus: Sku => SkuRecord,
+    audit: None, secrets: None, files: Public, personal: None;
 );
 
 /// A SKU with the data that an order line needs. Every write of its product updates this copy.

@@ -13,7 +13,8 @@ const MAX_STEPS: usize = 1_000;
 
 table!(
     /// The history of each SKU that a variant has exchanged for another.
-    SkuHistories, SKU_HISTORIES, Sku => SkuHistory
+    SkuHistories: Sku => SkuHistory,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Oldest first.

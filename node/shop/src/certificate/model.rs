@@ -5,27 +5,24 @@ use crate::time::Timestamp;
 
 table!(
     /// The account at the authority that was used last.
-    Accounts, ACME_ACCOUNT, () => Account
-);
+    Accounts: () => Account,
+    audit: None, secrets: Delete, files: None, personal: None;
 
-table!(
     /// The newest certificate for clients.
-    Certificates, CERTIFICATE, () => Certificate
-);
+    Certificates: () => Certificate,
+    audit: None, secrets: Delete, files: None, personal: None;
 
-table!(
     /// The challenges of the last order, while it is in progress.
-    PendingChallenges, ACME_CHALLENGES, () => Challenges
-);
+    PendingChallenges: () => Challenges,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// How often a certificate was ordered in vain, and when the next order may begin.
-    Tries, ACME_TRIES, () => OrderTries
-);
+    Tries: () => OrderTries,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The certificate that was requested last, until it is stored.
-    RequestedCertificate, ACME_REQUEST, () => CertificateRequest
+    RequestedCertificate: () => CertificateRequest,
+    audit: None, secrets: Delete, files: None, personal: None;
 );
 
 /// An account at an ACME authority.

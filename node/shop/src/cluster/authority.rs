@@ -13,7 +13,12 @@ pub const MAX_SEALED_BYTES: usize = 1_024;
 
 table!(
     /// Authorities, by the SHA-256 of their SubjectPublicKeyInfo.
-    Authorities, AUTHORITIES, [u8; 32] => Authority
+    Authorities: [u8; 32] => Authority,
+    audit: Redacted(|hash| format!("cluster/authorities/{}", storage::BlobHash(hash)), |authority| {
+        authority.certificate_der.clear();
+        authority.sealed_key.clear();
+    }),
+    secrets: OfMachines, files: None, personal: None;
 );
 
 /// A certificate authority. The newest one that is not retired signs.

@@ -21,7 +21,9 @@ pub const MAX_VERSION_BYTES: usize = 64;
 
 table!(
     /// All nodes, removed ones included, by id. Ids count up from 1.
-    Nodes, NODES, u64 => NodeRecord
+    Nodes: u64 => NodeRecord,
+    audit: Redacted(crate::audit::kept::node, |node| node.key_sha256 = [0; 32]),
+    secrets: OfMachines, files: None, personal: None;
 );
 
 /// Whether a node is a member of the cluster. Stored by position: append only.

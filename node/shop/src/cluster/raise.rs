@@ -8,7 +8,8 @@ use crate::time::Timestamp;
 
 table!(
     /// Raises, by the active version after them.
-    Raises, RAISES, u32 => Raise
+    Raises: u32 => Raise,
+    audit: Whole(|_| "cluster/upgrade".into()), secrets: None, files: None, personal: None;
 );
 
 /// A raise of the active version.

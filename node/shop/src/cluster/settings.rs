@@ -10,7 +10,8 @@ use crate::time::Timestamp;
 
 table!(
     /// The cluster's settings: one record.
-    ClusterSettingsTable, CLUSTER_SETTINGS, () => ClusterSettings
+    ClusterSettingsTable: () => ClusterSettings,
+    audit: Whole(|()| "cluster/autopilot".into()), secrets: None, files: None, personal: None;
 );
 
 /// The cluster's settings. Until an operator sets them, the defaults apply.

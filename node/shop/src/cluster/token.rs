@@ -19,7 +19,14 @@ pub(super) const ENDED_KEPT_MS: u64 = 7 * 24 * 3_600_000;
 
 table!(
     /// Join tokens. Each new one deletes those that expired more than a week ago.
-    JoinTokens, JOIN_TOKENS, JoinTokenId => JoinToken
+    JoinTokens: JoinTokenId => JoinToken,
+    audit: Redacted(|id| id.to_string(), |token| {
+        token.secret_sha256 = [0; 32];
+        if let Some(redeemed) = &mut token.redeemed {
+            redeemed.key_sha256 = [0; 32];
+        }
+    }),
+    secrets: OfMachines, files: None, personal: None;
 );
 
 /// A join token, without its secret.

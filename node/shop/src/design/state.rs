@@ -10,17 +10,16 @@ use crate::{Ctx, Halt, table};
 
 table!(
     /// The design that shoppers see: one record, from the first publication on.
-    LiveDesign, LIVE_DESIGN, () => Design
-);
+    LiveDesign: () => Design,
+    audit: Whole(|()| "design".into()), secrets: None, files: Public, personal: None;
 
-table!(
     /// One record.
-    DesignStateTable, DESIGN_STATE, () => DesignState
-);
+    DesignStateTable: () => DesignState,
+    audit: None, secrets: None, files: Public, personal: None;
 
-table!(
     /// The designs that were live before, by the revision that replaced them.
-    EarlierDesigns, EARLIER_DESIGNS, u64 => Design
+    EarlierDesigns: u64 => Design,
+    audit: None, secrets: None, files: Public, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -21,38 +21,33 @@ storage::versioned!(MailedFindings, 1);
 
 table!(
     /// One record.
-    MailedFindingsTable, MAILED_FINDINGS, () => MailedFindings
-);
+    MailedFindingsTable: () => MailedFindings,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// One notification per event that calls for one, under the event's sequence number.
-    Notifications, NOTIFICATIONS, u64 => Notification
-);
+    Notifications: u64 => Notification,
+    audit: Whole(|key| format!("notifications/{key}")), secrets: None, files: None, personal: None;
 
-table!(
     /// Notifications that are still to be sent, by the time of the next try: the worker's queue.
-    NotificationsDue, NOTIFICATIONS_DUE, (Timestamp, u64) => Present
-);
+    NotificationsDue: (Timestamp, u64) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// Orders by the time at which their customers are reminded to pay. An entry stays until then, even if the order is paid.
-    PaymentReminders, PAYMENT_REMINDERS, (Timestamp, OrderId) => Present
-);
+    PaymentReminders: (Timestamp, OrderId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The last event from which notifications were derived.
-    Cursor, NOTIFICATION_CURSOR, () => Position
-);
+    Cursor: () => Position,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// Notifications by status, oldest first. Each has one entry. `pending` has entries too:
     /// [`NotificationsDue`] has another order, and is long when the mail server is down.
-    NotificationsByStatus, NOTIFICATIONS_BY_STATUS, (u8, u64) => Present
-);
+    NotificationsByStatus: (u8, u64) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The progress of [`IndexStatuses`](super::IndexStatuses). None: it has not begun.
-    StatusesIndexed, NOTIFICATION_STATUSES_INDEXED, () => IndexProgress
+    StatusesIndexed: () => IndexProgress,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The progress of an index that is newer than its records. Append-only.

@@ -13,7 +13,8 @@ const SAME_FACT_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 table!(
     /// Written by a restore. Each email stands in for one that the restored shop would send.
-    SentBeforeRestore, SENT_BEFORE_RESTORE, OrderId => SentEmails
+    SentBeforeRestore: OrderId => SentEmails,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

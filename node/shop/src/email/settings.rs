@@ -11,7 +11,8 @@ use crate::time::Timestamp;
 
 table!(
     /// The settings of emails: one record.
-    EmailSettingsTable, EMAIL_SETTINGS, () => EmailSettingsRecord
+    EmailSettingsTable: () => EmailSettingsRecord,
+    audit: Whole(|()| "email".into()), secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -23,7 +23,8 @@ pub use waiting_room::{PRE_QUEUE_MILLIS, SaleStart, WaitingRoom};
 
 table!(
     /// The rules: one record.
-    GuardTable, GUARD, () => Guard
+    GuardTable: () => Guard,
+    audit: Whole(|()| "guard".into()), secrets: None, files: None, personal: None;
 );
 
 /// The maximum number of rules.

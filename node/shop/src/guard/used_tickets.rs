@@ -14,7 +14,8 @@ pub type TicketId = [u8; 16];
 
 table!(
     /// The tickets with which orders were placed, from active version 10 on.
-    UsedTickets, USED_TICKETS, TicketId => UsedTicket
+    UsedTickets: TicketId => UsedTicket,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

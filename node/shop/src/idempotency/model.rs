@@ -6,13 +6,13 @@ use crate::time::Timestamp;
 
 table!(
     /// Stored responses to requests without an idempotency key, under the request id.
-    Replies, REPLIES, [u8; 32] => StoredReply, sought_tail: 32
-);
+    Replies: [u8; 32] => StoredReply [sought_tail: 32],
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// Stored responses to requests with an idempotency key. The key is the epoch of the feed at that time,
     /// and a hash of principal, method, path and idempotency key.
-    RepliesByEpoch, REPLIES_BY_EPOCH, (u64, [u8; 32]) => StoredReply, sought_tail: 32
+    RepliesByEpoch: (u64, [u8; 32]) => StoredReply [sought_tail: 32],
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The stored response to a request that a client may repeat.

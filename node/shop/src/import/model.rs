@@ -16,17 +16,16 @@ pub const IMPORT_KEPT_MILLIS: u64 = 30 * PREVIEW_KEPT_MILLIS;
 
 table!(
     /// Dry runs, imports and their undos, by job.
-    Imports, IMPORTS, JobId => Import
-);
+    Imports: JobId => Import,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The items of each import, by [`Part`] and number.
-    Items, IMPORT_ITEMS, (JobId, u8, u32) => Item
-);
+    Items: (JobId, u8, u32) => Item,
+    audit: None, secrets: None, files: None, personal: OfAddress;
 
-table!(
     /// Imports by the time at which they are deleted, in milliseconds.
-    ImportsByExpiry, IMPORTS_BY_EXPIRY, (u64, JobId) => Present
+    ImportsByExpiry: (u64, JobId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

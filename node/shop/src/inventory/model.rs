@@ -19,12 +19,12 @@ pub const DEFAULT_LOW_AT: i64 = 5;
 
 table!(
     /// All locations, in one record, because each order reads it.
-    Locations, LOCATIONS, () => LocationBook
-);
+    Locations: () => LocationBook,
+    audit: Whole(|()| "locations".into()), secrets: None, files: None, personal: None;
 
-table!(
     /// Stock rows.
-    Stock, STOCK, (Sku, LocationId) => StockRow
+    Stock: (Sku, LocationId) => StockRow,
+    audit: Whole(|(sku, _)| format!("stock/{sku}")), secrets: None, files: None, personal: None;
 );
 
 /// The locations of a shop, in the order in which orders are allocated to them; the first is the default.

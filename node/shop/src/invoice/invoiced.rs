@@ -10,7 +10,8 @@ use crate::table;
 
 table!(
     /// What is invoiced of each order that has an invoice.
-    Ledgers, INVOICE_LEDGERS, OrderId => Invoiced
+    Ledgers: OrderId => Invoiced,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -23,12 +23,12 @@ use crate::user::Address;
 
 table!(
     /// Invoices and credit notes, in the order in which they were issued.
-    Invoices, INVOICES, InvoiceId => Invoice
-);
+    Invoices: InvoiceId => Invoice,
+    audit: None, secrets: None, files: None, personal: OfOrder;
 
-table!(
     /// Invoices and credit notes by their numbers.
-    InvoicesByNumber, INVOICES_BY_NUMBER, String => InvoiceId
+    InvoicesByNumber: String => InvoiceId,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The kind of document. Each has its own series of numbers. Append-only.

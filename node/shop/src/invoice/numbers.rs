@@ -10,7 +10,8 @@ use crate::table;
 
 table!(
     /// The counter of each series.
-    Counters, INVOICE_COUNTERS, String => Counter
+    Counters: String => Counter,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

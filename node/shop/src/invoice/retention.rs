@@ -11,7 +11,8 @@ use crate::time::Timestamp;
 
 table!(
     /// The documents of erased orders, by the time from which their buyers are erased too.
-    InvoicesToErase, INVOICES_TO_ERASE, (Timestamp, InvoiceId) => Present
+    InvoicesToErase: (Timestamp, InvoiceId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Lists the documents of an order that is being erased.

@@ -14,7 +14,8 @@ use crate::{detail, table};
 
 table!(
     /// One record. Without it, the shop issues no invoices.
-    InvoicingTable, INVOICE_SETTINGS, () => Invoicing
+    InvoicingTable: () => Invoicing,
+    audit: Whole(|()| "invoice-settings".into()), secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -21,7 +21,8 @@ pub const MAX_JOB_ERRORS: usize = 100;
 
 table!(
     /// Jobs, in the order of their creation.
-    Jobs, JOBS, JobId => Job
+    Jobs: JobId => Job,
+    audit: Whole(|id| id.to_string()), secrets: None, files: None, personal: None;
 );
 
 /// The type of job. Stored by position: append only.

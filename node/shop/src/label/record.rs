@@ -12,12 +12,12 @@ const POLLED_MILLIS: u64 = 45 * 24 * 60 * MINUTE_MILLIS;
 
 table!(
     /// The next call for each label: by connection, [whether it only tracks](Label::is_settled), and when it is due.
-    LabelWork, LABEL_WORK, WorkKey => Present
-);
+    LabelWork: WorkKey => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// All labels, by the time of their request.
-    LabelsByTime, LABELS_BY_TIME, (Timestamp, LabelId) => Present
+    LabelsByTime: (Timestamp, LabelId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 type WorkKey = ((String, bool), Timestamp, LabelId);

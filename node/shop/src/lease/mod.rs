@@ -19,7 +19,8 @@ pub use take_lease::TakeLease;
 
 table!(
     /// The current lease of each queue, by the queue's name.
-    Leases, LEASES, String => Lease
+    Leases: String => Lease,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The node that does the work of a queue.

@@ -12,22 +12,23 @@ const WEEK_MILLIS: u64 = 7 * 24 * HOUR_MILLIS;
 
 table!(
     /// One record.
-    MetaAccountTable, META_ACCOUNT, () => MetaAccount
-);
+    MetaAccountTable: () => MetaAccount,
+    audit: Redacted(|()| "providers/meta".into(), |account| {
+        account.sealed_token.iter_mut().for_each(Vec::clear);
+    }),
+    secrets: Delete, files: None, personal: None;
 
-table!(
     /// By the order's number.
-    Purchases, META_PURCHASES, u64 => Purchase
-);
+    Purchases: u64 => Purchase,
+    audit: None, secrets: Delete, files: None, personal: OfOrder;
 
-table!(
     /// The worker's queue.
-    PurchasesDue, META_PURCHASES_DUE, (Timestamp, u64) => Present
-);
+    PurchasesDue: (Timestamp, u64) => Present,
+    audit: None, secrets: Delete, files: None, personal: None;
 
-table!(
     /// By the position of their [`State`].
-    PurchasesByStatus, META_PURCHASES_BY_STATUS, (u8, u64) => Present
+    PurchasesByStatus: (u8, u64) => Present,
+    audit: None, secrets: Delete, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

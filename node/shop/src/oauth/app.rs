@@ -9,7 +9,8 @@ use crate::user::{Clients, Scope, Scopes};
 
 table!(
     /// What an API client needs as an app.
-    Apps, APPS, ClientId => App
+    Apps: ClientId => App,
+    audit: Whole(|id| id.to_string()), secrets: None, files: None, personal: None;
 );
 
 /// The maximum number of redirect addresses of one kind that an app has.

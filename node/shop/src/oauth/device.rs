@@ -17,12 +17,12 @@ const SWEPT_PER_COMMAND: usize = 4;
 
 table!(
     /// Requests that wait for an answer, or for their device. A grant gets the id of its request.
-    DeviceRequests, DEVICE_REQUESTS, GrantId => DeviceRequest
-);
+    DeviceRequests: GrantId => DeviceRequest,
+    audit: None, secrets: Keep("hashed with the old seal key"), files: None, personal: None;
 
-table!(
     /// The requests by the tag of the code that people type.
-    DeviceRequestsByCode, DEVICE_REQUESTS_BY_CODE, [u8; 32] => GrantId
+    DeviceRequestsByCode: [u8; 32] => GrantId,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The request of a device.

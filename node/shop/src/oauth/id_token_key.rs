@@ -12,7 +12,13 @@ pub(super) const MAX_KEYS: usize = 20;
 
 table!(
     /// Keys that sign ID tokens, by key id.
-    IdTokenKeys, ID_TOKEN_KEYS, String => IdTokenKey
+    IdTokenKeys: String => IdTokenKey,
+    audit: Redacted(|key| format!("signing-keys/{key}"), |key| {
+        key.modulus.clear();
+        key.exponent.clear();
+        key.sealed_private_key.clear();
+    }),
+    secrets: Delete, files: None, personal: None;
 );
 
 /// A key pair that signs ID tokens (RSA with 2,048 bits).

@@ -20,7 +20,8 @@ const SWEPT_PER_COMMAND: usize = 4;
 
 table!(
     /// Notices that are still to be sent.
-    MisuseNotices, MISUSE_NOTICES, AccountMailId => MisuseNotice
+    MisuseNotices: AccountMailId => MisuseNotice,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Tells a person that an old refresh token was used again.

@@ -37,17 +37,16 @@ const REMEMBERED_MILLIS: u64 = 15 * 60 * 1_000;
 
 table!(
     /// Grants, under the id that the code had.
-    Grants, GRANTS, GrantId => Grant
-);
+    Grants: GrantId => Grant,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The grants by person, oldest first.
-    GrantsByPerson, GRANTS_BY_PERSON, (Person, GrantId) => Present
-);
+    GrantsByPerson: (Person, GrantId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// What a person has agreed to, by app, so that nobody is asked twice.
-    Consents, CONSENTS, (Person, ClientId) => Consent
+    Consents: (Person, ClientId) => Consent,
+    audit: None, secrets: None, files: None, personal: OfCustomer;
 );
 
 /// A person who signs in. Append-only.

@@ -14,7 +14,8 @@ use crate::{returns, table};
 
 table!(
     /// The sums of the orders' shares.
-    CustomerUnits, CUSTOMER_UNITS, (CustomerId, ProductId) => CountedUnits
+    CustomerUnits: (CustomerId, ProductId) => CountedUnits,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -22,12 +22,12 @@ pub const MAX_DRAFTS: usize = 1_000;
 
 table!(
     /// Drafts that are not placed yet.
-    Drafts, DRAFTS, DraftId => DraftOrder
-);
+    Drafts: DraftId => DraftOrder,
+    audit: None, secrets: None, files: None, personal: OfCustomer + OfAddress;
 
-table!(
     /// The order that each placed draft has become. The draft itself is gone, with its personal data.
-    PlacedDrafts, PLACED_DRAFTS, DraftId => OrderId
+    PlacedDrafts: DraftId => OrderId,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -26,7 +26,8 @@ pub const MAX_GIFT_CARDS: u32 = 50;
 
 table!(
     /// Orders whose gift cards are paid and not issued yet: the worker's queue.
-    GiftCardsToIssue, GIFT_CARDS_TO_ISSUE, OrderId => Present
+    GiftCardsToIssue: OrderId => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Who gets a gift card. Only for lines of gift card products. Requires active version 9.

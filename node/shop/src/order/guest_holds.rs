@@ -15,7 +15,8 @@ use crate::{Actor, Code, Ctx, Halt, Rejection, table};
 
 table!(
     /// The sums of [`Order::guest_holds`].
-    GuestHolds, GUEST_HOLDS, VariantId => HeldUnits
+    GuestHolds: VariantId => HeldUnits,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -21,12 +21,12 @@ use crate::version::GUEST_ORDERS_SINCE;
 
 table!(
     /// Guests' orders by the SHA-256 of their email address, oldest first.
-    GuestOrders, GUEST_ORDERS, ([u8; 32], OrderId) => Present
-);
+    GuestOrders: ([u8; 32], OrderId) => Present,
+    audit: None, secrets: None, files: None, personal: Index;
 
-table!(
     /// The progress of the index. None: it has not begun.
-    GuestOrdersIndexed, GUEST_ORDERS_INDEXED, () => IndexProgress
+    GuestOrdersIndexed: () => IndexProgress,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Returns whether the index is complete.

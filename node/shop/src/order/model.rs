@@ -41,19 +41,27 @@ pub const fn max_lines(active_version: u32) -> usize {
 
 table!(
     /// Orders.
-    Orders, ORDERS, OrderId => Order
-);
+    Orders: OrderId => Order,
+    audit: Compared(|id| id.to_string(), crate::audit::fields::of_order, |order| {
+        order.personal = None;
+        order.erase_labels();
+        order.history.clear();
+        order.promotion_uses.clear();
+        for attempt in &mut order.attempts {
+            attempt.next_action.take_if(|action| matches!(action, crate::payment::NextAction::Redirect { .. }));
+        }
+    }),
+    secrets: None, files: None, personal: OfCustomer + OfAddress;
 
-table!(
     /// Orders by status, oldest first. The admin API lists them, and the payment worker reads those that are
     /// pending payment.
-    OrdersByStatus, ORDERS_BY_STATUS, (u8, OrderId) => Present
-);
+    OrdersByStatus: (u8, OrderId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// Orders by the client that placed them and by customer. Guests' orders without a customer are not in
     /// it.
-    OrdersByCustomer, ORDERS_BY_CUSTOMER, (Option<ClientId>, Option<CustomerId>, OrderId) => Present
+    OrdersByCustomer: (Option<ClientId>, Option<CustomerId>, OrderId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The status of an order. Append-only: its position is part of keys.

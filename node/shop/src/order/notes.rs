@@ -15,7 +15,8 @@ pub const MAX_NOTES: usize = 50;
 
 table!(
     /// The notes of each order that has or had any. Erasing the order deletes them.
-    OrderNotes, ORDER_NOTES, OrderId => Notes
+    OrderNotes: OrderId => Notes,
+    audit: Named(|id| id.to_string()), secrets: None, files: None, personal: OfOrder;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

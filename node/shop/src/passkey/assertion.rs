@@ -23,7 +23,8 @@ const SWEPT_PER_COMMAND: usize = 4;
 table!(
     /// Assertions that have opened a session, by the time and the SHA-256 of their challenge. They are kept while the challenge is
     /// valid.
-    UsedAssertions, USED_ASSERTIONS, (u64, [u8; 32]) => UsedAssertion
+    UsedAssertions: (u64, [u8; 32]) => UsedAssertion,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The id of the session that an assertion has opened.

@@ -19,12 +19,17 @@ pub const MAX_NAME_CHARS: usize = 60;
 
 table!(
     /// Passkeys by owner, oldest first.
-    Passkeys, PASSKEYS, (Owner, PasskeyId) => Passkey
-);
+    Passkeys: (Owner, PasskeyId) => Passkey,
+    audit: Compared(|(_, id)| id.to_string(), crate::audit::fields::of_passkey, |passkey| {
+        passkey.credential.clear();
+        passkey.public_key.clear();
+        passkey.name = Private(String::new());
+    }),
+    secrets: Delete, files: None, personal: OfCustomer;
 
-table!(
     /// Passkeys by the SHA-256 of the credential's id. No two people have the same credential.
-    PasskeysByCredential, PASSKEYS_BY_CREDENTIAL, [u8; 32] => PasskeyId
+    PasskeysByCredential: [u8; 32] => PasskeyId,
+    audit: None, secrets: Delete, files: None, personal: Index;
 );
 
 /// A passkey. The specification calls it a *credential record*. Its id contains the time when it was added.

@@ -9,17 +9,16 @@ use crate::{Money, Timestamp, table};
 
 table!(
     /// Their ids sort by the time of the order.
-    PastOrders, PAST_ORDERS, PastOrderId => PastOrder
-);
+    PastOrders: PastOrderId => PastOrder,
+    audit: None, secrets: None, files: None, personal: OfCustomer;
 
-table!(
     /// By the old number, without its `#`.
-    PastOrdersByNumber, PAST_ORDERS_BY_NUMBER, (String, PastOrderId) => Present
-);
+    PastOrdersByNumber: (String, PastOrderId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// Those that have a customer.
-    PastOrdersByCustomer, PAST_ORDERS_BY_CUSTOMER, (CustomerId, PastOrderId) => Present
+    PastOrdersByCustomer: (CustomerId, PastOrderId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// An order that was imported from another system. Its amounts are as that system has exported them.

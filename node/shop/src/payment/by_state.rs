@@ -25,12 +25,12 @@ use crate::tables::Present;
 
 table!(
     /// Orders by the states of their attempts, oldest first. The module says which orders are not in it.
-    PaymentsByState, PAYMENTS_BY_STATE, (u8, OrderId) => Present
-);
+    PaymentsByState: (u8, OrderId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The progress of [`IndexStates`](super::IndexStates). None: it has not begun.
-    StatesIndexed, PAYMENT_STATES_INDEXED, () => IndexProgress
+    StatesIndexed: () => IndexProgress,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The progress of an index that is newer than its records. Append-only.

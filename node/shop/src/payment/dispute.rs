@@ -15,12 +15,12 @@ use crate::version::APPEALS_SINCE;
 
 table!(
     /// Orders with a dispute that is not decided.
-    OpenDisputes, OPEN_DISPUTES, OrderId => Present
-);
+    OpenDisputes: OrderId => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// When the disputes of each order were lost. The books need the day.
-    DisputeLosses, DISPUTE_LOSSES, OrderId => Losses
+    DisputeLosses: OrderId => Losses,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Oldest first. A dispute has at most two.

@@ -17,12 +17,12 @@ use crate::version::FAILED_REFUNDS_SINCE;
 
 table!(
     /// Orders with money that should have been refunded and was not.
-    FailedRefunds, FAILED_REFUNDS, OrderId => Present
-);
+    FailedRefunds: OrderId => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The progress of the index. None: it has not begun.
-    FailedRefundsIndexed, FAILED_REFUNDS_INDEXED, () => IndexProgress
+    FailedRefundsIndexed: () => IndexProgress,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Returns the minor units of an attempt that should have been refunded and were not.

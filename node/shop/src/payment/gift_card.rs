@@ -27,12 +27,13 @@ const EMAIL_MILLIS: u64 = 7 * 24 * 3_600_000;
 
 table!(
     /// Gift cards. They are never deleted, because refunds go back to them.
-    GiftCards, GIFT_CARDS, GiftCardId => GiftCard
-);
+    GiftCards: GiftCardId => GiftCard,
+    audit: Redacted(|id| id.to_string(), |card| card.code.hash.clear()),
+    secrets: Keep("a code spends only the copy's balance"), files: None, personal: None;
 
-table!(
     /// Gift cards by the hash of each code that they have or had.
-    GiftCardsByCode, GIFT_CARDS_BY_CODE, String => GiftCardId
+    GiftCardsByCode: String => GiftCardId,
+    audit: None, secrets: Keep("a code spends only the copy's balance"), files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

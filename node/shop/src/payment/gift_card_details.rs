@@ -16,12 +16,15 @@ const MAX_CARDS_OF_A_CUSTOMER: usize = 500;
 
 table!(
     /// The details of the gift cards that have any.
-    GiftCardDetails, GIFT_CARD_DETAILS, GiftCardId => StoredDetails
-);
+    GiftCardDetails: GiftCardId => StoredDetails,
+    audit: Compared(|id| id.to_string(), crate::audit::fields::of_gift_card, |stored| {
+        stored.details.note = None;
+    }),
+    secrets: None, files: None, personal: OfCustomer;
 
-table!(
     /// Gift cards by their customer.
-    GiftCardsByCustomer, GIFT_CARDS_BY_CUSTOMER, (CustomerId, GiftCardId) => Present
+    GiftCardsByCustomer: (CustomerId, GiftCardId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -12,7 +12,8 @@ use crate::version::GIFT_CARD_HISTORY_SINCE;
 
 table!(
     /// The validity that a card had until each change. Payments and their refunds have their own times, and are not here.
-    GiftCardHistory, GIFT_CARD_HISTORY, (GiftCardId, Timestamp) => Validity
+    GiftCardHistory: (GiftCardId, Timestamp) => Validity,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

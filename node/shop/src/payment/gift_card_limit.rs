@@ -21,7 +21,8 @@ const PERIOD_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 table!(
     /// What each member with a limit has issued or renewed in the latest period.
-    IssuedByMember, GIFT_CARDS_ISSUED, StaffId => Issued
+    IssuedByMember: StaffId => Issued,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -12,7 +12,8 @@ use crate::tables::Present;
 
 table!(
     /// Orders with a refund that staff have to send.
-    RefundsToSend, REFUNDS_TO_SEND, OrderId => Present
+    RefundsToSend: OrderId => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Returns whether staff have to send this refund of the order.

@@ -25,17 +25,16 @@ const AUTHORIZATION_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
 table!(
     /// Orders with outstanding calls to a provider, except those that are pending payment: capture, void,
     /// refund, look-up.
-    PaymentWork, PAYMENT_WORK, OrderId => Present
-);
+    PaymentWork: OrderId => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// Provider objects that belong to no order, or that contradict the stored state of their payment.
-    UnmatchedObjects, UNMATCHED, UnmatchedId => Unmatched
-);
+    UnmatchedObjects: UnmatchedId => Unmatched,
+    audit: Whole(|id| id.to_string()), secrets: None, files: None, personal: None;
 
-table!(
     /// The unmatched objects that staff have resolved, as they were then.
-    ResolvedObjects, RESOLVED_UNMATCHED, UnmatchedId => Unmatched
+    ResolvedObjects: UnmatchedId => Unmatched,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The payment provider. Append-only.

@@ -23,7 +23,8 @@ pub const DEADLINE_PASSED: &str = "deadline_passed";
 
 table!(
     /// Orders by [`Order::pay_by`]. They are not in the work queue, where they would delay others for days.
-    PaymentDeadlines, PAYMENT_DEADLINES, (Timestamp, OrderId) => Present
+    PaymentDeadlines: (Timestamp, OrderId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Who can pay later. API clients and staff always can. Append-only.

@@ -20,7 +20,8 @@ const MAX_ENDED: usize = 100;
 
 table!(
     /// The earlier prices of variants whose prices were changed.
-    PriceHistories, PRICE_HISTORIES, Sku => PriceHistory
+    PriceHistories: Sku => PriceHistory,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

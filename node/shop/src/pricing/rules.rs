@@ -18,7 +18,8 @@ use crate::time::Timestamp;
 
 table!(
     /// The last change of promotions, collections, tax, shipping, or an extension that gives advice.
-    RulesChanged, RULES_CHANGED, () => RulesStamp
+    RulesChanged: () => RulesStamp,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The log entry of a change.

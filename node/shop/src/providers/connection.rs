@@ -13,7 +13,12 @@ use crate::{Timestamp, label, payment, table};
 
 table!(
     /// The connected services, by name.
-    ConnectionTable, CONNECTIONS, String => Connection
+    ConnectionTable: String => Connection,
+    audit: Redacted(|key| format!("connections/{key}"), |connection| {
+        connection.sealed.clear();
+        connection.failures.clear();
+    }),
+    secrets: Delete, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -23,7 +23,8 @@ const MAX_UNFUNDED: usize = 20;
 
 table!(
     /// One record.
-    StripeHealthTable, STRIPE_HEALTH, () => StripeHealth
+    StripeHealthTable: () => StripeHealth,
+    audit: None, secrets: Delete, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -26,12 +26,21 @@ pub use set_stripe::SetStripe;
 
 table!(
     /// The Stripe account: one record.
-    StripeTable, STRIPE, () => StripeRecord
-);
+    StripeTable: () => StripeRecord,
+    audit: Redacted(|()| "providers/stripe".into(), |record| {
+        if let Some(connection) = &mut record.connection {
+            connection.sealed_key.clear();
+            connection.sealed_webhook_secret.iter_mut().for_each(Vec::clear);
+        }
+    }),
+    secrets: Delete, files: None, personal: None;
 
-table!(
     /// The mail server: one record.
-    MailServerTable, MAIL_SERVER, () => MailServerRecord
+    MailServerTable: () => MailServerRecord,
+    audit: Redacted(|()| "providers/smtp".into(), |record| {
+        record.server.iter_mut().flat_map(|server| &mut server.sealed_password).for_each(Vec::clear);
+    }),
+    secrets: Delete, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -13,12 +13,12 @@ const SECOND_LOOK_MILLIS: u64 = 25 * 60 * 60 * 1_000;
 
 table!(
     /// One record, if the shop was ever restored.
-    LastRestore, LAST_RESTORE, () => Restore
-);
+    LastRestore: () => Restore,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The comparisons that are still to be made, by the name of the processor.
-    Reconciliations, RECONCILIATIONS, String => Reconciliation
+    Reconciliations: String => Reconciliation,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

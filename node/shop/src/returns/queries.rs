@@ -12,7 +12,8 @@ use crate::time::Timestamp;
 
 table!(
     /// The returns of each [`List`], by when they were opened.
-    ReturnLists, RETURN_LISTS, (u8, Timestamp, ReturnId) => Present
+    ReturnLists: (u8, Timestamp, ReturnId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The returns that a list has.

@@ -7,7 +7,8 @@ use crate::table;
 
 table!(
     /// The return policy; missing until staff change it.
-    ReturnSettingsTable, RETURN_SETTINGS, () => StoredSettings
+    ReturnSettingsTable: () => StoredSettings,
+    audit: Whole(|()| "return-settings".into()), secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]

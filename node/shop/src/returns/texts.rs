@@ -18,7 +18,8 @@ pub const MAX_MESSAGE_CHARS: usize = 2_000;
 
 table!(
     /// The texts of the returns that have any.
-    ReturnTexts, RETURN_TEXTS, ReturnId => Texts
+    ReturnTexts: ReturnId => Texts,
+    audit: None, secrets: None, files: None, personal: OfOrder;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -23,7 +23,8 @@ pub use weight_unit::WeightUnit;
 
 table!(
     /// The settings: one record.
-    SettingsTable, SETTINGS, () => Settings
+    SettingsTable: () => Settings,
+    audit: Whole(|()| "settings".into()), secrets: None, files: None, personal: None;
 );
 
 /// The shop's settings. Until staff set them, the defaults apply.

@@ -8,22 +8,20 @@ use crate::time::Timestamp;
 
 table!(
     /// One SMS message per event that calls for one, under the event's sequence number.
-    Messages, SMS, u64 => Message
-);
+    Messages: u64 => Message,
+    audit: Whole(|key| format!("sms/{key}")), secrets: None, files: None, personal: None;
 
-table!(
     /// Messages that are to be sent or looked up, by the time at which that is due: the worker's queue.
-    MessagesDue, SMS_DUE, (Timestamp, u64) => Present
-);
+    MessagesDue: (Timestamp, u64) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// All messages by status, oldest first.
-    MessagesByStatus, SMS_BY_STATUS, (u8, u64) => Present
-);
+    MessagesByStatus: (u8, u64) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The last event from which SMS messages were derived.
-    Cursor, SMS_CURSOR, () => Position
+    Cursor: () => Position,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// The subject of an SMS message. Append-only.

@@ -21,17 +21,22 @@ pub const RECOVERY_CODES: usize = 10;
 
 table!(
     /// Members of staff.
-    Members, STAFF, StaffId => Member
-);
+    Members: StaffId => Member,
+    audit: Redacted(|id| id.to_string(), |member| {
+        member.personal = Private(Personal { email: String::new(), name: None });
+        member.invitation = None;
+        member.credentials = None;
+    }),
+    secrets: Change(|member, _| (member.credentials, member.invitation) = (None, None)),
+    files: None, personal: Exempt("removed with the staff member");
 
-table!(
     /// Members by normalised email address.
-    MembersByEmail, STAFF_BY_EMAIL, String => StaffId
-);
+    MembersByEmail: String => StaffId,
+    audit: None, secrets: None, files: None, personal: Index;
 
-table!(
     /// Members by the hash of their open invitation's secret.
-    Invitations, STAFF_INVITATIONS, [u8; 32] => StaffId
+    Invitations: [u8; 32] => StaffId,
+    audit: None, secrets: Delete, files: None, personal: None;
 );
 
 /// A staff member.

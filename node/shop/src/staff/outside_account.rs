@@ -15,12 +15,12 @@ use crate::user::{MAX_OUTSIDE_ACCOUNTS, OutsideAccount};
 
 table!(
     /// Members by the account's hash.
-    StaffAccounts, STAFF_ACCOUNTS, [u8; 32] => StaffId
-);
+    StaffAccounts: [u8; 32] => StaffId,
+    audit: None, secrets: None, files: None, personal: Index;
 
-table!(
     /// The accounts of each member.
-    StaffAccountsByMember, STAFF_ACCOUNTS_BY_MEMBER, (StaffId, [u8; 32]) => OutsideAccount
+    StaffAccountsByMember: (StaffId, [u8; 32]) => OutsideAccount,
+    audit: None, secrets: None, files: None, personal: Exempt("removed with the staff member");
 );
 
 /// Returns the accounts of a member: at most [`MAX_OUTSIDE_ACCOUNTS`].

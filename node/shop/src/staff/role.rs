@@ -14,7 +14,8 @@ pub const OWNER: &str = "owner";
 
 table!(
     /// The shop's own roles, by name.
-    Roles, STAFF_ROLES, String => Role
+    Roles: String => Role,
+    audit: Whole(|key| format!("roles/{key}")), secrets: None, files: None, personal: None;
 );
 
 /// A role of the shop's own.

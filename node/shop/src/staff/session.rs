@@ -23,12 +23,13 @@ const SWEPT_PER_COMMAND: usize = 4;
 
 table!(
     /// Sessions that have not ended.
-    Sessions, STAFF_SESSIONS, StaffSessionId => Session
-);
+    Sessions: StaffSessionId => Session,
+    audit: Redacted(|id| id.to_string(), |session| session.user_agent = Private(String::new())),
+    secrets: None, files: None, personal: Exempt("removed with the staff member");
 
-table!(
     /// The sessions by member, oldest first.
-    SessionsByMember, STAFF_SESSIONS_BY_MEMBER, (StaffId, StaffSessionId) => Present
+    SessionsByMember: (StaffId, StaffSessionId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// A member's session on one device.

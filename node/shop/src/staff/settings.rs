@@ -7,7 +7,8 @@ use crate::table;
 
 table!(
     /// The settings: one record.
-    SettingsTable, STAFF_SETTINGS, () => Settings
+    SettingsTable: () => Settings,
+    audit: Whole(|()| "staff/settings".into()), secrets: None, files: None, personal: None;
 );
 
 /// The settings. Until staff set them, the defaults apply.

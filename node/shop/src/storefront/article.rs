@@ -19,12 +19,13 @@ pub type ArticlePosition = (Timestamp, ArticleKey);
 
 table!(
     /// Articles by blog and slug.
-    Articles, ARTICLES, ArticleKey => Article
-);
+    Articles: ArticleKey => Article,
+    audit: Whole(|(blog, slug)| format!("articles/{blog}/{slug}")),
+    secrets: None, files: Public, personal: None;
 
-table!(
     /// What lists filter by, so that they read only the bodies that they show.
-    ArticlesByTime, ARTICLES_BY_TIME, ArticlePosition => ArticleListing
+    ArticlesByTime: ArticlePosition => ArticleListing,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

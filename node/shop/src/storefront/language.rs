@@ -10,17 +10,16 @@ use crate::table;
 
 table!(
     /// The languages that have own texts: one record.
-    OwnLanguagesTable, OWN_LANGUAGES, () => OwnLanguages
-);
+    OwnLanguagesTable: () => OwnLanguages,
+    audit: Whole(|()| "languages".into()), secrets: None, files: None, personal: None;
 
-table!(
     /// The own texts of each language, by its tag.
-    LanguageTexts, LANGUAGE_TEXTS, String => OwnTexts
-);
+    LanguageTexts: String => OwnTexts,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The part of own texts that invoices show, by its hash. Issued documents name these records, so none is ever deleted.
-    InvoiceTexts, INVOICE_TEXTS, FileHash => OwnTexts
+    InvoiceTexts: FileHash => OwnTexts,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// By tag.

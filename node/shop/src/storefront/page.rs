@@ -22,7 +22,8 @@ pub const POLICIES: [&str; 6] = [
 
 table!(
     /// Content pages by slug.
-    Pages, PAGES, Slug => Page
+    Pages: Slug => Page,
+    audit: Whole(|key| format!("pages/{key}")), secrets: None, files: Public, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

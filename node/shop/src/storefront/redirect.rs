@@ -8,7 +8,8 @@ use crate::table;
 
 table!(
     /// Redirects by their old path: percent-decoded, in lower case, and without a query or a trailing slash.
-    Redirects, REDIRECTS, String => Target
+    Redirects: String => Target,
+    audit: Whole(|_| "redirects".into()), secrets: None, files: Public, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

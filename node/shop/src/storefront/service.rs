@@ -9,7 +9,8 @@ use crate::time::Timestamp;
 
 table!(
     /// All services: one record.
-    ServicesTable, SERVICES, () => Services
+    ServicesTable: () => Services,
+    audit: Whole(|()| "services".into()), secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -14,7 +14,11 @@ use crate::user::Address;
 
 table!(
     /// The storefront's settings: one record.
-    StorefrontTable, STOREFRONT, () => Storefront
+    StorefrontTable: () => Storefront,
+    audit: Redacted(|()| "storefront".into(), |storefront| {
+        storefront.password = storefront.password.map(|_| [0; 32]);
+    }),
+    secrets: Keep("hashed with the old seal key"), files: Public, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -14,17 +14,16 @@ pub type FileHash = [u8; 32];
 
 table!(
     /// Themes by number, from 1. A theme never changes.
-    Themes, THEMES, u32 => Theme
-);
+    Themes: u32 => Theme,
+    audit: Whole(|key| format!("themes/{key}")), secrets: None, files: None, personal: None;
 
-table!(
     /// The files of all themes.
-    ThemeFiles, THEME_FILES, FileHash => ThemeFile
-);
+    ThemeFiles: FileHash => ThemeFile,
+    audit: None, secrets: None, files: Public, personal: None;
 
-table!(
     /// The theme that shoppers see: one record.
-    LiveThemeTable, LIVE_THEME, () => LiveTheme
+    LiveThemeTable: () => LiveTheme,
+    audit: Whole(|()| "themes/live".into()), secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

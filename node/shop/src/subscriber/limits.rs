@@ -9,7 +9,8 @@ use crate::{Code, Ctx, Halt, Rejection, Timestamp, table};
 
 table!(
     /// How often each form was sent, by [`Content::kind`].
-    FormCounts, FORM_COUNTS, String => FormCount
+    FormCounts: String => FormCount,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

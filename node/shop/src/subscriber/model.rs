@@ -10,11 +10,12 @@ use crate::{Private, Timestamp, table};
 
 table!(
     /// Subscribers, in the order of their first sign-up.
-    Subscribers, SUBSCRIBERS, SubscriberId => Subscriber
-);
-table!(
+    Subscribers: SubscriberId => Subscriber,
+    audit: Named(|id| id.to_string()), secrets: None, files: None, personal: OfAddress;
+
     /// Subscribers by [`EmailKey::address`].
-    SubscribersByEmail, SUBSCRIBERS_BY_EMAIL, [u8; 32] => SubscriberId
+    SubscribersByEmail: [u8; 32] => SubscriberId,
+    audit: None, secrets: None, files: None, personal: Index;
 );
 
 /// The emails that visitors can ask for. Each needs a mail server and `http.public_url`. Requires active version 10.

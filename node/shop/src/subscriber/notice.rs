@@ -15,19 +15,20 @@ pub(super) const EXPIRY: u8 = 2;
 
 table!(
     /// Notices, oldest first.
-    Notices, NOTICES, NoticeId => Notice
-);
-table!(
+    Notices: NoticeId => Notice,
+    audit: None, secrets: None, files: None, personal: OfAddress;
+
     /// Notices by queue, and by the time at which they are due there.
-    NoticeQueues, NOTICE_QUEUES, (u8, Timestamp, NoticeId) => Present
-);
-table!(
+    NoticeQueues: (u8, Timestamp, NoticeId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
+
     /// Notices by [`EmailKey::mailbox`](super::EmailKey::mailbox).
-    NoticesByEmail, NOTICES_BY_EMAIL, ([u8; 32], NoticeId) => Present
-);
-table!(
+    NoticesByEmail: ([u8; 32], NoticeId) => Present,
+    audit: None, secrets: None, files: None, personal: Index;
+
     /// The notices that wait for a variant's stock.
-    StockWaitlist, STOCK_WAITLIST, (ProductId, VariantId, NoticeId) => Present
+    StockWaitlist: (ProductId, VariantId, NoticeId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

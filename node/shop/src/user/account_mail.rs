@@ -11,7 +11,8 @@ use crate::time::Timestamp;
 
 table!(
     /// Emails about accounts that are still to be sent. An email with a sign-in code has the id of the code.
-    AccountMails, ACCOUNT_MAILS, AccountMailId => AccountMail
+    AccountMails: AccountMailId => AccountMail,
+    audit: None, secrets: Delete, files: None, personal: OfAddress;
 );
 
 /// An email, sealed with the nodes' seal key.

@@ -14,12 +14,12 @@ use crate::{Private, Timestamp, table};
 
 table!(
     /// The latest application of each customer.
-    Applications, APPLICATIONS, CustomerId => Application
-);
+    Applications: CustomerId => Application,
+    audit: None, secrets: None, files: None, personal: OfCustomer;
 
-table!(
     /// Applications by status, oldest first.
-    ApplicationsByStatus, APPLICATIONS_BY_STATUS, ListKey => Present
+    ApplicationsByStatus: ListKey => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 pub type ListKey = (u8, Timestamp, CustomerId);

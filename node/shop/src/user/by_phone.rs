@@ -13,7 +13,8 @@ use crate::{detail, table};
 
 table!(
     /// By the number in E.164 form. It is empty below [`crate::version::PHONE_CUSTOMERS_SINCE`].
-    CustomersByPhone, CUSTOMERS_BY_PHONE, String => CustomerId
+    CustomersByPhone: String => CustomerId,
+    audit: None, secrets: None, files: None, personal: Index;
 );
 
 fn key(personal: &Personal) -> Option<&String> {

@@ -12,17 +12,23 @@ pub const MAX_KEYS_PER_CLIENT: usize = 100;
 
 table!(
     /// API clients (OAuth 2 clients).
-    Clients, CLIENTS, ClientId => Client
-);
+    Clients: ClientId => Client,
+    audit: Redacted(|id| id.to_string(), |client| client.secret_hash.clear()),
+    secrets: Change(|client, now| client.revoked_at = client.revoked_at.or(Some(now))),
+    files: None, personal: None;
 
-table!(
     /// API keys.
-    ApiKeys, API_KEYS, ApiKeyId => ApiKey
-);
+    ApiKeys: ApiKeyId => ApiKey,
+    audit: Redacted(|id| id.to_string(), |key| key.secret_sha256 = [0; 32]),
+    secrets: Change(|key, now| key.revoked_at = key.revoked_at.or(Some(now))), files: None, personal: None;
 
-table!(
     /// Keys that sign access tokens, by key id.
-    SigningKeys, SIGNING_KEYS, String => SigningKey
+    SigningKeys: String => SigningKey,
+    audit: Redacted(|key| format!("signing-keys/{key}"), |key| {
+        key.public_key = [0; 32];
+        key.sealed_private_key.clear();
+    }),
+    secrets: Delete, files: None, personal: None;
 );
 
 /// An API client: a storefront, an app, a partner.

@@ -14,18 +14,20 @@ use crate::user::{Address, BuyerDetails, CustomerTerms, InternalDetails};
 
 table!(
     /// Customers.
-    Customers, CUSTOMERS, CustomerId => Customer
-);
+    Customers: CustomerId => Customer,
+    audit: Compared(|id| id.to_string(), crate::audit::fields::of_customer, |customer| {
+        customer.personal = None;
+    }),
+    secrets: None, files: None, personal: OfAddress;
 
-table!(
     /// Customers by normalised email address and owner: an address is unique for each owner, so that no
     /// client learns of another one's customers.
-    CustomersByEmail, CUSTOMERS_BY_EMAIL, (String, Option<ClientId>) => CustomerId
-);
+    CustomersByEmail: (String, Option<ClientId>) => CustomerId,
+    audit: None, secrets: None, files: None, personal: Index;
 
-table!(
     /// Customers by owner, in the order of their creation.
-    CustomersByOwner, CUSTOMERS_BY_OWNER, (Option<ClientId>, CustomerId) => Present
+    CustomersByOwner: (Option<ClientId>, CustomerId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// A customer. All that is personal is in one field, so that erasing is setting it to `None`.

@@ -23,12 +23,12 @@ pub(super) const MAX_CHANGES: usize = 10;
 
 table!(
     /// Changes that can be undone, under the id of the email to the old address.
-    EmailChanges, EMAIL_CHANGES, AccountMailId => EmailChange
-);
+    EmailChanges: AccountMailId => EmailChange,
+    audit: None, secrets: None, files: None, personal: OfCustomer;
 
-table!(
     /// The changes by customer, oldest first.
-    EmailChangesByCustomer, EMAIL_CHANGES_BY_CUSTOMER, (CustomerId, AccountMailId) => Present
+    EmailChangesByCustomer: (CustomerId, AccountMailId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// A change of a customer's email address. Its id contains the time.

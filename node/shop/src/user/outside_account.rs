@@ -16,12 +16,12 @@ pub const MAX_OUTSIDE_ACCOUNTS: usize = 5;
 
 table!(
     /// Customers by the account's hash.
-    OutsideAccounts, OUTSIDE_ACCOUNTS, [u8; 32] => CustomerId
-);
+    OutsideAccounts: [u8; 32] => CustomerId,
+    audit: None, secrets: None, files: None, personal: Index;
 
-table!(
     /// The accounts of each customer.
-    OutsideAccountsByCustomer, OUTSIDE_ACCOUNTS_BY_CUSTOMER, (CustomerId, [u8; 32]) => OutsideAccount
+    OutsideAccountsByCustomer: (CustomerId, [u8; 32]) => OutsideAccount,
+    audit: None, secrets: None, files: None, personal: OfCustomer;
 );
 
 /// An account at an identity provider.

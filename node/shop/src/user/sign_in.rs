@@ -54,28 +54,27 @@ const MAX_LOOKED_AT: usize = 100;
 
 table!(
     /// Codes that devices requested within the last hour.
-    SignInCodes, SIGN_IN_CODES, SignInCodeId => SignInCode
-);
+    SignInCodes: SignInCodeId => SignInCode,
+    audit: None, secrets: Keep("hashed with the old seal key"),
+    files: None, personal: Exempt("a hash that soon expires");
 
-table!(
     /// The codes by the tag of the email address, oldest first.
-    SignInCodesByAddress, SIGN_IN_CODES_BY_ADDRESS, ([u8; 32], SignInCodeId) => Present
-);
+    SignInCodesByAddress: ([u8; 32], SignInCodeId) => Present,
+    audit: None, secrets: None, files: None, personal: Index;
 
-table!(
     /// Sessions that have not ended.
-    Sessions, SESSIONS, SessionId => Session
-);
+    Sessions: SessionId => Session,
+    audit: Redacted(|id| id.to_string(), |session| session.user_agent = Private(String::new())),
+    secrets: None, files: None, personal: OfCustomer;
 
-table!(
     /// The sessions by customer, oldest first.
-    SessionsByCustomer, SESSIONS_BY_CUSTOMER, (CustomerId, SessionId) => Present
-);
+    SessionsByCustomer: (CustomerId, SessionId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// Customers that a guest created, and that have never signed in. The guest need not own the email
     /// address. From active version 8 on.
-    UnprovenCustomers, UNPROVEN_CUSTOMERS, CustomerId => Present
+    UnprovenCustomers: CustomerId => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// A code that a device requested. Its id contains the time of the request.

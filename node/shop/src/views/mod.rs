@@ -19,7 +19,8 @@ pub const MAX_VIEWS: usize = 50;
 
 table!(
     /// Views by list and name.
-    Views, VIEWS, (String, String) => ViewQuery
+    Views: (String, String) => ViewQuery,
+    audit: Named(|(list, _)| format!("views/{list}")), secrets: None, files: None, personal: OfAddress;
 );
 
 /// The query of a list's URL, or the text of an SQL query.

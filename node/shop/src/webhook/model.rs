@@ -12,17 +12,22 @@ use crate::time::Timestamp;
 
 table!(
     /// What staff have set.
-    Endpoints, WEBHOOKS, WebhookId => Endpoint
-);
+    Endpoints: WebhookId => Endpoint,
+    audit: Redacted(|id| id.to_string(), |endpoint| {
+        endpoint.url = endpoint.origin().to_owned();
+        endpoint.sealed_secret.clear();
+        endpoint.header.iter_mut().for_each(|header| header.sealed_value.clear());
+        endpoint.previous_secret.iter_mut().for_each(|(sealed, _)| sealed.clear());
+    }),
+    secrets: Delete, files: None, personal: None;
 
-table!(
     /// What the worker has achieved.
-    Progresses, WEBHOOK_PROGRESS, WebhookId => Progress
-);
+    Progresses: WebhookId => Progress,
+    audit: None, secrets: Delete, files: None, personal: None;
 
-table!(
     /// The delivery log, by endpoint and round.
-    Deliveries, WEBHOOK_DELIVERIES, (WebhookId, u64) => DeliveryRound
+    Deliveries: (WebhookId, u64) => DeliveryRound,
+    audit: None, secrets: Delete, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -18,17 +18,20 @@ pub(super) const TO_DELETE: u8 = 1;
 
 table!(
     /// Withdrawals. An id has the time of the declaration.
-    Withdrawals, WITHDRAWALS, WithdrawalId => Withdrawal
-);
+    Withdrawals: WithdrawalId => Withdrawal,
+    audit: Redacted(|id| id.to_string(), |withdrawal| {
+        withdrawal.declaration = None;
+        withdrawal.resolved.iter_mut().for_each(|resolved| resolved.note = None);
+    }),
+    secrets: None, files: None, personal: OfOrder + OfAddress;
 
-table!(
     /// Withdrawals by their queue, oldest first.
-    WithdrawalQueues, WITHDRAWAL_QUEUES, (u8, WithdrawalId) => Present
-);
+    WithdrawalQueues: (u8, WithdrawalId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The withdrawals that name an order.
-    OrderWithdrawals, ORDER_WITHDRAWALS, OrderId => OfOrder
+    OrderWithdrawals: OrderId => OfOrder,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

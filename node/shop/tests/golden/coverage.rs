@@ -6,11 +6,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use serde::de::DeserializeOwned;
-use shop::{
-    audit, broker, cart, catalog, certificate, cluster, email, inventory, metadata, oauth, order, passkey,
-    payment, pricing, sms, staff, storefront, tables, user,
-};
-use storage::Table;
+use shop::{inventory, tables};
 
 use crate::variants::variants;
 
@@ -70,227 +66,24 @@ fn every_reason_of_a_movement_has_golden_bytes() {
     }
 }
 
-macro_rules! tables {
-    ($($table:ty,)*) => {
-        vec![$((<$table>::PREFIX, <$table>::NAME, std::any::type_name::<<$table as Table>::Value>()),)*]
-    };
-}
-
 #[test]
 fn every_table_s_value_has_golden_bytes() {
-    let tables = tables![
-        broker::Events,
-        shop::idempotency::Replies,
-        shop::idempotency::RepliesByEpoch,
-        broker::Topics,
-        broker::Groups,
-        broker::Offsets,
-        broker::KafkaGroups,
-        shop::past_order::PastOrders,
-        shop::past_order::PastOrdersByNumber,
-        shop::past_order::PastOrdersByCustomer,
-        shop::webhook::Endpoints,
-        shop::webhook::Progresses,
-        shop::webhook::Deliveries,
-        shop::settings::SettingsTable,
-        shop::lease::Leases,
-        shop::label::LabelWork,
-        shop::label::LabelsByTime,
-        shop::job::Jobs,
-        user::Clients,
-        user::ApiKeys,
-        user::Customers,
-        user::CustomersByEmail,
-        user::CustomersByPhone,
-        user::application::Applications,
-        user::application::ApplicationsByStatus,
-        user::CustomersByOwner,
-        user::SigningKeys,
-        user::SignInCodes,
-        user::SignInCodesByAddress,
-        user::AccountMails,
-        user::Sessions,
-        user::SessionsByCustomer,
-        user::UnprovenCustomers,
-        user::EmailChanges,
-        user::EmailChangesByCustomer,
-        catalog::Products,
-        catalog::ProductsBySlug,
-        catalog::ProductsByStatus,
-        catalog::ProductsByCategory,
-        catalog::Skus,
-        catalog::Categories,
-        catalog::OldSlugs,
-        catalog::Fields,
-        catalog::DeletedFields,
-        catalog::PrivateFiles,
-        catalog::FileUploads,
-        catalog::sku_history::SkuHistories,
-        catalog::ImageSizes,
-        storefront::StorefrontTable,
-        storefront::ServicesTable,
-        storefront::Pages,
-        storefront::Articles,
-        storefront::ArticlesByTime,
-        storefront::Redirects,
-        storefront::Themes,
-        storefront::ThemeFiles,
-        storefront::LiveThemeTable,
-        shop::design::LiveDesign,
-        shop::design::DesignStateTable,
-        shop::design::EarlierDesigns,
-        storefront::OwnLanguagesTable,
-        storefront::LanguageTexts,
-        storefront::InvoiceTexts,
-        inventory::Locations,
-        inventory::Stock,
-        cart::Carts,
-        cart::CartPrices,
-        cart::CartCustomers,
-        cart::CartCheckouts,
-        cart::CartsByEmail,
-        cart::CustomerCarts,
-        order::Orders,
-        order::OrdersByStatus,
-        order::OrdersByCustomer,
-        payment::PaymentWork,
-        payment::UnmatchedObjects,
-        payment::ResolvedObjects,
-        payment::PaymentsByState,
-        payment::StatesIndexed,
-        payment::FailedRefunds,
-        payment::FailedRefundsIndexed,
-        payment::RefundsToSend,
-        email::Notifications,
-        email::NotificationsDue,
-        email::Cursor,
-        email::NotificationsByStatus,
-        email::StatusesIndexed,
-        cluster::Nodes,
-        cluster::JoinTokens,
-        cluster::Authorities,
-        cluster::ClusterSettingsTable,
-        cluster::Raises,
-        sms::Messages,
-        sms::MessagesDue,
-        sms::MessagesByStatus,
-        sms::Cursor,
-        staff::Members,
-        staff::MembersByEmail,
-        staff::Invitations,
-        staff::Roles,
-        staff::Sessions,
-        staff::SessionsByMember,
-        staff::SettingsTable,
-        oauth::Apps,
-        oauth::Grants,
-        oauth::GrantsByPerson,
-        oauth::Consents,
-        oauth::DeviceRequests,
-        oauth::DeviceRequestsByCode,
-        oauth::IdTokenKeys,
-        audit::Trail,
-        audit::Changes,
-        audit::TrailBySubject,
-        audit::RetentionTable,
-        shop::import::Imports,
-        shop::import::Items,
-        shop::import::ImportsByExpiry,
-        certificate::Accounts,
-        certificate::Certificates,
-        certificate::PendingChallenges,
-        certificate::Tries,
-        passkey::Passkeys,
-        passkey::PasskeysByCredential,
-        passkey::UsedAssertions,
-        user::OutsideAccounts,
-        user::OutsideAccountsByCustomer,
-        staff::StaffAccounts,
-        staff::StaffAccountsByMember,
-        oauth::MisuseNotices,
-        order::GuestOrders,
-        order::GuestOrdersIndexed,
-        order::LedgersOpened,
-        order::drafts::Drafts,
-        order::drafts::PlacedDrafts,
-        certificate::RequestedCertificate,
-        shop::guard::GuardTable,
-        shop::guard::UsedTickets,
-        shop::providers::StripeTable,
-        shop::providers::health::StripeHealthTable,
-        shop::providers::ConnectionTable,
-        shop::providers::MailServerTable,
-        shop::meta::MetaAccountTable,
-        shop::meta::Purchases,
-        shop::meta::PurchasesDue,
-        shop::meta::PurchasesByStatus,
-        email::EmailSettingsTable,
-        email::MailedFindingsTable,
-        email::PaymentReminders,
-        email::SentBeforeRestore,
-        shop::restore::LastRestore,
-        shop::restore::Reconciliations,
-        pricing::RulesChanged,
-        pricing::promotion::Promotions,
-        pricing::promotion::PromotionsByCode,
-        pricing::promotion::AutomaticPromotions,
-        pricing::promotion::uses::PromotionUses,
-        pricing::promotion::codes::SingleUseCodes,
-        pricing::promotion::codes::CodeCounts,
-        pricing::tax::Tax,
-        pricing::tax::transactions::TaxRecords,
-        pricing::tax::transactions::TaxCalls,
-        pricing::tax::problems::TaxProblems,
-        pricing::shipping::Shipping,
-        pricing::history::PriceHistories,
-        metadata::ByMetadata,
-        payment::gift_card::GiftCards,
-        payment::gift_card::GiftCardsByCode,
-        payment::gift_card_details::GiftCardDetails,
-        payment::gift_card_details::GiftCardsByCustomer,
-        payment::gift_card_limit::IssuedByMember,
-        order::gift_cards::GiftCardsToIssue,
-        order::guest_holds::GuestHolds,
-        order::customer_units::CustomerUnits,
-        shop::cart::CartRecipients,
-        payment::PaymentDeadlines,
-        payment::OpenDisputes,
-        payment::DisputeLosses,
-        payment::gift_card_history::GiftCardHistory,
-        shop::views::Views,
-        shop::invoice::Invoices,
-        shop::invoice::InvoicesByNumber,
-        shop::invoice::Ledgers,
-        shop::invoice::InvoicingTable,
-        shop::invoice::Counters,
-        shop::invoice::InvoicesToErase,
-        shop::calendar::UtcOffsetsTable,
-        shop::returns::queries::ReturnLists,
-        shop::returns::texts::ReturnTexts,
-        shop::returns::ReturnSettingsTable,
-        shop::withdrawal::Withdrawals,
-        shop::withdrawal::WithdrawalQueues,
-        shop::withdrawal::OrderWithdrawals,
-        shop::subscriber::Subscribers,
-        shop::subscriber::SubscribersByEmail,
-        shop::subscriber::Notices,
-        shop::subscriber::NoticeQueues,
-        shop::subscriber::NoticesByEmail,
-        shop::subscriber::StockWaitlist,
-        shop::subscriber::FormCounts,
-        order::notes::OrderNotes,
-    ];
     let lines = lines();
     let has_line = |value: &str| {
         let wanted = format!("value {value}");
         lines.iter().any(|(name, _)| *name == wanted || name.starts_with(&format!("{wanted} ")))
     };
-    for (_, table, value) in &tables {
-        let value = value.rsplit("::").next().unwrap_or_default();
-        assert!(has_line(value), "add golden bytes of `value {value}`, which {table} has");
+    for table in tables::ALL {
+        let value = (table.value_type)().rsplit("::").next().unwrap_or_default();
+        assert!(has_line(value), "add golden bytes of `value {value}`, which {} has", table.name);
     }
-    let listed: BTreeSet<u8> = tables.iter().map(|(prefix, _, _)| *prefix).collect();
-    let known: BTreeSet<u8> = tables::ALL.iter().copied().collect();
-    assert_eq!((tables.len(), tables::ALL.len()), (listed.len(), known.len()), "a prefix is one table's own");
-    assert_eq!(listed, known, "list the new table here, and add golden bytes of its value");
+}
+
+#[test]
+fn no_two_tables_share_their_keys() {
+    let mut taken = BTreeSet::new();
+    for tables::TableInfo { id, name, .. } in tables::ALL {
+        assert!(taken.insert(id), "another table has the prefix or the number of {name}");
+        assert_eq!(id.prefix == tables::NUMBERED, id.number.is_some(), "{name}");
+    }
 }

@@ -116,7 +116,7 @@ impl RecordChange {
                     ["number", "name"].into_iter().flat_map(|name| [&after[name], &before[name]]);
                 let name = match change.table {
                     // The trail has no personal data.
-                    tables::STAFF => name_of(read, Actor::Staff(kept::key_of::<Members>(&change.key)?))?,
+                    tables::STAFF => name_of(read, Actor::Staff(storage::key_of::<Members>(&change.key)?))?,
                     tables::ARTICLES => after.get("title").or(before.get("title")).map(text),
                     _ => titles.find(|name| !name.is_null()).map(text),
                 };

@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use shop::audit::kept::key_of;
 use shop::catalog::{Categories, CategoryDetails, Content, Products, Sku, Slug};
 use shop::ids::{LocationId, PastOrderId, ProductId};
 use shop::inventory::{Stock, StockRow, queries};
@@ -13,7 +12,7 @@ use shop::pricing::tax::Tax;
 use shop::storefront::{Pages, Redirects, StorefrontTable};
 use shop::tables;
 use shop::user::Scope;
-use storage::{Fault, Raw, Read, ReadBytes, Table, Value as _};
+use storage::{Fault, Raw, Read, ReadBytes, Table, Value as _, key_of};
 
 use super::product::ProductDocument;
 

@@ -12,7 +12,8 @@ use crate::{ledger, table};
 
 table!(
     /// The progress of [`OpenLedgers`]. None: it has not begun.
-    LedgersOpened, LEDGERS_OPENED, () => IndexProgress
+    LedgersOpened: () => IndexProgress,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Stores in older orders what only other tables know, because the read model and previews see an order by itself. It takes

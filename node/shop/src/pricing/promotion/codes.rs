@@ -14,12 +14,12 @@ pub const MAX_PER_PROMOTION: u64 = 100_000;
 
 table!(
     /// The single-use codes of each promotion.
-    SingleUseCodes, SINGLE_USE_CODES, (Slug, String) => Present
-);
+    SingleUseCodes: (Slug, String) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// How many single-use codes a promotion has, if it has any.
-    CodeCounts, SINGLE_USE_CODE_COUNTS, Slug => CodeCount
+    CodeCounts: Slug => CodeCount,
+    audit: Whole(|key| format!("promotions/{key}")), secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

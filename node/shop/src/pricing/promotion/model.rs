@@ -22,17 +22,16 @@ pub const MAX_AUTOMATIC: usize = 200;
 
 table!(
     /// Promotions by name.
-    Promotions, PROMOTIONS, Slug => Promotion
-);
+    Promotions: Slug => Promotion,
+    audit: Whole(|key| format!("promotions/{key}")), secrets: None, files: None, personal: None;
 
-table!(
     /// Promotions by code, including single-use codes.
-    PromotionsByCode, PROMOTIONS_BY_CODE, String => PromotionName
-);
+    PromotionsByCode: String => PromotionName,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The promotions that need no code and are not paused.
-    AutomaticPromotions, AUTOMATIC_PROMOTIONS, Slug => Present
+    AutomaticPromotions: Slug => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

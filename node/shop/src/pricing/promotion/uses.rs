@@ -24,7 +24,8 @@ pub type Counter = (Slug, Option<[u8; 32]>);
 
 table!(
     /// The uses of promotions. They outlive a promotion, because its orders do.
-    PromotionUses, PROMOTION_USES, Counter => Uses
+    PromotionUses: Counter => Uses,
+    audit: None, secrets: None, files: None, personal: Exempt("hashes that enforce limits per person");
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]

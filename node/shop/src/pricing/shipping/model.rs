@@ -12,7 +12,8 @@ use crate::table;
 
 table!(
     /// The shipping table: one record. Without it, shipping is free to anywhere.
-    Shipping, SHIPPING, () => ShippingTable
+    Shipping: () => ShippingTable,
+    audit: Whole(|()| "shipping".into()), secrets: None, files: None, personal: None;
 );
 
 /// The shop's shipping configuration. If it has no methods, shipping is free to any destination.

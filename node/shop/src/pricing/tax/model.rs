@@ -11,7 +11,8 @@ use crate::time::Timestamp;
 
 table!(
     /// The tax table: one record. Without it, the shop charges no tax.
-    Tax, TAX, () => TaxTable
+    Tax: () => TaxTable,
+    audit: Whole(|()| "tax".into()), secrets: None, files: None, personal: None;
 );
 
 /// Where the shop charges tax, and how much.

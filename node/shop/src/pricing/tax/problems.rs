@@ -14,7 +14,8 @@ const MAX_DETAIL_CHARS: usize = 200;
 
 table!(
     /// The latest run of each kind of problem, by the kind's position.
-    TaxProblems, TAX_PROBLEMS, u8 => TaxProblem
+    TaxProblems: u8 => TaxProblem,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 /// Append-only: its position is a key.

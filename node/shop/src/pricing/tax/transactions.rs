@@ -26,12 +26,12 @@ pub const QUEUE: &str = "tax";
 
 table!(
     /// What the provider has recorded of each order that it calculated.
-    TaxRecords, TAX_RECORDS, OrderId => TaxRecord
-);
+    TaxRecords: OrderId => TaxRecord,
+    audit: None, secrets: None, files: None, personal: None;
 
-table!(
     /// The outstanding call of each order.
-    TaxCalls, TAX_CALLS, OrderId => TaxCall
+    TaxCalls: OrderId => TaxCall,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
