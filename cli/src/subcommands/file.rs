@@ -4,10 +4,10 @@ use std::io::{self, Read};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use shop::catalog::{Slug, file_checksum};
+use shop::catalog::{FileSize, Slug, file_checksum};
 use shopnode_api_types::PageQuery;
 use shopnode_api_types::private_file::{
-    BlobHash, PrivateFileView, UploadCompletion, UploadInput, UploadView, size_text,
+    BlobHash, PrivateFileView, UploadCompletion, UploadInput, UploadView,
 };
 use shopnode_operations::{self as op, Operation};
 
@@ -148,7 +148,7 @@ async fn send_part(context: &Context, target: &op::Target, part: Vec<u8>) -> Res
 fn list(files: &[PrivateFileView]) -> Table {
     let mut table = Table::new(&["KEY", "NAME", "SIZE", "UPDATED"]);
     for file in files {
-        let size = Cell::number(size_text(file.bytes));
+        let size = Cell::number(FileSize(file.bytes));
         table.row(vec![Cell::of(&file.key), Cell::text(&file.name), size, Cell::time(file.updated_at)]);
     }
     table

@@ -4,12 +4,12 @@ use bytes::{Bytes, BytesMut};
 use futures::TryStreamExt;
 use futures::stream::BoxStream;
 use shop::catalog::{
-    AddUploadPiece, BeginUpload, CancelUpload, CompleteUpload, FILE_PIECE_BYTES, FileUploads, PrivateFiles,
-    Slug, file_checksum, file_upload, part_missing,
+    AddUploadPiece, BeginUpload, CancelUpload, CompleteUpload, FILE_PIECE_BYTES, FileSize, FileUploads,
+    PrivateFiles, Slug, file_checksum, file_upload, part_missing,
 };
 use shop::ids::UploadId;
 use shop::{Code, detail};
-use shopnode_api_types::private_file::{PrivateFileView, UploadInput, UploadView, size_text};
+use shopnode_api_types::private_file::{PrivateFileView, UploadInput, UploadView};
 use shopnode_base::unavailable::Unavailable;
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
 use storage::{BlobHash, Fault, Read, Span, View};
@@ -71,7 +71,7 @@ async fn check_space(call: &Call, upload: &BeginUpload) -> Result<(), Problem> {
     if usage.bytes + arriving > settings.private_files_bytes() {
         let detail = detail!(
             "files and unfinished uploads would exceed {limit}: delete a file, or raise storage.private_files_gb",
-            limit = size_text(settings.private_files_bytes())
+            limit = FileSize(settings.private_files_bytes()).to_string()
         );
         return Err(Problem::new(Code::LimitReached, detail));
     }
@@ -84,7 +84,7 @@ async fn check_space(call: &Call, upload: &BeginUpload) -> Result<(), Problem> {
     let detail = detail!(
         "node {node} needs {size} of free disk space to store this file and keep taking orders: delete a file, or enlarge the disk",
         node = full.id,
-        size = size_text(needed)
+        size = FileSize(needed).to_string()
     );
     Err(Problem::new(Code::DiskFull, detail))
 }

@@ -1,7 +1,7 @@
 //! Private files, and their uploads.
 
 use serde::{Deserialize, Serialize};
-use shop::catalog::{BeginUpload, MAX_PRIVATE_FILE_BYTES, PrivateFile, Sku, Slug, file_checksum};
+use shop::catalog::{BeginUpload, FileSize, MAX_PRIVATE_FILE_BYTES, PrivateFile, Sku, Slug, file_checksum};
 use shop::ids::{ProductId, UploadId};
 use shop::{Code, Rejection, Timestamp, detail};
 pub use storage::BlobHash;
@@ -79,7 +79,7 @@ impl UploadInput {
         if self.bytes == 0 {
             checks.fail("/bytes", detail!("this file has no content"));
         } else if self.bytes > MAX_PRIVATE_FILE_BYTES {
-            let limit = size_text(MAX_PRIVATE_FILE_BYTES);
+            let limit = FileSize(MAX_PRIVATE_FILE_BYTES).to_string();
             checks.fail(
                 "/bytes",
                 detail!("the file is larger than {limit}: split it into several files", limit),
@@ -124,14 +124,6 @@ pub struct PutFileQuery {
 #[derive(Debug, ToSchema)]
 #[schema(value_type = String, format = Binary)]
 pub struct PrivateFileBytes(pub Vec<u8>);
-
-/// Returns a size such as `12 MB`. It has no decimals, whose separator would depend on the language.
-pub fn size_text(bytes: u64) -> String {
-    let fits = |(unit, _): &(u64, &str)| bytes >= 3 * unit || bytes == *unit || bytes == 2 * unit;
-    let units = [(1_000_000_000, "GB"), (1_000_000, "MB"), (1_000, "kB")];
-    let (unit, name) = units.into_iter().find(fits).unwrap_or((1, "B"));
-    format!("{} {name}", bytes.saturating_add(unit / 2) / unit)
-}
 
 pub(crate) fn check_downloads(checks: &mut Checks, pointer: &str, keys: &[Slug]) {
     if keys.len() > MAX_DOWNLOADS {

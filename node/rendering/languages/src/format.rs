@@ -1,5 +1,6 @@
 //! Writes amounts and times by the section `[format]`.
 
+use shop::catalog::{FileSize, SizeUnit};
 use shop::pricing::Percent;
 use shop::{Currency, Money};
 
@@ -52,11 +53,11 @@ impl Texts {
 
     /// Writes the size of a file in decimal units, such as `2.4 MB`.
     pub fn file_size(&self, bytes: u64) -> String {
-        let tenths = bytes.saturating_add(50_000) / 100_000;
-        let (unit, size) = match tenths {
-            ..10 => ("kilobytes", bytes.div_ceil(1_000).to_string()),
-            10..100 => ("megabytes", format!("{}{}{}", tenths / 10, self.decimal_point(), tenths % 10)),
-            _ => ("megabytes", ((tenths + 5) / 10).to_string()),
+        let (size, unit) = FileSize(bytes).parts(self.decimal_point());
+        let unit = match unit {
+            SizeUnit::Kilobytes => "kilobytes",
+            SizeUnit::Megabytes => "megabytes",
+            SizeUnit::Gigabytes => "gigabytes",
         };
         self.say("downloads", unit, &[("size", &size)])
     }

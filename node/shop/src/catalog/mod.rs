@@ -9,6 +9,7 @@ mod content;
 mod details;
 mod event;
 mod field;
+mod file_size;
 mod image;
 mod line_field;
 mod line_field_value;
@@ -37,6 +38,7 @@ pub use field::{
     DeletedFields, Field, FieldDefinition, FieldDisplay, FieldTranslation, FieldType, FieldValue,
     FieldValues, Fields, MAX_FIELDS, field, fields,
 };
+pub use file_size::{FileSize, SizeUnit};
 pub use image::{ImageSize, ImageSizes, ImageType, image_in, image_size, image_url};
 pub use line_field::{Filled, LineField, LineFieldCause, LineFieldError, LineFieldType, LineFields};
 pub use line_field_value::{FilledField, LineFieldValue, LineFieldValues};

@@ -60,7 +60,8 @@ pub(super) fn add_to(templates: &mut Environment<'static>) {
     templates
         .add_filter("number", |state: &State, value: i64| Ok::<_, Error>(number(value, language(state)?)));
     templates.add_filter("figure", figure);
-    templates.add_filter("file_size", shopnode_api_types::private_file::size_text);
+    templates
+        .add_filter("file_size", |state: &State, bytes: u64| Ok::<_, Error>(texts(state)?.file_size(bytes)));
     templates.add_filter("date", date);
     templates.add_filter("time", time);
     templates.add_filter("start", |state: &State, text: &str| bound(state, text, Bound::Start));
