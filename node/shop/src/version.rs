@@ -176,6 +176,11 @@ pub const TEST_RESTORE_SINCE: u32 = 10;
 /// A shop can have languages besides English and German, and its own texts.
 pub const LANGUAGES_SINCE: u32 = 10;
 
+/// Promotions compare the texts of a collection's conditions as the storefront does.
+pub const SHARED_FOLDING_SINCE: u32 = 11;
+/// A gift card leaves an amount that one of the offered providers can charge.
+pub const PROVIDER_MINIMUM_SINCE: u32 = 11;
+
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]
 #[schema(as = SupportedLevels)]

@@ -10,9 +10,11 @@ mod details;
 mod event;
 mod field;
 mod file_size;
+mod fold;
 mod image;
 mod line_field;
 mod line_field_value;
+pub mod membership;
 mod outcome;
 mod private_file;
 mod product;
@@ -39,6 +41,7 @@ pub use field::{
     FieldValues, Fields, MAX_FIELDS, field, fields,
 };
 pub use file_size::{FileSize, SizeUnit};
+pub use fold::fold;
 pub use image::{ImageSize, ImageSizes, ImageType, image_in, image_size, image_url};
 pub use line_field::{Filled, LineField, LineFieldCause, LineFieldError, LineFieldType, LineFields};
 pub use line_field_value::{FilledField, LineFieldValue, LineFieldValues};

@@ -193,11 +193,9 @@ impl Labels {
                     && let Some(product) = read.get::<Products>(&id)?
                 {
                     let mut categories: Vec<Slug> = product.categories().cloned().collect();
-                    let goods = Goods { id, product: &product, currency, now };
+                    let goods = Goods { read, id, product: &product, currency, now, active_version };
                     for &slug in &named {
-                        if !categories.contains(slug)
-                            && rules.collections.get(read)?.has(read, slug, &goods)?
-                        {
+                        if !categories.contains(slug) && rules.collections.has(slug, &goods)? {
                             categories.push(slug.clone());
                         }
                     }

@@ -1,8 +1,29 @@
 //! Discounts on collections.
 
+use std::sync::atomic::Ordering;
+
 use serde_json::json;
 
 use super::{Shop, due, eur};
+
+#[tokio::test]
+async fn a_discount_compares_texts_as_the_storefront_does_from_version_11() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let product = json!({"title": "Rug, 10 m²", "tags": ["ｶﾞﾗｽ"], "vendor": "ԳՈՐԳ"});
+    shop.change("PATCH /admin/v1/products/s0", product).await;
+    shop.change("POST /admin/v1/categories", json!({"title": "Chosen"})).await;
+    let half = json!({"kind": "product_percentage", "percent": "50", "products": {"categories": ["chosen"]}});
+    shop.promote("half", half).await;
+    for condition in [json!({"title_contains": "m2"}), json!({"tag": "ガラス"}), json!({"vendor": "գորգ"})]
+    {
+        shop.change("PATCH /admin/v1/categories/chosen", json!({"details": {"conditions": [condition]}}))
+            .await;
+        for (version, total) in [(10, 1000), (11, 500)] {
+            shop.harness.core.active_version.store(version, Ordering::Relaxed);
+            assert_eq!(due(&shop.order(json!({})).await).1, total, "{condition} at version {version}");
+        }
+    }
+}
 
 #[tokio::test]
 async fn a_discount_works_with_every_kind_of_collection() {

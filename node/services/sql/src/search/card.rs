@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use shop::catalog::membership::usual_price;
 use shop::catalog::{MAX_OPTIONS, Product, Slug, Variant};
 use shop::ids::ProductId;
 use shop::pricing::{group_price, public_price};
@@ -149,7 +150,7 @@ fn prices(id: ProductId, product: &Product, variant: &Variant) -> Vec<u8> {
     let mut bytes = Vec::new();
     for base in &variant.prices {
         let currency = base.currency;
-        let usual = variant.details.compare_at_in(currency).unwrap_or(0).max(base.amount);
+        let usual = usual_price(variant, *base);
         let mut steps: Vec<_> =
             times.iter().filter_map(|at| Some((at, public_price(&record, currency, *at)?))).collect();
         steps.dedup_by_key(|(_, amount)| *amount);

@@ -1,18 +1,18 @@
-//! Decides which products a collection has. Promotions decide the same in `node/shop/src/pricing/collections.rs`.
+//! Applies the [rules of a collection](shop::catalog::membership) to the cards of a search.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
+use std::convert::Infallible;
 
 use shop::Currency;
-use shop::catalog::{Categories, CategoryDetails, CategorySort, Condition, Slug, category};
+use shop::catalog::membership::{Candidate, Label, Rule, Test, Tree};
+use shop::catalog::{CategorySort, Slug, category};
 use shopnode_api_types::catalog::SearchSort;
-use storage::{Fault, Read, ReadBytes, Span};
+use storage::{Fault, ReadBytes};
 
 use super::ByNumber;
 use super::card::{CATEGORY, Card, Choice, tag_key, vendor_key};
 use crate::words::fold;
 
-/// The most categories that are read to find subcategories.
-const MAX_CATEGORIES: usize = 10_000;
 /// The position of a product that the collection's own list does not have.
 pub(super) const UNPLACED: i64 = i64::MAX;
 
@@ -23,24 +23,16 @@ pub struct Collection {
     /// The position of each product that was picked by hand.
     picked: HashMap<[u8; 16], i64>,
     /// The rules that need a tag, vendor or category, by its key. A product is tested only against those of its own keys.
-    keyed: ByNumber<Vec<Rule>>,
-    unkeyed: Vec<Rule>,
+    keyed: ByNumber<Vec<Rule<u64>>>,
+    unkeyed: Vec<Rule<u64>>,
     /// The currencies of the conditions on prices.
     pub(super) currencies: Vec<Currency>,
 }
 
-/// A product matches a rule if it passes all tests.
-type Rule = Vec<Test>;
-
-#[derive(Debug)]
-enum Test {
-    Has(u64),
-    Lacks(u64),
-    TitleContains(String),
-    PriceBelow(Currency, i64),
-    PriceFrom(Currency, i64),
-    OnSale(bool),
-    InStock(bool),
+struct Listed<'a> {
+    card: &'a Card,
+    others: &'a [Card],
+    bytes: &'a [u8],
 }
 
 impl Collection {
@@ -50,13 +42,6 @@ impl Collection {
     /// When the state cannot be read.
     pub fn read(read: &dyn ReadBytes, slug: &Slug) -> Result<Option<Collection>, Fault> {
         let Some(top) = category(read, slug)? else { return Ok(None) };
-        let mut children = BTreeMap::<Slug, Vec<_>>::new();
-        for found in read.scan::<Categories>(Span::all()).take(MAX_CATEGORIES) {
-            let (slug, category) = found?;
-            if let Some(parent) = category.details.parent.clone() {
-                children.entry(parent).or_default().push((slug, category.details));
-            }
-        }
         let mut collection = Collection {
             sort: match top.details.sort {
                 CategorySort::Manual => SearchSort::Manual,
@@ -70,34 +55,25 @@ impl Collection {
             unkeyed: Vec::new(),
             currencies: Vec::new(),
         };
-        // Each list of children is taken once, so even a cycle ends.
-        let mut waiting = vec![(slug.clone(), top.details)];
-        while let Some((slug, details)) = waiting.pop() {
-            collection.add(&slug, &details);
-            waiting.extend(children.remove(&slug).unwrap_or_default());
+        for (slug, details) in Tree::read(read, |details| details)?.branch(slug) {
+            collection.add_rule(vec![Test::Has(key(Label::Category(slug.clone())))]);
+            let Some(details) = details else { continue };
+            for id in &details.products {
+                collection.picked.entry(id.0).or_insert(UNPLACED);
+            }
+            for rule in details.rules(fold, key) {
+                collection.add_rule(rule);
+            }
         }
         Ok(Some(collection))
     }
 
-    fn add(&mut self, slug: &Slug, details: &CategoryDetails) {
-        for id in &details.products {
-            self.picked.entry(id.0).or_insert(UNPLACED);
-        }
-        self.add_rule(vec![Test::of(&Condition::Category(slug.clone()))]);
-        let tests = details.conditions.iter().map(Test::of);
-        if details.match_any {
-            tests.for_each(|test| self.add_rule(vec![test]));
-        } else if !details.conditions.is_empty() {
-            self.add_rule(tests.collect());
-        }
-    }
-
-    fn add_rule(&mut self, rule: Rule) {
+    fn add_rule(&mut self, rule: Rule<u64>) {
         for test in &rule {
-            if let Test::PriceBelow(currency, _) | Test::PriceFrom(currency, _) = test
-                && !self.currencies.contains(currency)
+            if let Test::PriceBelow(limit) | Test::PriceFrom(limit) = test
+                && !self.currencies.contains(&limit.currency)
             {
-                self.currencies.push(*currency);
+                self.currencies.push(limit.currency);
             }
         }
         match rule.iter().find_map(|test| if let Test::Has(key) = test { Some(*key) } else { None }) {
@@ -114,38 +90,39 @@ impl Collection {
         }
         let mut rules =
             card.keys(bytes).filter_map(|key| self.keyed.get(&key)).flatten().chain(&self.unkeyed);
-        rules.any(|rule| rule.iter().all(|test| test.passes(card, others, bytes))).then_some(UNPLACED)
+        rules.any(|rule| Listed { card, others, bytes }.matches(rule) == Ok(true)).then_some(UNPLACED)
     }
 }
 
-impl Test {
-    fn of(condition: &Condition) -> Test {
-        match condition {
-            Condition::Tag(tag) => Test::Has(tag_key(tag)),
-            Condition::NotTag(tag) => Test::Lacks(tag_key(tag)),
-            Condition::Vendor(vendor) => Test::Has(vendor_key(vendor)),
-            Condition::Category(slug) => Test::Has(Choice::new(CATEGORY, slug.as_str()).key),
-            Condition::TitleContains(text) => Test::TitleContains(fold(text)),
-            Condition::PriceBelow(price) => Test::PriceBelow(price.currency, price.amount),
-            Condition::PriceFrom(price) => Test::PriceFrom(price.currency, price.amount),
-            Condition::OnSale(wanted) => Test::OnSale(*wanted),
-            Condition::InStock(wanted) => Test::InStock(*wanted),
-        }
+fn key(label: Label) -> u64 {
+    match label {
+        Label::Tag(tag) => tag_key(&tag),
+        Label::Vendor(vendor) => vendor_key(&vendor),
+        Label::Category(slug) => Choice::new(CATEGORY, slug.as_str()).key,
+    }
+}
+
+impl Candidate<u64> for Listed<'_> {
+    type Error = Infallible;
+
+    fn has(&self, label: &u64) -> bool {
+        self.card.keys(self.bytes).any(|own| own == *label)
     }
 
-    fn passes(&self, card: &Card, others: &[Card], bytes: &[u8]) -> bool {
-        let prices = |currency: Currency| {
-            let card = others.iter().find(|other| other.is_in(currency)).unwrap_or(card);
-            card.offers.iter().filter_map(|offer| offer.public_price)
-        };
-        match self {
-            Test::Has(key) => card.keys(bytes).any(|own| own == *key),
-            Test::Lacks(key) => card.keys(bytes).all(|own| own != *key),
-            Test::TitleContains(text) => card.title(bytes).contains(text.as_str()),
-            Test::PriceBelow(currency, limit) => prices(*currency).any(|price| price < *limit),
-            Test::PriceFrom(currency, limit) => prices(*currency).any(|price| price >= *limit),
-            Test::OnSale(wanted) => card.offers.iter().any(|offer| offer.is_on_sale) == *wanted,
-            Test::InStock(wanted) => card.offers.iter().any(|offer| offer.is_in_stock) == *wanted,
-        }
+    fn folded_title(&self) -> impl AsRef<str> {
+        self.card.title(self.bytes)
+    }
+
+    fn prices(&self, currency: Currency) -> impl Iterator<Item = i64> {
+        let card = self.others.iter().find(|other| other.is_in(currency)).unwrap_or(self.card);
+        card.offers.iter().filter_map(|offer| offer.public_price)
+    }
+
+    fn is_on_sale(&self) -> bool {
+        self.card.offers.iter().any(|offer| offer.is_on_sale)
+    }
+
+    fn is_in_stock(&self) -> Result<bool, Infallible> {
+        Ok(self.card.offers.iter().any(|offer| offer.is_in_stock))
     }
 }

@@ -1,4 +1,4 @@
-//! Compares texts in apply without case and accents. The table is a format: unlike a library's, it never changes.
+//! How promotions compare texts below [`crate::version::SHARED_FOLDING_SINCE`]. It stays, so that old logs replay.
 
 /// `FOLDED=LETTERS` for Latin, Greek and Cyrillic, from the decompositions and cases of the Unicode Character Database.
 const GROUPS: &str = "\
