@@ -1,11 +1,13 @@
 //! Applies one log entry: decodes it, looks for a stored response, executes the command, stores its events
 //! and its response. It does all of this or nothing.
 
+mod gate;
+
 use serde::{Deserialize, Serialize};
 use storage::{Decoded, Fault, Read, ReadBytes, Scope, Span, Txn};
 
+pub use self::gate::{level_too_low, not_to_be_proposed};
 use crate::broker::Events;
-use crate::catalog::{SMALL_IMAGES, SMALL_VARIANTS, has_large_product, has_wide_sku};
 use crate::codes::Code;
 use crate::command::{Command, Dedupe, Envelope, Execute};
 use crate::ctx::Ctx;
@@ -15,16 +17,13 @@ use crate::idempotency::{StoredOutcome, StoredReply};
 use crate::ids::IdSource;
 use crate::inventory::LocationBook;
 use crate::outcome::Outcome;
-use crate::payment::{self, Provider, TracedStep};
+use crate::payment::{self, TracedStep};
 use crate::pricing::RulesCache;
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
 use crate::time::Timestamp;
-use crate::version::{
-    AUDITED_SINCE, ERROR_ARGUMENTS_SINCE, EXTENDED_SINCE, HOSTED_PAGE_SINCE, LARGE_PRODUCTS_SINCE,
-    MORE_KEYS_SINCE, PAY_LATER_SINCE, VERSIONS, WIDE_SKUS_SINCE,
-};
-use crate::{Actor, audit, order, staff};
+use crate::version::{AUDITED_SINCE, ERROR_ARGUMENTS_SINCE, MORE_KEYS_SINCE};
+use crate::{Actor, audit, staff};
 
 /// How long the shop keeps the response to an idempotency key, in log time: 7 days.
 pub const KEY_KEPT_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
@@ -44,6 +43,16 @@ pub struct EntryInfo {
     pub now_ms: u64,
     pub seed: [u8; 16],
     pub active_version: u32,
+}
+
+impl EntryInfo {
+    fn now(&self) -> Timestamp {
+        Timestamp::from_millis(self.now_ms)
+    }
+
+    fn reply(&self, result: Result<Outcome, Rejection>) -> Reply {
+        Reply { result, index: self.index, at: self.now(), replayed: false }
+    }
 }
 
 /// The response to a command.
@@ -165,13 +174,7 @@ impl Shop {
     ) -> Result<Reply, Fault> {
         tx.set_scope(Scope(envelope.store));
         tx.set_savepoint();
-        let mut reply = self.run(tx, entry, envelope).or_else(|fault| too_large(entry, fault));
-        // The node that waits for this reply may run an older release.
-        if let Ok(Reply { result: Err(rejection), .. }) = &mut reply
-            && entry.active_version < ERROR_ARGUMENTS_SINCE
-        {
-            rejection.drop_arguments();
-        }
+        let reply = self.run(tx, entry, envelope).or_else(|halt| rejected(entry, halt));
         match &reply {
             Ok(Reply { result: Ok(_), replayed: false, .. }) => tx.release_savepoint(),
             _ => tx.rollback(),
@@ -179,45 +182,52 @@ impl Shop {
         reply
     }
 
-    fn run(&mut self, tx: &mut Txn<'_>, entry: &EntryInfo, envelope: &Envelope) -> Result<Reply, Fault> {
-        let now = Timestamp::from_millis(entry.now_ms);
-        let done = |result| Reply { result, index: entry.index, at: now, replayed: false };
+    /// The steps of every command.
+    fn run(&mut self, tx: &mut Txn<'_>, entry: &EntryInfo, envelope: &Envelope) -> Result<Reply, Halt> {
         if let Some(rejection) = level_too_low(&envelope.command, entry.active_version) {
-            return Ok(done(Err(rejection)));
+            return Err(rejection.into());
         }
-        let counters = match self.counters {
-            Some(counters) => counters,
-            None => read_counters(tx)?,
-        };
-        self.counters = Some(counters);
+        let counters = self.counters(tx)?;
         let mut slot = ReplySlot::of(envelope, counters);
-        if let Some(slot) = &mut slot
-            && let Some(stored) = slot.find(tx)?
-            && now.since(stored.at) < slot.kept_millis
-            && !storage::planted!("key-applied-twice")
-        {
-            if stored.fingerprint != slot.fingerprint {
-                let detail = "this key was already used with a different request body";
-                return Ok(done(Err(Rejection::new(Code::IdempotencyKeyReused, detail))));
-            }
-            let StoredReply { at, index, answer, .. } = stored;
-            return Ok(Reply { result: Ok(kept(tx, answer)?), index, at, replayed: true });
+        if let Some(earlier) = earlier_reply(tx, slot.as_mut(), entry.now())? {
+            return Ok(earlier);
         }
-        // The node that took the request may not have applied that yet.
-        if let Actor::Staff(id) = envelope.actor
-            && staff::member(&*tx, id)?.is_some_and(|member| member.state() == staff::State::Disabled)
-        {
-            return Ok(done(Err(Rejection::new(Code::Forbidden, "this staff member is disabled"))));
+        check_actor(tx, envelope.actor)?;
+
+        let Executed { outcome, mut batch, raised } = self.execute(tx, entry, envelope, counters)?;
+        store_events(tx, counters, envelope, batch.as_mut(), &outcome)?;
+        if let Some(slot) = slot {
+            store_reply(tx, entry, slot, counters, batch.as_ref(), &outcome)?;
         }
-        let ids = IdSource::new(now, entry.seed);
-        let active_version = entry.active_version;
+        check_size(tx, entry.active_version)?;
+        if entry.active_version >= AUDITED_SINCE && audit::is_recorded(envelope.actor, &envelope.command) {
+            audit::record(tx, entry.index, entry.now(), envelope)?;
+        }
+        self.remember(batch, raised);
+        Ok(entry.reply(Ok(outcome)))
+    }
+
+    fn counters(&mut self, tx: &Txn<'_>) -> Result<Counters, Fault> {
+        match self.counters {
+            Some(counters) => Ok(counters),
+            None => Ok(*self.counters.insert(read_counters(tx)?)),
+        }
+    }
+
+    fn execute(
+        &mut self,
+        tx: &mut Txn<'_>,
+        entry: &EntryInfo,
+        envelope: &Envelope,
+        counters: Counters,
+    ) -> Result<Executed, Halt> {
         let mut ctx = Ctx {
             tx,
-            now,
+            now: entry.now(),
             actor: envelope.actor,
             index: entry.index,
-            active_version,
-            ids,
+            active_version: entry.active_version,
+            ids: IdSource::new(entry.now(), entry.seed),
             counters,
             events: Vec::new(),
             raised: None,
@@ -225,55 +235,108 @@ impl Shop {
             settings: &mut self.settings,
             locations: &mut self.locations,
         };
-        let outcome = match envelope.command.execute(&mut ctx) {
-            Ok(outcome) => outcome,
-            Err(Halt::Rejected(rejection)) => {
-                if storage::planted!("rejection-takes-a-number") {
-                    self.counters = Some(Counters { next_seq: counters.next_seq, ..ctx.counters });
-                }
-                return Ok(done(Err(rejection)));
+        let outcome = envelope.command.execute(&mut ctx).inspect_err(|_| {
+            if storage::planted!("rejection-takes-a-number") {
+                self.counters = Some(Counters { next_seq: counters.next_seq, ..ctx.counters });
             }
-            Err(Halt::Fault(fault)) => return Err(fault),
-        };
-        // Responses to request ids need no place in a batch: their keys are in time order, and are kept for
-        // minutes only.
-        let in_batch = matches!(envelope.dedupe, Dedupe::Key { .. }) && !ctx.events.is_empty();
-        let answer = in_batch.then(|| Answer::of(&outcome)).transpose()?;
-        let batch = append_events(&mut ctx, counters, envelope, answer)?;
-        if let Some(slot) = slot {
-            let answer = if in_batch {
-                StoredOutcome::InBatch(counters.next_seq)
-            } else {
-                StoredOutcome::Here(outcome.clone())
-            };
-            let stored = StoredReply {
-                at: now,
-                index: entry.index,
-                kept_millis: slot.kept_millis,
-                fingerprint: slot.fingerprint,
-                answer,
-            };
-            slot.store(ctx.tx, &stored)?;
-        }
-        let most =
-            if active_version >= MORE_KEYS_SINCE { MORE_KEYS_PER_COMMAND } else { MAX_KEYS_PER_COMMAND };
-        if ctx.tx.changed_keys() > most {
-            let detail =
-                format!("the command changes {} keys, but the maximum is {most}", ctx.tx.changed_keys());
-            return Ok(done(Err(Rejection::new(Code::CommandTooLarge, detail))));
-        }
-        if active_version >= AUDITED_SINCE && audit::is_recorded(envelope.actor, &envelope.command) {
-            audit::record(ctx.tx, entry.index, now, envelope)?;
-        }
-        self.raised = ctx.raised;
+        })?;
+        let batch = (!ctx.events.is_empty()).then(|| Batch {
+            index: ctx.index,
+            at: ctx.now,
+            request: envelope.request,
+            actor: envelope.actor,
+            trace: envelope.trace,
+            events: ctx.events,
+            counters: ctx.counters,
+            answer: None,
+            tracestate: envelope.tracestate.clone(),
+        });
+        Ok(Executed { outcome, batch, raised: ctx.raised })
+    }
+
+    /// Updates what is kept in memory. It comes last, because a rollback does not undo it.
+    fn remember(&mut self, batch: Option<Batch>, raised: Option<u32>) {
+        self.raised = raised;
         if let Some(batch) = batch {
             self.counters = Some(batch.counters);
             if let Some(emitted) = &mut self.emitted {
                 emitted.push(batch);
             }
         }
-        Ok(done(Ok(outcome)))
     }
+}
+
+/// What a command produces besides its changes of the state.
+struct Executed {
+    outcome: Outcome,
+    /// Its events, if it has any.
+    batch: Option<Batch>,
+    raised: Option<u32>,
+}
+
+/// Returns the stored response if this request is a repetition.
+fn earlier_reply(tx: &Txn<'_>, slot: Option<&mut ReplySlot>, now: Timestamp) -> Result<Option<Reply>, Halt> {
+    let Some(slot) = slot else { return Ok(None) };
+    let Some(StoredReply { at, index, answer, fingerprint, .. }) = slot.find(tx)? else { return Ok(None) };
+    if now.since(at) >= slot.kept_millis || storage::planted!("key-applied-twice") {
+        return Ok(None);
+    }
+    if fingerprint != slot.fingerprint {
+        let detail = "this key was already used with a different request body";
+        return Err(Rejection::new(Code::IdempotencyKeyReused, detail).into());
+    }
+    Ok(Some(Reply { result: Ok(kept(tx, answer)?), index, at, replayed: true }))
+}
+
+/// Rejects a disabled staff member. The node that took the request may not have applied that change yet.
+fn check_actor(tx: &Txn<'_>, actor: Actor) -> Result<(), Halt> {
+    if let Actor::Staff(id) = actor
+        && staff::member(tx, id)?.is_some_and(|member| member.state() == staff::State::Disabled)
+    {
+        return Err(Rejection::new(Code::Forbidden, "this staff member is disabled").into());
+    }
+    Ok(())
+}
+
+/// Stores the events under the sequence number of the first, together with the response to an idempotency key. Responses
+/// to request ids need no place there: their keys are in time order, and are kept for minutes only.
+fn store_events(
+    tx: &mut Txn<'_>,
+    before: Counters,
+    envelope: &Envelope,
+    batch: Option<&mut Batch>,
+    outcome: &Outcome,
+) -> Result<(), Fault> {
+    let Some(batch) = batch else { return Ok(()) };
+    if matches!(envelope.dedupe, Dedupe::Key { .. }) {
+        batch.answer = Some(Answer::of(outcome)?);
+    }
+    tx.insert::<Events>(&before.next_seq, batch)
+}
+
+fn store_reply(
+    tx: &mut Txn<'_>,
+    entry: &EntryInfo,
+    slot: ReplySlot,
+    before: Counters,
+    batch: Option<&Batch>,
+    outcome: &Outcome,
+) -> Result<(), Fault> {
+    let answer = match batch {
+        Some(Batch { answer: Some(_), .. }) => StoredOutcome::InBatch(before.next_seq),
+        _ => StoredOutcome::Here(outcome.clone()),
+    };
+    let ReplySlot { kept_millis, fingerprint, .. } = slot;
+    slot.store(tx, &StoredReply { at: entry.now(), index: entry.index, kept_millis, fingerprint, answer })
+}
+
+fn check_size(tx: &Txn<'_>, active_version: u32) -> Result<(), Rejection> {
+    let most = if active_version >= MORE_KEYS_SINCE { MORE_KEYS_PER_COMMAND } else { MAX_KEYS_PER_COMMAND };
+    if tx.changed_keys() > most {
+        let detail = format!("the command changes {} keys, but the maximum is {most}", tx.changed_keys());
+        return Err(Rejection::new(Code::CommandTooLarge, detail));
+    }
+    Ok(())
 }
 
 /// Returns whether this request was executed before and its response is still kept. Such a repetition changes
@@ -288,130 +351,26 @@ pub fn is_answered(read: &dyn ReadBytes, envelope: &Envelope, now: Timestamp) ->
     Ok(slot.find(read)?.is_some_and(|stored| now.since(stored.at) < slot.kept_millis))
 }
 
-/// Returns the rejection of a command that needs a higher level than the active version. Such a command
-/// should not be in the log. If it is, every node that knows it rejects it alike, so their states stay the
-/// same.
-pub fn level_too_low(command: &Command, active_version: u32) -> Option<Rejection> {
-    let mut needed = command.properties().since;
-    if let Command::Payment(payment::Command::GiveBackWithinLimit(limited)) = command {
-        needed = needed.max(Command::from(limited.change.clone()).properties().since);
-    }
-    (needed > active_version).then(|| {
-        let detail = format!(
-            "{} needs active version {needed}, but the cluster is at {active_version}: finish the upgrade first",
-            command.name()
-        );
-        Rejection::new(Code::LevelTooLow, detail)
-    })
-}
-
-/// Returns the rejection of a command that must not be proposed yet. Its data may need a higher level than
-/// its kind does: older releases could not read it in the log, and would stop.
-pub fn not_to_be_proposed(command: &Command, active_version: u32) -> Option<Rejection> {
-    if let Some(rejection) = level_too_low(command, active_version) {
-        return Some(rejection);
-    }
-    // No field is newer than this release, so a finished upgrade saves the encoding.
-    let needed = if active_version < VERSIONS.most { version_of_fields(command) } else { 0 };
-    if active_version < needed {
-        let fields = match needed {
-            EXTENDED_SINCE => {
-                "details, codes, shipping methods, gift cards, and an address's company and district"
-            }
-            _ => "some fields of this request",
-        };
-        let detail = format!(
-            "{fields} need active version {needed}, but the cluster is at {active_version}: finish the upgrade first"
-        );
-        return Some(Rejection::new(Code::LevelTooLow, detail));
-    }
-    if active_version < LARGE_PRODUCTS_SINCE && has_large_product(command) {
-        let detail = format!(
-            "products with more than {SMALL_VARIANTS} variants or {SMALL_IMAGES} images need active version {LARGE_PRODUCTS_SINCE}, but the cluster is at {active_version}: finish the upgrade first"
-        );
-        return Some(Rejection::new(Code::LevelTooLow, detail));
-    }
-    (active_version < WIDE_SKUS_SINCE && has_wide_sku(command)).then(|| {
-        let detail = format!(
-            "SKUs with commas or non-ASCII letters need active version {WIDE_SKUS_SINCE}, but the cluster is at {active_version}: finish the upgrade first"
-        );
-        Rejection::new(Code::LevelTooLow, detail)
-    })
-}
-
-/// Returns the lowest active version at which all nodes can read the command's fields.
-fn version_of_fields(command: &Command) -> u32 {
-    let choice = match command {
-        Command::Order(order::Command::PlaceOrder(place)) => place.payment.as_ref(),
-        Command::Payment(payment::Command::OpenAttempt(open)) => Some(&open.choice),
-        Command::Broker(crate::broker::Command::UpdateSettings(update))
-            if update.settings.offline_methods.iter().any(|method| method.has_invoice_terms()) =>
-        {
-            return crate::version::RECEIVABLES_SINCE;
+/// Returns the response to a command that has failed, or the fault that must stop this node.
+fn rejected(entry: &EntryInfo, halt: Halt) -> Result<Reply, Fault> {
+    let mut rejection = match halt {
+        Halt::Rejected(rejection) => rejection,
+        // The size follows from the command and the state, so as a fault it would stop every node, and again at each start.
+        Halt::Fault(fault @ Fault::TooLarge { .. }) => {
+            Rejection::new(Code::CommandTooLarge, format!("the data to be stored is too large: {fault}"))
         }
-        // An update never removes an email address.
-        Command::User(crate::user::Command::CreateCustomer(create))
-            if create.personal.reveal().email.is_empty() =>
-        {
-            return crate::version::PHONE_CUSTOMERS_SINCE;
-        }
-        Command::Broker(crate::broker::Command::CreateJob(job))
-            if job.kind == crate::job::JobKind::TestRestore =>
-        {
-            return crate::version::TEST_RESTORE_SINCE;
-        }
-        _ => None,
+        Halt::Fault(fault) => return Err(fault),
     };
-    if choice.is_some_and(|choice| choice.provider == Provider::Connected) {
-        return storage::since::needed_version(command).max(crate::version::CONNECTED_PAYMENTS_SINCE);
+    // The node that waits for this reply may run an older release.
+    if entry.active_version < ERROR_ARGUMENTS_SINCE {
+        rejection.drop_arguments();
     }
-    let has_gift_card = choice.is_some_and(|choice| choice.provider == Provider::GiftCard);
-    // Older releases can read an offline method, but would ignore its rules.
-    if choice.is_some_and(|choice| choice.provider == Provider::Manual && !choice.method.is_empty()) {
-        return storage::since::needed_version(command).max(PAY_LATER_SINCE);
-    }
-    let hosted = if choice.is_some_and(payment::Choice::is_hosted) { HOSTED_PAGE_SINCE } else { 0 };
-    storage::since::needed_version(command).max(if has_gift_card { EXTENDED_SINCE } else { 0 }).max(hosted)
-}
-
-/// Turns a record that is too large into a rejection. The size follows from the command and the state, so as
-/// a fault it would stop every node, and again at each start. Any other fault concerns this node alone.
-fn too_large(entry: &EntryInfo, fault: Fault) -> Result<Reply, Fault> {
-    let Fault::TooLarge { .. } = fault else { return Err(fault) };
-    let rejection =
-        Rejection::new(Code::CommandTooLarge, format!("the data to be stored is too large: {fault}"));
-    let at = Timestamp::from_millis(entry.now_ms);
-    Ok(Reply { result: Err(rejection), index: entry.index, at, replayed: false })
+    Ok(entry.reply(Err(rejection)))
 }
 
 pub fn read_counters(tx: &dyn ReadBytes) -> Result<Counters, Fault> {
     let last = tx.scan::<Events>(Span::all().reversed()).next().transpose()?;
     Ok(last.map_or_else(Counters::default, |(_, batch)| batch.counters))
-}
-
-/// Stores the command's events, if any, as one batch under the sequence number of the first.
-fn append_events(
-    ctx: &mut Ctx<'_, '_>,
-    before: Counters,
-    envelope: &Envelope,
-    answer: Option<Answer>,
-) -> Result<Option<Batch>, Fault> {
-    if ctx.events.is_empty() {
-        return Ok(None);
-    }
-    let batch = Batch {
-        index: ctx.index,
-        at: ctx.now,
-        request: envelope.request,
-        actor: envelope.actor,
-        trace: envelope.trace,
-        events: std::mem::take(&mut ctx.events),
-        counters: ctx.counters,
-        answer,
-        tracestate: envelope.tracestate.clone(),
-    };
-    ctx.tx.insert::<Events>(&before.next_seq, &batch)?;
-    Ok(Some(batch))
 }
 
 #[cfg(test)]
