@@ -7,7 +7,6 @@
 use sha2::{Digest, Sha256};
 use storage::{Fault, Read, ReadBytes, Span};
 
-use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::order::queries::load;
 use crate::order::{Order, Personal};
@@ -17,7 +16,6 @@ use crate::private::Private;
 use crate::table;
 use crate::tables::Present;
 use crate::user::spellings;
-use crate::version::GUEST_ORDERS_SINCE;
 
 table!(
     /// Guests' orders by the SHA-256 of their email address, oldest first.
@@ -73,36 +71,6 @@ pub(crate) fn unclaimed_under(
 pub(super) fn listed_under(order: &Order) -> Option<[u8; 32]> {
     let belongs_to_nobody = order.owner.is_none() && order.customer.is_none();
     personal(order).filter(|_| belongs_to_nobody).map(|personal| hash_of(&personal.email))
-}
-
-/// Moves an order from its place before a command to that after it.
-pub(super) fn relist(
-    ctx: &mut Ctx<'_, '_>,
-    id: OrderId,
-    before: Option<[u8; 32]>,
-    after: Option<[u8; 32]>,
-) -> Result<(), Fault> {
-    if ctx.active_version < GUEST_ORDERS_SINCE || before == after {
-        return Ok(());
-    }
-    if let Some(address) = before {
-        ctx.tx.delete::<GuestOrders>(&(address, id))?;
-    }
-    if let Some(address) = after {
-        ctx.tx.put::<GuestOrders>(&(address, id), &Present)?;
-    }
-    Ok(())
-}
-
-/// Adds a new order.
-pub(super) fn list_new(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<(), Fault> {
-    match listed_under(order) {
-        // `insert` reads nothing, so it hardly makes an order dearer.
-        Some(address) if ctx.active_version >= GUEST_ORDERS_SINCE => {
-            ctx.tx.insert::<GuestOrders>(&(address, id), &Present)
-        }
-        _ => Ok(()),
-    }
 }
 
 /// Returns whether a postal code is that of the order's delivery or billing address. An order without one needs none.

@@ -1,4 +1,4 @@
-//! Loads an order to change it, and stores it with its indexes.
+//! Stores new and changed orders, with all that follows from their records.
 
 use storage::Read;
 
@@ -8,33 +8,44 @@ use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::invoice;
 use crate::ledger;
+use crate::metadata::{self, Holder};
+use crate::order::indexes::IndexEntries;
 use crate::order::model::MAX_HISTORY;
-use crate::order::{
-    Order, Orders, OrdersByStatus, Status, customer_units, gift_cards, guest_holds, guest_orders,
-};
-use crate::payment::by_state::{States, relist};
-use crate::payment::{self, PaymentWork, failed_refunds, has_failed_refund, pay_later, receivable};
+use crate::order::{Order, Orders, Status, customer_units, gift_cards, guest_holds};
+use crate::payment::{self, receivable};
 use crate::pricing::promotion::uses;
 use crate::pricing::tax::transactions;
 use crate::rejection::{Halt, Rejection};
-use crate::tables::Present;
-use crate::time::Timestamp;
+
+/// Stores a new order.
+pub(super) fn insert(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Halt> {
+    ledger::record(ctx, order, 0);
+    super::size::check(order)?;
+    IndexEntries::of(ctx, id, order).replace(ctx.tx, id, IndexEntries::default())?;
+    uses::count(ctx.tx, &order.promotion_uses, None, order.status)?;
+    customer_units::count(ctx.tx, &customer_units::Share::new(), order)?;
+    let metadata = order.personal.as_ref().map(|personal| &personal.reveal().details.metadata);
+    metadata::relist(ctx.tx, Holder::Order, id.0, None, metadata)?;
+    Ok(ctx.tx.insert::<Orders>(&id, order)?)
+}
 
 /// An order that a command is changing.
 #[derive(Debug)]
 pub(crate) struct Draft {
     pub id: OrderId,
     pub order: Order,
-    /// The number of events that the command had emitted when it loaded the order.
-    events_before: usize,
-    status_before: Status,
-    share_before: customer_units::Share,
-    in_work_before: bool,
-    states_before: States,
-    failed_refund_before: bool,
-    pay_by_before: Option<Timestamp>,
-    listed_under_before: Option<[u8; 32]>,
-    gift_cards_before: gift_cards::Before,
+    before: Loaded,
+}
+
+/// What was true when the order was loaded.
+#[derive(Debug)]
+struct Loaded {
+    /// The number of events that the command had emitted.
+    events: usize,
+    status: Status,
+    share: customer_units::Share,
+    entries: IndexEntries,
+    gift_cards: gift_cards::Before,
 }
 
 impl Draft {
@@ -55,25 +66,14 @@ impl Draft {
             return Ok(None);
         };
         ledger::open(ctx, id, &mut order)?;
-        let (status_before, in_work_before) = (order.status, in_work(&order));
-        let states_before = States::of(&order);
-        let failed_refund_before = has_failed_refund(&order);
-        let pay_by_before = order.pay_by();
-        let listed_under_before = guest_orders::listed_under(&order);
-        let gift_cards_before = gift_cards::Before::of(&order);
-        Ok(Some(Self {
-            id,
-            share_before: customer_units::share(&order),
-            order,
-            events_before: ctx.events.len(),
-            status_before,
-            in_work_before,
-            states_before,
-            failed_refund_before,
-            pay_by_before,
-            listed_under_before,
-            gift_cards_before,
-        }))
+        let before = Loaded {
+            events: ctx.events.len(),
+            status: order.status,
+            share: customer_units::share(&order),
+            entries: IndexEntries::of(ctx, id, &order),
+            gift_cards: gift_cards::Before::of(&order),
+        };
+        Ok(Some(Self { id, order, before }))
     }
 
     /// Stores the order, updates its index entries, and adds the command's events to its history. Rejects a
@@ -83,40 +83,23 @@ impl Draft {
         super::downloads::grant(ctx, &mut self)?;
         let ends_withdrawal = crate::withdrawal::settle(ctx, self.id, &mut self.order)?;
         guest_holds::release(ctx, &mut self.order)?;
-        customer_units::count(ctx.tx, &self.share_before, &self.order)?;
+        customer_units::count(ctx.tx, &self.before.share, &self.order)?;
         self.order.revision += 1;
         self.order.updated_at = ctx.now;
-        gift_cards::reconcile(ctx, self.id, &self.order, self.gift_cards_before)?;
+        gift_cards::reconcile(ctx, self.id, &self.order, self.before.gift_cards)?;
         payment::check_invariants(&self.order)?;
-        ledger::record(ctx, &mut self.order, self.events_before);
+        ledger::record(ctx, &mut self.order, self.before.events);
         invoice::reconcile(ctx, self.id, &self.order)?;
         receivable::after_invoicing(ctx, self.id, &mut self.order)?;
         if ctx.first_seq() < ctx.next_seq() {
             note(&mut self.order, ctx.first_seq());
         }
-        if self.order.status != self.status_before {
-            uses::count(ctx.tx, &self.order.promotion_uses, Some(self.status_before), self.order.status)?;
-            ctx.tx.delete::<OrdersByStatus>(&(self.status_before.key(), self.id))?;
-            ctx.tx.insert::<OrdersByStatus>(&(self.order.status.key(), self.id), &Present)?;
+        if self.order.status != self.before.status {
+            uses::count(ctx.tx, &self.order.promotion_uses, Some(self.before.status), self.order.status)?;
             crate::meta::follow_order(ctx, &self.order)?;
         }
-        match (self.in_work_before, in_work(&self.order)) {
-            (false, true) => ctx.tx.insert::<PaymentWork>(&self.id, &Present)?,
-            (true, false) => {
-                ctx.tx.delete::<PaymentWork>(&self.id)?;
-            }
-            (false, false) | (true, true) => {}
-        }
-        relist(ctx, self.id, self.states_before, States::of(&self.order))?;
-        failed_refunds::relist(ctx, self.id, self.failed_refund_before, has_failed_refund(&self.order))?;
         transactions::plan(ctx, self.id, &self.order)?;
-        pay_later::relist(ctx, self.id, self.pay_by_before, self.order.pay_by())?;
-        guest_orders::relist(
-            ctx,
-            self.id,
-            self.listed_under_before,
-            guest_orders::listed_under(&self.order),
-        )?;
+        IndexEntries::of(ctx, self.id, &self.order).replace(ctx.tx, self.id, self.before.entries)?;
         ctx.tx.put::<Orders>(&self.id, &self.order)?;
         if ends_withdrawal && self.order.has_withdrawal {
             crate::withdrawal::refund_earlier_deliveries(ctx, &self.order)?;
@@ -134,7 +117,7 @@ impl Draft {
     /// failed refund.
     pub(crate) fn save_quietly(self, ctx: &mut Ctx<'_, '_>) -> Result<(), Halt> {
         payment::check_invariants(&self.order)?;
-        relist(ctx, self.id, self.states_before, States::of(&self.order))?;
+        self.before.entries.with_payment_states(&self.order).replace(ctx.tx, self.id, self.before.entries)?;
         ctx.tx.put::<Orders>(&self.id, &self.order)?;
         Ok(())
     }
@@ -146,12 +129,6 @@ impl Order {
         self.erase_label_texts();
         Self { personal: None, ledger: Vec::new(), ..self }
     }
-}
-
-/// Returns whether the order belongs in the payment work queue. Orders that are pending payment are in the
-/// queue of their status instead.
-fn in_work(order: &Order) -> bool {
-    order.status != Status::PendingPayment && payment::has_work(order)
 }
 
 /// Adds the batch under `first_seq` to the order's history.

@@ -14,9 +14,7 @@
 //! orders: logs of earlier releases have this command.
 
 use serde::{Deserialize, Serialize};
-use storage::Fault;
 
-use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::order::{Order, Status};
 use crate::payment::State;
@@ -72,18 +70,7 @@ impl States {
         (0..u16::BITS as u8).filter(move |key| self.0 >> key & 1 == 1)
     }
 
-    fn without(self, others: Self) -> Self {
+    pub(crate) fn without(self, others: Self) -> Self {
         Self(self.0 & !others.0)
     }
-}
-
-/// Moves an order's entries from its states before a command to those after it.
-pub(crate) fn relist(ctx: &mut Ctx<'_, '_>, id: OrderId, before: States, after: States) -> Result<(), Fault> {
-    for key in before.without(after).keys() {
-        ctx.tx.delete::<PaymentsByState>(&(key, id))?;
-    }
-    for key in after.without(before).keys() {
-        ctx.tx.insert::<PaymentsByState>(&(key, id), &Present)?;
-    }
-    Ok(())
 }

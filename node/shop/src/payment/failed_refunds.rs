@@ -4,16 +4,12 @@
 //! [`IndexFailedRefunds`](super::IndexFailedRefunds) adds orders from before that level, step by step.
 //! [`FailedRefundsIndexed`] stores its progress.
 
-use storage::Fault;
-
-use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::order::{Order, PaymentOrdinal};
 use crate::payment::repetition::{payment_of, still_owed};
 use crate::payment::{IndexProgress, Refund};
 use crate::table;
 use crate::tables::Present;
-use crate::version::FAILED_REFUNDS_SINCE;
 
 table!(
     /// Orders with money that should have been refunded and was not.
@@ -38,17 +34,4 @@ pub fn not_given_back(order: &Order, position: PaymentOrdinal) -> i64 {
 pub fn has_failed_refund(order: &Order) -> bool {
     // Nearly every order has no refund at all.
     order.refunds.iter().any(Refund::has_failed) && still_owed(order).iter().any(|debt| debt.total() > 0)
-}
-
-/// Adds an order to the index, or removes it.
-pub(crate) fn relist(ctx: &mut Ctx<'_, '_>, id: OrderId, before: bool, after: bool) -> Result<(), Fault> {
-    if ctx.active_version < FAILED_REFUNDS_SINCE || before == after {
-        return Ok(());
-    }
-    if after {
-        ctx.tx.put::<FailedRefunds>(&id, &Present)?;
-    } else {
-        ctx.tx.delete::<FailedRefunds>(&id)?;
-    }
-    Ok(())
 }

@@ -1,9 +1,6 @@
 //! Refunds of manual payments. The shop cannot move that money, so such a refund is `pending` until staff record
 //! that they have sent it ([`MarkRefundSent`](super::MarkRefundSent)). An index lists the orders that wait for that.
 
-use storage::Fault;
-
-use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::order::Order;
 use crate::payment::{Provider, Refund, RefundState, queries};
@@ -23,13 +20,4 @@ pub fn is_to_send(order: &Order, refund: &Refund) -> bool {
 
 pub(super) fn is_manual(order: &Order, refund: &Refund) -> bool {
     queries::attempt(order, refund.payment).is_some_and(|attempt| attempt.provider == Provider::Manual)
-}
-
-/// Adds the order to the index, or removes it.
-pub(super) fn relist(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<(), Fault> {
-    if order.refunds.iter().any(|refund| is_to_send(order, refund)) {
-        ctx.tx.put::<RefundsToSend>(&id, &Present)
-    } else {
-        ctx.tx.delete::<RefundsToSend>(&id).map(drop)
-    }
 }

@@ -105,21 +105,3 @@ pub(super) fn refusal(
         _ => return Ok(None),
     }))
 }
-
-/// Moves an order in the index of deadlines.
-pub(crate) fn relist(
-    ctx: &mut Ctx<'_, '_>,
-    id: OrderId,
-    before: Option<Timestamp>,
-    after: Option<Timestamp>,
-) -> Result<(), Fault> {
-    if before != after {
-        if let Some(at) = before {
-            ctx.tx.delete::<PaymentDeadlines>(&(at, id))?;
-        }
-        if let Some(at) = after {
-            ctx.tx.insert::<PaymentDeadlines>(&(at, id), &Present)?;
-        }
-    }
-    Ok(())
-}

@@ -22,7 +22,7 @@ use crate::payment::repetition::{self, Repeat};
 use crate::payment::step::is_wanted;
 use crate::payment::{
     self, Attempt, CaptureMode, Destination, MAX_REFUNDS, Provider, Refund, RefundCause, RefundOrigin,
-    RefundState, State, assign, manual_refunds,
+    RefundState, State, assign,
 };
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
@@ -306,11 +306,7 @@ pub(super) fn open_refund(
         origin: RefundOrigin::Shop,
         repeats: (ctx.active_version >= REPEATED_REFUNDS_SINCE).then(Vec::new),
     };
-    let refund_id = append(ctx, draft, refund);
-    if state == RefundState::Pending {
-        manual_refunds::relist(ctx, draft.id, &draft.order)?;
-    }
-    Ok(Some(refund_id))
+    Ok(Some(append(ctx, draft, refund)))
 }
 
 pub(super) fn check_room(order: &Order, cause: RefundCause) -> Result<(), Rejection> {

@@ -6,11 +6,10 @@ use crate::ctx::Ctx;
 use crate::ids::{CustomerId, OrderId};
 use crate::order::guest_orders::has_postal_code;
 use crate::order::record::{Draft, not_found};
-use crate::order::{self, Order, OrdersByCustomer};
+use crate::order::{self, Order};
 use crate::outcome::Outcome;
 use crate::private::Private;
 use crate::rejection::Halt;
-use crate::tables::Present;
 use crate::user::{Customer, Customers, is_same_email_at};
 use crate::version::NEW_LINKS_SINCE;
 
@@ -58,7 +57,6 @@ pub(super) fn assign(
 ) -> Result<(OrderId, Order), Halt> {
     draft.order.customer = Some(customer);
     draft.order.is_claimed = ctx.active_version >= NEW_LINKS_SINCE;
-    ctx.tx.insert::<OrdersByCustomer>(&(None, Some(customer), draft.id), &Present)?;
     draft.save(ctx)
 }
 

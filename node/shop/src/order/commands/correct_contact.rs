@@ -5,7 +5,7 @@ use crate::catalog::Skus;
 use crate::command::Execute;
 use crate::ids::OrderId;
 use crate::order::record::{Draft, erased};
-use crate::order::{self, Corrected, Order, OrdersByCustomer};
+use crate::order::{self, Corrected, Order};
 use crate::payment::gift_card_limit;
 use crate::pricing::tax::TaxProvider;
 use crate::pricing::{Area, Basket, Checkout, Item, Priced, PricedLine, price};
@@ -103,7 +103,6 @@ fn end_link(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, email: &str) -> Result<(),
         && order.is_claimed
         && !has_email(&*ctx.tx, customer, email)?
     {
-        ctx.tx.delete::<OrdersByCustomer>(&(None, Some(customer), draft.id))?;
         (order.customer, order.is_claimed) = (None, false);
     }
     Ok(())

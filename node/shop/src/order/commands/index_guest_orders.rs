@@ -3,10 +3,11 @@ use serde::{Deserialize, Serialize};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::lease::Fence;
-use crate::order::guest_orders::{listed_under, relist};
-use crate::order::{GuestOrdersIndexed, backfill};
+use crate::order::guest_orders::listed_under;
+use crate::order::{GuestOrders, GuestOrdersIndexed, backfill};
 use crate::outcome::Outcome;
 use crate::rejection::Halt;
+use crate::tables::Present;
 
 /// Adds older orders to the index of guests' orders, one step at a time. Each step begins where the last one ended. Once all
 /// orders are read, the command changes nothing.
@@ -22,7 +23,9 @@ impl Execute for IndexGuestOrders {
         self.fence.check(&*ctx.tx)?;
         let step = backfill::next_orders::<GuestOrdersIndexed>(ctx, self.orders)?;
         for (id, order) in &step {
-            relist(ctx, *id, None, listed_under(order))?;
+            if let Some(address) = listed_under(order) {
+                ctx.tx.put::<GuestOrders>(&(address, *id), &Present)?;
+            }
         }
         Ok(Outcome::Done)
     }

@@ -43,7 +43,6 @@ impl Execute for MarkRefundSent {
         let (payment_id, amount) = (refund.payment, Money::new(refund.amount, draft.order.currency));
         let refund = &mut draft.order.refunds[usize::from(refund_id.ordinal()) - 1];
         (refund.state, refund.updated_at) = (RefundState::Succeeded, ctx.now);
-        manual_refunds::relist(ctx, order_id, &draft.order)?;
         ctx.emit(Event::Payment(payment::Event::RefundSucceeded { order_id, payment_id, refund_id, amount }));
         Ok(Outcome::Payment(payment::Outcome::Refund(refund_id, draft.save(ctx)?.1)))
     }
