@@ -21,11 +21,13 @@ use shop::ids::OrderId;
 use shop::version::PURCHASE_ORDER_SINCE;
 use shopnode_api_types::cart::CartStatus;
 use shopnode_api_types::etag;
+use shopnode_api_types::order::PlaceCartInput;
+use shopnode_api_types::payment::PaymentInput;
 use shopnode_app::browser_carts::BrowserCart;
 use shopnode_app::carts::place_cart;
 use shopnode_app::orders::{order_of, pay_order};
 use shopnode_app::providers::meta::track_purchase;
-use shopnode_gateway::{Call, Problem, orders_need_ticket};
+use shopnode_gateway::{Call, CommandResult, Problem, orders_need_ticket};
 use shopnode_theme::Prepared;
 
 use self::delivery::Delivery;
@@ -150,12 +152,8 @@ pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Pro
         draft.refuse(&problem);
         return page(&visit, &cart, draft, problem.status()).await;
     }
-    let revision = HeaderValue::try_from(etag(cart.view.revision));
-    let placing = cart
-        .call
-        .with_header(IF_MATCH, revision.map_err(|_| Problem::new(Code::Internal, "invalid revision"))?);
-    let placing = match admit(&visit, &cart).await? {
-        Ok(admitted) => admitted.with_ticket(placing),
+    let admitted = match admit(&visit, &cart).await? {
+        Ok(admitted) => admitted,
         Err(waiting_room) => {
             saved::keep(&call, &cart.stored, Some(&draft.form), Some(draft.code_values())).await;
             return Ok(waiting_room);
@@ -163,51 +161,75 @@ pub async fn place(visit: Visit, call: Call, form: Form) -> Result<Response, Pro
     };
     // The order has the fields, and the codes have rarely changed. So most orders need no further command.
     saved::keep(&call, &cart.stored, None, Some(draft.code_values())).await;
-    let placed = match cart.stored.end_earlier_payment(&call).await {
-        Ok(()) => Box::pin(place_cart(&placing, cart.view.id, input, fingerprint)).await,
-        Err(problem) => Err(problem),
-    };
-    let problem = match placed {
-        Ok(done) => {
-            let (order, record) = order_of(&done)?;
-            let tracked = track_purchase(&call, order).await;
-            for payment in later_payments {
-                // The order's page offers to pay what is left.
-                if pay_order(&with_token(&call.follow_up()?, order), order, payment, fingerprint)
-                    .await
-                    .is_err()
-                {
-                    break;
-                }
-            }
-            if draft.form.has("newsletter") {
-                Box::pin(super::forms::sign_up_buyer(&visit, &call, &draft.form)).await;
-            }
-            return with_codes(
-                &visit,
-                "",
-                with_cookie(tracked, to_order(&visit, order, record.link_generation, "/pay")),
-            );
+    match submit(&call, &cart, admitted, input, fingerprint).await {
+        Ok(placed) => go_to_payment(&visit, &call, &draft.form, &placed, later_payments, fingerprint).await,
+        Err(problem) => Box::pin(show_refusal(&visit, &call, cart, draft, problem)).await,
+    }
+}
+
+/// Places the revision of the cart that the shopper has seen.
+async fn submit(
+    call: &Call,
+    cart: &OwnCart,
+    admitted: Admitted,
+    input: PlaceCartInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let revision = HeaderValue::try_from(etag(cart.view.revision))
+        .map_err(|_| Problem::new(Code::Internal, "invalid revision"))?;
+    let placing = admitted.with_ticket(cart.call.with_header(IF_MATCH, revision));
+    cart.stored.end_earlier_payment(call).await?;
+    Box::pin(place_cart(&placing, cart.view.id, input, fingerprint)).await
+}
+
+/// Does the rest of what the form asks for, and leads to the new order's payment.
+async fn go_to_payment(
+    visit: &Visit,
+    call: &Call,
+    form: &Form,
+    placed: &CommandResult,
+    later_payments: Vec<PaymentInput>,
+    fingerprint: [u8; 32],
+) -> Result<Response, Problem> {
+    let (order, record) = order_of(placed)?;
+    let tracked = track_purchase(call, order).await;
+    for payment in later_payments {
+        // The order's page offers to pay what is left.
+        if pay_order(&with_token(&call.follow_up()?, order), order, payment, fingerprint).await.is_err() {
+            break;
         }
-        Err(problem) => problem,
-    };
+    }
+    if form.has("newsletter") {
+        Box::pin(super::forms::sign_up_buyer(visit, call, form)).await;
+    }
+    with_codes(visit, "", with_cookie(tracked, to_order(visit, order, record.link_generation, "/pay")))
+}
+
+/// Shows the form again, with the current cart and the reason why it was not placed.
+async fn show_refusal(
+    visit: &Visit,
+    call: &Call,
+    cart: OwnCart,
+    draft: Draft,
+    problem: Problem,
+) -> Result<Response, Problem> {
     // Another request may have placed the order, or this one although its outcome was lost.
-    let cart = match orderable(&visit, &call).await {
+    let cart = match orderable(visit, call).await {
         Ok(Err(elsewhere)) => return Ok(elsewhere),
         Ok(Ok(current)) => current,
         Err(_) => cart,
     };
     if problem.code() == Code::InWaitingRoom {
-        saved::keep(&call, &cart.stored, Some(&draft.form), None).await;
+        saved::keep(call, &cart.stored, Some(&draft.form), None).await;
         return Ok(see_other(&visit.frame.link("/checkout")));
     }
     let draft = match problem.status().is_client_error() {
-        true => Draft::read(&visit, &cart, draft.form).await?,
+        true => Draft::read(visit, &cart, draft.form).await?,
         false => Some(draft),
     };
-    let Some(mut draft) = draft else { return Ok(to_cart(&visit)) };
+    let Some(mut draft) = draft else { return Ok(to_cart(visit)) };
     draft.refuse(&problem);
-    page(&visit, &cart, draft, problem.status()).await
+    page(visit, &cart, draft, problem.status()).await
 }
 
 /// Returns the cart if it can be ordered, or else the way to its order or to the cart's page.
