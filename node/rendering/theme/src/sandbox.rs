@@ -15,6 +15,7 @@ use minijinja::{
     AutoEscape, Environment, Error, ErrorKind, Output, State, UndefinedBehavior, filters, functions, tests,
 };
 use shop::Money;
+use shopnode_base::clock::thread_cpu_time;
 use shopnode_languages::Texts;
 
 use crate::{ThemeError, format, guards, once, text_filters};
@@ -26,6 +27,7 @@ const MAX_VALUE_BYTES: usize = 16 << 20;
 /// What one item of a list or an object counts as.
 pub(crate) const ITEM_BYTES: usize = 32;
 const MAX_VALUE_DEPTH: usize = 16;
+/// In processor time, so that a sound template does not fail on a busy machine.
 const MAX_TIME: Duration = Duration::from_secs(1);
 /// An `include` counts as ten levels, and a macro as about five.
 const MAX_DEPTH: usize = 80;
@@ -35,7 +37,8 @@ thread_local! {
     static MADE: Cell<usize> = const { Cell::new(0) };
     /// The language of the current rendering.
     static TEXTS: RefCell<Option<Arc<Texts>>> = const { RefCell::new(None) };
-    static STARTED: Cell<Instant> = Cell::new(Instant::now());
+    /// When the current rendering reached its first guard, by the clock and in processor time.
+    static STARTED: Cell<Option<(Instant, Duration)>> = const { Cell::new(None) };
 }
 
 /// A template's source.
@@ -80,7 +83,7 @@ pub(crate) fn render(
 ) -> Result<String, ThemeError> {
     MADE.set(0);
     TEXTS.set(Some(texts.clone()));
-    STARTED.set(Instant::now());
+    STARTED.set(None);
     // MiniJinja panics on some extreme numbers, such as the step of a range.
     let rendered = catch_unwind(AssertUnwindSafe(|| environment.get_template(template)?.render(values)));
     TEXTS.set(None);
@@ -178,7 +181,10 @@ fn copy(value: &Value, depth: usize) -> Result<Value, Error> {
 }
 
 fn in_time() -> Result<&'static str, Error> {
-    match STARTED.get().elapsed() < MAX_TIME {
+    let (at, cpu_time) = STARTED.get().unwrap_or_else(|| (Instant::now(), thread_cpu_time()));
+    STARTED.set(Some((at, cpu_time)));
+    // The clock comes first, because it needs no system call.
+    match at.elapsed() < MAX_TIME || thread_cpu_time() < cpu_time + MAX_TIME {
         true => Ok(""),
         false => Err(Error::new(ErrorKind::InvalidOperation, "the template takes too long: check its loops")),
     }

@@ -206,10 +206,8 @@ fn lists_cannot_grow_deep_or_wide() {
         "{{% set m = 1 %}}{}{{{{ m|items in 'x' }}}}",
         "{% import 'parts/test.html' as m %}".repeat(60)
     );
-    let attempt =
-        |_| render(&[(PAGE, &imports), (PART, "{% set a = m %}{% set b = m %}")], &json!({})).unwrap_err();
-    // On a busy machine, the time limit can come before the limit that is tested.
-    let error = (0..20).map(attempt).find(|error| !error.detail.contains("takes too long")).unwrap();
+    let error =
+        render(&[(PAGE, &imports), (PART, "{% set a = m %}{% set b = m %}")], &json!({})).unwrap_err();
     assert_eq!((error.file.as_str(), error.line), (PART, Some(1)), "{error}");
     for source in [stored("a[:]", 2_000), passed("a[:][:][:][:]")] {
         assert_eq!(render(&[(PAGE, &source)], &json!({})).as_deref(), Ok("false"));

@@ -6,7 +6,7 @@
 //! entries is the wall time at start plus monotonic time. A step of the wall clock therefore never steps the log.
 
 use std::cell::RefCell;
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use shop::Timestamp;
 use shop::ids::RequestId;
@@ -15,6 +15,15 @@ use shop::ids::RequestId;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("cannot get random bytes from the operating system")]
 pub struct NoRandomness;
+
+/// Returns the processor time that this thread has used. Unlike a clock, it stands still while other work has the processor.
+#[allow(unsafe_code, reason = "the standard library has no such clock")]
+pub fn thread_cpu_time() -> Duration {
+    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: clock_gettime(2) only writes to the structure. It cannot fail, because Linux always has this clock.
+    unsafe { libc::clock_gettime(libc::CLOCK_THREAD_CPUTIME_ID, &raw mut time) };
+    Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
+}
 
 /// A clock in milliseconds since the Unix epoch: the wall time at start plus what the monotonic clock has measured
 /// since.
