@@ -27,21 +27,8 @@ struct Bucket {
 }
 
 impl Bucket {
-    /// Starts the server. Another test may take one of its eight free ports before the server does; then it
-    /// starts again with others.
     async fn start() -> Result<Self> {
         turn::ordinary()?;
-        let mut started = Self::try_start().await;
-        for _ in 0..3 {
-            if started.is_ok() {
-                break;
-            }
-            started = Self::try_start().await;
-        }
-        started
-    }
-
-    async fn try_start() -> Result<Self> {
         let home = tempfile::Builder::new().prefix("shopnode-test-s3-").tempdir()?;
         let ports: Vec<u16> = (0..8).map(|_| ports::free_port()).collect::<Result<_>>()?;
         let identities = json!({"identities": [
@@ -57,8 +44,10 @@ impl Bucket {
         };
         let log = std::fs::File::create(home.path().join("weed.log"))?;
         let child = Command::new(weed)
-            .args(["server", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-filer", "-s3"])
+            .args(["-logtostderr", "server", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-filer", "-s3"])
             .args(["-volume.max=8", "-master.volumeSizeLimitMB=64", "-master.telemetry=false"])
+            // These have fixed ports, so a second server would exit.
+            .args(["-s3.port.iceberg=0", "-s3.port.lance=0"])
             .args(names.into_iter().enumerate().flat_map(port))
             .arg(format!("-dir={}", home.path().join("weed").display()))
             .arg(format!("-s3.config={}", home.path().join("identities.json").display()))
