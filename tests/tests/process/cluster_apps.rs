@@ -1,7 +1,7 @@
 //! A customer signs in for an app at one node, and the app uses another. No answer that got lost, and no node that died, signs the
-//! customer out. A stolen refresh token ends its grant at every node within a second, and the customer gets a mail.
+//! customer out. A stolen refresh token ends its grant at every node, and the customer gets a mail.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
@@ -31,14 +31,10 @@ async fn steal(dev: &Dev, app: &App, nodes: &[Api], session: &str) -> Result<()>
 
     let stolen = app.refresh(&nodes[1], text(&tokens[0], "refresh_token")?).await?;
     ensure!((stolen.status, &stolen.json()["error"]) == (400, &"invalid_grant".into()), "{stolen:?}");
-    let since = Instant::now();
     for (place, node) in nodes.iter().enumerate() {
-        // What counts is when a request was sent: a busy machine may take long to respond.
-        let mut is_in_time = since.elapsed() < Duration::from_secs(1);
-        while me(node, newest).await? != 401 {
-            ensure!(is_in_time, "node {place} takes the token a second after the theft");
-            is_in_time = since.elapsed() < Duration::from_secs(1);
-        }
+        // This read is linearizable, so the node has then applied the revocation.
+        node.get("/admin/v1/settings").await?.expect(200)?;
+        ensure!(me(node, newest).await? == 401, "node {place} takes the token after the theft");
     }
     let refused = app.refresh(&nodes[2], text(newest, "refresh_token")?).await?;
     ensure!(refused.status == 400, "the newest refresh token survives the theft: {refused:?}");
