@@ -11,21 +11,29 @@ use shopnode_backup::archive::ArchiveWriter;
 use shopnode_base::terms::STORE;
 use shopnode_base::throttle::rest_after;
 use shopnode_cluster::replica::images::Blobs;
-use storage::{BlobHash, Digests};
+use storage::{BlobHash, Digests, HeldBlobs};
 
 use super::Holder;
 
-/// Archives the pieces of the current files that are not in `archived`, and returns those that the archive has then.
+/// The pieces of the files at an index of the log. This node keeps them even if a file is replaced.
+pub(super) struct HeldPieces {
+    index: u64,
+    pieces: HeldBlobs,
+}
+
+pub(super) fn hold(holder: &Holder) -> Result<HeldPieces, BackupError> {
+    let view = holder.node.replica.store.view();
+    let index = raft::applied_index(&view)?;
+    Ok(HeldPieces { index, pieces: holder.node.files.store.hold(file_pieces(&view.in_scope(STORE))?) })
+}
+
+/// Archives the pieces that are not in `archived`, and returns those that the archive has then.
 pub(super) fn copy_missing(
     holder: &Holder,
     writer: &ArchiveWriter,
+    HeldPieces { index, pieces }: HeldPieces,
     archived: &BTreeSet<BlobHash>,
 ) -> Result<BTreeSet<BlobHash>, BackupError> {
-    let (index, pieces) = {
-        let view = holder.node.replica.store.view();
-        let (index, view) = (raft::applied_index(&view)?, view.in_scope(STORE));
-        (index, holder.node.files.store.hold(file_pieces(&view)?))
-    };
     let missing = &*pieces - archived;
     let newer = RefCell::new(NewerPieces::default());
     let added = writer.add_files(index, &missing, &|hash| {
@@ -48,7 +56,7 @@ struct NewerPieces {
 impl NewerPieces {
     fn count(&mut self, holder: &Holder, earlier: &BTreeSet<BlobHash>) -> Result<usize, BackupError> {
         let view = holder.node.replica.store.view();
-        let files = view.digests().only(|table| table == tables::PRIVATE_FILES);
+        let files = tables::digests(view.digests(), |table| table.has_private_files);
         if files != self.counted_at {
             self.count = file_pieces(&view.in_scope(STORE))?.difference(earlier).count();
             self.counted_at = files;

@@ -18,11 +18,13 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
     loop {
         let mut rest = EVERY / 4;
         if holder.progress.backlog(Backlog::begin_copy) {
+            // The images can take long, and the copy stands for the files as they are now.
+            let held = files::hold(holder);
             let has_all = gather(holder);
             let copied = holder.step(&mut writer, timeline, RetryPolicy::Job, |writer| {
                 let known = archived.take().map_or_else(|| writer.images(), Ok)?;
                 let images = copy_missing(holder, writer, known)?;
-                pieces = files::copy_missing(holder, writer, &pieces)?;
+                pieces = files::copy_missing(holder, writer, held?, &pieces)?;
                 Ok(images)
             });
             archived = holder.note(Part::Images, copied);
@@ -45,7 +47,7 @@ pub(super) fn repair(holder: &Holder, writer: &ArchiveWriter) -> Result<bool, Ba
     gather(holder);
     let intact = writer.images()?;
     let before = intact.len();
-    let has_files = !files::copy_missing(holder, writer, &BTreeSet::new())?.is_empty();
+    let has_files = !files::copy_missing(holder, writer, files::hold(holder)?, &BTreeSet::new())?.is_empty();
     Ok(copy_missing(holder, writer, intact)?.len() > before || has_files)
 }
 

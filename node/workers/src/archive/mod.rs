@@ -199,7 +199,8 @@ impl Holder {
         if self.node.service.settings.continuous {
             let noticed_at = self.context.now();
             let created_at = self.context.read_blocking(|view| cluster_created_at(view)).ok().flatten();
-            let since = survey.backup.map(|backup| backup.at).or(created_at).unwrap_or(noticed_at);
+            // A backup does not wait for images, so the archive may lack one of any age.
+            let since = created_at.unwrap_or(noticed_at);
             self.progress.backlog(|backlog| backlog.restart(Change { since, noticed_at }));
         }
         self.progress.found(survey, is_versioned);
