@@ -180,6 +180,8 @@ pub const LANGUAGES_SINCE: u32 = 10;
 pub const SHARED_FOLDING_SINCE: u32 = 11;
 /// A gift card leaves an amount that one of the offered providers can charge.
 pub const PROVIDER_MINIMUM_SINCE: u32 = 11;
+/// An erasure finds a customer's cart whose only input is the recipient of a gift card.
+pub const LISTED_GIFT_CARTS_SINCE: u32 = 11;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]
