@@ -13,12 +13,12 @@ use shopnode_base::config::{BucketUrl, SecretFile, Storage};
 use shopnode_base::data_dir::make_directory;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::replica::compaction::segments::open_state;
+use shopnode_restore::{report, with_code};
 use storage::{Read, Span, View};
 use tempfile::TempDir;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::arguments::{ArchiveArguments, BucketArguments};
-use super::restore::{report, with_code};
 
 #[derive(Debug, clap::Subcommand)]
 pub enum Archive {

@@ -16,6 +16,7 @@ use shopnode_base::data_dir::{DataDir, DataDirError};
 use shopnode_base::exit_error::ExitError;
 use shopnode_base::identity::Identity;
 use shopnode_base::terms::STORE;
+use shopnode_cluster::replica::first_commands::run;
 use shopnode_cluster::replica::{Replica, fresh_copy};
 use shopnode_telemetry::Metrics;
 
@@ -93,7 +94,7 @@ async fn submit(replica: &Replica, email: &str) -> Result<Secret> {
     };
     let secret = Secret::from(random::<32>()?);
     let reset = ResetMember { by: Scopes::EVERY, id, secret_sha256: secret.sha256(), mail: None };
-    first_commands::run(&replica.proposer, reset).await?;
+    run(&replica.proposer, reset).await?;
     eprintln!("invited {email} again; earlier links and sessions no longer work");
     Ok(secret)
 }

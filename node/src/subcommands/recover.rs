@@ -26,16 +26,15 @@ use shopnode_base::node_info::node_info;
 use shopnode_base::peers_file::PeersFile;
 use shopnode_cluster::enrolment::Credentials;
 use shopnode_cluster::replica::compaction::segments::open_state;
-use shopnode_cluster::replica::{Replica, fresh_copy};
+use shopnode_cluster::replica::{Replica, first_commands, fresh_copy};
+use shopnode_restore::begin;
 use shopnode_telemetry::Metrics;
 use storage::Store;
 use tokio::time::timeout;
 
 use crate::node::unfinished_recovery::RECOVERY_FILE;
 use crate::subcommands::arguments::RecoverArguments;
-use crate::subcommands::init::first_commands;
 use crate::subcommands::load_config::load_config;
-use crate::subcommands::restore::begin;
 
 /// How long the node may take to apply its log: as long as at any start after a crash.
 const READY_WITHIN: Duration = Duration::from_secs(600);

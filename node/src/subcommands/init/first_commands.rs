@@ -1,6 +1,6 @@
 //! The first commands in a new cluster's log.
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use shop::broker::{CreateTopic, DEFAULT_PARTITIONS, STANDARD_TOPICS};
 use shop::catalog::{Sku, UpsertProducts};
@@ -10,16 +10,16 @@ use shop::private::Private;
 use shop::settings::{Settings, UpdateSettings};
 use shop::staff::{InviteMember, OWNER, Personal};
 use shop::storefront::{Access, ImageFit, StorefrontSettings, UpdateStorefront};
-use shop::user::{self, AddSigningKey, CreateApiKey, Scopes};
+use shop::user::Scopes;
 use shop::version::FIRST_VERSION;
-use shop::{Actor, Command, Currency, Outcome};
+use shop::{Command, Currency};
 use shopnode_api_types::storefront::storefront_password;
 use shopnode_app::staff::invitation::Secret;
 use shopnode_auth::storefront::StorefrontKeys;
-use shopnode_auth::{ApiKeySecret, new_signing_key};
 use shopnode_base::clock::random;
 use shopnode_base::secrets::SealKey;
 use shopnode_cluster::replica::Replica;
+use shopnode_cluster::replica::first_commands::{create_admin_key, run, signing_key};
 use shopnode_cluster::replica::proposer::Proposer;
 
 use super::Founding;
@@ -77,27 +77,6 @@ fn topics() -> Vec<CreateTopic> {
     STANDARD_TOPICS.iter().map(topic).collect()
 }
 
-/// Creates the key that signs access tokens. The private key is encrypted before it leaves this function.
-pub(crate) fn signing_key(seal: &SealKey) -> Result<AddSigningKey> {
-    let key = new_signing_key(seal)?;
-    Ok(AddSigningKey { key_id: key.id, public_key: key.public, sealed_private_key: key.sealed })
-}
-
-pub(crate) async fn create_admin_key(proposer: &Proposer) -> Result<String> {
-    let secret = ApiKeySecret::generate()?;
-    let command = CreateApiKey {
-        name: "admin".to_owned(),
-        client: None,
-        secret_sha256: secret.hash(),
-        scopes: Scopes::EVERY,
-        expires_at: None,
-    };
-    match run(proposer, command).await? {
-        Outcome::User(user::Outcome::ApiKey { id }) => Ok(secret.text(id)),
-        other => bail!("unexpected outcome: {other:?}"),
-    }
-}
-
 /// Stores the storefront's settings. A protected one is switched on behind a new password, which is returned.
 pub(super) async fn set_up_storefront(
     proposer: &Proposer,
@@ -152,13 +131,4 @@ pub(crate) async fn run_all(proposer: &Proposer, commands: Vec<impl Into<Command
         .buffer_unordered(MAX_IN_FLIGHT)
         .try_for_each(|_| async { Ok(()) })
         .await
-}
-
-pub(crate) async fn run(proposer: &Proposer, command: impl Into<Command>) -> Result<Outcome> {
-    let command = command.into();
-    let name = command.name();
-    let reply = proposer.run(Actor::System, command).await?;
-    reply
-        .result
-        .map_err(|rejection| anyhow::anyhow!("{name} was rejected: {}: {}", rejection.code, rejection.detail))
 }

@@ -3,6 +3,7 @@
 mod catch_up;
 pub mod changes;
 pub mod compaction;
+pub mod first_commands;
 pub mod fresh_copy;
 pub mod images;
 pub mod machine;

@@ -20,10 +20,11 @@ use shopnode_base::clock::SystemClock;
 use shopnode_base::identity::Identity;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::replica::Replica;
+use shopnode_cluster::replica::first_commands::run;
 
 use super::customers::customers;
 use super::settings::before_first_order;
-use crate::subcommands::init::first_commands::{run, run_all};
+use crate::subcommands::init::first_commands::run_all;
 
 const DAYS: u64 = 60;
 const MINUTE_MS: u64 = 60_000;

@@ -7,11 +7,11 @@ use shop::{Actor, Code, Command, Outcome, VERSIONS, oauth, payment, staff, store
 use shopnode_base::clock::SystemClock;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::replica::Replica;
+use shopnode_cluster::replica::first_commands::run;
 
 use super::later::Later;
 use super::narrow::narrow;
 use super::report::Section;
-use crate::subcommands::init::first_commands::run;
 
 /// The longest prefix that the invoice settings accept.
 const MAX_PREFIX_CHARS: usize = 24;

@@ -205,7 +205,7 @@ mod tests {
     use shopnode_base::terms::STORE;
 
     use super::Later;
-    use crate::subcommands::restore::narrow::tests::{AT, State};
+    use crate::narrow::tests::{AT, State};
 
     #[test]
     fn a_later_kafka_group_continues_at_the_restore() {

@@ -46,7 +46,7 @@ mod tests {
     use shopnode_base::terms::STORE;
 
     use super::{Later, Lineage};
-    use crate::subcommands::restore::narrow::tests::{AT, State};
+    use crate::narrow::tests::{AT, State};
 
     #[test]
     fn an_unsubscription_and_an_erasure_are_found_without_the_log() {

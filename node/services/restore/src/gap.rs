@@ -157,10 +157,8 @@ mod tests {
     use shopnode_base::terms::STORE;
 
     use super::{Later, Lineage};
-    use crate::subcommands::restore::narrow::narrow;
-    use crate::subcommands::restore::narrow::tests::{
-        ADA, AT, HOOK, State, assign, endpoint, member, put_role, role, rotate,
-    };
+    use crate::narrow::narrow;
+    use crate::narrow::tests::{ADA, AT, HOOK, State, assign, endpoint, member, put_role, role, rotate};
 
     fn state(assigned: &str, scopes: &str, secret: u8) -> State {
         let key = user::SigningKey {

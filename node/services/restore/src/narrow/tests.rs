@@ -10,7 +10,7 @@ use shopnode_base::terms::STORE;
 use storage::{MemoryEngine, Store, Table};
 
 use super::{narrow, still_holds};
-use crate::subcommands::restore::change;
+use crate::change;
 
 pub const ADA: StaffId = StaffId([1; 16]);
 pub const HOOK: WebhookId = WebhookId([2; 16]);

@@ -24,7 +24,7 @@ use shopnode_telemetry::Metrics;
 use storage::{BlobHash, BlobStore, MAX_BLOB_BYTES, MemoryEngine, Read, Scope, Store};
 use zeroize::Zeroizing;
 
-use crate::subcommands::restore::{Origin, Restoring};
+use crate::{Origin, Restoring};
 
 /// A cheap key: these tests do not depend on its cost.
 const LIGHT: Strength = Strength { memory_kib: 32, passes: 1, lanes: 1 };

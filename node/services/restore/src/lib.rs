@@ -1,0 +1,417 @@
+//! Creates a new cluster of one node with the shop of a backup, or of any point in an archive.
+//!
+//! The state is that of the point, without the records of the old cluster's machines: nodes, join tokens and
+//! certificate authorities. The new cluster therefore knows none of the old nodes. Its log is empty and continues after
+//! the last known index. It has its own id, so its nodes and the old ones reject each other.
+
+mod access;
+mod gap;
+mod later;
+mod narrow;
+pub mod report;
+mod resume;
+mod subscribers;
+mod told;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, bail};
+use net::Isolated;
+use shop::event::Counters;
+use shop::job::{FinishJob, JobKind, JobStatus};
+use shop::restore::RecordRestore;
+use shop::{Actor, Timestamp};
+use shopnode_backup::archive::{Plan, Restored};
+use shopnode_backup::error::BackupError;
+use shopnode_backup::open::BlobStores;
+use shopnode_backup::open::OpenBackup;
+use shopnode_backup::passphrase::Passphrase;
+use shopnode_backup::store::Source;
+use shopnode_base::clock::{SystemClock, fresh_request_id};
+use shopnode_base::config::Config;
+use shopnode_base::data_dir::{DataDir, READ_MODEL, REHEARSAL, SCRATCH, write_private};
+use shopnode_base::identity::Identity;
+use shopnode_base::node_info::node_info;
+use shopnode_base::secrets::SealKey;
+use shopnode_base::terms::STORE;
+use shopnode_base::version;
+use shopnode_cluster::replica::Replica;
+use shopnode_cluster::replica::compaction::segments::open_state;
+use shopnode_cluster::replica::proposer::Proposer;
+use shopnode_cluster::replica::{first_commands, fresh_copy};
+use shopnode_telemetry::Metrics;
+use storage::{BlobStore, Store};
+use tokio::task::block_in_place;
+use zeroize::Zeroizing;
+
+use self::later::{Later, Search};
+
+/// The result of jobs that were running when the backup was made.
+const JOB_ENDED: &str = "the shop was restored from a backup made while this job was running: start it again";
+/// The number of pages of jobs that are read at most.
+const MAX_PIECES: usize = 1_000;
+/// The limit for the node to elect itself, which takes a second.
+const READY_WITHIN: Duration = Duration::from_secs(30);
+/// The file in the data directory that lists what a restore has discarded.
+const REPORT: &str = "restore-report.txt";
+/// Generous figures for one order, with which the margin is applied to log indexes and event numbers.
+const ENTRIES_PER_ORDER: u64 = 10;
+const EVENTS_PER_ORDER: u64 = 100;
+
+/// What is restored.
+pub enum Origin {
+    /// One complete backup. Nothing is known of the time after it, in which `margin` orders may have followed.
+    File { source: Source, margin: u64 },
+    /// A point in a destination. `margin` is the number of orders that may have followed its end.
+    Archive { plan: Box<Plan>, margin: u64 },
+}
+
+pub struct Restoring {
+    pub from: Origin,
+    pub root: PathBuf,
+    /// The text of the new configuration.
+    pub text: String,
+    pub passphrase: Passphrase,
+    pub is_rehearsal: bool,
+    /// Whether to create an admin key, even if the old one still works.
+    pub wants_key: bool,
+}
+
+/// What the operator is told.
+#[derive(Debug, Default)]
+pub struct Summary {
+    pub lines: Vec<String>,
+    pub admin_key: Option<String>,
+}
+
+/// A state that is ready for its new cluster.
+struct Prepared {
+    seal: SealKey,
+    /// The node that made the backup, if a job did, and the state is that of the backup.
+    backed_up_by: Option<u64>,
+    /// The moment of the state.
+    moment: Timestamp,
+    later: Later,
+    lines: Vec<String>,
+}
+
+impl Restoring {
+    /// Creates the directory. Only the last step turns it into a node's. After a failure, it can be used again.
+    pub async fn run(self) -> Result<Summary> {
+        let config = Config::parse(&self.text, &self.root.join("config.toml"), std::env::vars())?;
+        if let Some(file) = config.node.seal_key_file.as_ref().filter(|_| self.is_rehearsal) {
+            bail!("a rehearsal gets a new seal key, but node.seal_key_file names {file}: unset it");
+        }
+        // Opened first, so that an unusable backup leaves no files behind.
+        let backup = match &self.from {
+            Origin::File { source, .. } => Some(block_in_place(|| open_file(source, &self.passphrase))?),
+            Origin::Archive { .. } => None,
+        };
+        let directory = DataDir::create(&self.root)?;
+        let filled = self.fill(&config, &directory, backup).await;
+        if filled.is_err() {
+            directory.discard();
+        }
+        filled
+    }
+
+    async fn fill(
+        &self,
+        config: &Config,
+        directory: &DataDir,
+        backup: Option<OpenBackup>,
+    ) -> Result<Summary> {
+        let prepared = block_in_place(|| self.prepare(config, directory, backup))?;
+        let Prepared { seal, backed_up_by, moment, mut later, mut lines } = prepared;
+        let first_commands = async |replica: &Replica| {
+            let mut needs_key = self.is_rehearsal || self.wants_key;
+            resume::raise_version(replica).await?;
+            needs_key |= resume::repeat(replica, &mut later, self.is_rehearsal).await?;
+            if let Origin::Archive { plan, .. } = &self.from {
+                let prefix = resume::new_series(replica, &later, plan.others.len() + 1).await?;
+                lines.extend(prefix.map(|prefix| format!("invoices continue in the new series {prefix}")));
+            }
+            let mut report = format!("{}\n{}", lines.join("\n"), later.report.text(report::STORED_LINES));
+            report.truncate(report.floor_char_boundary(report::MAX_STORED_BYTES));
+            first_commands::run(&replica.proposer, RecordRestore { moment, report }).await?;
+            if self.is_rehearsal {
+                first_commands::run(&replica.proposer, first_commands::signing_key(&seal)?).await?;
+            }
+            Ok(if needs_key {
+                Some(first_commands::create_admin_key(&replica.proposer).await?)
+            } else {
+                None
+            })
+        };
+        let admin_key = begin(&self.root, config, directory, backed_up_by, first_commands).await?;
+        let path = self.root.join(REPORT);
+        write_private(&path, format!("{}\n{}", lines.join("\n"), later.report.text(usize::MAX)).as_bytes())?;
+        lines.push(later.report.text(report::SHOWN_LINES));
+        lines.push(format!("the full report is in {}", path.display()));
+        lines.push(self.advice().to_owned());
+        if self.is_rehearsal {
+            write_private(&self.root.join(REHEARSAL), format!("{}\n", self.advice()).as_bytes())?;
+        }
+        // A package links this name to the file in /etc, which must remain the one that the node reads.
+        if !directory.config_file().exists() {
+            write_private(&directory.config_file(), self.text.as_bytes())?;
+        }
+        directory.finish()?;
+        Ok(Summary { lines, admin_key })
+    }
+
+    fn advice(&self) -> &'static str {
+        match self.is_rehearsal {
+            true => {
+                "this is a rehearsal: it has new keys, and never charges cards, sends messages or makes backups"
+            }
+            false => {
+                "the nodes of the old cluster must never serve again: both clusters would charge cards and send \
+                 email\nthe node reconciles payments with the card processor; `shopctl doctor` then lists what \
+                 is left to you"
+            }
+        }
+    }
+
+    /// Writes the state, the images, the private files and the seal key. The call blocks.
+    fn prepare(&self, config: &Config, directory: &DataDir, backup: Option<OpenBackup>) -> Result<Prepared> {
+        let store = Arc::new(open_state(&directory.state(), &config.storage)?);
+        let blobs = BlobStores {
+            images: BlobStore::open(&directory.blobs())?,
+            files: BlobStore::open(&directory.files())?,
+        };
+        let mut prepared = match (&self.from, backup) {
+            (Origin::Archive { plan, margin }, _) => self.replay(plan, *margin, config, &store, &blobs)?,
+            (Origin::File { margin, .. }, backup) => {
+                self.receive(backup.context("the backup is not open")?, *margin, config, &store, &blobs)?
+            }
+        };
+        let incomplete = shop::catalog::incomplete_files(&store.view().in_scope(STORE), &|hash| {
+            !blobs.files.contains(hash)
+        })?;
+        prepared.lines.extend(
+            incomplete.iter().map(|key| format!("warning: the file {key} is incomplete: upload it again")),
+        );
+        let connections = shop::providers::connections(&store.view().in_scope(STORE))?;
+        for connection in connections.iter().filter(|it| it.payments.is_some()) {
+            let (title, moment) = (&connection.title, prepared.moment);
+            prepared.lines.push(format!(
+                "compare the payments and refunds at {title} since {moment} with your orders: the shop cannot list them"
+            ));
+        }
+        prepared.seal = match self.is_rehearsal {
+            true => {
+                change(&store, |tx| shop::restore::forget_secrets(tx, SystemClock::start().now()))?;
+                SealKey::create(&directory.secrets())?
+            }
+            false => seal_key(config, directory, prepared.seal.bytes())?,
+        };
+        store.flush()?;
+        Ok(prepared)
+    }
+
+    fn receive(
+        &self,
+        mut backup: OpenBackup,
+        margin: u64,
+        config: &Config,
+        store: &Store,
+        blobs: &BlobStores,
+    ) -> Result<Prepared> {
+        let (total, mut progress) = (backup.manifest.records, report::progress("", 0));
+        let each = |done| progress(shopnode_backup::archive::Step::Records { done, total });
+        let received = backup.receive(store, Some(blobs), shop::restore::is_kept, each).map_err(with_code)?;
+        let shopnode_backup::Manifest { cluster, index, created_at, node, .. } = backup.manifest;
+        raft::restore_as_new_group(store, received, index, Identity::FIRST.node, node_info(config))?;
+        let clock = SystemClock::start();
+        let stamp = (fresh_request_id(&clock)?, clock.now());
+        change(store, |tx| {
+            // A consumer may have read beyond the file's last event, and must still find the announcement ahead of it.
+            let mut next = shop::apply::read_counters(&*tx)?;
+            next.next_seq += margin * EVENTS_PER_ORDER;
+            shop::restore::continue_at(tx, next, index, index, stamp)
+        })?;
+        let root = self.root.display();
+        Ok(Prepared {
+            seal: SealKey::from_bytes(backup.seal_key),
+            backed_up_by: Some(node),
+            moment: created_at.parse().ok().context("the backup's manifest has no valid time")?,
+            later: Later::default(),
+            lines: vec![
+                format!("restored {total} records of {cluster} as of index {index} ({created_at}) to {root}"),
+                "one file knows nothing of later changes: order and invoice numbers are reused, and \
+                 revoked keys work again"
+                    .to_owned(),
+            ],
+        })
+    }
+
+    fn replay(
+        &self,
+        plan: &Plan,
+        margin: u64,
+        config: &Config,
+        store: &Arc<Store>,
+        blobs: &BlobStores,
+    ) -> Result<Prepared> {
+        let mut progress = report::progress("replaying the log", plan.end.index);
+        let restored =
+            plan.restore(&self.passphrase, store.clone(), Some(blobs), &mut progress).map_err(with_code)?;
+        let mut lines: Vec<String> =
+            restored.warnings.iter().map(|warning| format!("warning: {warning}")).collect();
+        let (timeline, root) = (&plan.timeline.name, self.root.display());
+        lines.push(format!("restored {} of timeline {timeline} to {root}", restored.point));
+        lines.push(format!("from the backup at {}, with digest {:032x}", restored.backup, restored.digest));
+        lines.push(format!("the digest matched the cluster's at index {}", restored.verified.index));
+        if restored.point.index < plan.end.index {
+            lines.push(format!("everything from there to {} is discarded", plan.end));
+        } else {
+            lines.push("this is the end of the archive: anything later is lost".to_owned());
+        }
+        for Plan { timeline: other, end, .. } in &plan.others {
+            let name = &other.name;
+            if end.at > restored.point.at {
+                lines.push(format!("timeline {name} went on until {end}, which is discarded too"));
+            } else if other.is_of(plan.timeline.cluster_id()) {
+                lines.push(format!(
+                    "warning: timeline {name} is another history of this cluster, up to {end}; its own \
+                     changes are not restored, repeated or listed: to restore it instead, use --timeline {name}"
+                ));
+            }
+        }
+        let later = self.find_later(plan, &restored, config, store)?;
+        // Each entry that was not replayed may have been an order.
+        let orders = margin + plan.largest_index().saturating_sub(later.index);
+        let next = Counters {
+            next_seq: later.counters.next_seq + orders * EVENTS_PER_ORDER,
+            next_order_number: later.counters.next_order_number + orders,
+        };
+        let (index, clock) =
+            (plan.largest_index().max(later.index) + margin * ENTRIES_PER_ORDER, SystemClock::start());
+        let stamp = (fresh_request_id(&clock)?, clock.now());
+        change(store, |tx| {
+            shop::restore::forget_machines(tx)?;
+            later.carry_over(tx, clock.now())?;
+            shop::restore::continue_at(tx, next, restored.point.index, index, stamp)
+        })?;
+        raft::continue_as_new_group(store, index, Identity::FIRST.node, node_info(config))?;
+        lines.push(format!(
+            "orders continue with number {}, events with {}, and the log after index {index}",
+            next.next_order_number, next.next_seq
+        ));
+        Ok(Prepared {
+            seal: restored.seal,
+            backed_up_by: restored.backed_up_by,
+            moment: restored.point.at,
+            later,
+            lines,
+        })
+    }
+
+    fn find_later(&self, plan: &Plan, restored: &Restored, config: &Config, store: &Store) -> Result<Later> {
+        let directory = self.root.join(SCRATCH);
+        let scratch = Arc::new(open_state(&directory, &config.storage)?);
+        let found = Search { restored, store, passphrase: &self.passphrase, scratch }.run(plan);
+        std::fs::remove_dir_all(&directory)
+            .with_context(|| format!("cannot remove {}", directory.display()))?;
+        found.map_err(with_code)
+    }
+}
+
+fn open_file(source: &Source, passphrase: &Passphrase) -> Result<OpenBackup> {
+    let backup = OpenBackup::open(source, passphrase).map_err(with_code)?;
+    version::check_version(backup.manifest.active_version)?;
+    if backup.archived_images.is_some() {
+        bail!(
+            "{source} is part of an archive: pass the directory or prefix that contains `archive` to --from"
+        );
+    }
+    Ok(backup)
+}
+
+/// Changes the shop's tables of a state on which no host runs.
+fn change(
+    store: &Store,
+    write: impl FnOnce(&mut storage::Txn<'_>) -> Result<(), storage::Fault>,
+) -> Result<()> {
+    let mut tx = store.begin();
+    tx.set_scope(STORE);
+    write(&mut tx)?;
+    Ok(store.commit(tx)?)
+}
+
+/// Lets the new cluster's first node become leader once, ends the jobs of the old cluster, and runs `first_commands`.
+/// `backed_up_by` is the node that made the backup, if the state comes from one.
+pub async fn begin<T>(
+    root: &Path,
+    config: &Config,
+    directory: &DataDir,
+    backed_up_by: Option<u64>,
+    first_commands: impl AsyncFnOnce(&Replica) -> Result<T>,
+) -> Result<T> {
+    // The new cluster may reuse log indexes, so the read model could not tell what it lacks.
+    fresh_copy::remove(&root.join(READ_MODEL), |path| std::fs::remove_dir_all(path))?;
+    let (identity, transport) = (Identity::FIRST, Arc::new(Isolated));
+    let (clock, metrics) = (SystemClock::start(), Metrics::new()?);
+    let replica = Replica::open(config, &identity, directory, transport, clock, &metrics).await?;
+    let begun = async {
+        replica.ready(READY_WITHIN).await?;
+        end_jobs(&replica.store, &replica.proposer, backed_up_by).await?;
+        first_commands(&replica).await
+    };
+    let begun = begun.await;
+    replica.close().await;
+    let value = begun?;
+    identity.store(root)?;
+    Ok(value)
+}
+
+/// Stores the backup's seal key where the configuration expects it. An existing key must be the same.
+fn seal_key(config: &Config, directory: &DataDir, key: &[u8; 32]) -> Result<SealKey> {
+    let Some(file) = &config.node.seal_key_file else {
+        return Ok(SealKey::restore(Zeroizing::new(*key), &directory.secrets())?);
+    };
+    let present = SealKey::load(Some(file), &directory.secrets())?;
+    if present.bytes() != key {
+        bail!(
+            "{file} is not the seal key of this backup: unset node.seal_key_file so that the key is \
+             restored from the backup"
+        );
+    }
+    Ok(present)
+}
+
+/// Ends the running jobs of the backup, because their nodes no longer exist. The job that made the backup is one of
+/// them, and the only one that is known to have succeeded.
+async fn end_jobs(store: &Store, proposer: &Proposer, mut backed_up_by: Option<u64>) -> Result<()> {
+    let mut after = None;
+    for _ in 0..MAX_PIECES {
+        let found = shop::job::jobs(&store.view().in_scope(STORE), after, 100)?;
+        for (id, job) in found.items {
+            if job.status == JobStatus::Running {
+                // Jobs come newest first.
+                let (status, detail) =
+                    match backed_up_by.take_if(|node| job.kind == JobKind::Backup && job.node == *node) {
+                        Some(_) => (JobStatus::Completed, "the shop was restored from this backup"),
+                        None => (JobStatus::Failed, JOB_ENDED),
+                    };
+                let command = FinishJob { id, status, detail: Some(detail.into()) };
+                proposer.run(Actor::System, command.into()).await?;
+            }
+        }
+        after = found.next;
+        if after.is_none() {
+            break;
+        }
+    }
+    Ok(())
+}
+
+pub fn with_code(error: BackupError) -> anyhow::Error {
+    anyhow!("{error} [{}]", error.code())
+}
+
+#[cfg(test)]
+mod tests;
