@@ -119,6 +119,9 @@ pub trait Execute {
 pub struct Properties {
     /// A stable name for metrics, logs and spans, like `order.place`.
     pub name: &'static str,
+    /// What its sender did, in a merchant's words: `deleted a product`. A restore reports the commands that are audited or
+    /// repeated, so those must declare it. For others it defaults to the name.
+    pub summary: &'static str,
     /// Whether the command adds data that can wait while disks are nearly full. It is `false` for commands that free
     /// space, that finish work in progress, or that staff need in order to sign in and free space. The leader checks this
     /// before it proposes a command; apply never does.
@@ -139,9 +142,9 @@ pub struct Properties {
 pub enum AfterRestore {
     /// It is undone. Right only for a command that takes no right away and erases no personal data.
     Discard,
-    /// It is submitted again. If it can grant rights too, `restore/narrow.rs` in the node leaves those out.
+    /// It is submitted again. If it can grant rights too, `narrow.rs` in `services/restore` leaves those out.
     Repeat,
-    /// It cannot be submitted again. `restore/access.rs` in the node finds what it took away by comparing the two states.
+    /// It cannot be submitted again. `access.rs` there finds what it took away by comparing the two states.
     Compare,
 }
 
@@ -223,7 +226,7 @@ impl Command {
 /// Declares a slice's commands in stored order, each with its [`Properties`]:
 ///
 /// ```text
-/// "set_waiting_room" => set_waiting_room::SetWaitingRoom { adds_data: false, audited: true, restore: Discard, since: 8 },
+/// "put_page" => put_page::PutPage { adds_data: true, audited: true, restore: Discard, since: 9, summary: "saved a page" },
 /// ```
 ///
 /// Declare the modules outside the macro, because `cargo fmt` does not expand it.
@@ -232,7 +235,7 @@ macro_rules! commands {
     ($slice:literal: $(
         $name:literal => $module:ident::$command:ident {
             adds_data: $adds_data:literal, audited: $audited:literal, restore: $restore:ident
-            $(, erases: $erases:literal)? $(, since: $since:literal)?
+            $(, erases: $erases:literal)? $(, since: $since:literal)? $(, summary: $summary:literal)?
         },
     )*) => {
         $($(const _: () = assert!($since <= $crate::VERSIONS.most, "this release does not support the command's version");)?)*
@@ -241,6 +244,13 @@ macro_rules! commands {
             !$erases || matches!($crate::command::AfterRestore::$restore, $crate::command::AfterRestore::Repeat),
             "a restore must repeat an erasure"
         );)?)*
+
+        $(const _: () = {
+            let is_repeated = matches!($crate::command::AfterRestore::$restore, $crate::command::AfterRestore::Repeat);
+            let summary: &[&str] = &[$($summary)?];
+            let is_reported = $audited || is_repeated;
+            assert!(!is_reported || !summary.is_empty(), concat!("the command `", $name, "` needs a `summary`"));
+        };)*
 
         $(pub use $module::$command;)*
 
@@ -263,6 +273,7 @@ macro_rules! commands {
                 match self {
                     $(Self::$command(_) => $crate::command::Properties {
                         name: concat!($slice, ".", $name),
+                        summary: [$($summary,)? concat!($slice, ".", $name)][0],
                         adds_data: $adds_data,
                         audited: $audited,
                         restore: $crate::command::AfterRestore::$restore,

@@ -26,9 +26,9 @@ pub const TOKEN: &str = "meta access token";
 
 crate::commands! {
     "meta":
-    "set_token" => set_token::SetMetaToken { adds_data: false, audited: true, restore: Repeat, since: 10 },
+    "set_token" => set_token::SetMetaToken { adds_data: false, audited: true, restore: Repeat, since: 10, summary: "changed the access token for Meta" },
     "track" => track::TrackPurchase { adds_data: true, audited: false, restore: Discard, since: 10 },
     "report" => report::ReportPurchases { adds_data: false, audited: false, restore: Discard, since: 10 },
     "expire" => expire::ExpirePurchases { adds_data: false, audited: false, restore: Discard, since: 10 },
-    "forget" => forget::ForgetPurchase { adds_data: false, audited: false, restore: Repeat, since: 10 },
+    "forget" => forget::ForgetPurchase { adds_data: false, audited: false, restore: Repeat, since: 10, summary: "withheld a purchase from Meta" },
 }

@@ -10,8 +10,8 @@ use crate::table;
 
 crate::commands! {
     "view":
-    "save" => save::SaveView { adds_data: true, audited: true, restore: Discard, since: 9 },
-    "delete" => delete::DeleteView { adds_data: false, audited: true, restore: Discard, since: 9 },
+    "save" => save::SaveView { adds_data: true, audited: true, restore: Discard, since: 9, summary: "changed the saved views" },
+    "delete" => delete::DeleteView { adds_data: false, audited: true, restore: Discard, since: 9, summary: "changed the saved views" },
 }
 
 /// The most views of one list.

@@ -7,10 +7,10 @@ mod undo_change;
 
 crate::commands! {
     "audit":
-    "set_retention" => set_retention::SetRetention { adds_data: false, audited: true, restore: Discard, since: 8 },
+    "set_retention" => set_retention::SetRetention { adds_data: false, audited: true, restore: Discard, since: 8, summary: "changed how long history is kept" },
     "trim" => trim::TrimTrail { adds_data: false, audited: false, restore: Discard, since: 8 },
-    "tell_operation" => tell_operation::TellOperation { adds_data: false, audited: true, restore: Discard, since: 8 },
-    "undo" => undo_change::UndoChange { adds_data: true, audited: true, restore: Discard, since: 9 },
+    "tell_operation" => tell_operation::TellOperation { adds_data: false, audited: true, restore: Discard, since: 8, summary: "changed the cluster" },
+    "undo" => undo_change::UndoChange { adds_data: true, audited: true, restore: Discard, since: 9, summary: "undid a change" },
 }
 
 pub use tell_operation::Operation;

@@ -24,5 +24,5 @@ crate::commands! {
     "claim" => claim::ClaimCart { adds_data: false, audited: false, restore: Discard, since: 10 },
     "refill" => refill::RefillCart { adds_data: true, audited: false, restore: Discard, since: 10 },
     "save_checkout" => save_checkout::SaveCheckout { adds_data: true, audited: false, restore: Discard, since: 10 },
-    "erase" => erase_carts::EraseCarts { adds_data: false, audited: false, restore: Repeat, erases: true, since: 10 },
+    "erase" => erase_carts::EraseCarts { adds_data: false, audited: false, restore: Repeat, erases: true, since: 10, summary: "erased carts" },
 }

@@ -17,14 +17,14 @@ mod update_node;
 crate::commands! {
     "cluster":
     "register_node" => register_node::RegisterNode { adds_data: false, audited: false, restore: Discard },
-    "create_join_token" => create_join_token::CreateJoinToken { adds_data: false, audited: true, restore: Discard },
-    "revoke_join_token" => revoke_join_token::RevokeJoinToken { adds_data: false, audited: true, restore: Discard },
+    "create_join_token" => create_join_token::CreateJoinToken { adds_data: false, audited: true, restore: Discard, summary: "changed the cluster" },
+    "revoke_join_token" => revoke_join_token::RevokeJoinToken { adds_data: false, audited: true, restore: Discard, summary: "changed the cluster" },
     "redeem_join_token" => redeem_join_token::RedeemJoinToken { adds_data: false, audited: false, restore: Discard },
-    "add_authority" => add_authority::AddAuthority { adds_data: false, audited: true, restore: Discard },
-    "retire_authority" => retire_authority::RetireAuthority { adds_data: false, audited: true, restore: Discard },
+    "add_authority" => add_authority::AddAuthority { adds_data: false, audited: true, restore: Discard, summary: "changed the cluster" },
+    "retire_authority" => retire_authority::RetireAuthority { adds_data: false, audited: true, restore: Discard, summary: "changed the cluster" },
     "update_node" => update_node::UpdateNode { adds_data: false, audited: false, restore: Discard },
-    "set_node_standing" => set_node_standing::SetNodeStanding { adds_data: false, audited: true, restore: Discard },
-    "set_autopilot" => set_autopilot::SetAutopilot { adds_data: false, audited: true, restore: Discard },
-    "raise_active_version" => raise_active_version::RaiseActiveVersion { adds_data: false, audited: true, restore: Discard },
-    "set_preferred_zones" => set_preferred_zones::SetPreferredZones { adds_data: false, audited: true, restore: Discard, since: 11 },
+    "set_node_standing" => set_node_standing::SetNodeStanding { adds_data: false, audited: true, restore: Discard, summary: "changed the cluster" },
+    "set_autopilot" => set_autopilot::SetAutopilot { adds_data: false, audited: true, restore: Discard, summary: "changed the cluster" },
+    "raise_active_version" => raise_active_version::RaiseActiveVersion { adds_data: false, audited: true, restore: Discard, summary: "finalized an upgrade" },
+    "set_preferred_zones" => set_preferred_zones::SetPreferredZones { adds_data: false, audited: true, restore: Discard, since: 11, summary: "changed the cluster" },
 }

@@ -12,11 +12,11 @@ crate::commands! {
     "enqueue" => enqueue::Enqueue { adds_data: false, audited: false, restore: Discard },
     "report" => report::Report { adds_data: false, audited: false, restore: Discard },
     "trim" => trim::TrimNotifications { adds_data: false, audited: false, restore: Discard },
-    "retry" => retry::RetryNotification { adds_data: false, audited: true, restore: Discard },
+    "retry" => retry::RetryNotification { adds_data: false, audited: true, restore: Discard, summary: "sent an email again" },
     "index_statuses" => index_statuses::IndexStatuses { adds_data: false, audited: false, restore: Discard },
     "set_mailed_findings" => set_mailed_findings::SetMailedFindings { adds_data: false, audited: false, restore: Discard, since: 8 },
     "queue_reminders" => queue_reminders::QueueReminders { adds_data: false, audited: false, restore: Discard, since: 9 },
-    "update_settings" => update_settings::UpdateEmailSettings { adds_data: false, audited: true, restore: Discard, since: 9 },
+    "update_settings" => update_settings::UpdateEmailSettings { adds_data: false, audited: true, restore: Discard, since: 9, summary: "changed the email settings" },
 }
 
 pub use enqueue::Item;

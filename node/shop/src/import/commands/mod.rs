@@ -9,12 +9,12 @@ mod undo_step;
 
 crate::commands! {
     "import":
-    "create" => create::CreateImport { adds_data: true, audited: true, restore: Discard, since: 9 },
+    "create" => create::CreateImport { adds_data: true, audited: true, restore: Discard, since: 9, summary: "started an import" },
     "add_items" => add_items::AddItems { adds_data: true, audited: false, restore: Discard, since: 9 },
-    "step" => step::Step { adds_data: true, audited: true, restore: Compare, since: 9 },
-    "undo" => undo_step::UndoStep { adds_data: true, audited: true, restore: Compare, since: 9 },
+    "step" => step::Step { adds_data: true, audited: true, restore: Compare, since: 9, summary: "imported records" },
+    "undo" => undo_step::UndoStep { adds_data: true, audited: true, restore: Compare, since: 9, summary: "undid part of an import" },
     "trim" => trim::TrimImports { adds_data: false, audited: false, restore: Discard, since: 9 },
-    "erase_preview" => erase_preview::ErasePreview { adds_data: false, audited: false, restore: Repeat, erases: true, since: 10 },
+    "erase_preview" => erase_preview::ErasePreview { adds_data: false, audited: false, restore: Repeat, erases: true, since: 10, summary: "erased an import's preview" },
 }
 
 use crate::ids::JobId;

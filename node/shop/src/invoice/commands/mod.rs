@@ -5,8 +5,8 @@ mod update_settings;
 
 crate::commands! {
     "invoice":
-    "update_settings" => update_settings::UpdateInvoiceSettings { adds_data: false, audited: true, restore: Discard, since: 9 },
+    "update_settings" => update_settings::UpdateInvoiceSettings { adds_data: false, audited: true, restore: Discard, since: 9, summary: "changed the invoice settings" },
     "set_utc_offsets" => set_utc_offsets::SetUtcOffsets { adds_data: false, audited: false, restore: Discard, since: 9 },
-    "issue" => issue::IssueInvoice { adds_data: true, audited: true, restore: Discard, since: 9 },
-    "erase_buyers" => erase_buyers::EraseBuyers { adds_data: false, audited: false, restore: Repeat, erases: true, since: 9 },
+    "issue" => issue::IssueInvoice { adds_data: true, audited: true, restore: Discard, since: 9, summary: "issued an invoice" },
+    "erase_buyers" => erase_buyers::EraseBuyers { adds_data: false, audited: false, restore: Repeat, erases: true, since: 9, summary: "erased buyers from invoices" },
 }

@@ -7,8 +7,8 @@ mod request;
 
 crate::commands! {
     "label":
-    "request" => request::RequestLabel { adds_data: false, audited: true, restore: Discard, since: 10 },
-    "cancel" => cancel::CancelLabel { adds_data: false, audited: true, restore: Discard, since: 10 },
+    "request" => request::RequestLabel { adds_data: false, audited: true, restore: Discard, since: 10, summary: "ordered a shipping label" },
+    "cancel" => cancel::CancelLabel { adds_data: false, audited: true, restore: Discard, since: 10, summary: "canceled a shipping label" },
     "refresh" => refresh::RefreshLabel { adds_data: false, audited: false, restore: Discard, since: 10 },
     "report" => report::ReportLabel { adds_data: false, audited: false, restore: Discard, since: 10 },
 }

@@ -16,16 +16,16 @@ use crate::rejection::Rejection;
 
 crate::commands! {
     "pricing":
-    "put_promotion" => put_promotion::PutPromotion { adds_data: true, audited: true, restore: Compare, since: 8 },
-    "delete_promotion" => delete_promotion::DeletePromotion { adds_data: false, audited: true, restore: Repeat, since: 8 },
-    "set_tax" => set_tax::SetTax { adds_data: true, audited: true, restore: Discard, since: 8 },
-    "set_shipping" => set_shipping::SetShipping { adds_data: true, audited: true, restore: Discard, since: 8 },
-    "set_prices" => set_prices::SetPrices { adds_data: true, audited: true, restore: Discard, since: 8 },
+    "put_promotion" => put_promotion::PutPromotion { adds_data: true, audited: true, restore: Compare, since: 8, summary: "saved a discount" },
+    "delete_promotion" => delete_promotion::DeletePromotion { adds_data: false, audited: true, restore: Repeat, since: 8, summary: "deleted a discount" },
+    "set_tax" => set_tax::SetTax { adds_data: true, audited: true, restore: Discard, since: 8, summary: "changed the tax settings" },
+    "set_shipping" => set_shipping::SetShipping { adds_data: true, audited: true, restore: Discard, since: 8, summary: "changed the shipping settings" },
+    "set_prices" => set_prices::SetPrices { adds_data: true, audited: true, restore: Discard, since: 8, summary: "changed prices" },
     "report_tax_call" => report_tax_call::ReportTaxCall { adds_data: false, audited: false, restore: Discard, since: 9 },
     "report_tax_problem" => report_tax_problem::ReportTaxProblem { adds_data: false, audited: false, restore: Discard, since: 9 },
-    "put_promotion_if" => put_promotion_if::PutPromotionIf { adds_data: true, audited: true, restore: Compare, since: 9 },
-    "add_codes" => add_codes::AddCodes { adds_data: true, audited: true, restore: Discard, since: 9 },
-    "delete_codes" => delete_codes::DeleteCodes { adds_data: false, audited: true, restore: Repeat, since: 9 },
+    "put_promotion_if" => put_promotion_if::PutPromotionIf { adds_data: true, audited: true, restore: Compare, since: 9, summary: "saved a discount" },
+    "add_codes" => add_codes::AddCodes { adds_data: true, audited: true, restore: Discard, since: 9, summary: "added discount codes" },
+    "delete_codes" => delete_codes::DeleteCodes { adds_data: false, audited: true, restore: Repeat, since: 9, summary: "deleted discount codes" },
 }
 
 /// Returns a table's next revision. Rejects a change that was made to another one than the current.

@@ -14,10 +14,10 @@ use crate::{Code, Ctx, Halt, Rejection};
 
 crate::commands! {
     "webhook":
-    "create" => create::CreateWebhook { adds_data: true, audited: true, restore: Discard, since: 9 },
-    "update" => update::UpdateWebhook { adds_data: false, audited: true, restore: Repeat, since: 9 },
-    "delete" => delete::DeleteWebhook { adds_data: false, audited: true, restore: Repeat, since: 9 },
-    "rotate_secret" => rotate_secret::RotateWebhookSecret { adds_data: false, audited: true, restore: Repeat, since: 9 },
+    "create" => create::CreateWebhook { adds_data: true, audited: true, restore: Discard, since: 9, summary: "created a webhook endpoint" },
+    "update" => update::UpdateWebhook { adds_data: false, audited: true, restore: Repeat, since: 9, summary: "changed a webhook endpoint" },
+    "delete" => delete::DeleteWebhook { adds_data: false, audited: true, restore: Repeat, since: 9, summary: "deleted a webhook endpoint" },
+    "rotate_secret" => rotate_secret::RotateWebhookSecret { adds_data: false, audited: true, restore: Repeat, since: 9, summary: "replaced a webhook secret" },
     "resend" => resend::ResendWebhook { adds_data: false, audited: false, restore: Discard, since: 9 },
     "replay" => replay::ReplayWebhook { adds_data: false, audited: false, restore: Discard, since: 9 },
     "report" => report::ReportDeliveries { adds_data: false, audited: false, restore: Discard, since: 9 },
