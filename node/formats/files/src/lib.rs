@@ -3,6 +3,7 @@
 pub mod books;
 pub mod export;
 pub mod import;
+mod product_columns;
 pub mod reports;
 pub mod rule_sheet;
 pub mod spreadsheet;

@@ -7,6 +7,7 @@ use shop::catalog::{FieldDefinition, FieldValue, ProductDetails, Slug};
 
 use super::Cell;
 use super::sheet::{json, text};
+use crate::product_columns::Column;
 
 #[derive(Debug, Clone, Default)]
 pub struct FieldColumns {
@@ -25,7 +26,7 @@ impl FieldColumns {
             .fields
             .iter()
             .map(|field| Cell::text(format!("{} (product.metafields.custom.{})", field.label, field.key)));
-        let own = ["Shopnode Field Translations", "Shopnode Field Definitions"].map(Cell::plain);
+        let own = [Column::FieldTranslations, Column::FieldDefinitions].map(|it| Cell::plain(it.names()[0]));
         named.chain(own).filter(|_| !self.fields.is_empty())
     }
 

@@ -4,7 +4,7 @@ mod customers;
 mod fields;
 mod orders;
 mod products;
-mod sheet;
+pub(crate) mod sheet;
 mod stock;
 pub mod subscribers;
 #[cfg(test)]
@@ -19,6 +19,7 @@ pub use orders::{GIFT_CARDS, ORDER_LINES, ORDERS, PAYMENTS, PaymentsExportQuery}
 pub use products::PRODUCTS;
 pub use sheet::{Context, Sheet};
 pub use stock::STOCK;
+pub(crate) use stock::on_hand;
 pub use text::{protect, unprotect};
 pub use writer::{CSV, Cell, Csv};
 

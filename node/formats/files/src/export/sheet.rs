@@ -23,7 +23,7 @@ pub struct Context {
 
 pub(super) type Rows = Vec<Vec<Cell>>;
 /// The name of each column, and the scope that it needs besides that of the export.
-pub(super) type Header = &'static [(&'static str, Option<Scope>)];
+pub(crate) type Header = &'static [(&'static str, Option<Scope>)];
 
 /// An export of records with keys of the type `K`.
 pub struct Sheet<K> {
@@ -58,33 +58,33 @@ impl<K> Sheet<K> {
 macro_rules! columns {
     (
         $header:ident, fn $row:ident($($argument:ident: $type:ty),* $(,)?) { $(let $variable:pat = $value:expr;)* }
-        $($name:literal $([$scope:ident])? => $cell:expr,)*
+        $($name:tt $([$scope:ident])? => $cell:expr,)*
     ) => {
-        const $header: $crate::export::sheet::Header = &[$(($name, [$(Some(shop::user::Scope::$scope),)? None][0])),*];
+        pub(crate) const $header: $crate::export::sheet::Header = &[$(($name, [$(Some(shop::user::Scope::$scope),)? None][0])),*];
 
-        fn $row($($argument: $type),*) -> Vec<$crate::export::Cell> {
+        pub(crate) fn $row($($argument: $type),*) -> Vec<$crate::export::Cell> {
             $(let $variable = $value;)*
             vec![$($cell),*]
         }
     };
 }
-pub(super) use columns;
+pub(crate) use columns;
 
-pub(super) fn text(text: Option<impl AsRef<str>>) -> Cell {
+pub(crate) fn text(text: Option<impl AsRef<str>>) -> Cell {
     text.map(Cell::text).unwrap_or_default()
 }
 
-pub(super) fn plain(value: Option<impl Display>) -> Cell {
+pub(crate) fn plain(value: Option<impl Display>) -> Cell {
     value.map(Cell::plain).unwrap_or_default()
 }
 
 /// Returns a value as the API writes it: an enum as its name, a list or a map as JSON. An empty one has an empty cell.
-pub(super) fn json(value: &impl Serialize) -> Cell {
+pub(crate) fn json(value: &impl Serialize) -> Cell {
     let json =
         serde_json::to_string(value).ok().filter(|json| !["[]", "{}", "null"].contains(&json.as_str()));
     text(json.as_deref().map(|json| json.trim_matches('"')))
 }
 
-pub(super) fn truth(is_true: bool) -> Cell {
+pub(crate) fn truth(is_true: bool) -> Cell {
     Cell::plain(if is_true { "TRUE" } else { "FALSE" })
 }

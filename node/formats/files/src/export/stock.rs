@@ -7,6 +7,7 @@ use storage::Read;
 
 use super::sheet::{columns, plain, text};
 use super::{Cell, Sheet};
+use crate::product_columns::Column;
 
 pub const STOCK: Sheet<(Sku, LocationId)> = Sheet {
     name: "stock",
@@ -29,10 +30,10 @@ columns! {
     "Safety" => Cell::plain(stock.safety),
     "Available" => Cell::plain(stock.available()),
     "Low at" => Cell::plain(stock.low_at),
-    "Shopnode Exported Qty" => Cell::plain(stock.levels.on_hand),
+    (Column::ExportedQty.names()[0]) => Cell::plain(stock.levels.on_hand),
 }
 
 /// Stock that was never counted has an empty cell, which an import leaves alone.
-pub(super) fn on_hand(stock: &StockRow) -> Cell {
+pub(crate) fn on_hand(stock: &StockRow) -> Cell {
     plain((stock.last_movement != 0).then_some(stock.levels.on_hand))
 }

@@ -80,7 +80,7 @@ struct VariantRow {
 
 /// How the file's numbers are to be read.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Numbers {
+pub(crate) struct Numbers {
     pub currency: Currency,
     pub decimal: Option<Decimal>,
 }

@@ -22,6 +22,7 @@ use super::fit::Cell;
 use super::group::Numbers;
 use super::notes::Notes;
 use super::sale_rules;
+use crate::product_columns::{keep_of_product, keep_of_variant};
 use crate::rule_sheet::Dates;
 
 /// The most further categories of a product.
@@ -48,26 +49,20 @@ pub(super) struct OwnVariant {
 
 impl OwnProduct {
     pub(super) fn read(row: &Row<'_>, numbers: Numbers, dates: &mut Dates, notes: &mut Notes) -> Self {
-        let details = ProductDetails {
-            copied_images: BTreeMap::new(),
-            is_gift_card: false,
-            fields: BTreeMap::new(),
-            field_translations: row.read(Column::FieldTranslations, notes, json).unwrap_or_default(),
+        let mut details = ProductDetails {
             categories: row.read(Column::Categories, notes, slugs).unwrap_or_default(),
             seo_title: line(row, Column::SeoTitle, 255, notes),
             seo_description: line(row, Column::SeoDescription, 1_000, notes),
-            image_texts: BTreeMap::new(),
-            translations: row.read(Column::Translations, notes, json).unwrap_or_default(),
-            metadata: row.read(Column::Metadata, notes, json).unwrap_or_default(),
-            image_variants: BTreeMap::new(),
-            swatches: row.read(Column::Swatches, notes, json).unwrap_or_default(),
             safety: Safety {
                 manufacturer: company(row, MANUFACTURER, notes),
                 responsible_person: company(row, RESPONSIBLE, notes),
                 warnings: row.read(Column::Warnings, notes, parse),
             },
-            ..sale_rules::read_product(row, numbers.decimal, dates, notes)
+            ..ProductDetails::default()
         };
+        for column in Column::ALL {
+            row.read(*column, notes, |text| column.read_product(&mut details, text, numbers, dates));
+        }
         let category_titles: BTreeMap<Slug, String> =
             row.read(Column::CategoryTitles, notes, json).unwrap_or_default();
         let mut checks = Checks::new();
@@ -142,13 +137,13 @@ impl OwnVariant {
         let amounts = |text: &str| -> Result<Vec<Money>, Detail> { text.split('|').map(money).collect() };
         let mut details = VariantDetails {
             barcode: row.read(Column::Barcode, notes, barcode),
-            cost: row.read(Column::Cost, notes, |text| cost(text, numbers)),
             tax_category: row.read(Column::TaxCategory, notes, parse),
-            origin: row.read(Column::Origin, notes, parse),
-            hs_code: row.read(Column::HsCode, notes, parse),
-            price_rules: row.read(Column::PriceRules, notes, json).unwrap_or_default(),
-            ..sale_rules::read_variant(row, numbers.decimal, notes)
+            quantity_rules: sale_rules::read(row, numbers.decimal, notes),
+            ..VariantDetails::default()
         };
+        for column in Column::ALL {
+            row.read(*column, notes, |text| column.read_variant(&mut details, text, numbers));
+        }
         for column in [Column::Grams, Column::CompareAt, Column::RequiresShipping, Column::Taxable] {
             row.read(column, notes, |text| details::read(&mut details, column, &code(text), numbers));
         }
@@ -165,15 +160,15 @@ impl OwnVariant {
     }
 }
 
-pub(super) fn parse<T: std::str::FromStr<Err: std::fmt::Display>>(text: &str) -> Result<T, Detail> {
+pub(crate) fn parse<T: std::str::FromStr<Err: std::fmt::Display>>(text: &str) -> Result<T, Detail> {
     text.parse().map_err(|error: T::Err| input::refused(text, error.to_string()))
 }
 
-pub(super) fn slugs(text: &str) -> Result<Vec<Slug>, Detail> {
+pub(crate) fn slugs(text: &str) -> Result<Vec<Slug>, Detail> {
     text.split(',').map(str::trim).filter(|slug| !slug.is_empty()).map(parse).collect()
 }
 
-pub(super) fn json<T: DeserializeOwned>(text: &str) -> Result<T, Detail> {
+pub(crate) fn json<T: DeserializeOwned>(text: &str) -> Result<T, Detail> {
     serde_json::from_str(text).map_err(|error| {
         let cause: String = error.to_string().chars().take(200).collect();
         format!("expected JSON as the export writes it ({cause}): correct the cell, or delete the column")
@@ -191,7 +186,7 @@ fn money(text: &str) -> Result<Money, Detail> {
 }
 
 /// Reads a cost. One in another currency than the prices names it.
-pub(super) fn cost(text: &str, numbers: Numbers) -> Result<Money, Detail> {
+pub(crate) fn cost(text: &str, numbers: Numbers) -> Result<Money, Detail> {
     if text.ends_with(|c: char| c.is_ascii_alphabetic()) {
         return money(text);
     }
@@ -202,9 +197,8 @@ pub(super) fn cost(text: &str, numbers: Numbers) -> Result<Money, Detail> {
 fn report(checks: Checks, row: &Row<'_>, notes: &mut Notes) {
     for at in checks.finish().err().into_iter().flat_map(|rejection| rejection.errors) {
         let mut path = at.pointer.trim_start_matches("/details").split('/').skip(1);
-        let of_rule = sale_rules::column(&Vec::from_iter(path.clone()), sale_rules::has_general_rule(row));
+        let declared = sale_rules::column(&Vec::from_iter(path.clone()), sale_rules::has_general_rule(row));
         let column = match path.next() {
-            Some("swatches") => Column::Swatches,
             Some("safety") => {
                 let company = path.next();
                 let part = ["name", "address", "contact"]
@@ -219,26 +213,17 @@ fn report(checks: Checks, row: &Row<'_>, notes: &mut Notes) {
             }
             Some("categories") => Column::Categories,
             Some("category_titles") => Column::CategoryTitles,
-            Some("seo_title") => Column::SeoTitle,
-            Some("seo_description") => Column::SeoDescription,
             Some("image_texts") => Column::ImageAltText,
-            Some("translations") => Column::Translations,
-            Some("fields" | "field_translations") => Column::FieldTranslations,
-            Some("metadata") => Column::Metadata,
-            Some("barcode") => Column::Barcode,
-            Some("hs_code") => Column::HsCode,
-            Some("origin") => Column::Origin,
+            Some("fields") => Column::FieldTranslations,
             Some("compare_at") => Column::OtherCompareAt,
-            Some("price_rules") => Column::PriceRules,
-            Some("cost") => Column::Cost,
-            _ => of_rule.unwrap_or(Column::Handle),
+            _ => declared.unwrap_or(Column::Handle),
         };
         notes.fail(row.line, row.columns.name(column), at.detail);
     }
 }
 
 /// Takes the shop's value if the file has no column for it, or if its cell is unchanged.
-pub(super) fn keep<T: Clone>(said: &mut T, known: &T, is_kept: impl FnOnce(&T, &T) -> bool) {
+pub(crate) fn keep<T: Clone>(said: &mut T, known: &T, is_kept: impl FnOnce(&T, &T) -> bool) {
     if is_kept(said, known) {
         said.clone_from(known);
     }
@@ -284,11 +269,10 @@ pub(super) fn merge_product(columns: &Columns, said: &mut Content, known: &Conte
     });
 
     let (images, said, known) = (&said.images, &mut said.details, &known.details);
-    sale_rules::merge_product(columns, said, known);
+    keep_of_product(said, known, lacks);
     if lacks(Column::Categories) {
         said.categories = details::joined(&known.categories, std::mem::take(&mut said.categories));
     }
-    keep(&mut said.swatches, &known.swatches, |_, _| lacks(Column::Swatches));
     keep(&mut said.safety.manufacturer, &known.safety.manufacturer, |said, known| {
         lacks(Column::Manufacturer) || is_same_company(said, known)
     });
@@ -299,15 +283,8 @@ pub(super) fn merge_product(columns: &Columns, said: &mut Content, known: &Conte
         let plain = |text: &Option<String>| text.as_ref().map(|text| text.replace('\r', ""));
         lacks(Column::Warnings) || is_same(&plain(said), &plain(known))
     });
-    keep(&mut said.field_translations, &known.field_translations, |_, _| lacks(Column::FieldTranslations));
-    keep(&mut said.metadata, &known.metadata, |_, _| lacks(Column::Metadata));
-    keep(&mut said.seo_title, &known.seo_title, |said, known| {
-        lacks(Column::SeoTitle) || is_same(said, known)
-    });
-    keep(&mut said.seo_description, &known.seo_description, |said, known| {
-        lacks(Column::SeoDescription) || is_same(said, known)
-    });
-    keep(&mut said.translations, &known.translations, |_, _| lacks(Column::Translations));
+    keep(&mut said.seo_title, &known.seo_title, is_same);
+    keep(&mut said.seo_description, &known.seo_description, is_same);
     for (language, texts) in &mut said.translations {
         let stored = known.translations.get(language).and_then(|texts| texts.description.as_ref());
         if let (Some(said), Some(known)) = (&mut texts.description, stored) {
@@ -335,16 +312,10 @@ pub(super) fn merge_variant(
     let lacks = |column| !columns.has(column);
     keep(&mut variant.options, &known.options, |said, known| are_same(said, known));
     let said = &mut variant.details;
+    keep_of_variant(said, stored, lacks);
     sale_rules::merge_variant(columns, said, stored);
-    keep(&mut said.weight_grams, &stored.weight_grams, |_, _| lacks(Column::Grams));
-    keep(&mut said.barcode, &stored.barcode, |said, known| lacks(Column::Barcode) || is_same(said, known));
-    keep(&mut said.net_content, &stored.net_content, |_, _| lacks(Column::Measure));
-    keep(&mut said.cost, &stored.cost, |_, _| lacks(Column::Cost));
-    keep(&mut said.origin, &stored.origin, |_, _| lacks(Column::Origin));
-    keep(&mut said.hs_code, &stored.hs_code, |said, known| lacks(Column::HsCode) || is_same(said, known));
-    keep(&mut said.needs_shipping, &stored.needs_shipping, |_, _| lacks(Column::RequiresShipping));
-    keep(&mut said.tracks_stock, &stored.tracks_stock, |_, _| lacks(Column::VariantInventoryTracker));
-    keep(&mut said.price_rules, &stored.price_rules, |_, _| lacks(Column::PriceRules));
+    keep(&mut said.barcode, &stored.barcode, is_same);
+    keep(&mut said.hs_code, &stored.hs_code, is_same);
     keep(&mut said.tax_category, &stored.tax_category, |said, known| {
         let is_exempt = known.as_ref().is_some_and(|category| category.as_str() == EXEMPT);
         said.is_none() && lacks(if is_exempt { Column::Taxable } else { Column::TaxCategory })

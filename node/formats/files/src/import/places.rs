@@ -57,7 +57,7 @@ impl Places {
             Some("options") => (self.line, Column::Option1Name),
             Some("images") => (self.line, Column::ImageSrc),
             Some("variants") => self.at_variant(parts.next(), &Vec::from_iter(parts)),
-            Some("details") => (self.line, detail_column(&Vec::from_iter(parts))),
+            Some("details") => (self.line, self.detail_column(&Vec::from_iter(parts))),
             _ => (self.line, Column::Handle),
         };
         (line, self.columns.name(column))
@@ -68,7 +68,7 @@ impl Places {
             ["sku", ..] => Column::VariantSku,
             ["prices", ..] => Column::VariantPrice,
             ["options", ..] => Column::Option1Value,
-            ["details", path @ ..] => detail_column(path),
+            ["details", path @ ..] => self.detail_column(path),
             _ => Column::Handle,
         };
         (self.line_of(number.and_then(|number| number.parse().ok())), column)
@@ -77,9 +77,12 @@ impl Places {
     fn line_of(&self, variant: Option<usize>) -> u32 {
         variant.and_then(|variant| self.variants.get(variant)).copied().unwrap_or(self.line)
     }
-}
 
-/// The rules for groups are checked when their cell is read, so a later error is one of the general rule.
-fn detail_column(path: &[&str]) -> Column {
-    sale_rules::column(path, true).unwrap_or(Column::Handle)
+    /// The rules for groups are checked when their cell is read, so a later error is one of the general rule.
+    fn detail_column(&self, path: &[&str]) -> Column {
+        let is_known = |column: &Column| {
+            self.columns.is_own || self.columns.has(*column) || sale_rules::OF_PRODUCT.contains(column)
+        };
+        sale_rules::column(path, true).filter(is_known).unwrap_or(Column::Handle)
+    }
 }

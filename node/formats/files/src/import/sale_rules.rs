@@ -10,8 +10,7 @@ use super::Found;
 use super::amount::{Decimal, units};
 use super::columns::{Column, Columns, Row};
 use super::notes::Notes;
-use super::own::{json, keep, slugs};
-use crate::rule_sheet::Dates;
+use super::own::{json, keep};
 
 /// The columns that are read from a product's first row.
 pub(super) const OF_PRODUCT: [Column; 4] =
@@ -28,34 +27,15 @@ pub(super) fn check_same(row: &Row<'_>, first: &[String; 4], notes: &mut Notes) 
     }
 }
 
-pub(super) fn read_product(
-    row: &Row<'_>,
-    decimal: Option<Decimal>,
-    dates: &mut Dates,
-    notes: &mut Notes,
-) -> ProductDetails {
-    ProductDetails {
-        max_per_customer: row.read(Column::MaxPerCustomer, notes, |text| quantity(text, decimal)),
-        available_from: row.read(Column::AvailableFrom, notes, |text| Ok(dates.read(text)?)),
-        ships_from: row.read(Column::ShipsFrom, notes, |text| Ok(dates.day(text)?)),
-        line_fields: row.read(Column::LineFields, notes, json).unwrap_or_default(),
-        ..ProductDetails::default()
-    }
-}
-
-pub(super) fn read_variant(row: &Row<'_>, decimal: Option<Decimal>, notes: &mut Notes) -> VariantDetails {
+pub(super) fn read(row: &Row<'_>, decimal: Option<Decimal>, notes: &mut Notes) -> Vec<QuantityRule> {
     let [min_quantity, max_quantity, step] = [Column::MinQuantity, Column::MaxQuantity, Column::QuantityStep]
         .map(|column| row.read(column, notes, |text| quantity(text, decimal)));
     let general = QuantityRule { group: None, min_quantity, max_quantity, step };
     let for_groups = row.read(Column::GroupQuantityRules, notes, group_rules).unwrap_or_default();
-    VariantDetails {
-        quantity_rules: join(general, for_groups),
-        downloads: row.read(Column::Downloads, notes, slugs).unwrap_or_default(),
-        ..VariantDetails::default()
-    }
+    join(general, for_groups)
 }
 
-fn quantity(text: &str, decimal: Option<Decimal>) -> Result<u32, Detail> {
+pub(crate) fn quantity(text: &str, decimal: Option<Decimal>) -> Result<u32, Detail> {
     let quantity = u32::try_from(units(&code(text), decimal)?).ok().filter(|quantity| *quantity > 0);
     quantity.ok_or_else(|| input::refused(text, detail!("expected 1 or more, or an empty cell for no rule")))
 }
@@ -84,16 +64,11 @@ fn join(general: QuantityRule, for_groups: Vec<QuantityRule>) -> Vec<QuantityRul
 /// general one if there is one.
 pub(super) fn column(path: &[&str], has_general_rule: bool) -> Option<Column> {
     Some(match path {
-        ["max_per_customer"] => Column::MaxPerCustomer,
-        ["available_from"] => Column::AvailableFrom,
-        ["ships_from"] => Column::ShipsFrom,
-        ["line_fields", ..] => Column::LineFields,
-        ["downloads", ..] => Column::Downloads,
         ["quantity_rules", "0", "max_quantity"] if has_general_rule => Column::MaxQuantity,
         ["quantity_rules", "0", "step"] if has_general_rule => Column::QuantityStep,
         ["quantity_rules", "0", ..] if has_general_rule => Column::MinQuantity,
         ["quantity_rules", ..] => Column::GroupQuantityRules,
-        _ => return None,
+        _ => return Column::of_field(path.first()?),
     })
 }
 
@@ -125,14 +100,6 @@ impl Found {
 }
 
 /// Keeps the values for which the file has no column.
-pub(super) fn merge_product(columns: &Columns, said: &mut ProductDetails, known: &ProductDetails) {
-    let lacks = |column| !columns.has(column);
-    keep(&mut said.max_per_customer, &known.max_per_customer, |_, _| lacks(Column::MaxPerCustomer));
-    keep(&mut said.available_from, &known.available_from, |_, _| lacks(Column::AvailableFrom));
-    keep(&mut said.ships_from, &known.ships_from, |_, _| lacks(Column::ShipsFrom));
-    keep(&mut said.line_fields, &known.line_fields, |_, _| lacks(Column::LineFields));
-}
-
 pub(super) fn merge_variant(columns: &Columns, said: &mut VariantDetails, known: &VariantDetails) {
     let lacks = |column| !columns.has(column);
     let ((mut general, mut for_groups), stored) = (split(&said.quantity_rules), split(&known.quantity_rules));
@@ -143,5 +110,4 @@ pub(super) fn merge_variant(columns: &Columns, said: &mut VariantDetails, known:
     said.quantity_rules = join(general, for_groups);
     // The shop may have the same rules in another order.
     keep(&mut said.quantity_rules, &known.quantity_rules, |said, _| split(said) == stored);
-    keep(&mut said.downloads, &known.downloads, |_, _| lacks(Column::Downloads));
 }

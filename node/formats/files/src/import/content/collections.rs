@@ -6,20 +6,14 @@ use shop::{Command, Detail, detail};
 use shopnode_api_types::catalog::{CategoryInput, HasImages};
 use storage::{Fault, View};
 
-use super::table::{BODY, COMMAND, Column, HANDLE, Item, PUBLISHED, Row, SEO_DESCRIPTION, SEO_TITLE, TITLE};
+use super::table::{
+    BODY, COMMAND, Column, HANDLE, Item, PUBLISHED, Row, SEO_DESCRIPTION, SEO_TITLE, TITLE, columns,
+};
 use super::{ContentFile, Plan, Shop};
 use crate::import::amount::minor_units;
 use crate::import::{Notes, truth};
 
-const IMAGE: Column = &["Image Src"];
-const SORT: Column = &["Sort Order"];
-const MATCH: Column = &["Must Match"];
-const FIELD: Column = &["Rule: Product Column"];
-const RELATION: Column = &["Rule: Relation"];
-const VALUE: Column = &["Rule: Condition"];
-const PRODUCT: Column = &["Product: Handle"];
-const POSITION: Column = &["Product: Position"];
-pub(super) const COLUMNS: [Column; 15] = [
+columns! {
     HANDLE,
     TITLE,
     COMMAND,
@@ -27,15 +21,15 @@ pub(super) const COLUMNS: [Column; 15] = [
     PUBLISHED,
     SEO_TITLE,
     SEO_DESCRIPTION,
-    IMAGE,
-    SORT,
-    MATCH,
-    FIELD,
-    RELATION,
-    VALUE,
-    PRODUCT,
-    POSITION,
-];
+    IMAGE = "Image Src",
+    SORT = "Sort Order",
+    MATCH = "Must Match",
+    FIELD = "Rule: Product Column",
+    RELATION = "Rule: Relation",
+    VALUE = "Rule: Condition",
+    PRODUCT = "Product: Handle",
+    POSITION = "Product: Position",
+}
 const FIELDS: [(&str, Column); 7] = [
     ("/title", TITLE),
     ("/details/description", BODY),

@@ -15,49 +15,31 @@ use shopnode_api_types::user::{CustomerPatch, NEEDS_PHONE, read_address, read_ph
 use shopnode_api_types::{Checks, from_value};
 use storage::{Fault, Read, View};
 
-use super::table::{Column, Item, Row};
+use super::table::{Column, Item, Row, columns};
 use super::{ContentFile, Plan, Shop};
 use crate::import::amount::{ROUNDED, is_rounded};
 use crate::import::{Notes, truth};
 
-const EMAIL: Column = &["Email", "Email address", "E-mail"];
-const FIRST_NAME: Column = &["First Name"];
-const LAST_NAME: Column = &["Last Name"];
-pub(super) const PHONE: Column = &["Phone"];
-const BY_EMAIL: Column = &["Accepts Email Marketing", "Accepts Marketing"];
-const BY_SMS: Column = &["Accepts SMS Marketing"];
-const NOTE: Column = &["Note"];
-const TAGS: Column = &["Tags"];
-const TAX_EXEMPT: Column = &["Tax Exempt"];
-const GROUP: Column = &["Customer Group", "customer_group"];
-const COMPANY: Column = &["Default Address Company", "Company"];
-const LINE1: Column = &["Default Address Address1", "Address1"];
-const LINE2: Column = &["Default Address Address2", "Address2"];
-const CITY: Column = &["Default Address City", "City"];
-const REGION: Column = &["Default Address Province Code", "Province Code"];
-const COUNTRY: Column = &["Default Address Country Code", "Country Code"];
-const ZIP: Column = &["Default Address Zip", "Zip"];
-const ADDRESS_PHONE: Column = &["Default Address Phone"];
-pub(super) const COLUMNS: [Column; 18] = [
-    EMAIL,
-    FIRST_NAME,
-    LAST_NAME,
-    PHONE,
-    BY_EMAIL,
-    BY_SMS,
-    NOTE,
-    TAGS,
-    TAX_EXEMPT,
-    GROUP,
-    COMPANY,
-    LINE1,
-    LINE2,
-    CITY,
-    REGION,
-    COUNTRY,
-    ZIP,
-    ADDRESS_PHONE,
-];
+columns! {
+    EMAIL = "Email" | "Email address" | "E-mail",
+    FIRST_NAME = "First Name",
+    LAST_NAME = "Last Name",
+    pub(super) PHONE = "Phone",
+    BY_EMAIL = "Accepts Email Marketing" | "Accepts Marketing",
+    BY_SMS = "Accepts SMS Marketing",
+    NOTE = "Note",
+    TAGS = "Tags",
+    TAX_EXEMPT = "Tax Exempt",
+    GROUP = "Customer Group" | "customer_group",
+    COMPANY = "Default Address Company" | "Company",
+    LINE1 = "Default Address Address1" | "Address1",
+    LINE2 = "Default Address Address2" | "Address2",
+    CITY = "Default Address City" | "City",
+    REGION = "Default Address Province Code" | "Province Code",
+    COUNTRY = "Default Address Country Code" | "Country Code",
+    ZIP = "Default Address Zip" | "Zip",
+    ADDRESS_PHONE = "Default Address Phone",
+}
 /// The columns by the pointers of errors.
 const FIELDS: [(&str, Column); 13] = [
     ("/name", LAST_NAME),

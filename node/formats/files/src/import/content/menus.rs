@@ -4,19 +4,21 @@ use shop::storefront::{Link, MenuItem, storefront};
 use shopnode_api_types::storefront::patch_storefront;
 use storage::{Fault, View};
 
-use super::table::{COMMAND, Column, HANDLE, Item, Row};
+use super::table::{COMMAND, Column, HANDLE, Item, Row, columns};
 use super::{ContentFile, Plan};
 use crate::import::Notes;
 
-const TITLE: Column = &["Menu Item: Title"];
-const URL: Column = &["Menu Item: URL"];
-const KIND: Column = &["Menu Item: Resource Type"];
-const RESOURCE: Column = &["Menu Item: Resource Handle"];
-const PARENT: Column = &["Menu Item: Parent Title"];
-const POSITION: Column = &["Menu Item: Position"];
-const ITEM_COMMAND: Column = &["Menu Item: Command"];
-pub(super) const COLUMNS: [Column; 9] =
-    [HANDLE, TITLE, COMMAND, URL, KIND, RESOURCE, PARENT, POSITION, ITEM_COMMAND];
+columns! {
+    HANDLE,
+    TITLE = "Menu Item: Title",
+    COMMAND,
+    URL = "Menu Item: URL",
+    KIND = "Menu Item: Resource Type",
+    RESOURCE = "Menu Item: Resource Handle",
+    PARENT = "Menu Item: Parent Title",
+    POSITION = "Menu Item: Position",
+    ITEM_COMMAND = "Menu Item: Command",
+}
 
 /// Replaces the main menu or the footer.
 pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut Plan) -> Result<(), Fault> {

@@ -45,12 +45,12 @@ impl ContentKind {
     /// Returns the columns that are read, and how many of the first ones a file must have.
     fn columns(self) -> (&'static [Column], usize) {
         match self {
-            Self::Redirects => (&redirects::COLUMNS, 2),
-            Self::Pages => (&pages::COLUMNS, 2),
-            Self::Collections => (&collections::COLUMNS, 1),
-            Self::Menus => (&menus::COLUMNS, 2),
-            Self::Customers => (&customers::COLUMNS, 1),
-            Self::Orders => (&orders::COLUMNS, orders::REQUIRED),
+            Self::Redirects => (redirects::COLUMNS, 2),
+            Self::Pages => (pages::COLUMNS, 2),
+            Self::Collections => (collections::COLUMNS, 1),
+            Self::Menus => (menus::COLUMNS, 2),
+            Self::Customers => (customers::COLUMNS, 1),
+            Self::Orders => (orders::COLUMNS, orders::REQUIRED),
         }
     }
 }

@@ -12,57 +12,35 @@ use shop::{Command, Currency, Detail, Money, Private, Timestamp, catalog, detail
 use shopnode_api_types::pricing::ShopZone;
 use storage::{Fault, Read, View};
 
-use super::table::{Column, Item, Row};
+use super::table::{Column, Item, Row, columns};
 use super::{ContentFile, Plan, Step};
 use crate::import::{Notes, minor_units, units};
 use crate::rule_sheet::{DateOrder, Dates};
 
-const NUMBER: Column = &["Name"];
-const CREATED_AT: Column = &["Created at"];
-const PAYMENT: Column = &["Financial Status"];
-const CURRENCY: Column = &["Currency"];
-const SUBTOTAL: Column = &["Subtotal"];
-const TAX: Column = &["Taxes"];
-const TOTAL: Column = &["Total"];
-const TITLE: Column = &["Lineitem name"];
-const QUANTITY: Column = &["Lineitem quantity"];
-const PRICE: Column = &["Lineitem price"];
-const SKU: Column = &["Lineitem sku"];
-const EMAIL: Column = &["Email"];
-const PHONE: Column = &["Phone"];
-const FULFILMENT: Column = &["Fulfillment Status"];
-const SHIPPING: Column = &["Shipping"];
-const DISCOUNT: Column = &["Discount Amount"];
-const CODE: Column = &["Discount Code"];
-const REFUNDED: Column = &["Refunded Amount"];
-const CANCELED_AT: Column = &["Cancelled at"];
-const BUYER: Column = &["Billing Name"];
-const SHIP_TO: Column = &["Shipping Country"];
-const BILL_TO: Column = &["Billing Country"];
-pub(super) const COLUMNS: [Column; 22] = [
-    NUMBER,
-    CREATED_AT,
-    PAYMENT,
-    CURRENCY,
-    SUBTOTAL,
-    TAX,
-    TOTAL,
-    TITLE,
-    QUANTITY,
-    PRICE,
-    SKU,
-    EMAIL,
-    PHONE,
-    FULFILMENT,
-    SHIPPING,
-    DISCOUNT,
-    CODE,
-    REFUNDED,
-    CANCELED_AT,
-    BUYER,
-    SHIP_TO,
-    BILL_TO,
-];
+columns! {
+    NUMBER = "Name",
+    CREATED_AT = "Created at",
+    PAYMENT = "Financial Status",
+    CURRENCY = "Currency",
+    SUBTOTAL = "Subtotal",
+    TAX = "Taxes",
+    TOTAL = "Total",
+    TITLE = "Lineitem name",
+    QUANTITY = "Lineitem quantity",
+    PRICE = "Lineitem price",
+    SKU = "Lineitem sku",
+    EMAIL = "Email",
+    PHONE = "Phone",
+    FULFILMENT = "Fulfillment Status",
+    SHIPPING = "Shipping",
+    DISCOUNT = "Discount Amount",
+    CODE = "Discount Code",
+    REFUNDED = "Refunded Amount",
+    CANCELED_AT = "Cancelled at",
+    BUYER = "Billing Name",
+    SHIP_TO = "Shipping Country",
+    BILL_TO = "Billing Country",
+}
 pub(super) const REQUIRED: usize = 10;
 /// The most lines of an order, and of a command.
 const MAX_LINES: usize = 500;

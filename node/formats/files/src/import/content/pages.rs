@@ -4,11 +4,13 @@ use shopnode_api_types::catalog::HasImages;
 use shopnode_api_types::storefront::read_page;
 use storage::{Fault, View};
 
-use super::table::{BODY, COMMAND, Column, HANDLE, Item, PUBLISHED, SEO_DESCRIPTION, SEO_TITLE, TITLE};
+use super::table::{
+    BODY, COMMAND, Column, HANDLE, Item, PUBLISHED, SEO_DESCRIPTION, SEO_TITLE, TITLE, columns,
+};
 use super::{ContentFile, Plan};
 use crate::import::truth;
 
-pub(super) const COLUMNS: [Column; 7] = [HANDLE, TITLE, COMMAND, BODY, PUBLISHED, SEO_TITLE, SEO_DESCRIPTION];
+columns! { HANDLE, TITLE, COMMAND, BODY, PUBLISHED, SEO_TITLE, SEO_DESCRIPTION, }
 const FIELDS: [(&str, Column); 5] = [
     ("/title", TITLE),
     ("/body", BODY),

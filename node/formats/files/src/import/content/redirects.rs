@@ -5,12 +5,14 @@ use shopnode_api_types::member;
 use shopnode_api_types::storefront::{RedirectsPatch, read_redirect};
 use storage::{Fault, View};
 
-use super::table::{COMMAND, Column, Item};
+use super::table::{COMMAND, Column, Item, columns};
 use super::{ContentFile, Plan, Shop, Step};
 
-const FROM: Column = &["Redirect from", "Path"];
-const TO: Column = &["Redirect to", "Target"];
-pub(super) const COLUMNS: [Column; 3] = [FROM, TO, COMMAND];
+columns! {
+    FROM = "Redirect from" | "Path",
+    TO = "Redirect to" | "Target",
+    COMMAND,
+}
 
 pub(super) fn plan(
     file: &ContentFile,

@@ -29,6 +29,15 @@ const MAX_CELLS: usize = 5_000_000;
 /// The names that a column can have.
 pub(super) type Column = &'static [&'static str];
 
+/// Declares `COLUMNS`, with the required ones first, and a constant for each that has its names here.
+macro_rules! columns {
+    ($($visibility:vis $column:ident $(= $($name:literal)|+)?,)+) => {
+        $($($visibility const $column: Column = &[$($name),+];)?)+
+        pub(super) const COLUMNS: &[Column] = &[$($column),+];
+    };
+}
+pub(super) use columns;
+
 pub(super) const HANDLE: Column = &["Handle"];
 pub(super) const COMMAND: Column = &["Command"];
 pub(super) const TITLE: Column = &["Title"];
