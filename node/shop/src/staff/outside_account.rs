@@ -16,11 +16,11 @@ use crate::user::{MAX_OUTSIDE_ACCOUNTS, OutsideAccount};
 table!(
     /// Members by the account's hash.
     StaffAccounts: [u8; 32] => StaffId,
-    audit: None, secrets: None, files: None, personal: Index;
+    audit: None, secrets: Delete, files: None, personal: Index;
 
     /// The accounts of each member.
     StaffAccountsByMember: (StaffId, [u8; 32]) => OutsideAccount,
-    audit: None, secrets: None, files: None, personal: Exempt("removed with the staff member");
+    audit: None, secrets: Delete, files: None, personal: Exempt("removed with the staff member");
 );
 
 /// Returns the accounts of a member: at most [`MAX_OUTSIDE_ACCOUNTS`].

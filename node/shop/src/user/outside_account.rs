@@ -17,11 +17,11 @@ pub const MAX_OUTSIDE_ACCOUNTS: usize = 5;
 table!(
     /// Customers by the account's hash.
     OutsideAccounts: [u8; 32] => CustomerId,
-    audit: None, secrets: None, files: None, personal: Index;
+    audit: None, secrets: Delete, files: None, personal: Index;
 
     /// The accounts of each customer.
     OutsideAccountsByCustomer: (CustomerId, [u8; 32]) => OutsideAccount,
-    audit: None, secrets: None, files: None, personal: OfCustomer;
+    audit: None, secrets: Delete, files: None, personal: OfCustomer;
 );
 
 /// An account at an identity provider.

@@ -140,6 +140,19 @@ mod tests {
     }
 
     #[test]
+    fn a_linked_account_does_not_open_a_rehearsal() {
+        let mut harness = harness();
+        let (ada, _) = joined(&mut harness, 1, "owner");
+        harness.ok(account(ada, 1));
+        harness.ok(sign_in(Proof::Account([1; 32])));
+        let mut tx = harness.store.begin();
+        tx.set_scope(storage::Scope(crate::testing::STORE));
+        crate::restore::forget_secrets(&mut tx, harness.now()).unwrap();
+        harness.store.commit(tx).unwrap();
+        assert_eq!(harness.refused(sign_in(Proof::Account([1; 32]))).code.as_str(), "sign_in_failed");
+    }
+
+    #[test]
     fn disabled_in_the_shop_means_out() {
         let mut harness = harness();
         let (ada, _) = joined(&mut harness, 1, "owner");
