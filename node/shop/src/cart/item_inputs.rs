@@ -17,6 +17,7 @@ use crate::private::Private;
 use crate::rejection::Rejection;
 use crate::table;
 use crate::tables::Present;
+use crate::version::LISTED_GIFT_CARTS_SINCE;
 
 /// The most bytes of keys and texts in a cart. One command must be able to replace all its items.
 const MAX_FIELD_BYTES: usize = 64 << 10;
@@ -94,11 +95,12 @@ impl ItemInputs {
     pub(crate) fn store(&self, ctx: &mut Ctx<'_, '_>, cart: CartId) -> Result<(), Fault> {
         let before = Self::of(&*ctx.tx, cart)?;
         // A cart that a customer fills through the API has no checkout by which an erasure could find it.
-        if before.fields.is_empty() != self.fields.is_empty()
+        if before != *self
             && let Some(customer) = ctx.tx.get::<CartCustomers>(&cart)?
         {
             let key = (hash_of_customer(customer), cart);
-            match self.fields.is_empty() {
+            let has_gifts = ctx.active_version >= LISTED_GIFT_CARTS_SINCE && !self.recipients.is_empty();
+            match self.fields.is_empty() && !has_gifts {
                 true => _ = ctx.tx.delete::<CartsByEmail>(&key)?,
                 false => ctx.tx.put::<CartsByEmail>(&key, &Present)?,
             }
