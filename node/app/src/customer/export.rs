@@ -5,14 +5,21 @@ use shop::oauth::Person;
 use shop::order::queries::{OwnedKey, list_of_owner};
 use shop::order::{MAX_CLAIMED, unclaimed};
 use shop::passkey::{Owner, passkeys_of};
-use shop::user::{Customer, OutsideAccount, Scope, changes_of, customer, outside_accounts, sessions_of};
+use shop::past_order::queries as past_orders;
+use shop::tables::rules::{OfCustomer, OfOrder};
+use shop::user::{
+    Customer, EmailChange, OutsideAccount, Scope, changes_of, customer, outside_accounts, sessions_of,
+};
 use shop::{Code, Timestamp};
 use shopnode_api_types::invoice::InvoiceView;
+use shopnode_api_types::meta::MetaPurchaseExport;
 use shopnode_api_types::order::{OrderView, UnclaimedOrderView};
 use shopnode_api_types::passkey::PasskeyView;
+use shopnode_api_types::returns::ReturnView;
 use shopnode_api_types::user::{
     CustomerExport, CustomerView, EarlierEmail, ExportQuery, OutsideAccountExport, SessionView,
 };
+use shopnode_api_types::withdrawal::WithdrawalView;
 use shopnode_api_types::{Cursor, Page};
 use shopnode_gateway::{Call, Problem, ReadResult};
 use storage::{Fault, View};
@@ -31,42 +38,108 @@ fn export_of(
     orders: Page<OrderView>,
     now: Timestamp,
 ) -> Result<CustomerExport, Fault> {
-    // No session of the customer sends this request.
-    let nobody = SessionId([0; 16]);
-    let sessions = sessions_of(view, id)?.into_iter().filter(|(_, session)| now < session.expires_at);
-    let passkeys = passkeys_of(view, Owner::Customer(id))?;
-    let accounts = outside_accounts(view, id)?.into_iter();
-    let changes = changes_of(view, id)?.into_iter();
     let email =
         found.personal.as_ref().and_then(|personal| personal.reveal().email_address()).map(String::as_str);
     let of_guests = match email {
         Some(email) => unclaimed(view, email, None, MAX_CLAIMED)?.items,
         None => Vec::new(),
     };
-    Ok(CustomerExport {
+    let about = AboutOrders::of(view, &orders.data, email, now)?;
+    let mut export = CustomerExport {
         customer: CustomerView::for_staff(id, found),
-        business_application: super::applications::view_of(view, id)?,
-        returns: returns_of_all(view, &orders.data)?,
-        invoices: invoices_of(view, &orders.data)?,
-        meta_purchases: purchases_of(view, &orders.data)?,
-        withdrawals: own_data::withdrawals(view, &orders.data, email, now)?,
         orders,
+        returns: about.returns,
+        invoices: about.invoices,
+        meta_purchases: about.meta_purchases,
+        withdrawals: about.withdrawals,
         subscription: crate::subscribers::of_person(view, email)?,
-        past_orders: shop::past_order::queries::list(view, Some(id), None, None, MAX_PAST_ORDERS)?.items,
-        sessions: sessions.map(|(id, session)| SessionView::of(id, &session, nobody)).collect(),
-        passkeys: passkeys.iter().map(|(id, passkey)| PasskeyView::of(*id, passkey)).collect(),
-        outside_accounts: accounts
-            .map(|(_, OutsideAccount { issuer, linked_at })| OutsideAccountExport { issuer, linked_at })
-            .collect(),
-        apps: apps_of_person(view, Person::Customer(id), now)?,
-        earlier_emails: changes
-            .map(|(id, change)| EarlierEmail { email: change.from, changed_at: id.created_at() })
-            .collect(),
         unclaimed_orders: of_guests.iter().map(|(id, order)| UnclaimedOrderView::of(*id, order)).collect(),
-    })
+        business_application: None,
+        past_orders: Vec::new(),
+        sessions: Vec::new(),
+        passkeys: Vec::new(),
+        outside_accounts: Vec::new(),
+        apps: Vec::new(),
+        earlier_emails: Vec::new(),
+    };
+    add_records(&mut export, view, id, now)?;
+    Ok(export)
 }
 
-pub(super) fn invoices_of(view: &View<'_>, orders: &[OrderView]) -> Result<Vec<InvoiceView>, Fault> {
+fn add_records(
+    export: &mut CustomerExport,
+    view: &View<'_>,
+    id: CustomerId,
+    now: Timestamp,
+) -> Result<(), Fault> {
+    for table in OfCustomer::ALL {
+        match table {
+            OfCustomer::Applications => export.business_application = super::applications::view_of(view, id)?,
+            OfCustomer::Consents => export.apps = apps_of_person(view, Person::Customer(id), now)?,
+            OfCustomer::PastOrders => {
+                export.past_orders = past_orders::list(view, Some(id), None, None, MAX_PAST_ORDERS)?.items;
+            }
+            OfCustomer::Sessions => {
+                // No session of the customer sends this request.
+                let nobody = SessionId([0; 16]);
+                let open = sessions_of(view, id)?.into_iter().filter(|(_, session)| now < session.expires_at);
+                export.sessions = open.map(|(id, session)| SessionView::of(id, &session, nobody)).collect();
+            }
+            OfCustomer::Passkeys => {
+                let all = passkeys_of(view, Owner::Customer(id))?;
+                export.passkeys = all.iter().map(|(id, passkey)| PasskeyView::of(*id, passkey)).collect();
+            }
+            OfCustomer::OutsideAccountsByCustomer => {
+                for (_, OutsideAccount { issuer, linked_at }) in outside_accounts(view, id)? {
+                    export.outside_accounts.push(OutsideAccountExport { issuer, linked_at });
+                }
+            }
+            OfCustomer::EmailChanges => {
+                for (id, EmailChange { from: email, .. }) in changes_of(view, id)? {
+                    export.earlier_emails.push(EarlierEmail { email, changed_at: id.created_at() });
+                }
+            }
+            // They come in pages.
+            OfCustomer::Orders => {}
+            // A privacy request adds these.
+            OfCustomer::CartCheckouts | OfCustomer::Drafts | OfCustomer::GiftCardDetails => {}
+        }
+    }
+    Ok(())
+}
+
+/// What other tables have about some orders.
+#[derive(Default)]
+pub(super) struct AboutOrders {
+    pub returns: Vec<ReturnView>,
+    pub invoices: Vec<InvoiceView>,
+    pub meta_purchases: Vec<MetaPurchaseExport>,
+    pub withdrawals: Vec<WithdrawalView>,
+}
+
+impl AboutOrders {
+    pub fn of(
+        view: &View<'_>,
+        orders: &[OrderView],
+        email: Option<&str>,
+        now: Timestamp,
+    ) -> Result<Self, Fault> {
+        let mut about = Self::default();
+        for table in OfOrder::ALL {
+            match table {
+                OfOrder::ReturnTexts => about.returns = returns_of_all(view, orders)?,
+                OfOrder::Invoices => about.invoices = invoices_of(view, orders)?,
+                OfOrder::Purchases => about.meta_purchases = purchases_of(view, orders)?,
+                OfOrder::Withdrawals => about.withdrawals = own_data::withdrawals(view, orders, email, now)?,
+                // A privacy request adds these.
+                OfOrder::CartCheckouts | OfOrder::OrderNotes => {}
+            }
+        }
+        Ok(about)
+    }
+}
+
+fn invoices_of(view: &View<'_>, orders: &[OrderView]) -> Result<Vec<InvoiceView>, Fault> {
     let mut views = Vec::new();
     for order in orders {
         let documents = shop::invoice::queries::of_order(view, order.id)?;

@@ -5,6 +5,7 @@ use shop::cart::CartRecipients;
 use shop::ids::OrderId;
 use shop::order::drafts::Drafts;
 use shop::order::{self, Recipient};
+use shop::tables::rules::OfAddress;
 use shop::user::{AccountMails, Mention, is_same_email};
 use shop::views::Views;
 use shop::withdrawal::Withdrawals;
@@ -36,23 +37,41 @@ pub(super) struct Mentions {
 
 impl Mentions {
     pub async fn find(call: &Call, email: &str, max_orders: usize) -> Result<Self, Problem> {
-        let address = email.to_owned();
-        let orders =
-            call.query(Lane::Quick, move |db| lists::orders_for_recipient(db, &address, max_orders + 1));
-        let orders = orders.await?.value;
-        let mut found = Self { has_more: orders.len() > max_orders, ..Self::default() };
-        for (record, recipients) in gifts(call, email, &orders).await? {
-            found.records.push(record);
-            found.recipients.extend(recipients);
+        let mut found = Self::default();
+        for table in OfAddress::ALL {
+            let email = email.to_owned();
+            match table {
+                OfAddress::Orders => {
+                    let address = email.clone();
+                    let orders = call.query(Lane::Quick, move |db| {
+                        lists::orders_for_recipient(db, &address, max_orders + 1)
+                    });
+                    let orders = orders.await?.value;
+                    found.has_more = orders.len() > max_orders;
+                    found.add(gifts_in_orders(call, &email, &orders).await?);
+                }
+                OfAddress::Drafts => found.add(gifts_in_drafts(call, email).await?),
+                OfAddress::CartRecipients => found.add(gifts_in_carts(call, email).await?),
+                OfAddress::AccountMails => found.records.extend(unsent_emails(call, email).await?),
+                OfAddress::Views => found.records.extend(saved_views(call, email).await?),
+                OfAddress::Withdrawals => found.withdrawals = withdrawals(call, email).await?,
+                OfAddress::Subscribers | OfAddress::Notices => {
+                    let own = call.read(move |view| Ok(crate::subscribers::of_person(view, Some(&email))?));
+                    let own = own.await?.value;
+                    found.from_forms = usize::from(own.subscriber.is_some()) + own.notices.len();
+                }
+                // `privacy::erase` deletes accounts, carts and previews of imports before it looks for mentions.
+                OfAddress::Customers | OfAddress::CartCheckouts | OfAddress::Items => {}
+            }
         }
-        found.records.extend(unsent_emails(call, email.to_owned()).await?);
-        found.records.extend(saved_views(call, email.to_owned()).await?);
-        found.withdrawals = withdrawals(call, email.to_owned()).await?;
-        let address = email.to_owned();
-        let own =
-            call.read(move |view| Ok(crate::subscribers::of_person(view, Some(&address))?)).await?.value;
-        found.from_forms = usize::from(own.subscriber.is_some()) + own.notices.len();
         Ok(found)
+    }
+
+    fn add(&mut self, gifts: Vec<Gift>) {
+        for (record, recipients) in gifts {
+            self.records.push(record);
+            self.recipients.extend(recipients);
+        }
     }
 
     pub fn count(&self) -> usize {
@@ -65,7 +84,7 @@ fn gift(email: &str, record: Mention, mut recipients: Vec<Private<Recipient>>) -
     (!recipients.is_empty()).then_some((record, recipients))
 }
 
-async fn gifts(call: &Call, email: &str, orders: &[OrderId]) -> Result<Vec<Gift>, Problem> {
+async fn gifts_in_orders(call: &Call, email: &str, orders: &[OrderId]) -> Result<Vec<Gift>, Problem> {
     let mut all = Vec::new();
     for ids in orders.chunks(ORDERS_PER_VIEW) {
         let (ids, email) = (ids.to_vec(), email.to_owned());
@@ -83,19 +102,23 @@ async fn gifts(call: &Call, email: &str, orders: &[OrderId]) -> Result<Vec<Gift>
         });
         all.extend(in_orders.await?.value);
     }
-    let address = email.to_owned();
-    let in_drafts = search_table::<Drafts, _>(call, move |_, id, draft| {
-        let lines = draft.content.agreement.lines.into_iter();
-        Ok(gift(&address, Mention::DraftRecipient(id), lines.filter_map(|line| line.recipient).collect()))
-    });
-    all.extend(in_drafts.await?);
-    let address = email.to_owned();
-    let in_carts = search_table::<CartRecipients, _>(call, move |_, id, inputs| {
-        let recipients = inputs.recipients.into_iter().map(|(_, recipient)| recipient).collect();
-        Ok(gift(&address, Mention::CartRecipient(id), recipients))
-    });
-    all.extend(in_carts.await?);
     Ok(all)
+}
+
+async fn gifts_in_drafts(call: &Call, email: String) -> Result<Vec<Gift>, Problem> {
+    search_table::<Drafts, _>(call, move |_, id, draft| {
+        let lines = draft.content.agreement.lines.into_iter();
+        Ok(gift(&email, Mention::DraftRecipient(id), lines.filter_map(|line| line.recipient).collect()))
+    })
+    .await
+}
+
+async fn gifts_in_carts(call: &Call, email: String) -> Result<Vec<Gift>, Problem> {
+    search_table::<CartRecipients, _>(call, move |_, id, inputs| {
+        let recipients = inputs.recipients.into_iter().map(|(_, recipient)| recipient).collect();
+        Ok(gift(&email, Mention::CartRecipient(id), recipients))
+    })
+    .await
 }
 
 async fn unsent_emails(call: &Call, email: String) -> Result<Vec<Mention>, Problem> {

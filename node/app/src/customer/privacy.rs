@@ -2,14 +2,15 @@
 
 use shop::calendar::Date;
 use shop::cart::{self, CheckoutState, EraseCarts, ItemInputs};
-use shop::ids::{CustomerId, OrderId};
+use shop::ids::{CartId, CustomerId, OrderId};
 use shop::order::{self, DeleteDraft, EraseOrders, Order, Status, drafts};
 use shop::payment::gift_card_details;
 use shop::subscriber::{EmailKey, EraseSubscriber};
+use shop::tables::rules::OfAddress;
 use shop::user::{self, EraseMentions, Filter, Mention, Scope, normalize_email};
 use shop::version::ERASED_MENTIONS_SINCE;
 use shop::withdrawal::EraseWithdrawals;
-use shop::{Code, Command, Private, detail};
+use shop::{Code, Command, Private, Timestamp, detail};
 use shopnode_api_types::Limit;
 use shopnode_api_types::order::OrderView;
 use shopnode_api_types::user::{
@@ -17,15 +18,14 @@ use shopnode_api_types::user::{
 };
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_sql::{Lane, lists};
+use storage::{Fault, View};
 
-use super::export::{export_customer, invoices_of};
+use super::export::{AboutOrders, export_customer};
 use super::mentions::Mentions;
 use super::{erase_customer, load_customer, own_data};
 use crate::drafts::draft_view;
 use crate::imports::erasure::{erase_previews, personal_previews};
 use crate::invoices::retention::invoices_kept_until;
-use crate::providers::meta::purchases_of;
-use crate::returns::returns_of_all;
 use crate::withdrawals;
 
 /// The most orders of one guest or customer that a request handles.
@@ -86,7 +86,7 @@ pub async fn export_without_email(call: &Call, id: CustomerId) -> Result<Privacy
 async fn export(
     call: &Call,
     records: Records,
-    mentions: Mentions,
+    mut mentions: Mentions,
 ) -> Result<ReadResult<PrivacyExport>, Problem> {
     let Records { email, customers: ids, guest_orders, has_more_orders } = records;
     if has_more_orders || mentions.has_more {
@@ -98,60 +98,93 @@ async fn export(
     }
     let asking = call.clone();
     call.read(move |view| {
-        let mut orders = Vec::new();
-        for id in guest_orders {
-            orders.extend(order::queries::get(view, id)?.map(|order| own_data::order(id, &order)));
-        }
-        let mut notes = Vec::new();
-        for OrderView { id, .. } in customers.iter().flat_map(|customer| &customer.orders.data).chain(&orders)
-        {
-            let own = order::notes::notes(view, *id)?.notes.into_iter();
-            notes.extend(own.map(|note| StaffNote { about: id.to_string(), text: note.text }));
-        }
-        for customer in ids.iter().filter(|_| asking.principal.has(Scope::PaymentsRead)) {
-            for card in gift_card_details::cards_of(view, *customer)? {
-                let note = gift_card_details::get(view, card)?.details.note;
-                notes.extend(note.map(|text| StaffNote { about: card.to_string(), text }));
-            }
-        }
         let now = asking.app.clock.now();
-        let mut withdrawals = own_data::withdrawals(view, &orders, None, now)?;
-        for entry in mentions.withdrawals {
-            let mut listed = customers.iter().flat_map(|customer| &customer.withdrawals).chain(&withdrawals);
-            if !listed.any(|other| other.id == entry.0) {
-                withdrawals.push(own_data::without_order(withdrawals::view_of(view, entry, now)?));
-            }
-        }
         // Other people's drafts may lack an address too.
         let address = (!email.is_empty()).then_some(email.as_str());
-        let drafts = drafts::of_person(view, &ids, address)?.into_iter();
-        let drafts =
-            drafts.map(|(id, draft)| own_data::draft(draft_view(&asking, view, id, draft))).collect();
-        let (mut checkouts, mut cart_fields) = (Vec::new(), Vec::new());
-        for id in cart::queries::of_person(view, &ids, address)? {
-            let fields = CheckoutState::of(view, id)?.input.into_inner().fields;
-            checkouts.extend((!fields.is_empty()).then_some(Private(fields)));
-            cart_fields.extend(ItemInputs::of(view, id)?.fields.into_values());
+        let mut export = PrivacyExport { email: Private(email.clone()), customers, ..Default::default() };
+        for table in OfAddress::ALL {
+            match table {
+                OfAddress::Orders => {
+                    add_guest_orders(&mut export, view, &guest_orders, now)?;
+                    let card_owners = if asking.principal.has(Scope::PaymentsRead) { &ids[..] } else { &[] };
+                    add_notes(&mut export, view, card_owners)?;
+                }
+                OfAddress::Drafts => {
+                    for (id, draft) in drafts::of_person(view, &ids, address)? {
+                        export.drafts.push(own_data::draft(draft_view(&asking, view, id, draft)));
+                    }
+                }
+                OfAddress::CartCheckouts => {
+                    add_carts(&mut export, view, cart::queries::of_person(view, &ids, address)?)?
+                }
+                OfAddress::CartRecipients => export.gift_card_recipients.append(&mut mentions.recipients),
+                OfAddress::Withdrawals => {
+                    for entry in mentions.withdrawals.drain(..) {
+                        let listed = export.customers.iter().flat_map(|customer| &customer.withdrawals);
+                        if !listed.chain(&export.withdrawals).any(|other| other.id == entry.0) {
+                            let found = withdrawals::view_of(view, entry, now)?;
+                            export.withdrawals.push(own_data::without_order(found));
+                        }
+                    }
+                }
+                OfAddress::Subscribers | OfAddress::Notices => {
+                    export.subscription = crate::subscribers::of_person(view, address)?
+                }
+                // They were read above, page by page.
+                OfAddress::Customers => {}
+                // These would disclose codes, or other people's data.
+                OfAddress::AccountMails | OfAddress::Views | OfAddress::Items => {}
+            }
         }
-        let guest_invoices = invoices_of(view, &orders)?;
-        let guest_returns = returns_of_all(view, &orders)?;
-        Ok(PrivacyExport {
-            subscription: crate::subscribers::of_person(view, address)?,
-            email: Private(email),
-            customers,
-            guest_meta_purchases: purchases_of(view, &orders)?,
-            guest_orders: orders,
-            guest_returns,
-            guest_invoices,
-            drafts,
-            checkouts,
-            cart_fields,
-            withdrawals,
-            notes,
-            gift_card_recipients: mentions.recipients,
-        })
+        Ok(export)
     })
     .await
+}
+
+fn add_guest_orders(
+    export: &mut PrivacyExport,
+    view: &View<'_>,
+    ids: &[OrderId],
+    now: Timestamp,
+) -> Result<(), Fault> {
+    for id in ids {
+        export.guest_orders.extend(order::queries::get(view, *id)?.map(|order| own_data::order(*id, &order)));
+    }
+    let AboutOrders { returns, invoices, meta_purchases, withdrawals } =
+        AboutOrders::of(view, &export.guest_orders, None, now)?;
+    export.guest_returns = returns;
+    export.guest_invoices = invoices;
+    export.guest_meta_purchases = meta_purchases;
+    export.withdrawals = withdrawals;
+    Ok(())
+}
+
+/// Adds what staff have noted on the exported orders, and on the gift cards of some customers.
+fn add_notes(export: &mut PrivacyExport, view: &View<'_>, customers: &[CustomerId]) -> Result<(), Fault> {
+    let in_accounts = export.customers.iter().flat_map(|customer| &customer.orders.data);
+    for OrderView { id, .. } in in_accounts.chain(&export.guest_orders) {
+        let own = order::notes::notes(view, *id)?.notes.into_iter();
+        export.notes.extend(own.map(|note| StaffNote { about: id.to_string(), text: note.text }));
+    }
+    for customer in customers {
+        for card in gift_card_details::cards_of(view, *customer)? {
+            let note = gift_card_details::get(view, card)?.details.note;
+            export.notes.extend(note.map(|text| StaffNote { about: card.to_string(), text }));
+        }
+    }
+    Ok(())
+}
+
+fn add_carts(export: &mut PrivacyExport, view: &View<'_>, carts: Vec<CartId>) -> Result<(), Fault> {
+    for id in carts {
+        let typed = CheckoutState::of(view, id)?.input.into_inner().fields;
+        let ItemInputs { recipients, fields } = ItemInputs::of(view, id)?;
+        let messages = recipients.into_iter().filter_map(|(_, Private(recipient))| recipient.message);
+        export.cart_gift_messages.extend(messages.map(Private));
+        export.checkouts.extend((!typed.is_empty()).then_some(Private(typed)));
+        export.cart_fields.extend(fields.into_values());
+    }
+    Ok(())
 }
 
 /// Returns all data about a customer, with all their orders.
@@ -223,8 +256,15 @@ async fn erase_carts(call: &Call, email: String) -> Result<(), Problem> {
 /// # Errors
 /// `invalid_value`, `level_too_low`, and as [`Call::query`] and [`erase_customer`].
 pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasure, Problem> {
-    let Records { email, customers, guest_orders, has_more_orders } = Records::find(call, request).await?;
-    let kept_until = invoices_kept_until(call, customers.clone(), guest_orders.clone()).await?;
+    let records = Records::find(call, request).await?;
+    let kept_until =
+        invoices_kept_until(call, records.customers.clone(), records.guest_orders.clone()).await?;
+    Ok(Erasure { invoices_kept_until: kept_until.map(|day| day.to_string()), ..erase(call, records).await? })
+}
+
+/// Erases these customers and orders, and whatever else has the address.
+async fn erase(call: &Call, records: Records) -> Result<Erasure, Problem> {
+    let Records { email, customers, guest_orders, has_more_orders } = records;
     erase_carts(call, email.clone()).await?;
     let (ids, address) = (customers.clone(), email.clone());
     let drafts = call.read(move |view| Ok(drafts::of_person(view, &ids, Some(&address))?)).await?.value;
@@ -247,14 +287,15 @@ pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasur
     // This comes last, so that it finds only what the person's own records have not taken with them.
     let mentions = erase_mentions(&call.linearizable(), &email, is_upgraded).await?;
     if has_more_orders || mentions.has_more {
-        return Err(more_to_erase());
+        let detail = "this address has too many orders to erase in one request: repeat it to erase the rest";
+        return Err(Problem::new(Code::OutcomeUnknown, detail).retry_after(1));
     }
     Ok(Erasure {
         customers: customers.len() as u64,
         guest_orders: guest_orders.len() as u64,
         drafts: drafts.len() as u64,
         other_records: Some(mentions.count() as u64).filter(|count| *count > 0),
-        invoices_kept_until: kept_until.map(|day| day.to_string()),
+        invoices_kept_until: None,
     })
 }
 
@@ -273,6 +314,7 @@ pub(super) async fn erase_other_roles(call: &Call, id: CustomerId) -> Result<Opt
         ));
     }
     let kept_until = invoices_kept_until(call, vec![id], guest_orders.clone()).await?;
+    let mut records = Records { email, ..Records::default() };
     for some in guest_orders.chunks(BATCH_SIZE.into()) {
         let some = some.to_vec();
         // Anybody can order with any address. Such an order must neither block the erasure nor lose its delivery.
@@ -285,26 +327,10 @@ pub(super) async fn erase_other_roles(call: &Call, id: CustomerId) -> Result<Opt
             }
             Ok(orders)
         });
-        let orders = finished.await?.value;
-        if !orders.is_empty() {
-            call.execute_further(EraseOrders { orders }).await?;
-        }
+        records.guest_orders.extend(finished.await?.value);
     }
-    erase_carts(call, email.clone()).await?;
-    let address = email.clone();
-    let drafts = call.read(move |view| Ok(drafts::of_person(view, &[], Some(&address))?)).await?.value;
-    for (draft, _) in drafts {
-        call.execute_further(EraseMentions::new(&email, vec![Mention::Draft(draft)])).await?;
-    }
-    if erase_mentions(&call.linearizable(), &email, true).await?.has_more {
-        return Err(more_to_erase());
-    }
+    erase(call, records).await?;
     Ok(kept_until)
-}
-
-fn more_to_erase() -> Problem {
-    let detail = "this address has too many orders to erase in one request: repeat it to erase the rest";
-    Problem::new(Code::OutcomeUnknown, detail).retry_after(1)
 }
 
 /// Returns what it has erased.

@@ -173,6 +173,22 @@ async fn erasing_one_s_own_account_reaches_gift_cards() {
 }
 
 #[tokio::test]
+async fn a_gift_message_in_a_customer_s_cart_is_exported_and_erased() {
+    let shop = Shop::open(harness(), "EUR", &[(1000, 1)]).await;
+    let mut gift = presents(&shop).await[2].take();
+    gift["recipient"]["message"] = json!("From Hopper");
+    let session = browser(&shop.harness, GRACE).await;
+    let headers =
+        [&session, "sec-fetch-site: same-origin", "content-type: application/json", "idempotency-key: cart"];
+    let cart = json!({"currency": "EUR", "items": [gift]}).to_string();
+    shop.harness.call("POST /store/v1/carts", &headers, &cart).await.expect(201);
+    let export = shop.get(&format!("/admin/v1/privacy/export?email={GRACE}")).await;
+    assert_eq!(export["cart_gift_messages"], json!(["From Hopper"]));
+    shop.change(ERASE, json!({"email": GRACE})).await;
+    assert_eq!(stored_copies(&shop), BTreeSet::new());
+}
+
+#[tokio::test]
 async fn an_export_has_the_person_s_data_and_nobody_else_s() {
     let (shop, ids) = shop_with_grace().await;
     let ada = shop.get(&format!("/admin/v1/privacy/export?email={ADA}")).await.to_string();

@@ -81,7 +81,7 @@ pub struct EarlierEmail {
 }
 
 /// All data that the shop stores under an email address.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct PrivacyExport {
     #[schema(value_type = String, format = "email")]
     pub email: Private<String>,
@@ -105,6 +105,10 @@ pub struct PrivacyExport {
     /// The values of line fields for each item in the person's carts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cart_fields: Vec<LineFieldValues>,
+    /// The messages for the recipients of gift cards in the person's carts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub cart_gift_messages: Vec<Private<String>>,
     /// The withdrawals from `guest_orders`, and others that were declared with this address.
     #[serde(default)]
     pub withdrawals: Vec<WithdrawalView>,

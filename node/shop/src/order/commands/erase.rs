@@ -1,5 +1,4 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
 
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -10,6 +9,7 @@ use crate::order::record::Draft;
 use crate::order::{self, lifecycle};
 use crate::outcome::Outcome;
 use crate::rejection::Halt;
+use crate::tables::rules::OfOrder;
 
 /// Erases personal data from orders; the orders stay. Orders that do not exist, or are erased already, are
 /// skipped.
@@ -38,17 +38,19 @@ pub fn erase(ctx: &mut Ctx<'_, '_>, id: OrderId) -> Result<bool, Halt> {
     };
     metadata::relist(ctx.tx, Holder::Order, id.0, Some(&personal.reveal().details.metadata), None)?;
     metadata::relist(ctx.tx, Holder::InternalOrder, id.0, Some(&personal.reveal().internal.metadata), None)?;
-    if let Some(cart) = draft.order.cart {
-        crate::cart::erase(ctx, cart)?;
-    }
-    if ctx.tx.contains::<OrderNotes>(&id)? {
-        ctx.tx.delete::<OrderNotes>(&id)?;
-    }
     draft.order.erase_labels();
-    crate::returns::texts::erase(ctx.tx, id, &draft.order)?;
-    crate::withdrawal::erase_of_order(ctx, id)?;
-    crate::meta::erase(ctx, draft.order.number)?;
-    crate::invoice::erase_later(ctx, id)?;
+    for table in OfOrder::ALL {
+        match table {
+            OfOrder::CartCheckouts => {
+                draft.order.cart.map_or(Ok(()), |cart| crate::cart::erase(ctx, cart))?
+            }
+            OfOrder::OrderNotes => _ = ctx.tx.delete::<OrderNotes>(&id)?,
+            OfOrder::ReturnTexts => crate::returns::texts::erase(ctx.tx, id, &draft.order)?,
+            OfOrder::Withdrawals => crate::withdrawal::erase_of_order(ctx, id)?,
+            OfOrder::Purchases => crate::meta::erase(ctx, draft.order.number)?,
+            OfOrder::Invoices => crate::invoice::erase_later(ctx, id)?,
+        }
+    }
     lifecycle::emit(ctx, &draft, order::Event::Erased);
     draft.save(ctx)?;
     Ok(true)

@@ -8,6 +8,7 @@ use crate::oauth::{Person, end_all_grants};
 use crate::order::{self, OrdersByCustomer};
 use crate::payment::gift_card_details;
 use crate::rejection::Halt;
+use crate::tables::rules::OfCustomer;
 use crate::user::commands::update_customer::owned;
 use crate::user::customer::relist;
 use crate::user::email_change::{changes_of, remove_change};
@@ -35,16 +36,10 @@ impl Execute for EraseCustomer {
         if let Some(personal) = customer.personal.take() {
             // An API client can give its customers any address, which must not reach the carts of others.
             let email = personal.reveal().email_address().filter(|_| owner.is_none()).map(String::as_str);
-            crate::cart::erase_of_customer(ctx, self.id, email)?;
+            self.erase_records(ctx, email)?;
             let subscriber = email.map(crate::subscriber::EmailKey::of);
             relist(ctx.tx, self.id, Some(&personal), None)?;
-            order::drafts::erase(ctx.tx, self.id)?;
             ctx.tx.delete::<CustomersByEmail>(&(personal.into_inner().email, owner))?;
-            for (id, change) in changes_of(&*ctx.tx, self.id)? {
-                remove_change(ctx.tx, id, &change)?;
-            }
-            crate::user::application::erase(ctx.tx, self.id)?;
-            gift_card_details::erase(ctx.tx, self.id)?;
             customer.erased_at = Some(ctx.now);
             customer.updated_at = ctx.now;
             customer.revision += 1;
@@ -77,6 +72,31 @@ impl Execute for EraseCustomer {
 }
 
 impl EraseCustomer {
+    fn erase_records(&self, ctx: &mut Ctx<'_, '_>, email: Option<&str>) -> Result<(), Halt> {
+        for table in OfCustomer::ALL {
+            match table {
+                OfCustomer::CartCheckouts => crate::cart::erase_of_customer(ctx, self.id, email)?,
+                OfCustomer::Drafts => order::drafts::erase(ctx.tx, self.id)?,
+                OfCustomer::EmailChanges => {
+                    for (id, change) in changes_of(&*ctx.tx, self.id)? {
+                        remove_change(ctx.tx, id, &change)?;
+                    }
+                }
+                OfCustomer::Applications => crate::user::application::erase(ctx.tx, self.id)?,
+                OfCustomer::GiftCardDetails => gift_card_details::erase(ctx.tx, self.id)?,
+                // They name the customer only by id.
+                OfCustomer::PastOrders => {}
+                // The orders take several steps, and the last step ends all ways to sign in.
+                OfCustomer::Orders
+                | OfCustomer::Sessions
+                | OfCustomer::Passkeys
+                | OfCustomer::OutsideAccountsByCustomer
+                | OfCustomer::Consents => {}
+            }
+        }
+        Ok(())
+    }
+
     /// One more than are erased at once, to know whether there are more.
     fn orders_of(&self, ctx: &Ctx<'_, '_>, placed_by: Option<ClientId>) -> Result<Vec<OrderId>, Halt> {
         let customer = Some(self.id);
