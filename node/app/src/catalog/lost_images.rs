@@ -4,10 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use serde::Serialize;
 use serde_json::{Value, json};
-use shop::catalog::{Categories, Products, image_in};
-use shop::design::LiveDesign;
+use shop::catalog::{Categories, Product, Products, image_in};
+use shop::design::{Design, LiveDesign};
 use shop::storefront::{Articles, Pages, StorefrontTable};
+use shop::tables;
+use shop::tables::rules::Public;
 use shopnode_api_types::media::MediaName;
 use shopnode_base::throttle::rest_after;
 use shopnode_gateway::{App, Problem};
@@ -20,14 +23,6 @@ const EVERY: Duration = Duration::from_secs(10);
 const PAUSE_FACTOR: u32 = 25;
 /// Commits wait for an open view, so records are read in steps.
 const RECORDS_PER_READ: usize = 100;
-const SEARCHED: [u8; 6] = [
-    Products::PREFIX,
-    Categories::PREFIX,
-    Pages::PREFIX,
-    Articles::PREFIX,
-    StorefrontTable::PREFIX,
-    LiveDesign::PREFIX,
-];
 
 /// The blobs that this node lacks, by the product or page that shows them.
 type Lacking = BTreeMap<String, BTreeSet<BlobHash>>;
@@ -49,7 +44,8 @@ pub async fn watch(app: App) {
                 let _ = app.images.find(hash).await;
             }
         }
-        let state = Some((app.core.store().digest().only(|table| SEARCHED.contains(&table)), store.count()));
+        let records = tables::digests(&app.core.store().digest(), |table| table.has_public_files);
+        let state = Some((records, store.count()));
         let began = Instant::now();
         if state == complete_at || began < due {
             continue;
@@ -65,39 +61,32 @@ pub async fn watch(app: App) {
 /// Notes what is lost for the findings. Returns whether this node itself has all that the shop shows.
 pub async fn search(app: &App) -> Result<bool, Problem> {
     let mut lacking = Lacking::new();
-    scan::<Products>(app, &mut lacking, |_, product| {
-        let details = &product.details;
-        let content = json!([
-            product.images,
-            product.description,
-            details.swatches,
-            details.fields,
-            details.field_translations
-        ]);
-        vec![(format!("product {}", product.slug), content)]
-    })
-    .await?;
-    scan::<Categories>(app, &mut lacking, |slug, category| {
-        vec![(format!("category {slug}"), json!(category.details))]
-    })
-    .await?;
-    scan::<Pages>(app, &mut lacking, |slug, page| vec![(format!("page {slug}"), json!(page.content))])
-        .await?;
-    scan::<Articles>(app, &mut lacking, |(blog, slug), article| {
-        vec![(format!("article {blog}/{slug}"), json!(article.content))]
-    })
-    .await?;
-    scan::<StorefrontTable>(app, &mut lacking, |(), storefront| {
-        vec![("storefront".to_owned(), json!(storefront.settings))]
-    })
-    .await?;
-    scan::<LiveDesign>(app, &mut lacking, |(), design| {
-        let shared =
-            [("storefront".to_owned(), json!(design.settings)), ("home page".to_owned(), json!(design.home))];
-        let pages = design.pages.iter().map(|(slug, sections)| (format!("page {slug}"), json!(sections)));
-        pages.chain(shared).collect()
-    })
-    .await?;
+    for table in Public::ALL {
+        match table {
+            Public::Products => scan::<Products>(app, &mut lacking, |_, it| of_product(it)).await?,
+            Public::Categories => {
+                scan::<Categories>(app, &mut lacking, |slug, it| place(format!("category {slug}"), it))
+                    .await?
+            }
+            Public::Pages => {
+                scan::<Pages>(app, &mut lacking, |slug, it| place(format!("page {slug}"), it)).await?
+            }
+            Public::Articles => {
+                scan::<Articles>(app, &mut lacking, |(blog, slug), it| {
+                    place(format!("article {blog}/{slug}"), it)
+                })
+                .await?
+            }
+            Public::StorefrontTable => {
+                scan::<StorefrontTable>(app, &mut lacking, |(), it| place("storefront".into(), it)).await?
+            }
+            Public::LiveDesign => scan::<LiveDesign>(app, &mut lacking, |(), it| of_design(it)).await?,
+            // Visitors do not see these.
+            Public::Skus | Public::ImageSizes | Public::DesignStateTable | Public::EarlierDesigns => {}
+            // It is unknown whether anything still uses these.
+            Public::ThemeFiles | Public::Redirects => {}
+        }
+    }
     let has_all = lacking.is_empty();
     let hashes = lacking.values().flatten().copied().collect();
     let lost = app.images.lost(hashes).await?;
@@ -105,6 +94,21 @@ pub async fn search(app: &App) -> Result<bool, Problem> {
     lacking.retain(|_, hashes| !hashes.is_empty());
     app.files.missing().images = lacking;
     Ok(has_all)
+}
+
+fn place(name: String, content: &impl Serialize) -> Places {
+    vec![(name, json!(content))]
+}
+
+fn of_product(Product { slug, images, description, details, .. }: &Product) -> Places {
+    let texts = (description, &details.translations, &details.fields, &details.field_translations);
+    place(format!("product {slug}"), &(images, &details.swatches, texts))
+}
+
+fn of_design(design: &Design) -> Places {
+    let pages = design.pages.iter().flat_map(|(slug, sections)| place(format!("page {slug}"), sections));
+    let shared = [place("storefront".into(), &design.settings), place("home page".into(), &design.home)];
+    pages.chain(shared.concat()).collect()
 }
 
 async fn scan<T: Table<Key: Send>>(

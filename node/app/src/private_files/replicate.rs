@@ -32,12 +32,7 @@ pub async fn follow(app: App) {
                 let _ = app.files.pieces.find(hash).await;
             }
         }
-        let records = app
-            .core
-            .store()
-            .digest()
-            .only(|table| [tables::PRIVATE_FILES, tables::FILE_UPLOADS].contains(&table));
-        let state = Some(records);
+        let state = Some(tables::digests(&app.core.store().digest(), |table| table.add_pieces.is_some()));
         if is_due || state != seen {
             seen = state;
             if let Err(problem) = pass(&app).await {

@@ -31,10 +31,7 @@ impl Backlog {
 
     /// Takes note of the state, before its log is archived.
     pub fn observe(&mut self, state: &Digests, images: usize, change: Change) {
-        let records = state.only(|table| {
-            (tables::PRODUCTS..=tables::LIVE_THEME).contains(&table)
-                || [tables::DESIGN_STATE, tables::ARTICLES, tables::PRIVATE_FILES].contains(&table)
-        });
+        let records = tables::digests(state, |table| table.has_public_files || table.has_private_files);
         let seen = Some((records, images));
         if self.seen != seen {
             self.seen = seen;

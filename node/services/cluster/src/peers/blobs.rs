@@ -26,9 +26,8 @@ use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use net::{Channel, FrameReceiver, FrameSender, GroupId, Kind, Lane, NetError, NodeId, Route, STALL_LIMIT};
-use shop::catalog::{FileUploads, file_pieces};
 use shopnode_base::terms::STORE;
-use storage::{BlobHash, BlobStore, Fault, MAX_BLOB_BYTES, Read as _, Span, Store, View};
+use storage::{BlobHash, BlobStore, Fault, MAX_BLOB_BYTES, Store, View};
 use tokio::sync::{Mutex as AsyncMutex, Notify, Semaphore, watch};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
@@ -90,11 +89,7 @@ pub(crate) struct BlobServer {
 
 /// Returns the pieces of all private files and unfinished uploads.
 pub fn named_pieces(view: &View<'_>) -> Result<BTreeSet<BlobHash>, Fault> {
-    let mut pieces = file_pieces(view)?;
-    for record in view.scan::<FileUploads>(Span::all()) {
-        pieces.extend(record?.1.pieces.into_values().map(BlobHash));
-    }
-    Ok(pieces)
+    shop::tables::pieces(view, |_| true)
 }
 
 impl Peers {

@@ -42,7 +42,7 @@ impl Blobs {
             !disk.is_ok_and(|disk| disk.room(&settings, Room::Short) == Room::Short)
         };
         let watched = || {
-            let files = self.server.state.digest().only(|table| table == tables::PRIVATE_FILES);
+            let files = tables::digests(&self.server.state.digest(), |table| table.has_private_files);
             (self.others(), self.voters(), (self.server.class == BlobClass::PrivateFiles).then_some(files))
         };
         for turn in 0.. {
