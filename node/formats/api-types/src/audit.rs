@@ -1,7 +1,7 @@
 //! The audit trail in the HTTP API.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 use shop::actor::Actor;
 use shop::audit::queries::Filter;
 use shop::audit::{Change, Entry, Kept};
@@ -11,10 +11,9 @@ use shop::pricing::{promotion, shipping, tax};
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
 use shop::{
-    broker, catalog, cluster, email, inventory, oauth, order, passkey, payment, sms, staff, storefront,
-    tables, user,
+    broker, catalog, cluster, email, inventory, oauth, order, passkey, payment, sms, staff, storefront, user,
 };
-use storage::{Fault, ReadBytes, Table, Value as _, key_of};
+use storage::{Fault, ReadBytes, Table, TableId, Value as _, key_of};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{Cursor, Limit, item, member};
@@ -224,192 +223,129 @@ fn differences(pointer: &str, before: &Value, after: &Value, found: &mut Vec<Aud
 
 /// Returns a record as the API shows it.
 pub(crate) fn shown(change: &Change, kept: &Kept) -> Result<Value, Fault> {
-    match kept {
-        Kept::Absent | Kept::Omitted => Ok(Value::Object(serde_json::Map::new())),
-        Kept::Record(bytes) => view(change.table, &change.key, bytes),
+    match (kept, VIEWS.iter().find(|(table, _)| table.has(change.table, &change.key))) {
+        (Kept::Record(bytes), Some((_, view))) => view(&change.key, bytes),
+        _ => Ok(json!({})),
     }
 }
 
-fn view(table: u8, key: &[u8], bytes: &[u8]) -> Result<Value, Fault> {
-    match table {
-        tables::ORDERS => {
-            of::<order::Orders, _>(key, bytes, |id, order| crate::order::OrderView::of(id, &order))
-        }
-        tables::CUSTOMERS => {
-            of::<user::Customers, _>(key, bytes, |id, customer| crate::user::CustomerView::of(id, &customer))
-        }
-        tables::PRODUCTS => of::<catalog::Products, _>(key, bytes, |id, product| {
-            crate::catalog::ProductView::of(id, &product)
-        }),
-        tables::CATEGORIES => of::<catalog::Categories, _>(key, bytes, |slug, category| {
-            crate::catalog::CategoryView::of(slug, &category)
-        }),
-        tables::PRODUCT_FIELDS => of::<catalog::Fields, _>(key, bytes, |_, field| field.definition),
-        tables::PRIVATE_FILES => of::<catalog::PrivateFiles, _>(
-            key,
-            bytes,
-            |key, file| serde_json::json!({"key": key, "name": file.name, "bytes": file.bytes, "uploaded_at": file.updated_at}),
-        ),
-        // The client's keys are records of their own.
-        tables::CLIENTS => of::<user::Clients, _>(key, bytes, |id, client| {
-            crate::user::ClientView::of(id, &client, &[], None)
-        }),
-        tables::API_KEYS => {
-            of::<user::ApiKeys, _>(key, bytes, |id, key| crate::user::ApiKeyView::of(id, &key))
-        }
-        tables::SIGNING_KEYS => of::<user::SigningKeys, _>(key, bytes, |_, key| key),
-        tables::LOCATIONS => of::<inventory::Locations, _>(key, bytes, |(), book| book),
-        tables::STOCK => of::<inventory::Stock, _>(key, bytes, |(sku, location), row| {
-            crate::inventory::StockView::from(&StockLevel { sku, location, row })
-        }),
-        tables::UNMATCHED => of::<payment::UnmatchedObjects, _>(key, bytes, |id, unmatched| {
-            crate::payment::UnmatchedView::of(id, &unmatched)
-        }),
-        tables::SETTINGS => of::<shop::settings::SettingsTable, _>(key, bytes, |(), settings| {
-            crate::settings::SettingsView::from(&settings)
-        }),
-        tables::TOPICS => {
-            of::<broker::Topics, _>(key, bytes, |name, topic| crate::broker::TopicView::of(&name, &topic))
-        }
-        tables::OFFSETS => of::<broker::Offsets, _>(key, bytes, |(_, topic, partition), offset| {
-            crate::broker::PositionInput { topic, partition, seq: offset.seq }
-        }),
-        tables::JOBS => of::<shop::job::Jobs, _>(key, bytes, crate::job::JobView::of),
-        tables::NOTIFICATIONS => of::<email::Notifications, _>(key, bytes, |seq, mail| {
-            crate::email::NotificationView::from((seq, &mail))
-        }),
-        tables::SMS => {
-            of::<sms::Messages, _>(key, bytes, |seq, message| crate::sms::SmsView::from((seq, &message)))
-        }
-        tables::NODES => of::<cluster::Nodes, _>(key, bytes, |_, node| node),
-        tables::JOIN_TOKENS => of::<cluster::JoinTokens, _>(key, bytes, |id, token| {
-            crate::cluster::JoinTokenView::of(id, &token, token.created_at)
-        }),
-        tables::AUTHORITIES => of::<cluster::Authorities, _>(key, bytes, |_, authority| authority),
-        tables::CLUSTER_SETTINGS => of::<cluster::ClusterSettingsTable, _>(key, bytes, |(), settings| {
-            let mut shown = serde_json::json!(settings.autopilot);
-            if !settings.preferred_zones.is_empty() {
-                shown["preferred_zones"] = settings.preferred_zones.into();
-            }
-            shown
-        }),
-        tables::RAISES => of::<cluster::Raises, _>(
-            key,
-            bytes,
-            |active_version, raise| serde_json::json!({ "active_version": active_version, "program": raise.program }),
-        ),
-        tables::AUDIT_RETENTION => of::<shop::audit::RetentionTable, _>(key, bytes, |(), retention| {
-            AuditRetention { days: retention.days }
-        }),
-        tables::SESSIONS => of::<user::Sessions, _>(key, bytes, |_, session| session),
-        tables::STAFF => of::<staff::Members, _>(key, bytes, |_, member| {
-            serde_json::json!({
-                "role": member.role, "invited_at": member.invited_at, "joined_at": member.joined_at,
-                "disabled_at": member.disabled_at,
-            })
-        }),
-        tables::STAFF_ROLES => {
-            of::<staff::Roles, _>(key, bytes, |_, role| serde_json::json!({ "scopes": role.scopes }))
-        }
-        tables::STAFF_SETTINGS => of::<staff::SettingsTable, _>(key, bytes, |(), settings| settings),
-        tables::STAFF_SESSIONS => of::<staff::Sessions, _>(key, bytes, |_, session| session),
-        tables::APPS => of::<oauth::Apps, _>(key, bytes, |_, app| app),
-        tables::ID_TOKEN_KEYS => of::<oauth::IdTokenKeys, _>(
-            key,
-            bytes,
-            |_, key| serde_json::json!({ "created_at": key.created_at, "retired_at": key.retired_at }),
-        ),
-        tables::PASSKEYS => of::<passkey::Passkeys, _>(
-            key,
-            bytes,
-            |_, passkey| serde_json::json!({ "party": passkey.party, "is_backed_up": passkey.is_backed_up }),
-        ),
-        tables::GUARD => of::<shop::guard::GuardTable, _>(key, bytes, |(), guard| guard),
-        tables::STRIPE => of::<shop::providers::StripeTable, _>(key, bytes, |(), record| {
-            crate::providers::StripeView::from(record)
-        }),
-        tables::CONNECTIONS => of::<shop::providers::ConnectionTable, _>(key, bytes, |_, connection| {
-            crate::connections::ConnectionView::from(connection)
-        }),
-        tables::META_ACCOUNT => of::<shop::meta::MetaAccountTable, _>(
-            key,
-            bytes,
-            |(), account| serde_json::json!({ "has_token": account.sealed_token.is_some(), "revision": account.revision }),
-        ),
-        tables::MAIL_SERVER => of::<shop::providers::MailServerTable, _>(key, bytes, |(), record| {
-            crate::providers::MailServerView::from(record)
-        }),
-        tables::RETURN_SETTINGS => {
-            of::<shop::returns::ReturnSettingsTable, _>(key, bytes, |(), stored| stored.settings)
-        }
-        tables::INVOICE_SETTINGS => {
-            of::<shop::invoice::InvoicingTable, _>(key, bytes, |(), record| record.settings)
-        }
-        tables::EMAIL_SETTINGS => of::<email::EmailSettingsTable, _>(key, bytes, |(), record| {
-            crate::email_settings::EmailSettingsView::from(record)
-        }),
-        tables::PROMOTIONS => of::<promotion::Promotions, _>(key, bytes, |_, promotion| promotion),
-        tables::SINGLE_USE_CODE_COUNTS => of::<promotion::codes::CodeCounts, _>(
-            key,
-            bytes,
-            |_, count| serde_json::json!({ "codes": count.0 }),
-        ),
-        tables::GIFT_CARDS => of::<shop::payment::gift_card::GiftCards, _>(
-            key,
-            bytes,
-            crate::payment::gift_card::GiftCardView::of,
-        ),
-        tables::GIFT_CARD_DETAILS => of::<shop::payment::gift_card_details::GiftCardDetails, _>(
-            key,
-            bytes,
-            |_, stored| serde_json::json!({ "customer_id": stored.details.customer }),
-        ),
-        tables::TAX => of::<tax::Tax, _>(key, bytes, |(), table| table),
-        tables::SHIPPING => of::<shipping::Shipping, _>(key, bytes, |(), table| table),
-        tables::STOREFRONT => of::<storefront::StorefrontTable, _>(key, bytes, |(), storefront| {
-            crate::storefront::StorefrontView::from(storefront)
-        }),
-        tables::PAGES => of::<storefront::Pages, _>(key, bytes, |_, page| page.content),
-        tables::ARTICLES => of::<storefront::Articles, _>(key, bytes, |_, article| article.content),
-        // All redirects are one object, as in a patch of them.
-        tables::REDIRECTS => {
-            of::<storefront::Redirects, _>(key, bytes, |from, target| serde_json::json!({ from: target.url }))
-        }
-        tables::SERVICES => of::<storefront::ServicesTable, _>(
-            key,
-            bytes,
-            |(), all| serde_json::json!({ "services": all.list }),
-        ),
-        tables::LIVE_DESIGN => of::<shop::design::LiveDesign, _>(key, bytes, |(), design| design),
-        tables::LIVE_THEME => of::<storefront::LiveThemeTable, _>(
-            key,
-            bytes,
-            |(), live| serde_json::json!({ "number": live.number }),
-        ),
-        // The texts are too long for the trail, so it has a fingerprint of each language's.
-        tables::OWN_LANGUAGES => of::<storefront::OwnLanguagesTable, _>(key, bytes, |(), all| {
-            let short =
-                |hash: [u8; 32]| hash.iter().take(4).map(|byte| format!("{byte:02x}")).collect::<String>();
-            serde_json::Map::from_iter(all.0.into_iter().map(|(tag, own)| (tag, short(own.hash).into())))
-        }),
-        tables::THEMES => of::<storefront::Themes, _>(
-            key,
-            bytes,
-            |_, theme| serde_json::json!({ "files": theme.files.keys().collect::<Vec<_>>() }),
-        ),
-        tables::WITHDRAWALS => of::<shop::withdrawal::Withdrawals, _>(key, bytes, |id, withdrawal| {
-            shop::withdrawal::Changed::of(id, &withdrawal)
-        }),
-        tables::WEBHOOKS => of::<shop::webhook::Endpoints, _>(key, bytes, |_, endpoint| {
-            serde_json::json!({
-                "url": endpoint.url, "events": endpoint.events, "description": endpoint.description,
-                "enabled": endpoint.is_enabled, "previous_secret_expires_at": endpoint.previous_secret.map(|(_, at)| at),
-                "header_name": endpoint.header.map(|header| header.name),
-            })
-        }),
-        _ => Ok(Value::Object(serde_json::Map::new())),
-    }
+type View = fn(&[u8], &[u8]) -> Result<Value, Fault>;
+
+macro_rules! view {
+    ($table:ty, $view:expr) => {
+        (TableId::of::<$table>(), |key, bytes| of::<$table, _>(key, bytes, $view))
+    };
 }
+
+/// How the API shows the records that the trail stores.
+const VIEWS: &[(TableId, View)] = &[
+    view!(order::Orders, |id, order| crate::order::OrderView::of(id, &order)),
+    view!(user::Customers, |id, customer| crate::user::CustomerView::of(id, &customer)),
+    view!(catalog::Products, |id, product| { crate::catalog::ProductView::of(id, &product) }),
+    view!(catalog::Categories, |slug, category| { crate::catalog::CategoryView::of(slug, &category) }),
+    view!(catalog::Fields, |_, field| field.definition),
+    view!(
+        catalog::PrivateFiles,
+        |key, file| json!({"key": key, "name": file.name, "bytes": file.bytes, "uploaded_at": file.updated_at})
+    ),
+    // The client's keys are records of their own.
+    view!(user::Clients, |id, client| { crate::user::ClientView::of(id, &client, &[], None) }),
+    view!(user::ApiKeys, |id, key| crate::user::ApiKeyView::of(id, &key)),
+    view!(user::SigningKeys, |_, key| key),
+    view!(inventory::Locations, |(), book| book),
+    view!(inventory::Stock, |(sku, location), row| {
+        crate::inventory::StockView::from(&StockLevel { sku, location, row })
+    }),
+    view!(payment::UnmatchedObjects, |id, unmatched| { crate::payment::UnmatchedView::of(id, &unmatched) }),
+    view!(shop::settings::SettingsTable, |(), settings| { crate::settings::SettingsView::from(&settings) }),
+    view!(broker::Topics, |name, topic| crate::broker::TopicView::of(&name, &topic)),
+    view!(broker::Offsets, |(_, topic, partition), offset| {
+        crate::broker::PositionInput { topic, partition, seq: offset.seq }
+    }),
+    view!(shop::job::Jobs, crate::job::JobView::of),
+    view!(email::Notifications, |seq, mail| { crate::email::NotificationView::from((seq, &mail)) }),
+    view!(sms::Messages, |seq, message| crate::sms::SmsView::from((seq, &message))),
+    view!(cluster::Nodes, |_, node| node),
+    view!(cluster::JoinTokens, |id, token| {
+        crate::cluster::JoinTokenView::of(id, &token, token.created_at)
+    }),
+    view!(cluster::Authorities, |_, authority| authority),
+    view!(cluster::ClusterSettingsTable, |(), settings| {
+        let mut shown = json!(settings.autopilot);
+        if !settings.preferred_zones.is_empty() {
+            shown["preferred_zones"] = settings.preferred_zones.into();
+        }
+        shown
+    }),
+    view!(
+        cluster::Raises,
+        |active_version, raise| json!({ "active_version": active_version, "program": raise.program })
+    ),
+    view!(shop::audit::RetentionTable, |(), retention| { AuditRetention { days: retention.days } }),
+    view!(user::Sessions, |_, session| session),
+    view!(staff::Members, |_, member| {
+        json!({
+            "role": member.role, "invited_at": member.invited_at, "joined_at": member.joined_at,
+            "disabled_at": member.disabled_at,
+        })
+    }),
+    view!(staff::Roles, |_, role| json!({ "scopes": role.scopes })),
+    view!(staff::SettingsTable, |(), settings| settings),
+    view!(staff::Sessions, |_, session| session),
+    view!(oauth::Apps, |_, app| app),
+    view!(oauth::IdTokenKeys, |_, key| json!({ "created_at": key.created_at, "retired_at": key.retired_at })),
+    view!(
+        passkey::Passkeys,
+        |_, passkey| json!({ "party": passkey.party, "is_backed_up": passkey.is_backed_up })
+    ),
+    view!(shop::guard::GuardTable, |(), guard| guard),
+    view!(shop::providers::StripeTable, |(), record| { crate::providers::StripeView::from(record) }),
+    view!(shop::providers::ConnectionTable, |_, connection| {
+        crate::connections::ConnectionView::from(connection)
+    }),
+    view!(
+        shop::meta::MetaAccountTable,
+        |(), account| json!({ "has_token": account.sealed_token.is_some(), "revision": account.revision })
+    ),
+    view!(shop::providers::MailServerTable, |(), record| { crate::providers::MailServerView::from(record) }),
+    view!(shop::returns::ReturnSettingsTable, |(), stored| stored.settings),
+    view!(shop::invoice::InvoicingTable, |(), record| record.settings),
+    view!(email::EmailSettingsTable, |(), record| { crate::email_settings::EmailSettingsView::from(record) }),
+    view!(promotion::Promotions, |_, promotion| promotion),
+    view!(promotion::codes::CodeCounts, |_, count| json!({ "codes": count.0 })),
+    view!(shop::payment::gift_card::GiftCards, crate::payment::gift_card::GiftCardView::of),
+    view!(
+        shop::payment::gift_card_details::GiftCardDetails,
+        |_, stored| json!({ "customer_id": stored.details.customer })
+    ),
+    view!(tax::Tax, |(), table| table),
+    view!(shipping::Shipping, |(), table| table),
+    view!(storefront::StorefrontTable, |(), storefront| {
+        crate::storefront::StorefrontView::from(storefront)
+    }),
+    view!(storefront::Pages, |_, page| page.content),
+    view!(storefront::Articles, |_, article| article.content),
+    // All redirects are one object, as in a patch of them.
+    view!(storefront::Redirects, |from, target| json!({ from: target.url })),
+    view!(storefront::ServicesTable, |(), all| json!({ "services": all.list })),
+    view!(shop::design::LiveDesign, |(), design| design),
+    view!(storefront::LiveThemeTable, |(), live| json!({ "number": live.number })),
+    // The texts are too long for the trail, so it has a fingerprint of each language's.
+    view!(storefront::OwnLanguagesTable, |(), all| {
+        let short =
+            |hash: [u8; 32]| hash.iter().take(4).map(|byte| format!("{byte:02x}")).collect::<String>();
+        serde_json::Map::from_iter(all.0.into_iter().map(|(tag, own)| (tag, short(own.hash).into())))
+    }),
+    view!(storefront::Themes, |_, theme| json!({ "files": theme.files.keys().collect::<Vec<_>>() })),
+    view!(shop::withdrawal::Withdrawals, |id, withdrawal| { shop::withdrawal::Changed::of(id, &withdrawal) }),
+    view!(shop::webhook::Endpoints, |_, endpoint| {
+        json!({
+            "url": endpoint.url, "events": endpoint.events, "description": endpoint.description,
+            "enabled": endpoint.is_enabled, "previous_secret_expires_at": endpoint.previous_secret.map(|(_, at)| at),
+            "header_name": endpoint.header.map(|header| header.name),
+        })
+    }),
+];
 
 fn of<T: Table, V: Serialize>(
     key: &[u8],
@@ -434,7 +370,15 @@ mod tests {
     use shop::audit::testing::replay_golden_logs;
     use storage::{Read, Span};
 
-    use super::AuditChangeView;
+    use super::{AuditChangeView, VIEWS};
+
+    #[test]
+    fn every_table_with_audited_content_has_a_view() {
+        for table in shop::tables::ALL {
+            let has_view = VIEWS.iter().any(|(id, _)| *id == table.id);
+            assert_eq!(has_view, table.has_audited_content, "`VIEWS` must follow the rule of {}", table.name);
+        }
+    }
 
     #[test]
     fn every_recorded_change_has_a_view() {
