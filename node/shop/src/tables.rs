@@ -3,6 +3,8 @@
 
 mod info;
 pub mod rules;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 
@@ -255,6 +257,8 @@ registry! {
     }
     // A new table goes last, with the next number from 1: `1 => review::Reviews;`. A retired number is never reused.
     numbered {
+        #[cfg(test)] 0xfffe => tables::tests::Contracts;
+        #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }
 }
 

@@ -26,6 +26,8 @@ pub struct TableInfo {
     pub has_private_files: bool,
     /// For private files and for uploads.
     pub add_pieces: Option<AddPieces>,
+    #[cfg(test)]
+    pub(super) missing_rule: fn(&[u8]) -> Option<&'static str>,
 }
 
 impl TableInfo {
@@ -54,6 +56,8 @@ impl TableInfo {
                 Files::None | Files::Public(_) => None,
                 Files::Private(_) | Files::Uploading(_) => Some(add_pieces::<T>),
             },
+            #[cfg(test)]
+            missing_rule: super::tests::missing_rule::<T>,
         }
     }
 }

@@ -50,7 +50,7 @@ macro_rules! table {
     (@rule $name:ident $rule:ident $group:ident) => { rules::$rule::$group(rules::$group::$name) };
 }
 
-pub trait Rules: Table {
+pub trait Rules: Table<Value: std::fmt::Debug> {
     const AUDIT: Audit<Self::Key, Self::Value>;
     const SECRETS: Secrets<Self::Value>;
     const FILES: Files<Self::Value>;
