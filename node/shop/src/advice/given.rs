@@ -52,8 +52,8 @@ pub fn colliding_rate(advice: &Advice, earlier: &[GivenAdvice]) -> Option<usize>
     advice.rates.iter().position(|rate| taken().any(|other| other.name == rate.name))
 }
 
-/// Rejects an order unless each extension was asked about this very cart a short while ago. Whatever a failure means to
-/// the merchant, not having asked is never one.
+/// Rejects an order unless each extension was asked about this very cart a short while ago. A merchant may accept orders
+/// while an extension is down. We must still have tried to call it.
 pub(crate) fn check(
     rules: &Rules,
     cart: &AdviceCart,
