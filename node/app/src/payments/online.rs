@@ -22,7 +22,7 @@ pub fn online_methods(app: &App, amount: Money) -> Vec<OnlineMethodView> {
     });
     let connections = app.connected();
     let connected = (connections.iter())
-        .filter(|it| it.is_offered && it.payments.as_ref().is_some_and(|rules| rules.accepts(amount)))
+        .filter(|it| it.is_offered && it.payments.as_ref().and_then(|rules| rules.charging(amount)).is_some())
         .map(|connection| OnlineMethodView {
             provider: Provider::Connected,
             method: connection.name.to_string(),

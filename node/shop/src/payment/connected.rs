@@ -41,7 +41,7 @@ pub(super) const PROVIDER_FAILED: &str = "provider_failed";
 pub struct Connected {
     pub title: String,
     pub account: Account,
-    /// They list only the order's currency.
+    /// The connection's rules when the attempt began, with only the order's currency.
     pub rules: Rules,
     pub is_watched: bool,
 }
@@ -62,7 +62,7 @@ impl Attempt {
         self.connected.as_ref().map(|connected| connected.title.as_str())
     }
 
-    pub fn rules(&self) -> Option<&Rules> {
+    pub(super) fn rules(&self) -> Option<&Rules> {
         self.connected.as_ref().map(|connected| &connected.rules)
     }
 
@@ -80,9 +80,7 @@ impl Attempt {
     /// Returns whether it has a page on which the buyer can move money without the shop.
     pub(super) fn has_payable_page(&self) -> bool {
         self.object.is_some()
-            && self
-                .rules()
-                .is_some_and(|rules| !rules.shop_captures || storage::planted!("capture-without-stock"))
+            && (!self.capabilities().shop_captures || storage::planted!("capture-without-stock"))
     }
 
     fn may_still_be_captured(&self, now: Timestamp) -> bool {
@@ -121,11 +119,11 @@ pub(super) fn open(
 /// Returns an attempt over what is due; `None` if the connection cannot charge that.
 pub(super) fn attempt(now: Timestamp, connection: &Connection, order: &Order) -> Option<Attempt> {
     let (rules, due) = (connection.payments.as_ref()?, order.due());
-    let currency = rules.of(order.currency).filter(|rule| due >= rule.minimum)?;
+    let currency = rules.charging(Money::new(due, order.currency))?;
     let rules = Rules { currencies: vec![currency], ..*rules };
-    let (name, waived) = (connection.name.as_str().to_owned(), due % currency.step);
+    let amount = currency.round_down(due);
     Some(Attempt {
-        waived,
+        waived: due - amount,
         hosted: Some(Hosted::default()),
         is_test: !connection.account.is_live,
         connected: Some(Box::new(Connected {
@@ -134,7 +132,7 @@ pub(super) fn attempt(now: Timestamp, connection: &Connection, order: &Order) ->
             rules,
             is_watched: false,
         })),
-        ..Attempt::new(now, Provider::Connected, name, CaptureMode::Automatic, due - waived)
+        ..Attempt::new(now, Provider::Connected, connection.name.to_string(), CaptureMode::Automatic, amount)
     })
 }
 
@@ -184,14 +182,18 @@ pub(super) fn give_up(
     let (order_id, payment_id) = (draft.id, payment_id(draft.id, position));
     let attempt = &mut draft.order.attempts[position];
     attempt.watch(is_restored || attempt.has_payable_page() || attempt.may_still_be_captured(ctx.now));
-    (attempt.authorized, attempt.next_action, attempt.updated_at) = (0, None, ctx.now);
+    attempt.authorized = 0;
+    attempt.next_action = None;
+    attempt.updated_at = ctx.now;
     if let Some(sent) = &mut attempt.sent {
-        (sent.answer, sent.touched_at, sent.tries) = (Answer::Pending, ctx.now, 0);
+        sent.answer = Answer::Pending;
+        sent.touched_at = ctx.now;
+        sent.tries = 0;
     }
     if let Some(code) = failure {
         attempt.state = State::Declined;
-        let (operation, code) =
-            (Operation::Authorize, attempt.failure.get_or_insert_with(|| code.to_owned()).clone());
+        let code = attempt.failure.get_or_insert_with(|| code.to_owned()).clone();
+        let operation = Operation::Authorize;
         ctx.emit(Event::Payment(payment::Event::Failed { order_id, payment_id, operation, code }));
         hosted::allow_another_choice(ctx, &mut draft.order);
     } else {
@@ -201,7 +203,7 @@ pub(super) fn give_up(
     settle(ctx, draft, position, 0)
 }
 
-/// What a worker's call or look-up has shown, if it was no result.
+/// What a call or look-up has shown about an attempt that still has no result.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Shown {
     /// The provider did not respond, or its payment is still pending.

@@ -2,7 +2,7 @@
 //! has, under any load. Each refund of such a payment goes back to its card.
 
 use serde::{Deserialize, Serialize};
-use storage::{Read, ReadBytes, Since};
+use storage::{Fault, Read, ReadBytes, Since};
 
 use crate::codes::Code;
 use crate::ctx::Ctx;
@@ -12,18 +12,24 @@ use crate::money::Money;
 use crate::order::payment_id;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
-use crate::payment::card_limits::CardLimits;
 use crate::payment::settle::{give_back, refundable, settle};
-use crate::payment::{self, Attempt, CaptureMode, Provider, RefundCause, State, gift_card_limit};
+use crate::payment::{
+    self, Attempt, CaptureMode, Provider, RefundCause, State, card_limits, gift_card_limit,
+};
+use crate::providers::health::stripe_health;
+use crate::providers::{connections, stripe};
 use crate::rejection::{Halt, Rejection};
 use crate::table;
 use crate::time::Timestamp;
 use crate::user::{AccountMail, AccountMails};
+use crate::version::PROVIDER_MINIMUM_SINCE;
 
 /// The maximum number of orders that a card lists.
 const MAX_ORDERS: usize = 100;
 /// How long the email with a code is tried: 7 days.
 const EMAIL_MILLIS: u64 = 7 * 24 * 3_600_000;
+/// How long a webhook shows that the card processor is in use: 30 days.
+const IN_USE_MILLIS: u64 = 30 * 24 * 3_600_000;
 
 table!(
     /// Gift cards. They are never deleted, because refunds go back to them.
@@ -116,7 +122,8 @@ impl GiftCard {
         let Some(purchase) = &mut self.purchase else { return };
         let changes = if is_disputed { !self.is_disabled } else { purchase.is_suspended };
         if changes {
-            (self.is_disabled, purchase.is_suspended) = (is_disputed, is_disputed);
+            self.is_disabled = is_disputed;
+            purchase.is_suspended = is_disputed;
         }
     }
 
@@ -127,7 +134,8 @@ impl GiftCard {
         self.balance.amount -= taken;
         purchase.revoked += taken;
         if taken > 0 && self.balance.amount == 0 {
-            (self.is_disabled, purchase.is_suspended) = (true, false);
+            self.is_disabled = true;
+            purchase.is_suspended = false;
         }
         taken
     }
@@ -190,13 +198,33 @@ pub fn get(read: &dyn ReadBytes, id: GiftCardId) -> Result<GiftCard, Halt> {
     read.get::<GiftCards>(&id)?.ok_or_else(missing)
 }
 
-/// Returns how much a card with this balance pays. If that is not all that is due, it leaves enough for a bank card to be
-/// charged.
-pub fn payable(active_version: u32, balance: i64, due: Money) -> i64 {
-    match CardLimits::at(active_version, Provider::Stripe, due.currency) {
-        Some(limits) if balance < due.amount => balance.min(due.amount - limits.minimum).max(0),
-        _ => balance.min(due.amount),
+/// Returns how much a card with this balance pays. If that is not all that is due, it leaves the [`minimum_payment`].
+pub fn payable(balance: i64, due: i64, minimum: i64) -> i64 {
+    if balance < due { balance.min(due - minimum).max(0) } else { due }
+}
+
+/// Returns the smallest part of `due` that the shop is sure to be able to charge.
+///
+/// The state does not show a card processor in the configuration file, apart from its webhooks. So the result is never
+/// below the minimum of cards.
+pub fn minimum_payment(
+    read: &dyn ReadBytes,
+    active_version: u32,
+    now: Timestamp,
+    due: Money,
+) -> Result<i64, Fault> {
+    let of_cards = card_limits::rule(active_version, due.currency).map_or(0, |rule| rule.minimum);
+    if active_version < PROVIDER_MINIMUM_SINCE || is_known_to_take_cards(read, now)? {
+        return Ok(of_cards);
     }
+    let offered = connections(read)?.into_iter().filter(|connection| connection.is_offered);
+    let lowest = offered.filter_map(|it| Some(it.payments?.charging(due)?.minimum)).min();
+    Ok(lowest.unwrap_or(0).max(of_cards))
+}
+
+fn is_known_to_take_cards(read: &dyn ReadBytes, now: Timestamp) -> Result<bool, Fault> {
+    let has_webhooks = stripe_health(read)?.last_event_at.is_some_and(|at| now.since(at) < IN_USE_MILLIS);
+    Ok(has_webhooks || stripe(read)?.connection.is_some())
 }
 
 /// Pays what is [`payable`], and returns the position of the attempt.
@@ -207,7 +235,8 @@ pub(crate) fn pay(
     hash: &str,
     pointer: &str,
 ) -> Result<usize, Halt> {
-    let ((id, mut card), currency) = (by_code(&*ctx.tx, hash, pointer)?, draft.order.currency);
+    let (id, mut card) = by_code(&*ctx.tx, hash, pointer)?;
+    let currency = draft.order.currency;
     let other_currency = (card.balance.currency != currency)
         .then(|| format!("this gift card is in {}, but the order is in {currency}", card.balance.currency));
     if let Some(why) = card.obstacle(ctx.now).or(other_currency) {
@@ -220,11 +249,10 @@ pub(crate) fn pay(
     }
     payment::test_money::check_payment(&*ctx.tx, ctx.active_version, &draft.order, card.is_test())?;
     let due = draft.order.due();
-    let amount = payable(ctx.active_version, card.balance.amount, Money::new(due, currency));
-    if let Some(limits) =
-        CardLimits::of(ctx, Provider::Stripe, currency).filter(|_| amount <= 0 && amount < due)
-    {
-        let [due, minimum] = [due, limits.minimum].map(|minor| Money::new(minor, currency));
+    let minimum = minimum_payment(&*ctx.tx, ctx.active_version, ctx.now, Money::new(due, currency))?;
+    let amount = payable(card.balance.amount, due, minimum);
+    if amount <= 0 && amount < due {
+        let [due, minimum] = [due, minimum].map(|minor| Money::new(minor, currency));
         let detail = format!(
             "this gift card does not cover {due}, and would leave less than the minimum payment of {minimum}"
         );

@@ -52,7 +52,7 @@ impl Choice {
     /// Returns whether the customer pays on the provider's page.
     pub fn is_hosted(&self) -> bool {
         self.provider == Provider::Connected
-            || (matches!(self.provider, Provider::Stripe | Provider::Sandbox) && self.method == HOSTED_METHOD)
+            || (self.provider.charges_cards() && self.method == HOSTED_METHOD)
     }
 }
 
@@ -64,15 +64,18 @@ impl Attempt {
 
     /// Returns the hosted part while calls go to the session. Afterwards they go to its payment, as for any card.
     pub fn in_session(&self) -> Option<&Hosted> {
-        let has_payment =
-            if self.connected.is_some() { self.authorized > 0 } else { self.payment_object().is_some() };
+        let has_payment = if self.capabilities().has_sessions {
+            self.payment_object().is_some()
+        } else {
+            self.authorized > 0
+        };
         self.hosted.as_ref().filter(|_| !has_payment || self.is_clearing())
     }
 
-    /// Returns the provider's id of the payment, and never that of a session. A connected provider has one id for both.
+    /// Returns the provider's id of the payment, and never that of a separate session.
     pub fn payment_object(&self) -> Option<&str> {
         let session = self.hosted.as_ref().and_then(|hosted| hosted.session.as_deref());
-        self.object.as_deref().filter(|object| Some(*object) != session || self.connected.is_some())
+        self.object.as_deref().filter(|object| Some(*object) != session || !self.capabilities().has_sessions)
     }
 }
 

@@ -7,6 +7,7 @@
 mod adopt;
 pub(crate) mod by_state;
 mod call;
+mod capabilities;
 mod card_limits;
 mod commands;
 mod connected;
@@ -50,6 +51,7 @@ pub use adopt::REPLACED;
 pub(crate) use adopt::assign;
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
+pub use capabilities::Capabilities;
 pub use commands::*;
 pub(crate) use connected::require_no_payment;
 pub use connected::{Connected, WATCH_MILLIS};

@@ -1,13 +1,12 @@
 //! Tells where refunds would go, without opening them.
 
 use crate::order::Order;
-use crate::payment::Provider;
-use crate::payment::card_limits::CardLimits;
 use crate::payment::settle::{refund_sequence, refundable_of};
+use crate::payment::{CurrencyRule, Provider};
 
 /// What each payment of an order has left, and the refunds that were planned so far.
 pub(crate) struct Refundable {
-    payments: Vec<(Provider, Option<CardLimits>, i64)>,
+    payments: Vec<(Provider, Option<CurrencyRule>, i64)>,
     /// Of each adopted refund without items: its position, its amount, and the index of its payment in `payments`.
     unassigned: Vec<(usize, i64, usize)>,
     /// The minor units of the adopted refunds that were assigned. `planned` leaves them out.
@@ -26,12 +25,8 @@ impl Order {
 impl Refundable {
     pub fn of(order: &Order, active_version: u32) -> Self {
         let payment = |position: usize| {
-            let provider = order.attempts[position].provider;
-            (
-                provider,
-                CardLimits::of_attempt(active_version, &order.attempts[position], order.currency),
-                refundable_of(order, position),
-            )
+            let attempt = &order.attempts[position];
+            (attempt.provider, attempt.limits(active_version, order.currency), refundable_of(order, position))
         };
         let sequence = refund_sequence(order);
         let adopted = order.refunds.iter().enumerate().filter(|(_, refund)| refund.is_unassigned());
@@ -88,7 +83,8 @@ impl Refundable {
     pub fn reserve(&mut self, mut owed: i64) {
         for (_, _, left) in &mut self.payments {
             let part = owed.min(*left);
-            (*left, owed) = (*left - part, owed - part);
+            *left -= part;
+            owed -= part;
         }
     }
 

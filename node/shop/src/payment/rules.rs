@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::money::{Currency, Money};
+use crate::payment::{Attempt, card_limits};
 
 /// The default promises nothing, and takes no currency.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -29,14 +30,34 @@ pub struct CurrencyRule {
     pub step: i64,
 }
 
+impl CurrencyRule {
+    pub(super) fn round_down(self, amount: i64) -> i64 {
+        amount - amount % self.step
+    }
+
+    pub(super) fn round_up(self, amount: i64) -> i64 {
+        self.round_down(amount + self.step - 1)
+    }
+}
+
+impl Attempt {
+    /// Returns the minimum and the step of its provider; `None` if any amount will do.
+    pub(super) fn limits(&self, active_version: u32, currency: Currency) -> Option<CurrencyRule> {
+        match self.rules() {
+            Some(rules) => rules.of(currency),
+            None => card_limits::rule(active_version, currency).filter(|_| self.provider.charges_cards()),
+        }
+    }
+}
+
 impl Rules {
-    /// Returns whether the provider can charge this amount.
-    pub fn accepts(&self, amount: Money) -> bool {
-        self.of(amount.currency).is_some_and(|rule| amount.amount >= rule.minimum)
+    /// Returns the rule by which the provider charges this amount; `None` if it cannot.
+    pub fn charging(&self, amount: Money) -> Option<CurrencyRule> {
+        self.of(amount.currency).filter(|rule| amount.amount >= rule.minimum)
     }
 
     /// Returns the rule of a currency, with a minimum that is a multiple of its step.
-    pub(super) fn of(&self, currency: Currency) -> Option<CurrencyRule> {
+    fn of(&self, currency: Currency) -> Option<CurrencyRule> {
         let rule = self.currencies.iter().find(|rule| rule.currency == currency)?;
         // The shop waives what is less than a step, so a provider must not choose more than a whole unit.
         let step = rule.step.clamp(1, 10_i64.pow(currency.exponent()));

@@ -15,7 +15,6 @@ use crate::money::Money;
 use crate::order::lifecycle::{self, complete_if_done};
 use crate::order::record::Draft;
 use crate::order::{Order, Status, payment_id};
-use crate::payment::card_limits::CardLimits;
 use crate::payment::pass_back::pass_back;
 use crate::payment::purpose::{self, Purpose};
 use crate::payment::repetition::{self, Repeat};
@@ -261,9 +260,9 @@ pub(super) fn open_refund(
     if amount <= 0 {
         return Ok(None);
     }
-    let limits =
-        CardLimits::of_attempt(ctx.active_version, &draft.order.attempts[position], draft.order.currency)
-            .filter(|_| destination.is_none());
+    let limits = draft.order.attempts[position]
+        .limits(ctx.active_version, draft.order.currency)
+        .filter(|_| destination.is_none());
     let amount =
         limits.map_or(amount, |limits| limits.round_up(amount).min(refundable(draft, position).max(amount)));
     check_room(&draft.order, cause)?;
@@ -356,20 +355,15 @@ pub(crate) fn open(
         return Ok(order.attempts.len() - 1);
     }
     // Stripe's key may be in a configuration file, so the node checks its mode.
-    if choice.provider != Provider::Stripe {
-        payment::test_money::check_payment(
-            &*ctx.tx,
-            ctx.active_version,
-            order,
-            choice.provider == Provider::Sandbox,
-        )?;
+    if let Some(is_test) = choice.provider.is_test() {
+        payment::test_money::check_payment(&*ctx.tx, ctx.active_version, order, is_test)?;
     }
     let by_settings = if settings.automatic_capture { CaptureMode::Automatic } else { CaptureMode::Manual };
     let capture = choice.capture.unwrap_or(by_settings);
     let due = order.due();
     let mut attempt = Attempt::new(ctx.now, choice.provider, choice.method.clone(), capture, due);
-    if let Some(limits) = CardLimits::of(ctx, choice.provider, order.currency) {
-        limits.check(Money::new(due, order.currency), pointer)?;
+    if let Some(limits) = attempt.limits(ctx.active_version, order.currency) {
+        payment::card_limits::check(limits, Money::new(due, order.currency), pointer)?;
         attempt.amount = limits.round_down(due);
         attempt.waived = due - attempt.amount;
     }

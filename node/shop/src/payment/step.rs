@@ -186,7 +186,7 @@ impl Attempt {
             (Some(rules), Operation::Refund) if !storage::planted!("refund-after-key-lapsed") => {
                 rules.refund_key_seconds
             }
-            // The other calls to a connected provider move no money.
+            // Either the provider keeps its keys, or the call moves no money.
             _ => u32::MAX,
         };
         // The provider must still know the key when a slow request arrives.
@@ -201,11 +201,12 @@ impl Attempt {
 
     /// Returns when the next try of a call for this attempt, or for one of its refunds, is due.
     fn due(&self, sent: &Sent) -> Timestamp {
-        match (&self.connected, sent.answer, sent.operation) {
-            (Some(_), Answer::Missing | Answer::KeptError, Operation::Authorize) => {
+        match (sent.answer, sent.operation) {
+            _ if self.capabilities().ends_attempts => due(sent),
+            (Answer::Missing | Answer::KeptError, Operation::Authorize) => {
                 after_pause(sent, NEW_PAGE_BACKOFF_MILLIS)
             }
-            (Some(_), Answer::Missing, _) => when_certain(sent),
+            (Answer::Missing, _) => when_certain(sent),
             _ => due(sent),
         }
     }
@@ -256,7 +257,7 @@ fn of_attempt(
     }
     let wanted = is_wanted(order)
         || (storage::planted!("capture-without-stock")
-            && attempt.connected.is_some()
+            && !attempt.capabilities().reserves_money
             && attempt.authorized > 0);
     let sent = attempt.sent.as_ref();
     let fresh = |operation| Call { payment, operation, sequence: attempt.sequence.saturating_add(1) };
@@ -337,7 +338,7 @@ fn look_up(payment: PaymentId, attempt: &Attempt, sent: &Sent, now: Timestamp) -
         (after_pause(sent, CLEARING_BACKOFF_MILLIS), now.since(sent.first_at) >= CLEARING_MILLIS)
     } else if attempt.is_watched() {
         (after_pause(sent, WATCH_BACKOFF_MILLIS), false)
-    } else if attempt.connected.is_some() && attempt.state == State::RequiresAction {
+    } else if !attempt.capabilities().ends_attempts && attempt.state == State::RequiresAction {
         (after_pause(sent, OPEN_PAGE_BACKOFF_MILLIS), false)
     } else {
         let is_on_page = attempt.hosted.is_some() && attempt.state == State::RequiresAction;

@@ -47,7 +47,7 @@ impl Warning {
         if let Some((payment, attempt)) = latest.filter(|_| order.status == Status::Open && is_wanted(order))
         {
             match (attempt.state, attempt.intent) {
-                (State::Authorized, None) if attempt.connected.is_none() => {
+                (State::Authorized, None) if attempt.capabilities().reserves_money => {
                     warnings
                         .push(Self::NotCaptured { payment, expires_at: attempt.authorization_expires_at() });
                 }

@@ -3,7 +3,9 @@
 use shop::Timestamp;
 use shop::ids::RefundId;
 use shop::order::Order;
-use shop::payment::{Call, Hosted, Operation, Provider, Sent, Step, is_wanted, queries};
+use shop::payment::{
+    Attempt, Call, Capabilities, Hosted, Operation, Provider, Sent, Step, is_wanted, queries,
+};
 use shop::providers::Account;
 
 /// A search window starts this much before the first send and ends this much after the last one, because clocks
@@ -20,7 +22,7 @@ pub(super) struct CallContext {
     pub connection: Option<String>,
     /// The account at which the payment was made.
     pub account: Option<Account>,
-    pub can_close: bool,
+    pub capabilities: Capabilities,
     /// Whether the call's refund was sent before, under any key.
     pub was_refund_sent: bool,
     /// Whether the provider's id of the call's refund is still unknown.
@@ -51,19 +53,18 @@ impl CallContext {
         let call = step.call();
         let attempt = call.and_then(|call| queries::attempt(order, call.payment));
         let sent = call.and_then(|call| sent_by(order, call));
-        let rules = attempt.and_then(|attempt| attempt.rules());
+        let capabilities = attempt.map(Attempt::capabilities).unwrap_or_default();
         let of_refund = call.filter(|call| call.operation == Operation::Refund);
         let refund = of_refund.and_then(|call| {
             queries::refund(order, RefundId::of(call.payment.order(), call.refund_ordinal()))
         });
         // Another provider may use the same ids.
-        let refunds = order
-            .refunds
-            .iter()
-            .filter(|refund| rules.is_none() || call.is_some_and(|call| call.payment == refund.payment));
-        let hosted = attempt.and_then(|attempt| match rules {
-            Some(_) => attempt.hosted.as_ref().filter(|_| of_refund.is_none()),
-            None => attempt.in_session(),
+        let refunds = order.refunds.iter().filter(|refund| {
+            capabilities.tracks_refunds || call.is_some_and(|call| call.payment == refund.payment)
+        });
+        let hosted = attempt.and_then(|attempt| match capabilities.has_sessions {
+            false => attempt.hosted.as_ref().filter(|_| of_refund.is_none()),
+            true => attempt.in_session(),
         });
         CallContext {
             read_at: now,
@@ -71,7 +72,7 @@ impl CallContext {
             is_refund_unseen: refund.is_some_and(|refund| refund.object.is_none()),
             connection: attempt.and_then(|attempt| attempt.connection()).map(str::to_owned),
             account: attempt.and_then(|attempt| Some(attempt.connected.as_ref()?.account.clone())),
-            can_close: rules.is_none_or(|rules| rules.can_close),
+            capabilities,
             was_refund_sent: refund.is_some_and(|refund| refund.sent.is_some()),
             window: window(order, call, restored),
             provider: attempt.map(|attempt| attempt.provider),

@@ -12,7 +12,6 @@ use shopnode_integrations::payment::{
     codes,
 };
 use shopnode_languages::{Language, texts_of};
-use shopnode_telemetry::format_traceparent;
 use shopnode_theme::{Frame, Locale};
 use storage::{Fault, Read, View};
 
@@ -72,14 +71,11 @@ fn request(
     let tag = personal.and_then(|personal| personal.details.language.clone());
     let texts = texts_of(view, order)?;
     let personal = personal.filter(|_| connection.is_none_or(|it| it.sees_personal_data));
-    let mut purchase = Purchase::default();
-    if connection.is_some() {
-        purchase = Purchase {
-            shop_name: settings::settings(view)?.store_name,
-            order_number: order.number,
-            shipping_address: personal.and(order.delivery_address()).map(Private),
-        };
-    }
+    let purchase = Purchase {
+        shop_name: settings::settings(view)?.store_name,
+        order_number: order.number,
+        shipping_address: personal.and(order.delivery_address()).map(Private),
+    };
     let request = CreateSession {
         key: IdempotencyKey::of(&call),
         attempt_id: call.payment.to_string(),
@@ -106,29 +102,29 @@ impl Work<'_> {
         step: &Step,
         call: Call,
     ) -> Result<Result<Answer, CallError>, WorkerError> {
-        let sending = MarkSending { fence: self.fence.clone(), call };
-        let traceparent = self.trace.as_ref().map(format_traceparent);
+        // A new session's expiry counts from the time that this command records.
+        self.submit(MarkSending { fence: self.fence.clone(), call }).await?;
+        let traceparent = self.traceparent();
         let (kind, answer) = if matches!(step, Step::Authorize { .. }) {
-            // The session's expiry counts from the time that this command records.
-            self.submit(sending).await?;
             let read =
                 self.context.read_blocking(|view| match view.get::<Orders>(&call.payment.order())? {
-                    Some(order) => request(view, self.return_urls, &order, call, self.connection.as_ref()),
+                    Some(order) => {
+                        request(view, &self.shared.return_urls, &order, call, self.connection.as_ref())
+                    }
                     None => Ok(None),
                 });
             let (request, sent_at) = read?.ok_or(WorkerError::Interrupted)?;
             let request = CreateSession { traceparent, ..request };
             let answer = provider.create_session(&request).await;
             if matches!(answer, Err(CallError::RetryLater { .. })) {
-                self.rate_limited.note(call, sent_at);
+                self.shared.rate_limited.note(call, sent_at);
             }
             ("payment.authorize", answer)
         } else {
-            self.submit(sending).await?;
             let Some(provider_id) = hosted.session.clone() else {
                 return Ok(Err(unknown("no session found yet")));
             };
-            if self.call_context.can_close {
+            if self.capabilities().can_close {
                 let request = Cancel { key: IdempotencyKey::of(&call), provider_id, traceparent };
                 ("payment.cancel", provider.expire_session(&request).await)
             } else {
@@ -148,11 +144,13 @@ impl Work<'_> {
         call: Call,
     ) -> Result<Vec<Answer>, CallError> {
         if let Some(provider_id) = hosted.session.clone() {
-            let traceparent = self.trace.as_ref().map(format_traceparent);
+            let traceparent = self.traceparent();
             let seen = provider.retrieve_session(&Retrieve { provider_id, traceparent }).await;
             self.count("payment.retrieve", &seen);
             return match seen {
-                Err(error) if self.is_connected() && error.code() == codes::NOT_FOUND => Ok(Vec::new()),
+                Err(error) if !self.capabilities().ends_attempts && error.code() == codes::NOT_FOUND => {
+                    Ok(Vec::new())
+                }
                 seen => Ok(vec![Answer::Session(seen?)]),
             };
         }
@@ -161,7 +159,7 @@ impl Work<'_> {
         match found? {
             Some(session) => Ok(vec![Answer::Session(session)]),
             // After the backup, the earlier cluster may have opened an attempt with this id, and charged a card.
-            None if self.is_restored && !self.is_connected() => {
+            None if self.is_restored && provider.cards().is_some() => {
                 let mut payments = self.find(provider, call).await?;
                 payments.retain(|payment| {
                     matches!(payment.status, PaymentStatus::Authorized | PaymentStatus::Captured)

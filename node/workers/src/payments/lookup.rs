@@ -6,7 +6,6 @@ use shopnode_integrations::payment::{
     CallError, Cancel, Confirm, Find, HostedPayments, IdempotencyKey, Observed, ObservedRefund,
     PaymentProvider, PaymentStatus, RefundStatus, Retrieve, codes,
 };
-use shopnode_telemetry::format_traceparent;
 use tracing::{error, info};
 
 use super::super::context::WorkerError;
@@ -50,13 +49,14 @@ impl Work<'_> {
                     refunds.retain(|refund| !has_failed(refund));
                     Ok(self.unknown_among(&refunds))
                 }
-                Err(error) if self.is_connected() && !self.call_context.was_refund_sent => match error.code()
-                {
-                    // The refund will be refused for the same reason, and so fails instead of waiting.
-                    codes::NOT_FOUND | CONNECTION_REMOVED => Ok(Vec::new()),
-                    // Recorded as sent, it could no longer fail in that way.
-                    code => return Err(WorkerError::RefundsNotListed(code.to_owned())),
-                },
+                Err(error) if !self.capabilities().tracks_refunds && !self.call_context.was_refund_sent => {
+                    match error.code() {
+                        // The refund will be refused for the same reason, and so fails instead of waiting.
+                        codes::NOT_FOUND | CONNECTION_REMOVED => Ok(Vec::new()),
+                        // The refund must stay unsent: once it is recorded as sent, the case above cannot end it.
+                        code => return Err(WorkerError::RefundsNotListed(code.to_owned())),
+                    }
+                }
                 Err(error) => Err(error),
             },
             (Step::Capture { .. }, Some(hosted)) => {
@@ -106,7 +106,7 @@ impl Work<'_> {
             created_from_s: self.call_context.window.0,
             created_to_s: self.call_context.window.1,
             now_s: seconds(self.context.now()),
-            traceparent: self.trace.as_ref().map(format_traceparent),
+            traceparent: self.traceparent(),
         }
     }
 
@@ -159,7 +159,7 @@ impl Work<'_> {
         provider_id: String,
     ) -> Result<Observed, CallError> {
         let key = IdempotencyKey::of_leftover(&provider_id, self.call_context.tries);
-        let traceparent = self.trace.as_ref().map(format_traceparent);
+        let traceparent = self.traceparent();
         let canceled = cards(provider)?.cancel(&Cancel { key, provider_id, traceparent }).await;
         self.count("payment.cancel", &canceled);
         // After any failure, a refusal included, the next look-up shows the payment's state.
@@ -179,7 +179,7 @@ impl Work<'_> {
         object: Option<String>,
     ) -> Result<(), WorkerError> {
         let adapter = self.provider(provider, call)?;
-        let traceparent = self.trace.as_ref().map(format_traceparent);
+        let traceparent = self.traceparent();
         let is_search = object.is_none();
         let looked = match (of_refund, object, &self.call_context.hosted) {
             (false, _, Some(hosted)) => self.look_up_session(adapter.as_ref(), hosted, call).await,
@@ -218,7 +218,7 @@ impl Work<'_> {
                 self.submit(ReportAbsent { fence: self.fence.clone(), call }).await
             }
             Ok(answers) if self.observe_all(provider, &answers).await? => Ok(()),
-            // Only lost refunds with the same id, and they have sent nothing.
+            // These refunds had the same id before a restore. They have failed, so no money has moved.
             Ok(answers)
                 if is_search
                     && answers
@@ -256,7 +256,7 @@ impl Work<'_> {
         {
             let key = IdempotencyKey::of_confirmation(&call, self.call_context.tries.max(1));
             let (provider_id, return_path) = (payment.provider_id.clone(), self.return_path());
-            let traceparent = self.trace.as_ref().map(format_traceparent);
+            let traceparent = self.traceparent();
             let request = Confirm { key, provider_id, return_path, traceparent };
             let confirmed = cards(provider)?.confirm(&request).await;
             self.count("payment.confirm", &confirmed);
@@ -297,7 +297,7 @@ impl Work<'_> {
     ) -> Result<Vec<ObservedRefund>, CallError> {
         let payments = match &self.call_context.payment {
             Some(payment) => {
-                let traceparent = self.trace.as_ref().map(format_traceparent);
+                let traceparent = self.traceparent();
                 let seen =
                     provider.retrieve(&Retrieve { provider_id: payment.to_owned(), traceparent }).await;
                 self.count("payment.retrieve", &seen);
@@ -313,7 +313,7 @@ impl Work<'_> {
         let is_taken = |refund: &ObservedRefund| {
             self.is_named(refund, call) && self.call_context.refunds.contains(&refund.provider_refund_id)
         };
-        if self.is_connected()
+        if !self.capabilities().tracks_refunds
             && !self.is_restored
             && self.call_context.is_refund_unseen
             && refunds.iter().any(is_taken)

@@ -8,8 +8,8 @@ use shop::ids::OrderId;
 use shop::lease::Fence;
 use shop::order::{ExpireOrder, Orders};
 use shop::payment::{
-    Call, MarkSending, Observe, ObserveConnected, Outcome, Provider, RecordedStep, ReportKeptError,
-    ReportNoAnswer, ReportRefused, Step, next_step_at,
+    Call, Capabilities, MarkSending, Observe, ObserveConnected, Outcome, Provider, RecordedStep,
+    ReportKeptError, ReportNoAnswer, ReportRefused, Step, next_step_at,
 };
 use shop::providers::health::{ReportStripe, stripe_health};
 use shop::providers::{Connection, ReportConnection, connection};
@@ -38,7 +38,7 @@ use super::{FindProvider, Lane, ReturnUrls, restored, return_path, translate};
 
 /// Steps executed for one order before other orders continue.
 const MAX_STEPS: usize = 8;
-/// A step that has taken this long neither moves money at a connected provider, nor reports a look-up. Twice this time, the
+/// A step that has taken this long neither moves money under a key that can lapse, nor reports a look-up. Twice this time, the
 /// call's deadline and the provider's five minutes stay below [`shop::payment::ABSENT_CERTAIN_MILLIS`].
 const STALLED_MILLIS: u64 = 90 * 1_000;
 /// The failure code of a refund whose payment was made with an account that is no longer connected.
@@ -85,7 +85,7 @@ impl Performer {
         due_at: Timestamp,
         calls: &Calls,
     ) -> Result<(), WorkerError> {
-        let Self { context, recorder, providers, connected, return_urls, rate_limited } = self;
+        let context = &self.context;
         for _ in 0..MAX_STEPS {
             let (now, version) = (context.now().max(due_at), context.active_version());
             let query = context.read_blocking(|view| {
@@ -107,14 +107,10 @@ impl Performer {
             };
             let work = Work {
                 context,
-                recorder,
+                shared: self,
                 fence,
-                providers,
-                connected,
                 connection,
                 health_reports: Mutex::default(),
-                return_urls,
-                rate_limited,
                 order,
                 trace,
                 call_context,
@@ -154,15 +150,11 @@ enum Progress {
 
 pub(super) struct Work<'a> {
     pub(super) context: &'a WorkerContext,
-    recorder: &'a Recorder,
+    pub(super) shared: &'a Performer,
     pub(super) fence: &'a Fence,
-    providers: &'a FindProvider,
-    connected: &'a FindConnected,
     /// It is read together with the order, so it is the account of every earlier call.
     pub(super) connection: Option<Connection>,
     health_reports: Mutex<Vec<ReportConnection>>,
-    pub(super) return_urls: &'a Arc<ReturnUrls>,
-    pub(super) rate_limited: &'a RateLimited,
     pub(super) order: OrderId,
     pub(super) trace: Option<Trace>,
     pub(super) call_context: CallContext,
@@ -201,16 +193,19 @@ impl Work<'_> {
                 let adapter = self.provider(provider, call)?;
                 let hosted = self.call_context.hosted.as_ref();
                 let was_sent =
-                    self.call_context.sent_at.is_some_and(|at| !self.rate_limited.contains(call, at));
+                    self.call_context.sent_at.is_some_and(|at| !self.shared.rate_limited.contains(call, at));
                 let may_exist = self.is_restored || (hosted.is_some() && was_sent);
                 let mut namesakes = 0;
                 let looks_first = match step {
                     Step::Authorize { .. } => may_exist,
-                    // No webhook may have brought a refund from the provider's dashboard.
+                    // The shop may not know of a refund that staff have made in the provider's dashboard.
                     Step::Refund { .. } => {
-                        may_exist || (self.is_connected() && !storage::planted!("refund-after-key-lapsed"))
+                        may_exist
+                            || (!self.capabilities().tracks_refunds
+                                && !storage::planted!("refund-after-key-lapsed"))
                     }
-                    Step::Capture { .. } => self.is_connected() && self.is_restored,
+                    // Reserved money can be captured only once.
+                    Step::Capture { .. } => self.is_restored && !self.capabilities().reserves_money,
                     // These concern an existing payment, which the provider cancels only once.
                     _ => false,
                 };
@@ -225,7 +220,7 @@ impl Work<'_> {
                     Some(hosted) => self.send_to_session(adapter.as_ref(), hosted, &step, call).await?,
                     None => {
                         let sending = MarkSending { fence: self.fence.clone(), call };
-                        self.recorder.record(RecordedStep::Sending(sending), self.trace).await?;
+                        self.shared.recorder.record(RecordedStep::Sending(sending), self.trace).await?;
                         self.send(adapter.as_ref(), &step, call, namesakes).await
                     }
                 };
@@ -235,38 +230,38 @@ impl Work<'_> {
         Ok(Progress::Continue)
     }
 
-    /// Call it after reading the order, and before `MarkSending`. The account cannot change while the payment is
+    /// Picks the adapter. Call it after reading the order, and before `MarkSending`. The account cannot change while the payment is
     /// unfinished, so a call that is accepted as sent goes to the account of every earlier one.
     pub(super) fn provider(
         &self,
         provider: Provider,
         call: Call,
     ) -> Result<Arc<dyn HostedPayments>, WorkerError> {
-        if self.is_connected() {
+        if self.call_context.connection.is_some() {
             // Another account of an extension may have another buyer's payment under the same id.
             let has_payment = |it: &&Connection| {
                 let is_same = self.call_context.account.as_ref().is_some_and(|own| own.is_same(&it.account));
                 it.payments.is_some() && (is_same || it.adapter != extension::ADAPTER)
             };
             let client = match self.connection.as_ref().filter(has_payment) {
-                Some(connection) => (self.connected)(connection).map_err(|why| (codes::CONNECT, why)),
+                Some(connection) => (self.shared.connected)(connection).map_err(|why| (codes::CONNECT, why)),
                 None => Err((CONNECTION_REMOVED, String::new())),
             };
             return Ok(Arc::new(Checked { client, attempt: Some(call.payment) }));
         }
         let name = provider.as_str();
-        let processor = (self.providers)(name).ok_or(WorkerError::NoProvider(name))?;
+        let processor = (self.shared.providers)(name).ok_or(WorkerError::NoProvider(name))?;
         Ok(processor)
     }
 
-    pub(super) fn is_connected(&self) -> bool {
-        self.call_context.connection.is_some()
+    pub(super) fn capabilities(&self) -> Capabilities {
+        self.call_context.capabilities
     }
 
     /// Fails after a long pause of this node. Another node may have found the call absent since, and sent it again.
     pub(super) fn check_not_stalled(&self) -> Result<(), CallError> {
         let wall_ms = shopnode_base::clock::wall_us().saturating_sub(self.call_context.read_at_us) / 1_000;
-        let is_stalled = self.is_connected()
+        let is_stalled = !self.capabilities().keeps_keys
             && self.context.now().since(self.call_context.read_at).max(wall_ms) >= STALLED_MILLIS;
         if is_stalled { Err(unknown("the worker has stalled")) } else { Ok(()) }
     }
@@ -287,9 +282,10 @@ impl Work<'_> {
         } {
             call.sequence = self.context.now().millis() as _;
         }
-        let (key, traceparent) = (IdempotencyKey::of(&call), self.trace.as_ref().map(format_traceparent));
+        let key = IdempotencyKey::of(&call);
+        let traceparent = self.traceparent();
         let (attempt_id, order_id) = (call.payment.to_string(), self.order.to_string());
-        let kind = match step {
+        let (kind, answer) = match step {
             Step::Authorize { method, amount, capture, .. } => {
                 let capture = translate::capture_mode(*capture);
                 let (amount, method) = (*amount, method.clone());
@@ -332,13 +328,17 @@ impl Work<'_> {
                 return Err(unknown("nothing to send"));
             }
         };
-        self.count(kind.0, &kind.1);
-        kind.1
+        self.count(kind, &answer);
+        answer
     }
 
     /// Returns the path to which the shopper comes back.
     pub(super) fn return_path(&self) -> Option<String> {
         self.pays_in_two_requests().then(|| return_path(self.order))
+    }
+
+    pub(super) fn traceparent(&self) -> Option<String> {
+        self.trace.as_ref().map(format_traceparent)
     }
 
     fn pays_in_two_requests(&self) -> bool {
@@ -371,9 +371,10 @@ impl Work<'_> {
         let fence = self.fence.clone();
         match answer {
             Ok(answer) => {
-                let is_earlier = self.is_connected()
+                let is_earlier = !self.capabilities().tracks_refunds
                     && matches!(&answer, Answer::Refund(it) if self.call_context.refunds.contains(&it.provider_refund_id));
-                if is_earlier || (!self.observe(provider, &answer).await? && self.is_connected()) {
+                if is_earlier || (!self.observe(provider, &answer).await? && !self.capabilities().keeps_keys)
+                {
                     // A response that does not match the call proves nothing.
                     self.submit(ReportNoAnswer { fence, call }).await?;
                     return Ok(Progress::Wait);
@@ -387,7 +388,7 @@ impl Work<'_> {
                     }
                     // This refuses only the repetition. An earlier sending may still take effect.
                     Failure::Refused(_)
-                        if self.is_connected()
+                        if !self.capabilities().keeps_keys
                             && self.call_context.was_refund_sent
                             && self.call_context.tries > 0 =>
                     {
@@ -409,7 +410,7 @@ impl Work<'_> {
                     }
                     Failure::LookUp => {
                         let report = ReportKeptError { fence: fence.clone(), call }.into();
-                        // Below the level of this command, the call is repeated for a day.
+                        // Below this command's active version, the call is repeated for a day.
                         let known = self.context.knows(&report);
                         self.submit(if known { report } else { ReportNoAnswer { fence, call }.into() })
                             .await?;
@@ -444,7 +445,7 @@ impl Work<'_> {
         let reports = match answer {
             Answer::Payment(observed) => translate::reports(observed, version),
             Answer::Refund(observed) => translate::refund(observed, version).into_iter().collect(),
-            Answer::Session(observed) if self.is_connected() => {
+            Answer::Session(observed) if !self.capabilities().has_sessions => {
                 translate::reports(&observed.payment, version)
             }
             Answer::Session(observed) => {
@@ -465,7 +466,7 @@ impl Work<'_> {
                 continue;
             }
             let observed = Box::new(Observe { fence: fence.clone(), provider, source, report });
-            let applied = self.recorder.record(RecordedStep::Observed(observed), self.trace).await?;
+            let applied = self.shared.recorder.record(RecordedStep::Observed(observed), self.trace).await?;
             self.context.catch_up(applied.index).await?;
             taken |= is_taken(&applied.outcome);
         }
@@ -480,7 +481,7 @@ impl Work<'_> {
         if let Some(signals) = &self.signals {
             signals.note_call(kind, self.call_context.hosted.is_some(), result.as_ref().err());
         }
-        // A look-up usually settles one lost response. No such call would then follow to end the finding.
+        // A look-up usually recovers the first lost response, so no repeated call would clear a finding about it.
         let is_first_loss = self.call_context.tries == 0
             && !self.call_context.was_refund_sent
             && result

@@ -70,8 +70,8 @@ impl Payment {
         let is_declined = |attempt: &Attempt| attempt.state == State::Declined;
         let is_arranged = |attempt: &Attempt| {
             attempt.provider == Provider::Manual
-                // At a connected provider, only the capture shows whether the buyer can pay.
-                || (attempt.provider != Provider::Connected && matches!(attempt.state, State::Authorized | State::Capturing))
+                || (attempt.capabilities().reserves_money
+                    && matches!(attempt.state, State::Authorized | State::Capturing))
         };
         let is_further = !order.edits.is_empty()
             && is_wanted(order)
@@ -267,8 +267,8 @@ pub async fn continue_payment(visit: Visit, call: Call, link: Link) -> Result<Re
         None if awaits_provider_page(&opened.order, visit.now) => (here.as_str(), RELOAD_AFTER_S),
         None => return purchase::expect(&visit, &opened, opened.redirect("")),
     };
-    let may_change_payment =
-        after_s > 0 && opened.order.open_attempt().is_some_and(|(_, attempt)| attempt.connection().is_some());
+    let may_change_payment = after_s > 0
+        && opened.order.open_attempt().is_some_and(|(_, attempt)| !attempt.capabilities().ends_attempts);
     let mut response = visit.personal(
         StatusCode::OK,
         "pages/pay.html",

@@ -7,13 +7,14 @@ use serde::Serialize;
 use shop::catalog::{FilledField, LineField, NetContent, Sku, Slug, product, sku};
 use shop::ids::ProductId;
 use shop::order::{Order, Recipient, Totals};
-use shop::payment::gift_card::payable;
+use shop::payment::gift_card::{minimum_payment, payable};
 use shop::pricing::promotion::PromotionStatus;
 use shop::pricing::shipping::ShippingMethod;
 use shop::pricing::{Breakdown, QuantityPrice};
 use shop::{Currency, Money, Private};
 use shopnode_api_types::cart::{ItemProblem, ItemView};
 use shopnode_api_types::pricing::QuoteView;
+use shopnode_gateway::Problem;
 use shopnode_theme::Prepared;
 use storage::{Fault, View};
 
@@ -254,10 +255,13 @@ impl Bill {
     }
 
     /// Takes from a gift card what placing the order will take.
-    pub fn plan_gift_card(&mut self, visit: &Visit, title: String, balance: i64) {
-        let taken = payable(visit.app.health.active_version(), balance, self.due);
+    pub fn plan_gift_card(&mut self, visit: &Visit, title: String, balance: i64) -> Result<(), Problem> {
+        let version = visit.app.health.active_version();
+        let minimum = visit.app.read_now(|view| Ok(minimum_payment(view, version, visit.now, self.due)?))?;
+        let taken = payable(balance, self.due.amount, minimum.value);
         self.add_gift_card(title, taken);
         self.is_minimum_due = taken < balance && self.due.amount > 0;
+        Ok(())
     }
 
     /// Takes as much from a gift card as is due.

@@ -32,8 +32,9 @@ impl Execute for CancelAttempt {
         if attempt.in_session().is_none() || attempt.is_clearing() {
             return Err(in_progress(payment_id, attempt.state).into());
         }
+        let capabilities = attempt.capabilities();
         let ends_at_once =
-            attempt.rules().is_some_and(|rules| !(rules.can_close && attempt.has_payable_page()));
+            !(capabilities.ends_attempts || (capabilities.can_close && attempt.has_payable_page()));
         if !ends_at_once && attempt.act_until.is_some_and(|until| until <= now) {
             return Ok(order::Outcome::of(draft.unchanged()));
         }

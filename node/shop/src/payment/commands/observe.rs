@@ -139,7 +139,7 @@ impl Observer<'_> {
         let act_until = ctx.now.plus_millis(u64::from(settings(&*ctx.tx)?.payment_deadline_minutes) * 60_000);
         // The sandbox needs no mark. An order that has taken real money must stay in the books.
         let is_test = report.is_test
-            && self.account.provider == Provider::Stripe
+            && self.account.provider.is_test().is_none()
             && (draft.order.captured() == 0 || draft.order.is_test());
         learn_card_country(&mut draft, report);
         let attempt = &mut draft.order.attempts[position];
@@ -228,9 +228,9 @@ impl Observer<'_> {
             return quarantine(ctx, Mismatch::Unclaimed, &stranger);
         };
         // A worker that lists refunds before it sends one must learn that this one has changed nothing.
-        let is_listing = self.account.connection.is_some() && self.source != Source::Webhook;
+        let is_listing = !self.account.capabilities().tracks_refunds && self.source != Source::Webhook;
         let unplaced = |ctx: &mut Ctx<'_, '_>, why| match &report.payment {
-            // This is how staff have resolved its payment.
+            // Staff have resolved the unmatched payment by refunding it.
             Some((_, object))
                 if !is_listing
                     && report.status != RefundStatus::Failed
@@ -315,19 +315,19 @@ impl Observer<'_> {
             .refund
             .map(|id| usize::from(id.ordinal()).wrapping_sub(1))
             .filter(|at| *at < refunds.len());
-        let is_connected = self.account.connection.is_some();
+        let tracks_refunds = self.account.capabilities().tracks_refunds;
         let is_own = |(payment, object): &(PaymentId, String)| {
             queries::attempt(&draft.order, *payment)
                 .is_some_and(|attempt| self.account.owns(attempt) && attempt.payment_object() == Some(object))
         };
-        if is_connected && !report.payment.as_ref().is_some_and(is_own) {
+        if !tracks_refunds && !report.payment.as_ref().is_some_and(is_own) {
             return Ok(Err(Mismatch::OtherObject));
         }
         let Some((payment, object)) = &report.payment else {
             return Ok(named.ok_or(Mismatch::NoSuchPayment));
         };
         let known = refunds.iter().position(|refund| {
-            refund.object.as_ref() == Some(&report.object) && (!is_connected || refund.payment == *payment)
+            refund.object.as_ref() == Some(&report.object) && (tracks_refunds || refund.payment == *payment)
         });
         // A lost refund that has failed is not the one that staff have opened to repeat it.
         if report.status == RefundStatus::Failed
@@ -350,14 +350,14 @@ impl Observer<'_> {
         let is_awaited = |refund: &Refund| {
             refund.payment == *payment && matches!(refund.state, RefundState::Sending | RefundState::Unknown)
         };
-        if is_connected
+        if !tracks_refunds
             && named.is_some_and(|at| is_awaited(&refunds[at]))
             && !connected::is_restored(ctx, &draft.order)?
         {
             return Ok(Err(Mismatch::OtherAmount));
         }
-        // Staff have entered it again before the shop learned of it, or a connected provider has dropped our id.
-        let is_nameless = is_connected && report.refund.is_none();
+        // Staff have entered it again before the shop learned of it, or the provider has dropped our id.
+        let is_nameless = !tracks_refunds && report.refund.is_none();
         let repeated = refunds
             .iter()
             .position(|refund| fits(refund) && (refund.state == RefundState::Created || is_nameless));

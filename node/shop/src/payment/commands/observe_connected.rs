@@ -128,9 +128,7 @@ impl ObserveConnected {
         let attempt = &mut draft.order.attempts[position];
         let status = match report.status {
             // This provider goes on to take the money by itself.
-            PaymentStatus::Authorized if attempt.rules().is_some_and(|rules| !rules.shop_captures) => {
-                PaymentStatus::Processing
-            }
+            PaymentStatus::Authorized if !attempt.capabilities().shop_captures => PaymentStatus::Processing,
             status => status,
         };
         attempt.object = Some(report.object.clone());

@@ -8,11 +8,13 @@ use crate::event::Event;
 use crate::ids::{PaymentId, UnmatchedId};
 use crate::money::Money;
 use crate::outcome::Outcome;
-use crate::payment::{self, Attempt, Mismatch, Provider, ResolvedObjects, Unmatched, UnmatchedObjects};
+use crate::payment::{
+    self, Attempt, Capabilities, Mismatch, Provider, ResolvedObjects, Unmatched, UnmatchedObjects,
+};
 use crate::rejection::Halt;
 use crate::version::LATE_MATCH_SINCE;
 
-/// Who reports. Two connections may give their objects the same ids.
+/// The account that a report comes from. Two connections may give their objects the same ids.
 #[derive(Clone, Copy)]
 pub(super) struct Account<'a> {
     pub provider: Provider,
@@ -22,6 +24,11 @@ pub(super) struct Account<'a> {
 impl Account<'_> {
     pub(super) fn owns(self, attempt: &Attempt) -> bool {
         attempt.provider == self.provider && attempt.connection() == self.connection
+    }
+
+    /// Returns what holds for each of its attempts, whatever rules they began with.
+    pub(super) fn capabilities(self) -> Capabilities {
+        self.connection.map_or(Capabilities::CARD_PROCESSOR, |_| Capabilities::default())
     }
 }
 

@@ -26,7 +26,7 @@ const NEVER_ARRIVED: &str = "never_arrived";
 /// The shop accepts this once the call is no longer repeated. That is 23 hours after it was first sent. For a
 /// payment that is no longer wanted, and for a call that ended in an internal error of the provider, it is 10
 /// minutes after it was last sent. After an internal error the call is made again, under another key. So is a
-/// refund whose key a connected provider may have forgotten.
+/// refund whose key the provider may have forgotten.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportAbsent {
     pub fence: Fence,
@@ -42,10 +42,10 @@ impl Execute for ReportAbsent {
         let currency = draft.order.currency;
         let now = ctx.now;
         let payment_id = self.call.payment;
-        let connected =
-            queries::attempt(&draft.order, payment_id).filter(|it| it.connected.is_some()).cloned();
+        let with_lapsing_keys =
+            queries::attempt(&draft.order, payment_id).filter(|it| !it.capabilities().keeps_keys).cloned();
         match Target::of_sent(&mut draft, self.call)? {
-            Target::Attempt(_) if connected.is_some() => {
+            Target::Attempt(attempt) if !attempt.capabilities().ends_attempts => {
                 note_try(ctx, draft, usize::from(payment_id.ordinal()) - 1, Shown::Absent)?;
                 return Ok(Outcome::Payment(payment::Outcome::Changed(id)));
             }
@@ -84,18 +84,17 @@ impl Execute for ReportAbsent {
                 if !matches!(refund.state, RefundState::Sending | RefundState::Unknown) {
                     return Ok(Outcome::Payment(payment::Outcome::NothingNew));
                 }
-                if let (Some(attempt), Some(sent)) = (&connected, &mut refund.sent)
+                if let (Some(attempt), Some(sent)) = (&with_lapsing_keys, &mut refund.sent)
                     && !attempt.is_spent(sent, now)
                 {
                     sent.note_try(now);
                     draft.save_quietly(ctx)?;
                     return Ok(Outcome::Payment(payment::Outcome::Changed(id)));
                 }
-                let failed =
-                    connected.is_some() || refund.sent.is_some_and(|sent| is_settled_error(&sent, now));
+                let has_lapsed = with_lapsing_keys.is_some();
+                let failed = has_lapsed || refund.sent.is_some_and(|sent| is_settled_error(&sent, now));
                 // The provider, or the shop, may have been down all day.
-                let is_first_key =
-                    connected.is_some() && self.call.sequence == u16::from(self.call.refund_ordinal());
+                let is_first_key = has_lapsed && self.call.sequence == u16::from(self.call.refund_ordinal());
                 // No customer waits for a refund, so it is tried for as long as any other call.
                 if failed && (is_first_key || now.since(refund.created_at) < RESEND_MILLIS) {
                     refund.state = RefundState::Created;

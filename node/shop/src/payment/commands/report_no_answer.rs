@@ -40,7 +40,7 @@ pub(super) fn leave_open(
     let mut draft = Draft::load(ctx, id)?;
     let now = ctx.now;
     let newly_unknown = match Target::of_sent(&mut draft, call)? {
-        Target::Attempt(attempt) if attempt.connected.is_some() => {
+        Target::Attempt(attempt) if !attempt.capabilities().ends_attempts => {
             if let Some(sent) = attempt.sent.as_mut().filter(|sent| sent.answer == Answer::Awaited) {
                 sent.answer = answer;
             }

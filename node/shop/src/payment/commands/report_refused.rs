@@ -57,7 +57,7 @@ impl Execute for ReportRefused {
             }
             // After a restore, the cause may be that the earlier cluster has made this payment. It is then watched.
             Target::Attempt(attempt)
-                if attempt.connected.is_some() && self.call.operation != Operation::Capture =>
+                if !attempt.capabilities().ends_attempts && self.call.operation != Operation::Capture =>
             {
                 let failure = (self.call.operation == Operation::Authorize).then_some(self.code.as_str());
                 give_up(ctx, &mut draft, usize::from(self.call.payment.ordinal()) - 1, failure)?;

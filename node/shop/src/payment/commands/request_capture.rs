@@ -8,7 +8,6 @@ use crate::detail;
 use crate::ids::PaymentId;
 use crate::money::Money;
 use crate::outcome::Outcome;
-use crate::payment::card_limits::CardLimits;
 use crate::payment::step::is_wanted;
 use crate::payment::{self, Intent, State};
 use crate::rejection::{Halt, Rejection};
@@ -34,7 +33,7 @@ impl Execute for RequestCapture {
             let detail = format!("payment {} is {}", self.payment, attempt.state.as_str());
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
-        if attempt.connected.is_some() {
+        if !attempt.capabilities().reserves_money {
             let detail = format!("payment {} is captured automatically", self.payment);
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
@@ -52,7 +51,7 @@ impl Execute for RequestCapture {
             );
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }
-        if let Some(limits) = CardLimits::of(ctx, attempt.provider, currency) {
+        if let Some(limits) = attempt.limits(ctx.active_version, currency) {
             amount = limits.round_down(amount).max(limits.round_up(1));
             attempt.waived = if amount == limits.round_down(due) { due - amount } else { 0 };
         }

@@ -9,6 +9,7 @@ mod failed_refunds;
 mod hosted;
 mod kept_error;
 mod late_money;
+mod minimum;
 mod observe;
 mod offline;
 mod once;

@@ -218,8 +218,7 @@ fn is_charged_back(attempt: &Attempt) -> bool {
 
 /// On a hosted page the customer may have chosen a wallet or a bank account instead.
 fn is_card(attempt: &Attempt) -> bool {
-    matches!(attempt.provider, Provider::Sandbox | Provider::Stripe)
-        && attempt.method != shop::payment::HOSTED_METHOD
+    attempt.provider.charges_cards() && attempt.method != shop::payment::HOSTED_METHOD
 }
 
 /// Names the text that says why money goes back. For an order that was never confirmed, no other email does.

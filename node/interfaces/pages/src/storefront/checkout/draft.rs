@@ -130,7 +130,7 @@ impl Draft {
         let quote = net_quote(visit, &cart.view, &quote).await?.unwrap_or(quote);
         let mut bill = Bill::of_quote(visit, &quote);
         for (code, balance) in question.codes.iter().filter_map(|code| Some((code, code.balance?))) {
-            bill.plan_gift_card(visit, code.label.clone(), balance);
+            bill.plan_gift_card(visit, code.label.clone(), balance)?;
         }
         let chosen = quote.pricing.shipping.as_ref().map(|charge| &charge.method);
         // Shoppers would count the days from today.
