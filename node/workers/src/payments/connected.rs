@@ -1,34 +1,16 @@
 //! Rereads payments at connected providers, after a hint or because the provider lists them as changed.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
-use shop::Timestamp;
 use shop::ids::PaymentId;
-use shop::order::queries::{Filter, list};
-use shop::order::{Orders, Status, payment_id};
+use shop::order::Orders;
 use shop::payment::{ObserveConnected, RefundState, RefundStatus, Report, Source, State, queries};
-use shop::providers::{Connection, connections};
-use shop::restore::LastRestore;
+use shop::providers::Connection;
 use shopnode_integrations::checked::Checked;
 use shopnode_integrations::payment::{CallError, Hint, HostedPayments, PaymentStatus, Retrieve, codes};
 use storage::{Fault, Read, View};
-use tokio_util::task::AbortOnDropHandle;
-use tracing::warn;
 
-use super::health::failure_of;
 use super::translate;
-use crate::context::{WorkerContext, WorkerError};
-
-/// How often a provider is asked for its changes.
-const SWEEP_EVERY: Duration = Duration::from_secs(15 * 60);
-/// How far a node's first sweep goes back.
-const FIRST_SWEEP_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
-/// Sweeps overlap by this much, because clocks differ and lists lag.
-const OVERLAP_MILLIS: u64 = 60 * 60 * 1_000;
-const MAX_SWEPT: usize = 10_000;
-const MAX_RESTORED_ORDERS: usize = 1_000;
 
 /// Returns the client of a connection, or why it has none.
 pub type FindConnected = Arc<dyn Fn(&Connection) -> Result<Arc<dyn HostedPayments>, String> + Send + Sync>;
@@ -64,10 +46,7 @@ impl Reread {
     ) -> Result<(), CallError> {
         let provider = Checked { client: Ok(client), attempt: self.attempt };
         let request = Retrieve { provider_id: self.reference, traceparent: None };
-        let seen = match provider.retrieve(&request).await {
-            Err(error) if error.code() == codes::NOT_FOUND => return Ok(()),
-            seen => seen?,
-        };
+        let Some(seen) = if_found(provider.retrieve(&request).await)? else { return Ok(()) };
         // The account may also take payments for something other than this shop.
         if seen.attempt_id.as_ref().is_none_or(|id| id.parse::<PaymentId>().is_err()) {
             return Ok(());
@@ -110,101 +89,10 @@ pub fn is_news(view: &View<'_>, command: &ObserveConnected) -> Result<bool, Faul
     })
 }
 
-/// Finds what no webhook has brought, or a restore has lost. Each connection has its own task, so none waits for another.
-pub(super) async fn sweep_all(context: WorkerContext, clients: FindConnected) {
-    let mut tasks = BTreeMap::new();
-    loop {
-        let mut before = std::mem::take(&mut tasks);
-        let all = context.read_blocking(|view| connections(view)).unwrap_or_default();
-        for connection in all.into_iter().filter(|connection| connection.payments.is_some()) {
-            let name = connection.name.to_string();
-            let start = || {
-                AbortOnDropHandle::new(tokio::spawn(keep_sweeping(
-                    context.clone(),
-                    clients.clone(),
-                    name.clone(),
-                )))
-            };
-            let task = before.remove(&name).unwrap_or_else(start);
-            tasks.insert(name, task);
-        }
-        drop(before);
-        tokio::time::sleep(Duration::from_secs(60)).await;
+/// Returns `None` for an object that the provider does not have. It may be of another account, such as one for tests.
+pub(super) fn if_found<T>(result: Result<T, CallError>) -> Result<Option<T>, CallError> {
+    match result {
+        Err(error) if error.code() == codes::NOT_FOUND => Ok(None),
+        result => result.map(Some),
     }
-}
-
-async fn keep_sweeping(context: WorkerContext, clients: FindConnected, name: String) {
-    let mut since = context.wall_time().minus_millis(FIRST_SWEEP_MILLIS);
-    if let Ok(Some(restore)) = context.read_blocking(|view| view.get::<LastRestore>(&()))
-        && restore.at >= since
-    {
-        since = since.min(restore.moment);
-    }
-    let mut is_first = true;
-    loop {
-        let began_at = context.wall_time();
-        match sweep(&context, &clients, &name, since.minus_millis(OVERLAP_MILLIS), is_first).await {
-            Ok(true) => (since, is_first) = (began_at, false),
-            Ok(false) => {}
-            Err(error) => warn!(connection = name, %error, "cannot record the changes at a payment provider"),
-        }
-        tokio::time::sleep(SWEEP_EVERY).await;
-    }
-}
-
-/// Returns the payments of the open orders that a recent restore has brought back. Staff would ship one whose refund is
-/// lost, and a provider need not list refunds.
-fn restored_payments(view: &View<'_>, now: Timestamp) -> Result<Vec<Hint>, Fault> {
-    let mut hints = Vec::new();
-    if let Some(restore) = view.get::<LastRestore>(&())?.filter(|restore| restore.is_recent(now)) {
-        let (status, until) = (Some(Status::Open), Some(restore.at));
-        let filter = Filter { status, until, newest_first: true, ..Filter::default() };
-        for (id, order) in list(view, filter, None, MAX_RESTORED_ORDERS)?.items {
-            let paid = order.attempts.iter().enumerate().filter(|(_, attempt)| attempt.captured > 0);
-            hints.extend(paid.map(|(position, _)| Hint::Attempt(payment_id(id, position))));
-        }
-    }
-    Ok(hints)
-}
-
-/// Returns whether all changes were read.
-async fn sweep(
-    context: &WorkerContext,
-    clients: &FindConnected,
-    name: &str,
-    since: Timestamp,
-    is_first: bool,
-) -> Result<bool, WorkerError> {
-    let Some(connection) = context.read_blocking(|view| shop::providers::connection(view, name))? else {
-        return Ok(false);
-    };
-    let Ok(client) = clients(&connection) else { return Ok(false) };
-    let provider = Checked { client: Ok(client.clone()), attempt: None };
-    let (mut hints, mut failure) = match provider.changed_since(since).await {
-        Ok(hints) => (hints, None),
-        Err(error) => (Vec::new(), Some(error)),
-    };
-    if is_first {
-        let now = context.now();
-        hints.extend(context.read(move |view| restored_payments(view, now)).await?);
-    }
-    for hint in hints.into_iter().take(MAX_SWEPT) {
-        let Some(reread) = context.read_blocking(|view| Reread::of(view, name, hint))? else { continue };
-        let mut found = Vec::new();
-        failure = reread.run(client.clone(), &mut found).await.err().or(failure);
-        for command in found {
-            if context.read_blocking(|view| is_news(view, &command))? {
-                context.submit(command, None).await?;
-            }
-        }
-        if matches!(failure, Some(CallError::RetryLater { .. })) {
-            break;
-        }
-    }
-    if let Some(report) =
-        connection.report("payment.list", failure.as_ref().map(failure_of).as_deref(), context.now())
-    {
-        context.submit(report, None).await?;
-    }
-    Ok(failure.is_none())
 }

@@ -90,8 +90,8 @@ pub struct Payments {
     lanes: BTreeMap<Lane, Jobs>,
     /// Orders whose work failed: how often in a row, and until when they rest.
     resting: BTreeMap<OrderId, (u32, Instant)>,
-    /// The comparison after a restore, and the sweeps of connected providers. They run on the node with the first queue.
-    reconciling: Option<[AbortOnDropHandle<()>; 2]>,
+    /// The task of [`reconcile`]. It runs on the node with the first queue.
+    reconciling: Option<AbortOnDropHandle<()>>,
 }
 
 /// Each connection has its own limits of calls, so that a slow one delays no other. `None` has all other steps.
@@ -230,7 +230,7 @@ impl Reconciler for Payments {
     ) -> BoxFuture<'a, Result<Pass, WorkerError>> {
         Box::pin(async move {
             self.lanes.entry(None).or_insert_with(|| Pipeline::new(context, "payment"));
-            self.performer.get_or_insert_with(|| {
+            let performer = self.performer.get_or_insert_with(|| {
                 Arc::new(Performer {
                     connected: self.connected.clone(),
                     context: context.clone(),
@@ -242,12 +242,9 @@ impl Reconciler for Payments {
             });
             if self.fences != *fences {
                 self.lanes.values().for_each(Jobs::drop_waiting);
-                (self.fences, self.scanned_at) = (fences.clone(), None);
-                let start = || {
-                    let comparison = tokio::spawn(reconcile::run(context.clone(), self.providers.clone()));
-                    let sweeps = tokio::spawn(connected::sweep_all(context.clone(), self.connected.clone()));
-                    [comparison, sweeps].map(AbortOnDropHandle::new)
-                };
+                self.fences = fences.clone();
+                self.scanned_at = None;
+                let start = || AbortOnDropHandle::new(tokio::spawn(reconcile::run(performer.clone())));
                 self.reconciling =
                     fences.of(&partition::name(0)).map(|_| self.reconciling.take().unwrap_or_else(start));
             }

@@ -1,24 +1,35 @@
-//! After a restore, reads what the card processor has done since the restored moment. Orders take what is theirs, and the
-//! rest is listed as unmatched.
+//! Finds what a restore has lost, or no webhook has brought. Orders take what is theirs, and the rest is listed as unmatched.
+//!
+//! A provider that can list its whole account is compared after a restore. Any other is asked for its changes all the time.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use shop::Timestamp;
 use shop::ids::PaymentId;
-use shop::order::Orders;
+use shop::order::queries::{Filter, list};
+use shop::order::{Orders, Status, payment_id};
 use shop::payment::{
     Mismatch, Observe, ObserveDispute, OpenDisputes, Provider, Source, State, UnmatchedObjects, is_wanted,
     queries,
 };
-use shop::restore::{PROCESSORS, Reconciliations, ReportReconciled};
+use shop::providers::{connection, connections};
+use shop::restore::{LastRestore, PROCESSORS, Reconciliations, ReportReconciled};
+use shopnode_integrations::checked::Checked;
 use shopnode_integrations::payment::{
-    CallError, ListSince, Observed, ObservedDispute, PaymentProvider, PaymentStatus, Retrieve,
+    CallError, Hint, HostedPayments, ListSince, Observed, ObservedDispute, PaymentProvider, PaymentStatus,
+    Retrieve,
 };
 use storage::{Fault, Read, Span, View};
+use tokio_util::task::AbortOnDropHandle;
 use tracing::{info, warn};
 
 use super::call_context::seconds;
-use super::{FindProvider, translate};
+use super::connected::{Reread, if_found, is_news};
+use super::health::failure_of;
+use super::perform::Performer;
+use super::translate;
 use crate::context::{WorkerContext, WorkerError};
 
 /// The lists begin this much earlier, because clocks differ.
@@ -27,6 +38,14 @@ const ORDERS_PER_READ: usize = 100;
 /// An order must take its lost payment before the customer can follow a new payment link.
 const EVERY: Duration = Duration::from_secs(5);
 const MAX_UNMATCHED: usize = 10_000;
+/// How often a provider is asked for its changes.
+const SWEEP_EVERY: Duration = Duration::from_secs(15 * 60);
+/// How far a node's first sweep goes back.
+const FIRST_SWEEP_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
+/// Sweeps overlap by this much, because clocks differ and lists lag.
+const OVERLAP_MILLIS: u64 = 60 * 60 * 1_000;
+const MAX_SWEPT: usize = 10_000;
+const MAX_RESTORED_ORDERS: usize = 1_000;
 
 #[derive(Debug, thiserror::Error)]
 enum Failure {
@@ -38,56 +57,140 @@ enum Failure {
     Worker(#[from] WorkerError),
 }
 
-/// Makes each comparison when it is due, and ends when none is left. Only a restore adds one.
-pub(super) async fn run(context: WorkerContext, providers: FindProvider) {
-    let mut failures = 0_u32;
+/// Gives each account a task of its own, so that none waits for another.
+pub(super) async fn run(shared: Arc<Performer>) {
+    let mut tasks = BTreeMap::new();
     loop {
-        let (mut is_over, mut has_failed) = (true, false);
-        for processor in PROCESSORS {
-            let result = run_if_due(&context, &providers, processor).await;
-            is_over &= matches!(result, Ok(true));
-            if let Err(error) = result {
-                has_failed = true;
-                warn!(processor = processor.as_str(), %error, "cannot reconcile the payments since the restore");
-            }
+        let since = first_sweep_since(&shared.context);
+        let mut before = std::mem::take(&mut tasks);
+        for (provider, name) in shared.context.read_blocking(accounts).unwrap_or_default() {
+            let key = (provider.as_str(), name.clone());
+            let account = Account { shared: shared.clone(), provider, name, since, has_swept: false };
+            let start = || AbortOnDropHandle::new(tokio::spawn(account.reconcile()));
+            let task = before.remove(&key).unwrap_or_else(start);
+            tasks.insert(key, task);
         }
-        if is_over {
-            return;
-        }
-        failures = if has_failed { failures.saturating_add(1) } else { 0 };
-        tokio::time::sleep(if has_failed { context.backoff(failures) } else { EVERY }).await;
+        drop(before);
+        tokio::time::sleep(Duration::from_secs(60)).await;
     }
 }
 
-/// Returns whether the processor needs no further comparison.
-async fn run_if_due(
-    context: &WorkerContext,
-    providers: &FindProvider,
-    processor: Provider,
-) -> Result<bool, Failure> {
-    let (name, began_at) = (processor.as_str(), context.now());
-    let Some(open) = context.read(move |view| view.get::<Reconciliations>(&name.to_owned())).await? else {
-        return Ok(true);
-    };
-    // The admin may configure the processor later.
-    let Some(adapter) = providers(name) else { return Ok(false) };
-    let comparison = Comparison { context, adapter: adapter.as_ref(), processor };
-    if began_at < open.due_at {
-        comparison.wanted_payments().await?;
-    } else {
-        // The shop's time is ahead of the processor's after a wrong clock.
-        let since = open.since.minus_millis(SLACK_MILLIS + began_at.since(context.wall_time()));
-        if !storage::planted!("lost-charge-not-reported") {
-            comparison.payments(since).await?;
-        }
-        comparison.authorizations().await?;
-        comparison.refunds(since).await?;
-        // These come last, so that the rest is compared even if the key may not read them.
-        comparison.disputes(since).await?;
-        context.submit_and_see(ReportReconciled { processor, began_at }, None).await?;
-        info!(processor = name, %since, "the payments since the restore are reconciled");
+/// Returns the provider and the name of each account that needs reconciling.
+fn accounts(view: &View<'_>) -> Result<Vec<(Provider, String)>, Fault> {
+    let connected = connections(view)?.into_iter().filter(|it| it.payments.is_some());
+    let mut accounts = Vec::from_iter(connected.map(|it| (Provider::Connected, it.name.to_string())));
+    for processor in PROCESSORS {
+        let name = processor.as_str().to_owned();
+        accounts.extend(view.contains::<Reconciliations>(&name)?.then_some((processor, name)));
     }
-    Ok(false)
+    Ok(accounts)
+}
+
+fn first_sweep_since(context: &WorkerContext) -> Timestamp {
+    let since = context.wall_time().minus_millis(FIRST_SWEEP_MILLIS);
+    match context.read_blocking(|view| view.get::<LastRestore>(&())) {
+        Ok(Some(restore)) if restore.at >= since => since.min(restore.moment),
+        _ => since,
+    }
+}
+
+struct Account {
+    shared: Arc<Performer>,
+    provider: Provider,
+    name: String,
+    /// The next sweep reads the changes from this time on.
+    since: Timestamp,
+    has_swept: bool,
+}
+
+impl Account {
+    async fn reconcile(mut self) {
+        let mut failures = 0_u32;
+        loop {
+            let result = self.pass().await;
+            failures = if result.is_ok() { 0 } else { failures.saturating_add(1) };
+            let pause = result.unwrap_or_else(|error| {
+                warn!(provider = self.name, %error, "cannot reconcile the payments");
+                self.shared.context.backoff(failures)
+            });
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    /// Returns the pause before the next pass.
+    async fn pass(&mut self) -> Result<Duration, Failure> {
+        let context = &self.shared.context;
+        let stored =
+            context.read_blocking(|view| connection(view, &self.name)).map_err(WorkerError::Fault)?;
+        let adapter = match self.provider {
+            Provider::Connected => stored.as_ref().and_then(|it| (self.shared.connected)(it).ok()),
+            _ => (self.shared.providers)(&self.name).map(|it| it as Arc<dyn HostedPayments>),
+        };
+        // The admin may configure the provider later.
+        let Some(adapter) = adapter else { return Ok(EVERY) };
+        if let Some(adapter) = adapter.cards() {
+            Comparison { context, adapter, processor: self.provider }.run().await?;
+            return Ok(EVERY);
+        }
+        let began_at = context.wall_time();
+        let failure = self.sweep(adapter).await?.as_ref().map(failure_of);
+        if let Some(report) =
+            stored.and_then(|it| it.report("payment.list", failure.as_deref(), context.now()))
+        {
+            context.submit(report, None).await?;
+        }
+        if failure.is_none() {
+            self.since = began_at;
+            self.has_swept = true;
+        }
+        Ok(SWEEP_EVERY)
+    }
+
+    /// Rereads the payments that may have changed. Returns the last failure of a call.
+    async fn sweep(&self, client: Arc<dyn HostedPayments>) -> Result<Option<CallError>, WorkerError> {
+        let context = &self.shared.context;
+        let since = self.since.minus_millis(OVERLAP_MILLIS);
+        let provider = Checked { client: Ok(client.clone()), attempt: None };
+        let (mut hints, mut failure) = match provider.changed_since(since).await {
+            Ok(hints) => (hints, None),
+            Err(error) => (Vec::new(), Some(error)),
+        };
+        if !self.has_swept {
+            let now = context.now();
+            hints.extend(context.read(move |view| restored_payments(view, now)).await?);
+        }
+        for hint in hints.into_iter().take(MAX_SWEPT) {
+            let Some(reread) = context.read_blocking(|view| Reread::of(view, &self.name, hint))? else {
+                continue;
+            };
+            let mut found = Vec::new();
+            failure = reread.run(client.clone(), &mut found).await.err().or(failure);
+            for command in found {
+                if context.read_blocking(|view| is_news(view, &command))? {
+                    context.submit(command, None).await?;
+                }
+            }
+            if matches!(failure, Some(CallError::RetryLater { .. })) {
+                break;
+            }
+        }
+        Ok(failure)
+    }
+}
+
+/// Returns the payments of the open orders that a recent restore has brought back. Staff would ship one whose refund is
+/// lost, and a provider need not list refunds.
+fn restored_payments(view: &View<'_>, now: Timestamp) -> Result<Vec<Hint>, Fault> {
+    let mut hints = Vec::new();
+    if let Some(restore) = view.get::<LastRestore>(&())?.filter(|restore| restore.is_recent(now)) {
+        let (status, until) = (Some(Status::Open), Some(restore.at));
+        let filter = Filter { status, until, newest_first: true, ..Filter::default() };
+        for (id, order) in list(view, filter, None, MAX_RESTORED_ORDERS)?.items {
+            let paid = order.attempts.iter().enumerate().filter(|(_, attempt)| attempt.captured > 0);
+            hints.extend(paid.map(|(position, _)| Hint::Attempt(payment_id(id, position))));
+        }
+    }
+    Ok(hints)
 }
 
 /// Returns the processor's ids of the disputes that the shop has as undecided.
@@ -129,6 +232,28 @@ struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
+    async fn run(&self) -> Result<(), Failure> {
+        let Self { context, processor, .. } = *self;
+        let began_at = context.now();
+        let open = context.read(move |view| view.get::<Reconciliations>(&processor.as_str().to_owned()));
+        let Some(open) = open.await? else { return Ok(()) };
+        if began_at < open.due_at {
+            return self.wanted_payments().await;
+        }
+        // The shop's time is ahead of the processor's after a wrong clock.
+        let since = open.since.minus_millis(SLACK_MILLIS + began_at.since(context.wall_time()));
+        if !storage::planted!("lost-charge-not-reported") {
+            self.payments(since).await?;
+        }
+        self.authorizations().await?;
+        self.refunds(since).await?;
+        // These come last, so that the rest is compared even if the key may not read them.
+        self.disputes(since).await?;
+        context.submit_and_see(ReportReconciled { processor, began_at }, None).await?;
+        info!(processor = processor.as_str(), %since, "the payments since the restore are reconciled");
+        Ok(())
+    }
+
     async fn payments(&self, since: Timestamp) -> Result<(), Failure> {
         let mut request = ListSince { created_from_s: seconds(since), after: None };
         loop {
@@ -188,9 +313,9 @@ impl Comparison<'_> {
         // An older dispute may have ended, and the list selects by the time of opening.
         let processor = self.processor;
         for provider_id in self.context.read(move |view| open_disputes(view, processor)).await? {
-            match self.adapter.retrieve_dispute(&Retrieve { provider_id, traceparent: None }).await {
-                Err(error) if error.code() == "resource_missing" => {}
-                dispute => self.report_dispute(dispute.map_err(Failure::Disputes)?).await?,
+            let seen = self.adapter.retrieve_dispute(&Retrieve { provider_id, traceparent: None }).await;
+            if let Some(dispute) = if_found(seen).map_err(Failure::Disputes)? {
+                self.report_dispute(dispute).await?;
             }
         }
         let mut request = ListSince { created_from_s: seconds(since), after: None };
@@ -208,15 +333,9 @@ impl Comparison<'_> {
         let ObservedDispute { provider_id, mut dispute } = observed;
         dispute.status = dispute.status.at_version(self.context.active_version());
         let payment_object = provider_id.clone().unwrap_or_default();
-        let mut command = ObserveDispute { provider: self.processor, payment: None, payment_object, dispute };
-        if let Some(provider_id) = provider_id {
-            // A dispute does not have the payment's metadata.
-            command.payment = match self.adapter.retrieve(&Retrieve { provider_id, traceparent: None }).await
-            {
-                Err(error) if error.code() == "resource_missing" => None,
-                payment => payment?.attempt_id.and_then(|id| id.parse().ok()),
-            };
-        }
+        // A dispute does not have the payment's metadata.
+        let payment = self.retrieve(provider_id).await?.and_then(|payment| payment.attempt_id?.parse().ok());
+        let command = ObserveDispute { provider: self.processor, payment, payment_object, dispute };
         self.context.submit(command, None).await?;
         Ok(())
     }
@@ -242,12 +361,13 @@ impl Comparison<'_> {
 
     /// Reports a payment with all its refunds.
     async fn look_up(&self, provider_id: Option<String>) -> Result<(), Failure> {
-        let Some(provider_id) = provider_id else { return Ok(()) };
-        match self.adapter.retrieve(&Retrieve { provider_id, traceparent: None }).await {
-            // It was made with another account, such as one for tests.
-            Err(error) if error.code() == "resource_missing" => Ok(()),
-            payment => Ok(self.report(&payment?).await?),
-        }
+        let Some(payment) = self.retrieve(provider_id).await? else { return Ok(()) };
+        Ok(self.report(&payment).await?)
+    }
+
+    async fn retrieve(&self, provider_id: Option<String>) -> Result<Option<Observed>, CallError> {
+        let Some(provider_id) = provider_id else { return Ok(None) };
+        if_found(self.adapter.retrieve(&Retrieve { provider_id, traceparent: None }).await)
     }
 
     async fn report(&self, payment: &Observed) -> Result<(), WorkerError> {
