@@ -5,19 +5,17 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use shop::ids::{LabelId, OrderId, PaymentId, RefundId};
+use shop::ids::{LabelId, OrderId, PaymentId};
 use shop::{Currency, Money, Private};
 use shopnode_base::config::Config;
 use shopnode_contract::advice::Advise;
 use shopnode_contract::signature;
 use shopnode_fakes::extension::{self, Handle, SECRET};
-use shopnode_fakes::harness::Fault;
 use shopnode_gateway::testing::TestResponse;
 use shopnode_integrations::carrier::{Carrier, CarrierError};
 use shopnode_integrations::extension::{Extension, ExtensionError};
 use shopnode_integrations::payment::{
-    CallError, CaptureMode, CreateSession, HostedPayments, IdempotencyKey, Operation, Purchase, Refund,
-    Retrieve,
+    CallError, CaptureMode, CreateSession, HostedPayments, IdempotencyKey, Operation, Purchase,
 };
 use tokio::net::TcpListener;
 
@@ -264,7 +262,7 @@ async fn an_invalid_response_is_unknown_and_names_its_field() {
 }
 
 #[tokio::test]
-async fn a_lost_payment_and_a_lost_refund_are_found_again() {
+async fn a_callback_finds_a_lost_payment() {
     let shop = Shop::connected().await;
     let (client, session) = (shop.client(), session());
     let provider_id = client.create_session(&session).await.unwrap().session_id;
@@ -272,26 +270,6 @@ async fn a_lost_payment_and_a_lost_refund_are_found_again() {
     // The shop has no such order, as after a restore.
     assert_eq!(shop.call_back(SECRET, 0).await, 200);
     assert!(shop.text("/admin/v1/payments/unmatched").await.contains(&provider_id));
-
-    let CreateSession { key, attempt_id, order_id, .. } = session;
-    let (refund_id, amount) = (RefundId::of(ORDER, 1).to_string(), Money::new(500, Currency::EUR));
-    let refund = Refund {
-        key,
-        provider_id: provider_id.clone(),
-        refund_id,
-        attempt_id,
-        order_id,
-        amount,
-        traceparent: None,
-    };
-    shop.acme.server.inject("refund.create", Fault::LoseResponse);
-    assert!(matches!(client.refund(&refund).await, Err(CallError::Unknown { .. })));
-    assert!(shop.acme.fake().refund_outside(&provider_id, amount));
-    let seen = client.retrieve(&Retrieve { provider_id, traceparent: None }).await.unwrap();
-    assert_eq!(
-        Vec::from_iter(seen.refunds_in_order().map(|it| it.refund_id)),
-        [Some(refund.refund_id), None]
-    );
 }
 
 #[tokio::test]

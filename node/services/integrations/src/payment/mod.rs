@@ -8,6 +8,8 @@ mod error;
 mod key;
 mod observed;
 mod requests;
+#[cfg(test)]
+mod tests;
 
 use futures::future::BoxFuture;
 use secrecy::SecretString;

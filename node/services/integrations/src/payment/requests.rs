@@ -57,7 +57,7 @@ pub struct CreateSession {
     pub traceparent: Option<String>,
 }
 
-/// What a connected provider may need to know beyond the amount.
+/// What a provider may need to know beyond the amount.
 #[derive(Debug, Clone, Default)]
 pub struct Purchase {
     pub shop_name: String,

@@ -3,7 +3,7 @@
 
 mod checkout;
 mod declines;
-mod harness;
+pub(crate) mod harness;
 mod idempotency;
 mod lifecycle;
 mod lookup;

@@ -22,7 +22,7 @@ mod units;
 pub mod webhook;
 
 #[cfg(test)]
-mod against_sandbox;
+pub(crate) mod against_sandbox;
 #[cfg(test)]
 mod against_silence;
 #[cfg(any(test, feature = "testing"))]

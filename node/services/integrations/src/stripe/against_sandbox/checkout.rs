@@ -2,7 +2,6 @@ use serde_json::json;
 use shop::Private;
 
 use super::harness::{Harness, euro, key};
-use super::lookup::find;
 use super::webhooks::{Endpoint, now_s};
 use crate::payment::{
     Cancel, Capture, CaptureMode, CreateSession, HostedPayments, IdempotencyKey, NextAction, Observed,
@@ -140,24 +139,6 @@ async fn a_manual_capture_works_on_the_payment_of_a_session() {
     };
     harness.stripe.capture(&capture).await.unwrap();
     assert_eq!(harness.ledger().await, ["authorization 1998", "capture 1998"]);
-}
-
-#[tokio::test]
-async fn a_session_whose_response_was_lost_is_found_and_a_paid_one_is_preferred() {
-    let harness = Harness::start().await;
-    assert_eq!(harness.stripe.find_session(&find("pay_1")).await.unwrap(), None);
-    harness.fault("drop_after").await;
-    let first = request("pay_1");
-    assert!(harness.stripe.create_session(&first).await.unwrap_err().may_be_done());
-    let found = harness.stripe.find_session(&find("pay_1")).await.unwrap().unwrap();
-    let (id, url) = open(&harness, &first).await;
-    assert_eq!(found.session_id, id);
-
-    harness.bank_page(&url, "pay").await;
-    harness.control(json!({"forget_keys": true})).await;
-    assert_ne!(open(&harness, &first).await.0, id);
-    open(&harness, &request("pay_2")).await;
-    assert_eq!(harness.stripe.find_session(&find("pay_1")).await.unwrap().unwrap().session_id, id);
 }
 
 #[tokio::test]

@@ -11,17 +11,17 @@ use tokio::net::TcpListener;
 use crate::payment::{Authorize, CaptureMode, IdempotencyKey, Operation};
 use crate::stripe::{Stripe, StripeConfig};
 
-pub(super) const KEY: &str = "sk_sandbox";
-pub(super) const WEBHOOK_SECRET: &str = "whsec_sandbox";
+pub(crate) const KEY: &str = "sk_sandbox";
+pub(crate) const WEBHOOK_SECRET: &str = "whsec_sandbox";
 
-pub(super) struct Harness {
+pub(crate) struct Harness {
     sandbox: Handle,
     pub stripe: Stripe,
     http: reqwest::Client,
 }
 
 impl Harness {
-    pub(super) async fn start() -> Harness {
+    pub(crate) async fn start() -> Harness {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let options = Options {
             webhook_urls: Vec::new(),
@@ -40,12 +40,12 @@ impl Harness {
     }
 
     /// Returns an adapter with another deadline or key.
-    pub(super) fn adapter(&self, key: &str, total_timeout: Duration) -> Stripe {
+    pub(crate) fn adapter(&self, key: &str, total_timeout: Duration) -> Stripe {
         adapter(&self.sandbox.base_url(), key, total_timeout)
     }
 
     /// Sets how the sandbox behaves.
-    pub(super) async fn control(&self, control: Value) -> Value {
+    pub(crate) async fn control(&self, control: Value) -> Value {
         let response = self
             .http
             .post(format!("{}/sandbox/control", self.sandbox.base_url()))
@@ -57,35 +57,35 @@ impl Harness {
         response.json().await.unwrap()
     }
 
-    pub(super) async fn fault(&self, fault: &str) {
+    pub(crate) async fn fault(&self, fault: &str) {
         self.control(json!({"faults": [{"fault": fault}]})).await;
     }
 
     /// Returns the ledger's entries, in short: `charge 1998`, `refund 500`…
-    pub(super) async fn ledger(&self) -> Vec<String> {
+    pub(crate) async fn ledger(&self) -> Vec<String> {
         let ledger = self.ledger_entries().await;
         let line = |entry: &Value| format!("{} {}", entry["kind"].as_str().unwrap(), entry["amount"]);
         ledger.iter().map(line).collect()
     }
 
-    pub(super) async fn ledger_entries(&self) -> Vec<Value> {
+    pub(crate) async fn ledger_entries(&self) -> Vec<Value> {
         let url = format!("{}/sandbox/ledger", self.sandbox.base_url());
         let ledger: Value = self.http.get(url).send().await.unwrap().json().await.unwrap();
         ledger["data"].as_array().unwrap().clone()
     }
 
     /// Answers on the bank's page, as the card's holder does.
-    pub(super) async fn bank_page(&self, url: &str, outcome: &str) -> u16 {
+    pub(crate) async fn bank_page(&self, url: &str, outcome: &str) -> u16 {
         let form = [("outcome", outcome)];
         self.http.post(url).form(&form).send().await.unwrap().status().as_u16()
     }
 
-    pub(super) async fn get(&self, url: &str) -> (u16, String) {
+    pub(crate) async fn get(&self, url: &str) -> (u16, String) {
         let response = self.http.get(url).send().await.unwrap();
         (response.status().as_u16(), response.text().await.unwrap())
     }
 
-    pub(super) fn base_url(&self) -> String {
+    pub(crate) fn base_url(&self) -> String {
         self.sandbox.base_url()
     }
 }
@@ -95,16 +95,16 @@ fn adapter(base_url: &str, key: &str, total_timeout: Duration) -> Stripe {
     Stripe::new(StripeConfig { total_timeout, ..config }).unwrap()
 }
 
-pub(super) fn euro(amount: i64) -> Money {
+pub(crate) fn euro(amount: i64) -> Money {
     Money::new(amount, Currency::EUR)
 }
 
-pub(super) fn key(operation: Operation) -> IdempotencyKey {
+pub(crate) fn key(operation: Operation) -> IdempotencyKey {
     IdempotencyKey::new("pay_1", operation, 1)
 }
 
 /// Charges 19.98 EUR to this card, with automatic capture.
-pub(super) fn authorize(method: &str) -> Authorize {
+pub(crate) fn authorize(method: &str) -> Authorize {
     Authorize {
         key: key(Operation::Authorize),
         attempt_id: "pay_1".to_owned(),
@@ -118,6 +118,6 @@ pub(super) fn authorize(method: &str) -> Authorize {
     }
 }
 
-pub(super) fn reserve(method: &str) -> Authorize {
+pub(crate) fn reserve(method: &str) -> Authorize {
     Authorize { capture: CaptureMode::Manual, ..authorize(method) }
 }

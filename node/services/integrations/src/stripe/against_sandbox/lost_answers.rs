@@ -2,8 +2,8 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::harness::{Harness, KEY, authorize, key, reserve};
-use crate::payment::{Capture, Find, HostedPayments, Operation, PaymentProvider, PaymentStatus, codes};
+use super::harness::{Harness, KEY, authorize};
+use crate::payment::{Find, PaymentProvider, PaymentStatus, codes};
 
 #[tokio::test]
 async fn an_answer_lost_after_charging_is_unknown_and_the_same_key_charges_no_more() {
@@ -62,22 +62,6 @@ async fn a_server_error_is_unknown_whether_or_not_it_was_done() {
     let found = harness.stripe.find(&window("pay_1")).await.unwrap();
     assert_eq!(found.payments[0].captured_minor, 1998);
     assert_eq!(harness.ledger().await, ["charge 1998"]);
-}
-
-#[tokio::test]
-async fn a_capture_whose_answer_is_lost_happens_once() {
-    let harness = Harness::start().await;
-    let reserved = harness.stripe.authorize(&reserve("card_ok")).await.unwrap();
-    let capture = Capture {
-        key: key(Operation::Capture),
-        provider_id: reserved.provider_id,
-        amount: None,
-        traceparent: None,
-    };
-    harness.fault("drop_after").await;
-    assert!(harness.stripe.capture(&capture).await.unwrap_err().may_be_done());
-    assert_eq!(harness.stripe.capture(&capture).await.unwrap().captured_minor, 1998);
-    assert_eq!(harness.ledger().await, ["authorization 1998", "capture 1998"]);
 }
 
 fn window(attempt: &str) -> Find {

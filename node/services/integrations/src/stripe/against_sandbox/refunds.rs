@@ -4,53 +4,8 @@ use serde_json::json;
 
 use super::harness::{Harness, authorize, euro};
 use crate::payment::{
-    CallError, HostedPayments, IdempotencyKey, Operation, PaymentProvider, Refund, RefundStatus, Retrieve,
+    HostedPayments, IdempotencyKey, Operation, PaymentProvider, Refund, RefundStatus, Retrieve,
 };
-
-#[tokio::test]
-async fn money_goes_back_once_and_never_more_than_was_taken() {
-    let harness = Harness::start().await;
-    let paid = harness.stripe.authorize(&authorize("card_ok")).await.unwrap();
-    let first = harness.stripe.refund(&refund(&paid.provider_id, 1, 1500)).await.unwrap();
-    assert_eq!(first.status, RefundStatus::Succeeded);
-    assert_eq!(first.refund_id.as_deref(), Some("ref_1"));
-    assert_eq!((first.attempt_id.as_deref(), first.amount), (Some("pay_1"), euro(1500)));
-    let again = harness.stripe.refund(&refund(&paid.provider_id, 1, 1500)).await.unwrap();
-    assert_eq!(again.provider_refund_id, first.provider_refund_id);
-    let too_much = harness.stripe.refund(&refund(&paid.provider_id, 2, 500)).await.unwrap_err();
-    assert!(matches!(too_much, CallError::NotDone { .. }), "{too_much}");
-    assert_eq!(harness.ledger().await, ["charge 1998", "refund 1500"]);
-    let payment = harness.stripe.retrieve(&look(&paid.provider_id)).await.unwrap();
-    assert_eq!((payment.captured_minor, payment.refunded_minor), (1998, 1500));
-    assert!(payment.refunds_complete);
-    assert_eq!(payment.refunds.len(), 1);
-    assert_eq!(payment.refunds[0].refund_id.as_deref(), Some("ref_1"));
-}
-
-#[tokio::test]
-async fn a_refund_whose_answer_is_lost_is_found_with_its_payment() {
-    let harness = Harness::start().await;
-    let paid = harness.stripe.authorize(&authorize("card_ok")).await.unwrap();
-    harness.fault("drop_after").await;
-    let lost = harness.stripe.refund(&refund(&paid.provider_id, 1, 300)).await.unwrap_err();
-    assert!(lost.may_be_done());
-    let payment = harness.stripe.retrieve(&look(&paid.provider_id)).await.unwrap();
-    assert_eq!(payment.refunds[0].refund_id.as_deref(), Some("ref_1"));
-    harness.stripe.refund(&refund(&paid.provider_id, 1, 300)).await.unwrap();
-    assert_eq!(harness.ledger().await, ["charge 1998", "refund 300"]);
-}
-
-#[tokio::test]
-async fn a_payment_shows_all_its_refunds_however_many() {
-    let harness = Harness::start().await;
-    let paid = harness.stripe.authorize(&authorize("card_ok")).await.unwrap();
-    for number in 1..=12 {
-        harness.stripe.refund(&refund(&paid.provider_id, number, 10)).await.unwrap();
-    }
-    let payment = harness.stripe.retrieve(&look(&paid.provider_id)).await.unwrap();
-    assert_eq!((payment.refunds.len(), payment.refunds_complete), (12, true));
-    assert_eq!(payment.refunded_minor, 120);
-}
 
 #[tokio::test]
 async fn a_refund_may_take_its_time_and_may_fail() {
