@@ -32,6 +32,7 @@ mod product;
 mod quantities;
 mod quick_order;
 mod release;
+mod retrofit;
 mod returns;
 mod reuse;
 mod sections;

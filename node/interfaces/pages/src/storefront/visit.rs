@@ -34,7 +34,7 @@ use storage::{Fault, View};
 use super::draft_preview::{DraftPreview, allow_framing};
 use super::reuse::Reuse;
 use super::tags::{self, Needs, Report};
-use super::wholesale;
+use super::{retrofit, wholesale};
 use crate::form::parameter;
 use crate::response::{html, moved, see_other};
 
@@ -380,12 +380,7 @@ impl Visit {
         let mut response = match text {
             Ok(mut text) => {
                 needs = tags::complete(self, status, &mut text)?;
-                if template == "pages/checkout.html" {
-                    super::guarantee::complete_checkout(self, &mut text, page);
-                }
-                wholesale::complete(self, template, &mut text)?;
-                let text = self.with_withdrawal_link(text);
-                html(status, self.draft.as_ref().map(|draft| draft.complete(self, &text)).unwrap_or(text))
+                html(status, retrofit::complete(self, template, page, text)?)
             }
             Err(error) if self.previews_theme => with_media(
                 html(StatusCode::INTERNAL_SERVER_ERROR, error.to_string()),
@@ -403,19 +398,6 @@ impl Visit {
             response.headers_mut().append(SET_COOKIE, cookie);
         }
         Ok(response)
-    }
-
-    /// Adds the link that the law requires to a page whose theme has left it out.
-    fn with_withdrawal_link(&self, mut page: String) -> String {
-        let is_required = self.theme.number != 0 && self.frame.has_withdrawal && self.path != "/password";
-        if is_required
-            && !page.contains(&format!("\"{}/withdrawal\"", self.frame.root))
-            && let Some(end) = page.rfind("</body>")
-            && let Ok(link) = Theme::built_in().render("parts/withdraw.html", &self.frame, &())
-        {
-            page.insert_str(end, &link);
-        }
-        page
     }
 
     /// Responds with a page that is the same for all visitors with this language and currency.

@@ -11,7 +11,6 @@ use shopnode_api_types::cart::CartView;
 use shopnode_api_types::pricing::QuoteView;
 use shopnode_gateway::Problem;
 use shopnode_theme::Theme;
-use shopnode_theme::format::Escaped;
 
 use super::content::ContentPage;
 use super::sections::body_only;
@@ -48,32 +47,10 @@ pub fn refusal(visit: &Visit, wanted: Option<&Uri>) -> Result<Response, Problem>
     visit.personal(StatusCode::FORBIDDEN, "pages/page.html", &page)
 }
 
-fn prompt(visit: &Visit, next: &str) -> Result<String, Problem> {
+pub fn prompt(visit: &Visit, next: &str) -> Result<String, Problem> {
     let head = Head { path: next.to_owned(), ..visit.head("/") };
     let page = serde_json::json!({"head": head});
     Theme::built_in().render(PROMPT, &visit.frame, &page).map_err(|error| failed(&error))
-}
-
-/// Explains the missing prices on a page whose theme does not. Such a theme would blame the currency.
-pub fn complete(visit: &Visit, template: &str, text: &mut String) -> Result<(), Problem> {
-    let pages = ["pages/home.html", "pages/product.html", "pages/collection.html", "pages/search.html"];
-    if visit.frame.hidden == Hidden::Nothing
-        || !pages.contains(&template)
-        || text.contains("data-members-only")
-    {
-        return Ok(());
-    }
-    let [wrong, right] =
-        ["product", "members"].map(|name| Escaped(&visit.text(name, "no_price")).to_string());
-    if !wrong.is_empty() {
-        *text = text.replace(&wrong, &right);
-    }
-    let start = text.find("<main").or_else(|| text.find("<body"));
-    if let Some(at) = start.and_then(|start| Some(start + text[start..].find('>')? + 1)) {
-        let prompt = prompt(visit, &visit.frame.link(&visit.path))?;
-        text.insert_str(at, &format!("<div class=\"wide\">{prompt}</div>"));
-    }
-    Ok(())
 }
 
 /// Returns whether a section links to a product, and so is likely to name it.
@@ -111,13 +88,16 @@ pub async fn net_quote(
         if let Some(record) = record {
             let variant = Goods { sku, details: &record.details, is_gift_card: record.is_gift_card };
             let net = |amount| member.taxed(variant, Money::new(amount, cart.currency)).price.amount;
-            (line.unit_price, line.subtotal) = (net(line.unit_price), line.total + net(line.discount));
+            line.unit_price = net(line.unit_price);
+            line.subtotal = line.total + net(line.discount);
         }
         subtotal += line.subtotal;
         goods += line.total;
     }
-    (quote.subtotal.amount, quote.discount.amount) = (subtotal, subtotal - goods);
-    (quote.shipping.amount, quote.tax_in_prices.amount) = (quote.total.amount - goods, 0);
+    quote.subtotal.amount = subtotal;
+    quote.discount.amount = subtotal - goods;
+    quote.shipping.amount = quote.total.amount - goods;
+    quote.tax_in_prices.amount = 0;
     // Only the chosen method has been taxed. The others get its rate, or else that of the goods.
     let (part, whole) = match gross.shipping.amount {
         0 => (subtotal, gross.subtotal.amount),

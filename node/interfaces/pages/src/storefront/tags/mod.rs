@@ -22,6 +22,7 @@ use storage::{Fault, View};
 
 pub use self::report::Report;
 use super::cart::DAY_S;
+use super::retrofit;
 use super::visit::Visit;
 use crate::form::Form;
 use crate::render::render;
@@ -61,7 +62,8 @@ pub struct Needs<'a> {
 
 /// Adds the banner to a page of a shop with services.
 pub fn complete<'a>(visit: &'a Visit, status: StatusCode, page: &mut String) -> Result<Needs<'a>, Problem> {
-    let (has_video, path) = (page.contains("<video"), visit.path.as_str());
+    let has_video = page.contains("<video");
+    let path = visit.path.as_str();
     // Suggestions become a part of another page.
     let Some(services) = visit.services.as_ref().filter(|_| !visit.is_preview && path != "/search/suggest")
     else {
@@ -70,10 +72,7 @@ pub fn complete<'a>(visit: &'a Visit, status: StatusCode, page: &mut String) -> 
     let is_listed =
         |listed: &str| if listed.ends_with('/') { path.starts_with(listed) } else { path == listed };
     let loads = status == StatusCode::OK && (path == "/" || PAGES.into_iter().any(is_listed));
-    if let Some(report) = &visit.report {
-        report.add_to(page);
-    }
-    page.insert_str(end_of_body(page), &banner(&visit.frame, services, loads)?);
+    retrofit::add_services(page, visit.report.as_ref(), &banner(&visit.frame, services, loads)?);
     Ok(Needs { has_video, has_banner: true, loads: loads.then_some(services) })
 }
 
@@ -87,10 +86,6 @@ impl Needs<'_> {
             headers.insert(REFERRER_POLICY, HeaderValue::from_static("strict-origin-when-cross-origin"));
         }
     }
-}
-
-fn end_of_body(page: &str) -> usize {
-    page.rfind("</body>").unwrap_or(page.len())
 }
 
 /// Returns the banner with its script. Unless the page `loads` services, it only lets visitors change their choice.

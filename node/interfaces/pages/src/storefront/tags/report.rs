@@ -14,7 +14,7 @@ use crate::storefront::summary::Line;
 /// The parameters of an event in the names of Google Analytics. Amounts are decimal strings.
 #[derive(Debug, Clone)]
 pub struct Report {
-    kind: &'static str,
+    pub kind: &'static str,
     parameters: Value,
 }
 
@@ -49,18 +49,9 @@ impl Report {
         Report { kind: "purchase", parameters }
     }
 
-    pub(super) fn add_to(&self, page: &mut String) {
-        // The cart's goes into the element that the drawer shows, so it follows every change.
-        let in_cart = || {
-            let main = page.find("<main").filter(|_| self.kind == "cart")?;
-            let content = main + page[main..].find(" data-cart-content")?;
-            Some(content + page[content..].find('>')? + 1)
-        };
-        let (at, json) = (in_cart().unwrap_or_else(|| super::end_of_body(page)), self.parameters.to_string());
-        page.insert_str(
-            at,
-            &format!("<data hidden data-report=\"{}\" value=\"{}\"></data>", self.kind, Escaped(&json)),
-        );
+    pub fn html(&self) -> String {
+        let json = self.parameters.to_string();
+        format!("<data hidden data-report=\"{}\" value=\"{}\"></data>", self.kind, Escaped(&json))
     }
 }
 
