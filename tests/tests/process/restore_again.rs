@@ -53,6 +53,16 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     let notes = format!("{order_path}/notes");
     send(&old, Method::POST, &notes, json!({"text": "indiscreet"})).await?;
     send(&old, Method::PATCH, &ada, json!({"phone": "+4915112345678"})).await?;
+    send(&old, Method::PATCH, &ada, json!({"terms": {"group": "trade"}})).await?;
+    let purchase = orders::order("TEA-1", 1, "sandbox", "card_ok");
+    let mistyped = old.with_token(None).post("/store/v1/orders", &purchase).await?.json();
+    let (corrected, token) = (text(&mistyped["id"])?, text(&mistyped["order_token"])?);
+    orders::settled(&old, &corrected, "open", "paid").await?;
+    let follow_link = async |shop: &Api| {
+        let request = shop.with_token(None).request(Method::GET, &format!("/store/v1/orders/{corrected}"));
+        api::answer(request.header("Shopnode-Order-Token", &token)).await
+    };
+    follow_link(&old).await?.expect(200)?;
     archived(&old, 1).await?;
     let point = mark(&old).await?.to_string();
 
@@ -69,6 +79,12 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     let declaration =
         json!({"name": "Ada", "email": order["email"], "contract": order["number"].to_string()});
     ensure!(old.post("/store/v1/withdrawals", &declaration).await?.status < 300);
+    send(&old, Method::PATCH, &ada, json!({"terms": {"group": "retail"}})).await?;
+    send(&old, Method::PATCH, &format!("orders/{corrected}/contact"), json!({"email": "right@example.com"}))
+        .await?;
+    let hidden =
+        json!({"hidden_from_public": "prices", "wholesale_groups": ["trade"], "store_name": "Mistake"});
+    send(&old, Method::PATCH, "settings", hidden).await?;
     archived(&old, mark(&old).await?).await?;
 
     // The old cluster keeps running.
@@ -98,11 +114,19 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     ensure!(role.is_some_and(|role| role["scopes"] == json!(["orders:read"])), "{roles:#}");
     ensure!(get("promotions/leak").await?.to_string().contains(r#""paused":true"#));
     ensure!(get(&ada).await?["phone"].is_null());
+    ensure!(get(&ada).await?["terms"]["group"].is_null());
+    ensure!(get("settings").await?["hidden_from_public"] == "prices");
+    follow_link(&shop).await?.expect(404)?;
     let noted = get(&notes).await?.to_string();
     ensure!(!noted.contains("indiscreet") && noted.contains("A restore discarded"), "{noted}");
     let report = text(&get("backups/last-restore").await?["report"])?;
     for named in ["declared for #", "--rehearse", &returned, &deleted, &eve, "role packer", "shipped 1"] {
         ensure!(report.contains(named) && !report.contains("could not"), "{named}:\n{report}");
+    }
+    for words in
+        ["shop: store name", "changed the shop's settings: 1", "(hidden from public", "left the group trade"]
+    {
+        ensure!(report.contains(words), "{words}:\n{report}");
     }
     let page = shop.get("/console/restore").await?.text;
     ensure!(page.contains(&returned) && !page.contains("Long lists"), "{page}");

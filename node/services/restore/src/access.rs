@@ -1,16 +1,20 @@
 //! Finds what was taken away after the restored point by comparing two states. That covers side effects, such as the sessions
 //! that a new password ends, and the most important revocations in a stretch whose log has expired.
 
-use shop::payment::gift_card::GiftCards;
+use shop::oauth::Grant;
+use shop::payment::gift_card::{GiftCard, GiftCards};
 use shop::payment::{DisableGiftCard, RenewGiftCard};
+use shop::pricing::PutPromotion;
 use shop::pricing::promotion::Promotions;
-use shop::user::{self, AccountMails};
+use shop::staff::Member;
+use shop::user::{self, AccountMails, ApiKey, Client, Customer};
 use shop::{Command, Timestamp, oauth, staff, webhook};
 use storage::{Fault, Read, Span, Table, View};
 
 use super::later::Later;
 use super::narrow::pause;
 use super::report::Section;
+use super::rules::{Revocable, decide};
 
 /// How a later state relates to the restored one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,6 +30,7 @@ pub enum Lineage {
 impl Later {
     pub fn compare_access(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {
         self.compare_accounts(then, end)?;
+        self.compare_members(then, end, lineage)?;
         self.compare_subscribers(then, end, lineage)?;
         self.compare_promotions(then, end, lineage)?;
         if lineage == Lineage::Same {
@@ -40,9 +45,7 @@ impl Later {
             return Ok(());
         }
         self.account_mails.extend(gone::<AccountMails>(then, end)?);
-        each_changed::<staff::Members>(then, end, |id, first, last| {
-            self.credentials.extend(first.credentials.and(last.credentials).map(|new| (id, new)))
-        })?;
+        self.sign_in_codes.extend(gone::<user::SignInCodes>(then, end)?);
         self.compare_gift_cards(then, end)?;
         self.compare_sessions(then, end)
     }
@@ -54,11 +57,13 @@ impl Later {
     fn compare_promotions(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {
         for record in then.scan::<Promotions>(Span::all()) {
             let (name, first) = record?;
-            let was_stopped = end.get::<Promotions>(&name)?.map_or(lineage == Lineage::Same, |last| {
-                let ends_sooner = last.until.is_some_and(|new| first.until.is_none_or(|old| new < old));
-                last.paused || last.code != first.code || ends_sooner
-            });
-            if let Some(command) = pause(first).filter(|_| was_stopped) {
+            let command = match end.get::<Promotions>(&name)? {
+                Some(last) => {
+                    first.narrowed(&last).map(|promotion| Command::from(PutPromotion { promotion }))
+                }
+                None => pause(first).filter(|_| lineage == Lineage::Same),
+            };
+            if let Some(command) = command {
                 self.add(command);
             }
         }
@@ -75,50 +80,75 @@ impl Later {
             );
         }
         each_changed::<GiftCards>(then, end, |id, first, last| {
-            if first.balance != last.balance {
+            decide! {
+                let GiftCard { code, is_disabled, balance } = last;
+                discard: amount, expires_at, orders, purchase, is_test_refund
+            }
+            if first.balance != balance {
                 self.report.note(
                     Section::GiftCards,
                     id,
-                    format!("has {} again; it had {}", first.balance, last.balance),
+                    format!("has {} again; it had {balance}", first.balance),
                 );
             }
             // The end decides: a card that was disabled and then renewed works, with its new code.
-            if first.code != last.code {
+            if first.code != code {
                 let disable = Command::from(DisableGiftCard { id });
                 let earlier = self.repeat.iter().take(self.timeline_start);
                 self.timeline_start = earlier.filter(|(command, _)| *command != disable).count();
                 self.repeat.retain(|(command, _)| *command != disable);
-                self.add(RenewGiftCard { id, code: last.code.clone(), expires_at: None });
+                self.add(RenewGiftCard { id, code, expires_at: None });
             }
-            if last.is_disabled {
+            if is_disabled {
                 self.add(DisableGiftCard { id });
             }
         })
     }
 
     fn compare_accounts(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
-        each_changed::<user::Customers>(then, end, |id, first, last| match last.personal {
-            None if first.personal.is_some() => {
-                self.add(user::EraseCustomer { id, client: None, orders_after: None })
+        each_changed::<user::Customers>(then, end, |id, first, last| {
+            decide! { let Customer { personal, updated_at } = last; discard: owner, created_at, erased_at, revision }
+            match personal {
+                None if first.personal.is_some() => {
+                    self.add(user::EraseCustomer { id, client: None, orders_after: None })
+                }
+                Some(personal) if updated_at > first.updated_at => {
+                    self.add(user::UpdateCustomer { id, client: None, if_revision: 0, personal })
+                }
+                _ => {}
             }
-            Some(personal) if last.updated_at > first.updated_at => {
-                self.add(user::UpdateCustomer { id, client: None, if_revision: 0, personal })
-            }
-            _ => {}
         })?;
+        // No command changes the scopes or the secret of a client or a key.
         each_changed::<user::Clients>(then, end, |id, first, last| {
-            if first.revoked_at.is_none() && last.revoked_at.is_some() {
+            decide! { let Client { revoked_at } = last; discard: name, scopes, secret_hash, keys, created_at }
+            if first.revoked_at.is_none() && revoked_at.is_some() {
                 self.add(user::RevokeClient { id });
             }
         })?;
         each_changed::<user::ApiKeys>(then, end, |id, first, last| {
-            if first.revoked_at.is_none() && last.revoked_at.is_some() {
+            decide! {
+                let ApiKey { revoked_at } = last;
+                discard: name, client, secret_sha256, scopes, created_at, expires_at
+            }
+            if first.revoked_at.is_none() && revoked_at.is_some() {
                 self.add(user::RevokeApiKey { id });
             }
-        })?;
+        })
+    }
+
+    fn compare_members(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {
         each_changed::<staff::Members>(then, end, |id, first, last| {
-            if first.disabled_at.is_none() && last.disabled_at.is_some() {
+            // A new role or invitation is repeated from the log, or derived in `gap.rs`.
+            decide! {
+                let Member { disabled_at, credentials, invitation, role: _, invited_at: _ } = last;
+                discard: personal, joined_at
+            }
+            if first.disabled_at.is_none() && disabled_at.is_some() {
                 self.add(staff::SetStanding { by: user::Scopes::EVERY, id, is_disabled: true });
+            }
+            if lineage != Lineage::Parallel {
+                self.credentials.extend(first.credentials.and(credentials).map(|new| (id, new)));
+                self.invitations.extend((first.invitation != invitation).then_some(id));
             }
         })
     }
@@ -135,7 +165,13 @@ impl Later {
         for record in then.scan::<oauth::Grants>(Span::all()) {
             let (id, first) = record?;
             // A refresh token that was replaced must not work again.
-            let is_same = |last: oauth::Grant| last.ended_at.is_none() && last.number == first.number;
+            let is_same = |last: Grant| {
+                decide! {
+                    let Grant { ended_at, number } = last;
+                    discard: person, client, scopes, signed_in_at, refreshed_at, expires_at
+                }
+                ended_at.is_none() && number == first.number
+            };
             if first.ended_at.is_none() && !end.get::<oauth::Grants>(&id)?.is_some_and(is_same) {
                 self.report.note(Section::Sessions, id, format!("the app {}", first.client));
                 self.add(oauth::EndGrant { id, client: first.client });

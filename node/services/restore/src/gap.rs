@@ -1,11 +1,16 @@
 //! Derives the commands of a stretch whose log is gone from the state after it. They are narrowed like those from a log.
 
+use shop::meta::MetaAccount;
+use shop::settings::{UpdateSettings, settings};
 use shop::user::Scopes;
-use shop::{Command, oauth, passkey, providers, staff, storefront, user, webhook};
+use shop::webhook::Endpoint;
+use shop::{Command, catalog, oauth, order, passkey, providers, staff, storefront, user, webhook};
 use storage::{Fault, Read, Span, View};
 
 use super::access::{Lineage, each_changed, gone};
 use super::later::Later;
+use super::narrow::put_storefront;
+use super::rules::decide;
 
 impl Later {
     /// Adds what [`Later::compare_access`] leaves to the log.
@@ -15,6 +20,9 @@ impl Later {
         end: &View<'_>,
         lineage: Lineage,
     ) -> Result<(), Fault> {
+        each_changed::<order::Orders>(then, end, |id, first, last| {
+            self.compare_contact(id, &first, &last, lineage)
+        })?;
         if lineage == Lineage::Parallel {
             return Ok(());
         }
@@ -29,10 +37,11 @@ impl Later {
     fn compare_staff(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
         let by = Scopes::EVERY;
         for record in end.scan::<staff::Roles>(Span::all()) {
-            let (name, role) = record?;
-            self.add(staff::PutRole { by, name, scopes: role.scopes });
+            let (name, staff::Role { scopes, updated_at: _ }) = record?;
+            self.add(staff::PutRole { by, name, scopes });
         }
-        self.add(staff::SetRefundLimit { minor: staff::settings(end)?.refund_limit_minor });
+        let staff::Settings { refund_limit_minor } = staff::settings(end)?;
+        self.add(staff::SetRefundLimit { minor: refund_limit_minor });
         each_changed::<staff::Members>(then, end, |id, first, last| {
             self.add(staff::AssignRole { by, id, role: last.role });
             if last.credentials.is_none() && last.invited_at > first.invited_at {
@@ -45,46 +54,47 @@ impl Later {
     }
 
     fn compare_settings(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        self.add(UpdateSettings { if_revision: None, settings: settings(end)? });
+        self.add(put_storefront(storefront::storefront(end)?));
+        for definition in catalog::fields(end)? {
+            self.add(catalog::PutField { replaces: None, definition });
+        }
         each_changed::<webhook::Endpoints>(then, end, |id, first, last| {
-            self.add(webhook::RotateWebhookSecret {
-                id,
-                sealed_secret: last.sealed_secret,
-                overlap_millis: 0,
-            });
+            decide! {
+                let Endpoint { url, events, is_enabled, sealed_secret, header } = last;
+                discard: description, previous_secret, revision
+            }
+            self.add(webhook::RotateWebhookSecret { id, sealed_secret, overlap_millis: 0 });
             self.add(webhook::UpdateWebhook {
                 id,
                 if_revision: None,
-                url: Some(last.url),
-                events: Some(last.events),
+                url: Some(url),
+                events: Some(events),
                 description: None,
-                is_enabled: Some(last.is_enabled),
-                header: (first.header != last.header).then_some(last.header),
+                is_enabled: Some(is_enabled),
+                header: (first.header != header).then_some(header),
             });
         })?;
         each_changed::<providers::StripeTable>(then, end, |(), _, last| {
-            self.add(providers::SetStripe {
-                if_revision: 0,
-                connection: last.connection,
-                is_overridden: false,
-            });
+            let providers::StripeRecord { connection, updated_at: _, revision: _ } = last;
+            self.add(providers::SetStripe { if_revision: 0, connection, is_overridden: false });
         })?;
         each_changed::<providers::ConnectionTable>(then, end, |_, _, last| {
             self.add(providers::SetConnection { if_revision: None, connection: Box::new(last) });
         })?;
         each_changed::<shop::meta::MetaAccountTable>(then, end, |(), first, last| {
-            if first.sealed_token != last.sealed_token {
-                self.add(shop::meta::SetMetaToken { sealed_token: last.sealed_token });
+            let MetaAccount { sealed_token, revision: _, accepted_at: _, failure: _ } = last;
+            if first.sealed_token != sealed_token {
+                self.add(shop::meta::SetMetaToken { sealed_token });
             }
         })?;
         each_changed::<providers::MailServerTable>(then, end, |(), _, last| {
-            self.add(providers::SetMailServer { if_revision: 0, server: last.server });
-        })?;
-        each_changed::<storefront::StorefrontTable>(then, end, |(), _, last| {
-            let (settings, password) = (Box::new(last.settings), last.password);
-            self.add(storefront::UpdateStorefront { if_revision: None, settings, password });
+            let providers::MailServerRecord { server, updated_at: _, revision: _ } = last;
+            self.add(providers::SetMailServer { if_revision: 0, server });
         })?;
         each_changed::<storefront::ServicesTable>(then, end, |(), _, last| {
-            self.add(storefront::SetServices { if_revision: None, list: last.list });
+            let storefront::Services { list, updated_at: _, revision: _ } = last;
+            self.add(storefront::SetServices { if_revision: None, list });
         })?;
         each_changed::<oauth::Apps>(then, end, |client, _, app| self.add(oauth::SetApp { client, app }))
     }
@@ -130,7 +140,8 @@ impl Later {
     /// The successors of retired keys are added, because the shop could otherwise sign nothing.
     fn compare_signing_keys(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
         for record in end.scan::<user::SigningKeys>(Span::all()) {
-            let (key_id, user::SigningKey { public_key, sealed_private_key, retired_at, .. }) = record?;
+            let (key_id, user::SigningKey { public_key, sealed_private_key, retired_at, created_at: _ }) =
+                record?;
             if retired_at.is_some() {
                 self.add(user::RetireSigningKey { key_id });
             } else if !then.contains::<user::SigningKeys>(&key_id)? {
@@ -138,8 +149,10 @@ impl Later {
             }
         }
         for record in end.scan::<oauth::IdTokenKeys>(Span::all()) {
-            let (key_id, oauth::IdTokenKey { modulus, exponent, sealed_private_key, retired_at, .. }) =
-                record?;
+            let (
+                key_id,
+                oauth::IdTokenKey { modulus, exponent, sealed_private_key, retired_at, created_at: _ },
+            ) = record?;
             if retired_at.is_some() {
                 self.add(oauth::RetireIdTokenKey { key_id });
             } else if !then.contains::<oauth::IdTokenKeys>(&key_id)? {

@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use shop::command::AfterRestore;
 use shop::email::{self, Kind};
 use shop::event::{Batch, Counters};
-use shop::ids::{AccountMailId, OrderId, StaffId};
+use shop::ids::{AccountMailId, OrderId, SignInCodeId, StaffId};
 use shop::order::{self, Orders};
-use shop::user::AccountMails;
-use shop::{Command, Envelope, Timestamp, invoice, staff};
+use shop::user::{AccountMails, SignInCodes, SignInCodesByAddress};
+use shop::{Command, Envelope, Timestamp, audit, invoice, staff};
 use shopnode_backup::Passphrase;
 use shopnode_backup::archive::{Plan, Point, Restored, Until, Witness};
 use shopnode_backup::error::BackupError;
@@ -34,6 +34,12 @@ pub struct Later {
     pub sent: BTreeMap<OrderId, Vec<Kind>>,
     /// The staff whose credentials were replaced, with the new ones.
     pub credentials: Vec<(StaffId, staff::Credentials)>,
+    /// The staff whose invitations were used or replaced.
+    pub invitations: Vec<StaffId>,
+    /// The customers' codes that were used, or expired.
+    pub sign_in_codes: Vec<SignInCodeId>,
+    /// The last version of each order whose contact details were corrected.
+    pub corrected: BTreeMap<OrderId, order::Order>,
     /// The waiting emails about accounts that were sent, or expired.
     pub account_mails: Vec<AccountMailId>,
     /// The notices that have ended, or were deleted.
@@ -163,22 +169,31 @@ impl Search<'_> {
         later.index = later.index.max(point.index);
         // A gap may have kept the replay of another timeline before the restored point.
         if point.at >= self.restored.point.at {
-            later.compare_orders(&then, &end)?;
-            later.compare_guard(&then, &end)?;
-            later.compare_kafka_groups(&then, &end)?;
-            later.drop_reversed(&then, &end)?;
-            later.compare_access(&then, &end, lineage)?;
+            later.compare(&then, &end, lineage)?;
         }
         Ok(())
     }
 }
 
 impl Later {
-    fn keep(&mut self, command: &Command, at: Timestamp) {
+    pub fn compare(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {
+        self.compare_orders(then, end, lineage)?;
+        self.list_settings(then, end)?;
+        self.list_republished(then, end)?;
+        self.compare_guard(then, end)?;
+        self.compare_kafka_groups(then, end)?;
+        self.drop_reversed(then, end)?;
+        self.compare_access(then, end, lineage)
+    }
+
+    pub fn keep(&mut self, command: &Command, at: Timestamp) {
         if let Command::Order(order::Command::EraseOrders(erase)) = command {
             // One at a time, because the restored state may lack some of them.
             let single = erase.orders.iter().map(|id| order::EraseOrders { orders: vec![*id] });
             self.repeat.extend(single.map(|erase| (Command::from(erase), at)));
+        } else if let Command::Audit(audit::Command::UndoChange(undo)) = command {
+            // Undoing a grant takes it away.
+            undo.commands.iter().for_each(|inner| self.keep(inner, at));
         } else if command.properties().restore == AfterRestore::Repeat {
             self.repeat.push((command.clone(), at));
         }
@@ -195,7 +210,19 @@ impl Later {
     }
 
     /// Writes what no command does into the restored state. `now` is the time of the restore.
-    pub fn carry_over(&self, tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
+    pub fn carry_over(&mut self, tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
+        self.carry_over_contacts(tx)?;
+        for id in &self.sign_in_codes {
+            let Some(code) = tx.get::<SignInCodes>(id)? else { continue };
+            tx.delete::<SignInCodes>(id)?;
+            tx.delete::<SignInCodesByAddress>(&(code.address, *id))?;
+        }
+        for id in &self.invitations {
+            let Some(mut member) = tx.get::<staff::Members>(id)? else { continue };
+            let Some(invitation) = member.invitation.take() else { continue };
+            tx.delete::<staff::Invitations>(&invitation.secret_sha256)?;
+            tx.put::<staff::Members>(id, &member)?;
+        }
         for id in &self.account_mails {
             tx.delete::<AccountMails>(id)?;
         }

@@ -5,11 +5,13 @@
 //! the last known index. It has its own id, so its nodes and the old ones reject each other.
 
 mod access;
+mod contacts;
 mod gap;
 mod later;
 mod narrow;
 pub mod report;
 mod resume;
+mod rules;
 mod subscribers;
 mod told;
 
@@ -281,7 +283,7 @@ impl Restoring {
                 ));
             }
         }
-        let later = self.find_later(plan, &restored, config, store)?;
+        let mut later = self.find_later(plan, &restored, config, store)?;
         // Each entry that was not replayed may have been an order.
         let orders = margin + plan.largest_index().saturating_sub(later.index);
         let next = Counters {

@@ -1,14 +1,19 @@
-//! Reduces a later command to what it took away. What it granted may be the very mistake that the restore undoes.
+//! Reduces a later command to what it took away. One that replaces a record is subject to that record's [rule](crate::rules).
 
+use shop::catalog::{self, PutField};
 use shop::pricing::promotion::{Promotion, Promotions};
 use shop::pricing::{Command as Pricing, DeleteCodes, DeletePromotion, PutPromotion};
-use shop::providers::{self, Connection, MailServer, SetConnection, SetMailServer, SetStripe};
+use shop::providers::{self, Connection, SetConnection, SetMailServer, SetStripe};
+use shop::settings::{self, UpdateSettings};
 use shop::staff::{self, Command as Staff};
-use shop::storefront::{self, Access, Storefront, UpdateStorefront};
+use shop::storefront::{self, Storefront, UpdateStorefront};
 use shop::user::{self, Command as User, Scopes};
 use shop::webhook::{self, Command as Webhook};
-use shop::{Command, broker, oauth};
+use shop::{Command, Private, broker, oauth, order};
 use storage::{Fault, Read, View};
+
+use super::contacts::of_contact;
+use super::rules::Revocable;
 
 /// Returns the command to submit in this state; `None` if it takes nothing away. `age_millis` have passed since the first time.
 pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Option<Command>, Fault> {
@@ -18,54 +23,61 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
         Command::User(User::UpdateCustomer(update)) => {
             state.get::<user::Customers>(&update.id)?.and_then(|customer| of_customer(update, customer))
         }
+        Command::Order(order::Command::CorrectContact(correct)) => {
+            state.get::<order::Orders>(&correct.order)?.and_then(|order| of_contact(correct, &order))
+        }
+        Command::Broker(broker::Command::UpdateSettings(update)) => {
+            let kept = settings::settings(state)?.narrowed(&update.settings);
+            kept.map(|settings| UpdateSettings { if_revision: None, settings }.into())
+        }
+        Command::Catalog(catalog::Command::PutField(put)) => {
+            let Some(now) = state.get::<catalog::Fields>(&put.definition.key)? else { return Ok(None) };
+            let kept = now.definition.narrowed(&put.definition);
+            kept.map(|definition| PutField { replaces: Some(now.revision), definition }.into())
+        }
         Command::Pricing(
             Pricing::DeletePromotion(DeletePromotion { name }) | Pricing::DeleteCodes(DeleteCodes { name }),
         ) => state.get::<Promotions>(&name)?.and_then(pause),
         Command::Staff(command) => of_staff(command, state)?,
-        Command::Grant(oauth::Command::SetApp(set)) => {
-            state.get::<oauth::Apps>(&set.client)?.and_then(|app| of_app(set, &app))
+        Command::Grant(oauth::Command::SetApp(oauth::SetApp { client, app })) => {
+            let kept = state.get::<oauth::Apps>(&client)?.and_then(|now| now.narrowed(&app));
+            kept.map(|app| oauth::SetApp { client, app }.into())
         }
         Command::Webhook(Webhook::RotateWebhookSecret(rotate)) => {
+            let webhook::RotateWebhookSecret { id, sealed_secret, overlap_millis } = rotate;
             // A second rotation to the same secret would end the overlap of the first.
-            let is_done = state
-                .get::<webhook::Endpoints>(&rotate.id)?
-                .is_some_and(|endpoint| endpoint.sealed_secret == rotate.sealed_secret);
-            let overlap_millis = rotate.overlap_millis.saturating_sub(age_millis);
-            (!is_done).then(|| webhook::RotateWebhookSecret { overlap_millis, ..rotate }.into())
+            let is_done =
+                state.get::<webhook::Endpoints>(&id)?.is_some_and(|now| now.sealed_secret == sealed_secret);
+            let overlap_millis = overlap_millis.saturating_sub(age_millis);
+            (!is_done).then(|| webhook::RotateWebhookSecret { id, sealed_secret, overlap_millis }.into())
         }
         Command::Webhook(Webhook::UpdateWebhook(update)) => {
             state.get::<webhook::Endpoints>(&update.id)?.and_then(|endpoint| of_endpoint(update, &endpoint))
         }
         Command::Broker(broker::Command::SetConnection(SetConnection { connection: later, .. })) => {
-            providers::connection(state, later.name.as_str())?
-                .and_then(|now| of_connection(&now, Some(*later)))
+            providers::connection(state, later.name.as_str())?.and_then(|now| of_connection(&now, &later))
         }
         Command::Broker(broker::Command::RemoveConnection(remove)) => {
-            providers::connection(state, remove.name.as_str())?.and_then(|now| of_connection(&now, None))
+            providers::connection(state, remove.name.as_str())?
+                .and_then(|now| of_connection(&now, &Connection { is_offered: false, ..now.clone() }))
         }
-        // Only a removal, or a new secret for the same account: another one would get the shop's money or its emails.
-        Command::Broker(broker::Command::SetStripe(set)) => {
+        Command::Broker(broker::Command::SetStripe(SetStripe { connection, is_overridden, .. })) => {
             let now = providers::stripe(state)?;
-            let is_same = now
-                .connection
-                .zip(set.connection.as_ref())
-                .is_some_and(|(old, new)| old.account.is_same(&new.account));
-            (is_same || set.connection.is_none())
-                .then(|| SetStripe { if_revision: now.revision, ..set }.into())
+            let kept = now.connection.narrowed(&connection);
+            kept.map(|connection| SetStripe { if_revision: now.revision, connection, is_overridden }.into())
         }
         Command::Broker(broker::Command::SetMailServer(set)) => {
             let now = providers::mail_server(state)?;
-            let is_same = now.server.zip(set.server.as_ref()).is_some_and(|(old, new)| {
-                MailServer { sealed_password: new.sealed_password.clone(), ..old } == *new
-            });
-            (is_same || set.server.is_none())
-                .then(|| SetMailServer { if_revision: now.revision, ..set }.into())
+            let kept = now.server.narrowed(&set.server);
+            kept.map(|server| SetMailServer { if_revision: now.revision, server }.into())
         }
         Command::Meta(shop::meta::Command::SetMetaToken(set)) => {
             shop::meta::account(state)?.sealed_token.is_some().then(|| set.into())
         }
         Command::Storefront(storefront::Command::UpdateStorefront(update)) => {
-            of_storefront(&update, storefront::storefront(state)?)
+            let later =
+                Storefront { settings: *update.settings, password: update.password, ..Storefront::default() };
+            storefront::storefront(state)?.narrowed(&later).map(put_storefront)
         }
         Command::Storefront(storefront::Command::SetServices(set)) => {
             let (list, removed): (Vec<_>, Vec<_>) =
@@ -76,19 +88,12 @@ pub fn narrow(command: Command, age_millis: u64, state: &View<'_>) -> Result<Opt
     })
 }
 
-/// Takes new credentials for the same account, and what was switched off. An account that the shop has left is no longer
-/// offered, but stays for the work that was unfinished at the restored moment.
-fn of_connection(now: &Connection, later: Option<Connection>) -> Option<Command> {
-    let mut connection = Box::new(now.clone());
-    connection.sees_personal_data &= later.as_ref().is_none_or(|later| later.sees_personal_data);
-    match later.filter(|later| now.is_same_account(later)) {
-        Some(later) => {
-            connection.is_offered &= later.is_offered;
-            connection.sealed = later.sealed;
-        }
-        None => connection.is_offered = false,
-    }
-    (*connection != *now).then(|| SetConnection { if_revision: None, connection }.into())
+fn of_connection(now: &Connection, later: &Connection) -> Option<Command> {
+    Some(SetConnection { if_revision: None, connection: Box::new(now.narrowed(later)?) }.into())
+}
+
+pub fn put_storefront(Storefront { settings, password, .. }: Storefront) -> Command {
+    UpdateStorefront { if_revision: None, settings: Box::new(settings), password }.into()
 }
 
 /// Removes from a command what was reversed by the `end` of its timeline. Returns false if that is all of it.
@@ -117,8 +122,16 @@ pub fn still_holds(command: &mut Command, then: &View<'_>, end: &View<'_>) -> Re
             true
         }
         Command::Storefront(storefront::Command::UpdateStorefront(update)) => {
-            if storefront::storefront(end)?.settings.access == Access::Open {
-                update.settings.access = Access::Open;
+            *update.settings = storefront::storefront(end)?.settings;
+            true
+        }
+        Command::Broker(broker::Command::UpdateSettings(update)) => {
+            update.settings = settings::settings(end)?;
+            true
+        }
+        Command::Catalog(catalog::Command::PutField(put)) => {
+            if let Some(last) = catalog::field(end, &put.definition.key)? {
+                put.definition = last;
             }
             true
         }
@@ -131,47 +144,11 @@ pub fn still_holds(command: &mut Command, then: &View<'_>, end: &View<'_>) -> Re
     })
 }
 
-/// Keeps removals, a withdrawn consent, and a new email address, because the old one could sign in.
 fn of_customer(update: user::UpdateCustomer, customer: user::Customer) -> Option<Command> {
-    let (before, later) = (customer.personal?, update.personal.reveal());
-    let mut personal = before.clone();
-    personal.0.email.clone_from(&later.email);
-    repeat_removals(&mut personal.0, later);
-    let (consent, wanted) = (&mut personal.0.internal.marketing, &later.internal.marketing);
-    for (consent, wanted) in [(&mut consent.email, wanted.email), (&mut consent.sms, wanted.sms)] {
-        if wanted == Some(false) || *consent == Some(true) {
-            *consent = wanted;
-        }
-    }
-    (personal != before)
-        .then(|| user::UpdateCustomer { if_revision: customer.revision, personal, ..update }.into())
+    let personal = Private(customer.personal?.0.narrowed(update.personal.reveal())?);
+    Some(user::UpdateCustomer { if_revision: customer.revision, personal, ..update }.into())
 }
 
-fn repeat_removals(personal: &mut user::Personal, later: &user::Personal) {
-    let user::Personal { name, phone, addresses, details, terms, internal, .. } = personal;
-    for (text, last) in [
-        (name, &later.name),
-        (phone, &later.phone),
-        (&mut details.company, &later.details.company),
-        (&mut details.vat_id, &later.details.vat_id),
-        (&mut details.note, &later.details.note),
-        (&mut internal.note, &later.internal.note),
-    ] {
-        if last.as_deref().is_none_or(str::is_empty) && text.is_some() {
-            text.clone_from(last);
-        }
-    }
-    // A corrected address looks like a removed one, and the customer must not lose both versions.
-    if addresses.iter().any(|address| !later.addresses.contains(address)) {
-        addresses.clone_from(&later.addresses);
-    }
-    if later.terms.group.is_none() {
-        terms.group = None;
-    }
-    terms.tax_exemptions.retain(|old| later.terms.tax_exemptions.iter().any(|new| new.area == old.area));
-}
-
-/// A paused promotion gives nothing away if its code has leaked, and is not lost if it was ended by mistake.
 pub fn pause(promotion: Promotion) -> Option<Command> {
     (!promotion.paused).then(|| PutPromotion { promotion: Promotion { paused: true, ..promotion } }.into())
 }
@@ -205,27 +182,6 @@ fn of_staff(command: Staff, state: &View<'_>) -> Result<Option<Command>, Fault> 
         }
         command => Some(command.into()),
     })
-}
-
-/// Keeps a replaced password, and one that closed an open storefront.
-fn of_storefront(update: &UpdateStorefront, now: Storefront) -> Option<Command> {
-    let (mut settings, password) = (Box::new(now.settings), update.password);
-    let is_replaced = now.password.zip(password).is_some_and(|(old, new)| old != new);
-    let closes = settings.access == Access::Open && update.settings.access == Access::Password;
-    if closes {
-        settings.access = Access::Password;
-    }
-    (is_replaced || closes).then(|| UpdateStorefront { if_revision: None, settings, password }.into())
-}
-
-fn of_app(set: oauth::SetApp, before: &oauth::App) -> Option<Command> {
-    let mut app = before.clone();
-    app.redirect_uris.retain(|uri| set.app.redirect_uris.contains(uri));
-    app.post_logout_redirect_uris.retain(|uri| set.app.post_logout_redirect_uris.contains(uri));
-    app.is_public &= set.app.is_public;
-    app.is_own &= set.app.is_own;
-    app.requires_pkce |= set.app.requires_pkce;
-    (app != *before).then(|| oauth::SetApp { app, ..set }.into())
 }
 
 /// An endpoint that has moved is disabled: the old URL must get no more events, and nobody has vouched for the new one. So is

@@ -1,9 +1,10 @@
 //! What a restore prints: its progress, and the report of what it has discarded.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::time::{Duration, Instant};
 
+use serde::Serialize;
 use shopnode_backup::archive::Step;
 
 const PROGRESS_EVERY: Duration = Duration::from_secs(2);
@@ -37,6 +38,8 @@ pub enum Section {
     Gaps,
     NotRepeated,
     GuardRules,
+    Republished,
+    Settings,
     Disputes,
     Withdrawals,
     Returns,
@@ -128,11 +131,25 @@ impl Report {
     }
 }
 
+/// Returns the names of the settings that differ, as words. Their values may be personal data.
+pub(crate) fn changed_fields<T: Serialize>(before: &T, after: &T) -> BTreeSet<String> {
+    let [before, after] = [before, after].map(|record| serde_json::to_value(record).unwrap_or_default());
+    let names = before.as_object().into_iter().chain(after.as_object()).flat_map(serde_json::Map::keys);
+    names
+        .filter(|name| before[name] != after[name] && !["revision", "updated_at"].contains(&name.as_str()))
+        .map(|name| name.replace('_', " "))
+        .collect()
+}
+
 fn title(section: Section) -> &'static str {
     match section {
         Section::Gaps => "Timelines that this report covers only in part; check their revocations yourself",
         Section::NotRepeated => "Revocations that could not be repeated; do these yourself",
         Section::GuardRules => "Guard rules that were added or changed later; set those again that you need",
+        Section::Republished => {
+            "Content that was hidden later, and is published again; hide what must not be seen"
+        }
+        Section::Settings => "Settings whose later values are discarded; set those again that you need",
         Section::Disputes => "Disputes whose later steps are discarded; check them at the processor",
         Section::Withdrawals => "Withdrawals that are discarded; enter them again before you ship",
         Section::Returns => {
@@ -148,7 +165,7 @@ fn title(section: Section) -> &'static str {
         Section::Accounts => "Accounts and keys that were created later, and are gone",
         Section::Messages => "Messages that were sent later",
         Section::Systems => "What other systems may have received later",
-        Section::Changes => "Changes by staff and API clients that are discarded",
+        Section::Changes => "Changes by staff and API clients that are discarded, unless repeated below",
         Section::Sessions => "Sessions that ended later, and are ended again",
         Section::Repeated => "Revocations and erasures that were repeated",
     }

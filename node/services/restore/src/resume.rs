@@ -8,10 +8,11 @@ use shopnode_base::clock::SystemClock;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::replica::Replica;
 use shopnode_cluster::replica::first_commands::run;
+use storage::{Fault, Read, View};
 
 use super::later::Later;
 use super::narrow::narrow;
-use super::report::Section;
+use super::report::{Section, changed_fields};
 
 /// The longest prefix that the invoice settings accept.
 const MAX_PREFIX_CHARS: usize = 24;
@@ -31,16 +32,18 @@ pub async fn raise_version(replica: &Replica) -> Result<()> {
 pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) -> Result<bool> {
     let (mut has_revoked_admin, now) = (false, SystemClock::start().now());
     for (command, at) in std::mem::take(&mut later.repeat) {
-        let (name, state) = (command.name(), || replica.store.view().in_scope(STORE));
-        let Some(mut command) = narrow(command, now.since(at), &state())? else {
-            // A command without a time comes from a comparison.
-            later.report.count(Section::Changes, name, usize::from(at.millis() > 0));
-            continue;
-        };
+        let (summary, state) = (command.properties().summary, || replica.store.view().in_scope(STORE));
+        let narrowed = narrow(command.clone(), now.since(at), &state())?;
+        // A command without a time comes from a comparison.
+        if at.millis() > 0 && !command.properties().erases && narrowed.as_ref() != Some(&command) {
+            later.report.count(Section::Changes, summary, 1);
+        }
+        let Some(mut command) = narrowed else { continue };
         if is_rehearsal && adds_secret(&command) {
             continue;
         }
         let subject = subject(&command);
+        let what = effect(&command, &state())?.unwrap_or_else(|| summary.to_owned());
         if let Command::User(user::Command::RevokeApiKey(revoke)) = &command {
             let key = user::api_key(&state(), revoke.id)?;
             has_revoked_admin |= key.is_some_and(|key| key.client.is_none());
@@ -55,7 +58,7 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
             }
         };
         match (result, subject) {
-            (Ok(_), Some(subject)) => later.report.add(Section::Repeated, subject, name),
+            (Ok(_), Some(subject)) => later.report.add(Section::Repeated, subject, what),
             // Its subject was created after the restored point, or is gone already.
             (Err(rejection), _) if rejection.code == Code::NotFound => {}
             // Both the log and a later state had this key.
@@ -63,7 +66,7 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
             (Err(rejection), subject) => later.report.add(
                 Section::NotRepeated,
                 subject.unwrap_or_default(),
-                format!("{name}: {}", rejection.detail),
+                format!("{what}: {}", rejection.detail),
             ),
             (Ok(_), None) => {}
         }
@@ -82,6 +85,25 @@ fn adds_secret(command: &Command) -> bool {
         command,
         Command::User(user::Command::AddSigningKey(_)) | Command::Grant(oauth::Command::AddIdTokenKey(_))
     )
+}
+
+/// Says what is left of a narrowed command, where its summary would not.
+fn effect(command: &Command, state: &View<'_>) -> Result<Option<String>, Fault> {
+    let fields = match command {
+        Command::Broker(shop::broker::Command::UpdateSettings(update)) => {
+            changed_fields(&shop::settings::settings(state)?, &update.settings)
+        }
+        Command::Storefront(storefront::Command::UpdateStorefront(update)) => {
+            changed_fields(&storefront::storefront(state)?.settings, &*update.settings)
+        }
+        Command::User(user::Command::UpdateCustomer(update)) if update.personal.0.terms.group.is_none() => {
+            let group = state.get::<user::Customers>(&update.id)?.and_then(|now| now.personal?.0.terms.group);
+            return Ok(group.map(|group| format!("left the group {group} and is now in none")));
+        }
+        _ => return Ok(None),
+    };
+    Ok((!fields.is_empty())
+        .then(|| format!("restricted the settings ({})", Vec::from_iter(fields).join(", "))))
 }
 
 /// Returns what a command changes, for the report. Sessions have a section of their own, and offsets are no revocations.
@@ -115,10 +137,16 @@ fn subject(command: &Command) -> Option<String> {
         Command::Webhook(Webhook::UpdateWebhook(update)) => update.id.to_string(),
         Command::Webhook(Webhook::DeleteWebhook(delete)) => delete.id.to_string(),
         Command::Webhook(Webhook::RotateWebhookSecret(rotate)) => rotate.id.to_string(),
-        Command::Storefront(storefront::Command::UpdateStorefront(update))
-            if update.settings.access == storefront::Access::Password =>
-        {
-            "storefront (now behind its password)".to_owned()
+        Command::Storefront(storefront::Command::UpdateStorefront(update)) => match update.settings.access {
+            storefront::Access::Off => "storefront (now off)".to_owned(),
+            storefront::Access::Password => "storefront (now behind its password)".to_owned(),
+            storefront::Access::Open => "storefront".to_owned(),
+        },
+        Command::Catalog(shop::catalog::Command::PutField(put)) => {
+            format!("custom field {} (now private)", put.definition.key)
+        }
+        Command::Order(shop::order::Command::CorrectContact(correct)) => {
+            format!("{} (only its email address and phone number)", correct.order)
         }
         Command::Pricing(shop::pricing::Command::PutPromotion(put)) => {
             format!("promotion {} (now paused)", put.promotion.name)

@@ -1,16 +1,22 @@
 //! Lists what people and systems outside the shop were told or have received after the restored point.
 
+use serde::Serialize;
 use shop::broker::{CommitKafkaOffsets, KafkaGroups};
+use shop::catalog::{Products, Status};
 use shop::command::AfterRestore;
 use shop::order::{self, Order, Orders};
+use shop::settings::settings;
+use shop::storefront::{Articles, Pages, storefront};
 use shop::{
     Command, Envelope, Event, Money, Timestamp, audit, email, guard, invoice, payment, pricing, returns, sms,
     staff, user, webhook,
 };
 use storage::{Fault, Read, Span, View};
 
+use super::access::{Lineage, each_changed};
 use super::later::Later;
-use super::report::Section;
+use super::report::{Section, changed_fields};
+use super::rules::Revocable;
 
 impl Later {
     pub fn note_command(&mut self, Envelope { command, actor, .. }: &Envelope) {
@@ -26,7 +32,7 @@ impl Later {
             _ if audit::is_recorded(*actor, command)
                 && command.properties().restore != AfterRestore::Repeat =>
             {
-                self.report.count(Section::Changes, command.name(), 1)
+                self.report.count(Section::Changes, command.properties().summary, 1)
             }
             _ => {}
         }
@@ -150,6 +156,45 @@ impl Later {
         Ok(())
     }
 
+    pub fn list_settings(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        self.list_fields("shop", settings(then)?, &settings(end)?);
+        self.list_fields("storefront", storefront(then)?.settings, &storefront(end)?.settings);
+        self.list_fields(
+            "email",
+            email::email_settings(then)?.settings,
+            &email::email_settings(end)?.settings,
+        );
+        self.list_fields("invoices", invoice::invoicing(then)?.settings, &invoice::invoicing(end)?.settings);
+        self.list_fields("returns", returns::settings(then)?.settings, &returns::settings(end)?.settings);
+        Ok(())
+    }
+
+    fn list_fields<T: Revocable + Serialize>(&mut self, subject: &str, mut restored: T, later: &T) {
+        restored.keep_revocations(later);
+        for field in changed_fields(&restored, later) {
+            self.report.add(Section::Settings, subject, field);
+        }
+    }
+
+    /// These are only listed, because an import that has hidden the catalogue may be the reason for the restore.
+    pub fn list_republished(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        each_changed::<Products>(then, end, |_, first, last| {
+            if first.status == Status::Published && last.status != Status::Published {
+                self.report.add(Section::Republished, first.slug, "product");
+            }
+        })?;
+        each_changed::<Pages>(then, end, |slug, first, last| {
+            if !first.content.hidden && last.content.hidden {
+                self.report.add(Section::Republished, slug, "page");
+            }
+        })?;
+        each_changed::<Articles>(then, end, |(blog, slug), first, last| {
+            if !first.content.hidden && last.content.hidden {
+                self.report.add(Section::Republished, format!("{blog}/{slug}"), "article");
+            }
+        })
+    }
+
     /// A Kafka client without a committed offset may start at the end, and miss the event that announces the restore.
     pub fn compare_kafka_groups(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
         let first_discarded = shop::apply::read_counters(then)?.next_seq;
@@ -168,12 +213,16 @@ impl Later {
         Ok(())
     }
 
-    pub fn compare_orders(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+    pub fn compare_orders(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {
         for id in std::mem::take(&mut self.orders) {
             let Some(last) = end.get::<Orders>(&id)? else { continue };
             self.report.number_order(id, last.number);
             let (subject, line) = (format!("#{} ({id})", last.number), facts(&last));
-            match then.get::<Orders>(&id)? {
+            let first = then.get::<Orders>(&id)?;
+            if let Some(first) = &first {
+                self.compare_contact(id, first, &last, lineage);
+            }
+            match first {
                 None if last.captured() > 0 => self.report.note(Section::PaidOrders, subject, line),
                 None => self.report.note(Section::UnpaidOrders, subject, line),
                 Some(first) if facts(&first) != line => self.report.note(

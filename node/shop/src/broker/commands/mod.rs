@@ -22,7 +22,7 @@ crate::commands! {
     "commit_offsets" => commit_offsets::CommitOffsets { adds_data: false, audited: false, restore: Discard },
     "reset_offset" => reset_offset::ResetOffset { adds_data: false, audited: true, restore: Discard, summary: "moved an event consumer" },
     "trim_replies" => idempotency::TrimReplies { adds_data: false, audited: false, restore: Discard },
-    "update_settings" => settings::UpdateSettings { adds_data: false, audited: true, restore: Discard, summary: "changed the shop's settings" },
+    "update_settings" => settings::UpdateSettings { adds_data: false, audited: true, restore: Repeat, summary: "changed the shop's settings" },
     "create_job" => job::CreateJob { adds_data: true, audited: true, restore: Discard, summary: "started an import or another job" },
     "report_job" => job::ReportJob { adds_data: false, audited: false, restore: Discard },
     "finish_job" => job::FinishJob { adds_data: false, audited: false, restore: Discard },

@@ -36,7 +36,7 @@ crate::commands! {
     "record_image_size" => record_image_size::RecordImageSize { adds_data: true, audited: false, restore: Discard, since: 9 },
     "save_product" => save_product::SaveProduct { adds_data: true, audited: true, restore: Discard, since: 9, summary: "saved a product" },
     "edit_variants" => edit_variants::EditVariants { adds_data: true, audited: true, restore: Discard, since: 9, summary: "edited variants" },
-    "put_field" => put_field::PutField { adds_data: true, audited: true, restore: Discard, since: 10, summary: "saved a custom field" },
+    "put_field" => put_field::PutField { adds_data: true, audited: true, restore: Repeat, since: 10, summary: "saved a custom field" },
     "delete_field" => delete_field::DeleteField { adds_data: false, audited: true, restore: Discard, since: 10, summary: "deleted a custom field" },
     "begin_upload" => begin_upload::BeginUpload { adds_data: true, audited: false, restore: Discard, since: 10 },
     "add_upload_piece" => add_upload_piece::AddUploadPiece { adds_data: true, audited: false, restore: Discard, since: 10 },

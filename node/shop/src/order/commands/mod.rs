@@ -52,7 +52,7 @@ crate::commands! {
     "delete_note" => delete_note::DeleteNote { adds_data: false, audited: true, restore: Repeat, since: 9, summary: "deleted an order note" },
     "record_payment" => record_payment::RecordPayment { adds_data: false, audited: true, restore: Discard, since: 9, summary: "recorded a payment" },
     "cancel_with_options" => cancel_with_options::CancelWithOptions { adds_data: false, audited: true, restore: Discard, since: 9, summary: "canceled an order" },
-    "correct_contact" => correct_contact::CorrectContact { adds_data: false, audited: true, restore: Discard, since: 9, summary: "corrected an order's contact details" },
+    "correct_contact" => correct_contact::CorrectContact { adds_data: false, audited: true, restore: Compare, since: 9, summary: "corrected an order's contact details" },
     "set_tracking" => set_tracking::SetTracking { adds_data: false, audited: true, restore: Discard, since: 9, summary: "changed a tracking number" },
     "resend_email" => resend_email::ResendEmail { adds_data: true, audited: true, restore: Discard, since: 9, summary: "sent an email again" },
     "edit" => edit::EditOrder { adds_data: true, audited: true, restore: Discard, since: 9, summary: "edited an order" },

@@ -41,7 +41,7 @@ crate::commands! {
     "retire_signing_key" => retire_signing_key::RetireSigningKey { adds_data: false, audited: true, restore: Repeat, summary: "retired a signing key" },
     "request_sign_in_code" => request_sign_in_code::RequestSignInCode { adds_data: true, audited: false, restore: Discard, since: 8 },
     "report_account_mails" => report_account_mails::ReportAccountMails { adds_data: false, audited: false, restore: Discard, since: 8 },
-    "sign_in" => sign_in::SignIn { adds_data: true, audited: false, restore: Discard, since: 8 },
+    "sign_in" => sign_in::SignIn { adds_data: true, audited: false, restore: Compare, since: 8 },
     "end_sessions" => end_sessions::EndSessions { adds_data: false, audited: true, restore: Repeat, since: 8, summary: "signed a customer out" },
     "change_email" => change_email::ChangeEmail { adds_data: true, audited: false, restore: Compare, since: 8 },
     "undo_email_change" => undo_email_change::UndoEmailChange { adds_data: false, audited: false, restore: Compare, since: 8 },

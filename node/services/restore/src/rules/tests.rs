@@ -1,0 +1,243 @@
+use std::sync::Arc;
+
+use serde_json::{Value, from_value, json};
+use shop::audit::UndoChange;
+use shop::catalog::{self, FieldDefinition, FieldType, PutField, Slug};
+use shop::order::testing::{Desk, lines};
+use shop::order::{Contact, CorrectContact, Orders};
+use shop::payment::ManualPayers::{Clients, Customers, Everyone};
+use shop::pricing::promotion::Promotion;
+use shop::settings::{Hidden, Settings, UpdateSettings, settings};
+use shop::storefront::{Access, PageContent, StorefrontSettings, UpdateStorefront, storefront};
+use shop::user::{self, CustomerTerms};
+use shop::{Envelope, Private, staff};
+use shopnode_base::terms::STORE;
+use storage::{Read, Span};
+
+use super::Revocable;
+use crate::access::Lineage;
+use crate::change;
+use crate::later::Later;
+use crate::narrow::narrow;
+use crate::narrow::tests::{ADA, AT, State, member};
+
+/// Restores the moment between `before` and `after` twice: with the later log, and across a gap.
+/// `check` gets the restored shop and the report.
+fn restore<T>(before: impl Fn(&mut Desk) -> T, after: impl Fn(&mut Desk, T), check: impl Fn(&Desk, T, &str)) {
+    for has_log in [true, false] {
+        let (mut restored, mut old, mut later) = (Desk::new(), Desk::new(), Later::default());
+        restored.harness.active_version = shop::VERSIONS.most;
+        old.harness.active_version = shop::VERSIONS.most;
+        let (made, same) = (before(&mut restored), before(&mut old));
+        after(&mut old, same);
+        let store = Arc::clone(&restored.harness.store);
+        {
+            let (then, end) = (restored.harness.view(), old.harness.view());
+            if has_log {
+                for (_, bytes) in &old.harness.log[restored.harness.log.len()..] {
+                    later.keep(&Envelope::decode(bytes).unwrap().command, AT);
+                }
+                later.orders.extend(end.scan::<Orders>(Span::all()).map(|order| order.unwrap().0));
+            }
+            later.compare(&then, &end, Lineage::Same).unwrap();
+            if !has_log {
+                later.compare_across_gap(&then, &end, Lineage::Same).unwrap();
+            }
+        }
+        change(&store, |tx| later.carry_over(tx, AT)).unwrap();
+        for (command, _) in later.repeat {
+            let narrowed = narrow(command, 0, &restored.harness.view()).unwrap();
+            if let Some(command) = narrowed {
+                restored.harness.ok(command);
+            }
+        }
+        check(&restored, made, &later.report.text(usize::MAX));
+    }
+}
+
+fn slugs(names: &str) -> Vec<Slug> {
+    names.split_whitespace().map(|name| name.parse().unwrap()).collect()
+}
+
+fn hide(desk: &mut Desk, hidden: Hidden, groups: &str) {
+    desk.settings(|settings| {
+        settings.hidden_from_public = hidden;
+        settings.wholesale_groups = slugs(groups);
+    });
+}
+
+#[test]
+fn what_was_hidden_stays_hidden() {
+    use Hidden::{Nothing, Prices, Products};
+    for (first, last, expected) in [
+        ((Nothing, ""), (Prices, "trade"), (Prices, "trade")),
+        ((Products, "a b"), (Prices, "b c"), (Products, "b")),
+        ((Prices, "a"), (Nothing, ""), (Prices, "a")),
+        ((Nothing, ""), (Nothing, ""), (Nothing, "")),
+    ] {
+        restore(
+            |desk| hide(desk, first.0, first.1),
+            |desk, ()| {
+                hide(desk, Products, "reversed");
+                hide(desk, last.0, last.1);
+                let settings =
+                    Settings { store_name: "Mistake".into(), ..settings(&desk.harness.view()).unwrap() };
+                desk.harness.ok(UpdateSettings { if_revision: None, settings });
+            },
+            |desk, (), report| {
+                let now = settings(&desk.harness.view()).unwrap();
+                assert_eq!((now.hidden_from_public, now.wholesale_groups), (expected.0, slugs(expected.1)));
+                assert_eq!(now.store_name, "Shop");
+                assert!(report.contains("store name") && !report.contains("revision"), "{report}");
+                assert_eq!(report.contains("hidden from public"), last.0 != expected.0, "{report}");
+            },
+        );
+    }
+}
+
+#[test]
+fn only_the_newest_link_of_a_corrected_order_works() {
+    for addresses in
+        [&["b@example.com"][..], &["b@example.com", "c@example.com"], &["b@example.com", "ada@example.com"]]
+    {
+        restore(
+            |desk| desk.place(lines(&[("TEA-1", 1)])),
+            |desk, order| {
+                for email in addresses.iter().map(ToString::to_string) {
+                    let contact = Private(Contact {
+                        email,
+                        phone: None,
+                        shipping_address: None,
+                        billing_address: None,
+                    });
+                    let if_revision = desk.order(order).revision;
+                    desk.harness.ok(CorrectContact { order, if_revision, contact, keep_amounts: false });
+                }
+            },
+            |desk, id, _| {
+                let order = desk.order(id);
+                assert_eq!(order.link_generation as usize, addresses.len());
+                assert_eq!(order.personal.unwrap().0.email, *addresses.last().unwrap());
+            },
+        );
+    }
+}
+
+#[test]
+fn a_private_field_and_a_storefront_that_an_undo_has_closed_stay_so() {
+    let key = || slugs("cost").remove(0);
+    let field = |replaces, is_public| PutField {
+        replaces,
+        definition: FieldDefinition {
+            is_public,
+            ..FieldDefinition::new(key(), "Cost".into(), FieldType::Text)
+        },
+    };
+    let update = |access, email: &str| {
+        let order_emails = vec!["stays@example.com".to_owned(), email.to_owned()];
+        let settings = Box::new(StorefrontSettings { access, order_emails, ..Default::default() });
+        UpdateStorefront { if_revision: None, settings, password: None }
+    };
+    restore(
+        |desk| {
+            desk.harness.ok(field(None, true));
+            desk.harness.ok(update(Access::Open, "old@example.com"));
+        },
+        |desk, ()| {
+            desk.harness.ok(field(Some(1), false));
+            desk.harness.ok(UndoChange { commands: vec![update(Access::Off, "new@example.com").into()] });
+        },
+        |desk, (), _| {
+            assert!(!catalog::field(&desk.harness.view(), &key()).unwrap().unwrap().is_public);
+            let now = storefront(&desk.harness.view()).unwrap().settings;
+            assert_eq!(now.access, Access::Off);
+            assert_eq!(now.order_emails, ["stays@example.com"]);
+        },
+    );
+}
+
+#[test]
+fn a_page_that_is_published_again_is_reported() {
+    let put = |desk: &mut Desk, hidden| {
+        let content = PageContent { hidden, ..PageContent::default() };
+        let page = shop::storefront::Page { content, created_at: AT, updated_at: AT, revision: 1 };
+        desk.write::<shop::storefront::Pages>(&slugs("offer")[0], &page);
+    };
+    restore(
+        |desk| put(desk, false),
+        |desk, ()| put(desk, true),
+        |_, (), report| assert!(report.contains("offer: page"), "{report}"),
+    );
+}
+
+#[test]
+fn a_used_invitation_and_a_used_code_do_not_work_again() {
+    let invitation = Some(staff::Invitation { secret_sha256: [7; 32], expires_at: AT });
+    let id = shop::ids::SignInCodeId([8; 16]);
+    let code =
+        user::SignInCode { address: [1; 32], device: [2; 16], is_known: false, tag: [3; 32], wrong_tries: 0 };
+    let then = State::empty()
+        .with::<staff::Members>(ADA, staff::Member { invitation, ..member("packer") })
+        .with::<staff::Invitations>([7; 32], ADA)
+        .with::<user::SignInCodes>(id, code);
+    let end = State::empty().with::<staff::Members>(ADA, member("packer"));
+    let (view, mut later) = (|| then.0.view().in_scope(STORE), Later::default());
+    later.compare(&view(), &end.0.view().in_scope(STORE), Lineage::Same).unwrap();
+    change(&then.0, |tx| later.carry_over(tx, AT)).unwrap();
+    assert!(!view().contains::<staff::Invitations>(&[7; 32]).unwrap());
+    assert!(!view().contains::<user::SignInCodes>(&id).unwrap());
+}
+
+#[test]
+fn nobody_regains_credit() {
+    let allow = |payers, groups| Settings {
+        manual_payments: true,
+        manual_payments_for: Some(payers),
+        manual_payment_groups: slugs(groups),
+        ..Settings::default()
+    };
+    let off = Settings { manual_payments: false, ..allow(Everyone, "") };
+    for (restored, later, expected) in [
+        (allow(Everyone, ""), off.clone(), Some(off.clone())),
+        (off, allow(Customers, ""), None),
+        (allow(Everyone, ""), allow(Customers, "a"), Some(allow(Customers, "a"))),
+        (allow(Customers, "a"), allow(Customers, ""), None),
+        (allow(Customers, "a b"), allow(Customers, "b c"), Some(allow(Customers, "b"))),
+        (allow(Customers, "a"), allow(Customers, "b"), Some(allow(Clients, ""))),
+        (allow(Clients, ""), allow(Customers, "a"), None),
+    ] {
+        assert_eq!(restored.narrowed(&later), expected);
+    }
+}
+
+#[test]
+fn a_customer_regains_neither_a_group_nor_an_exemption() {
+    let group = |name| CustomerTerms { group: slugs(name).pop(), tax_exemptions: Vec::new() };
+    assert_eq!(group("trade").narrowed(&group("retail")), Some(group("")));
+    assert_eq!(group("trade").narrowed(&group("trade")), None);
+    assert_eq!(group("").narrowed(&group("trade")), None);
+    let exempt = |until| {
+        let exemption =
+            shop::pricing::tax::Exemption { area: "DE".parse().unwrap(), certificate: None, until };
+        CustomerTerms { group: None, tax_exemptions: vec![exemption] }
+    };
+    assert_eq!(exempt(None).narrowed(&exempt(Some(AT))), Some(exempt(Some(AT))));
+    assert_eq!(exempt(Some(AT)).narrowed(&exempt(None)), None);
+}
+
+#[test]
+fn a_promotion_for_fewer_people_is_paused() {
+    let with = |field: &str, value: Value| -> Promotion {
+        from_value(json!({"name": "sale", "kind": "order_percentage", "percent": "10", field: value}))
+            .unwrap()
+    };
+    let (open, paused) = (with("paused", json!(false)), with("paused", json!(true)));
+    for later in [
+        with("groups", json!(["trade"])),
+        with("guests", json!("refused")),
+        with("single_use_codes", json!(true)),
+    ] {
+        assert_eq!(open.narrowed(&later).as_ref(), Some(&paused));
+    }
+    assert_eq!(with("groups", json!(["trade"])).narrowed(&open), None);
+}
