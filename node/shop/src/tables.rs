@@ -257,7 +257,7 @@ registry! {
     }
     // A new table goes last, with the next number from 1: `1 => review::Reviews;`. A retired number is never reused.
     numbered {
-        #[cfg(test)] 0xfffe => tables::tests::Contracts;
+        #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }
 }
