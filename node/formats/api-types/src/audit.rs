@@ -241,29 +241,29 @@ macro_rules! view {
 const VIEWS: &[(TableId, View)] = &[
     view!(order::Orders, |id, order| crate::order::OrderView::of(id, &order)),
     view!(user::Customers, |id, customer| crate::user::CustomerView::of(id, &customer)),
-    view!(catalog::Products, |id, product| { crate::catalog::ProductView::of(id, &product) }),
-    view!(catalog::Categories, |slug, category| { crate::catalog::CategoryView::of(slug, &category) }),
+    view!(catalog::Products, |id, product| crate::catalog::ProductView::of(id, &product)),
+    view!(catalog::Categories, |slug, category| crate::catalog::CategoryView::of(slug, &category)),
     view!(catalog::Fields, |_, field| field.definition),
     view!(
         catalog::PrivateFiles,
         |key, file| json!({"key": key, "name": file.name, "bytes": file.bytes, "uploaded_at": file.updated_at})
     ),
     // The client's keys are records of their own.
-    view!(user::Clients, |id, client| { crate::user::ClientView::of(id, &client, &[], None) }),
+    view!(user::Clients, |id, client| crate::user::ClientView::of(id, &client, &[], None)),
     view!(user::ApiKeys, |id, key| crate::user::ApiKeyView::of(id, &key)),
     view!(user::SigningKeys, |_, key| key),
     view!(inventory::Locations, |(), book| book),
     view!(inventory::Stock, |(sku, location), row| {
         crate::inventory::StockView::from(&StockLevel { sku, location, row })
     }),
-    view!(payment::UnmatchedObjects, |id, unmatched| { crate::payment::UnmatchedView::of(id, &unmatched) }),
-    view!(shop::settings::SettingsTable, |(), settings| { crate::settings::SettingsView::from(&settings) }),
+    view!(payment::UnmatchedObjects, |id, unmatched| crate::payment::UnmatchedView::of(id, &unmatched)),
+    view!(shop::settings::SettingsTable, |(), settings| crate::settings::SettingsView::from(&settings)),
     view!(broker::Topics, |name, topic| crate::broker::TopicView::of(&name, &topic)),
     view!(broker::Offsets, |(_, topic, partition), offset| {
         crate::broker::PositionInput { topic, partition, seq: offset.seq }
     }),
     view!(shop::job::Jobs, crate::job::JobView::of),
-    view!(email::Notifications, |seq, mail| { crate::email::NotificationView::from((seq, &mail)) }),
+    view!(email::Notifications, |seq, mail| crate::email::NotificationView::from((seq, &mail))),
     view!(sms::Messages, |seq, message| crate::sms::SmsView::from((seq, &message))),
     view!(cluster::Nodes, |_, node| node),
     view!(cluster::JoinTokens, |id, token| {
@@ -281,7 +281,7 @@ const VIEWS: &[(TableId, View)] = &[
         cluster::Raises,
         |active_version, raise| json!({ "active_version": active_version, "program": raise.program })
     ),
-    view!(shop::audit::RetentionTable, |(), retention| { AuditRetention { days: retention.days } }),
+    view!(shop::audit::RetentionTable, |(), retention| AuditRetention { days: retention.days }),
     view!(user::Sessions, |_, session| session),
     view!(staff::Members, |_, member| {
         json!({
@@ -299,7 +299,7 @@ const VIEWS: &[(TableId, View)] = &[
         |_, passkey| json!({ "party": passkey.party, "is_backed_up": passkey.is_backed_up })
     ),
     view!(shop::guard::GuardTable, |(), guard| guard),
-    view!(shop::providers::StripeTable, |(), record| { crate::providers::StripeView::from(record) }),
+    view!(shop::providers::StripeTable, |(), record| crate::providers::StripeView::from(record)),
     view!(shop::providers::ConnectionTable, |_, connection| {
         crate::connections::ConnectionView::from(connection)
     }),
@@ -307,10 +307,10 @@ const VIEWS: &[(TableId, View)] = &[
         shop::meta::MetaAccountTable,
         |(), account| json!({ "has_token": account.sealed_token.is_some(), "revision": account.revision })
     ),
-    view!(shop::providers::MailServerTable, |(), record| { crate::providers::MailServerView::from(record) }),
+    view!(shop::providers::MailServerTable, |(), record| crate::providers::MailServerView::from(record)),
     view!(shop::returns::ReturnSettingsTable, |(), stored| stored.settings),
     view!(shop::invoice::InvoicingTable, |(), record| record.settings),
-    view!(email::EmailSettingsTable, |(), record| { crate::email_settings::EmailSettingsView::from(record) }),
+    view!(email::EmailSettingsTable, |(), record| crate::email_settings::EmailSettingsView::from(record)),
     view!(promotion::Promotions, |_, promotion| promotion),
     view!(promotion::codes::CodeCounts, |_, count| json!({ "codes": count.0 })),
     view!(shop::payment::gift_card::GiftCards, crate::payment::gift_card::GiftCardView::of),
@@ -337,7 +337,7 @@ const VIEWS: &[(TableId, View)] = &[
         serde_json::Map::from_iter(all.0.into_iter().map(|(tag, own)| (tag, short(own.hash).into())))
     }),
     view!(storefront::Themes, |_, theme| json!({ "files": theme.files.keys().collect::<Vec<_>>() })),
-    view!(shop::withdrawal::Withdrawals, |id, withdrawal| { shop::withdrawal::Changed::of(id, &withdrawal) }),
+    view!(shop::withdrawal::Withdrawals, |id, withdrawal| shop::withdrawal::Changed::of(id, &withdrawal)),
     view!(shop::webhook::Endpoints, |_, endpoint| {
         json!({
             "url": endpoint.url, "events": endpoint.events, "description": endpoint.description,
