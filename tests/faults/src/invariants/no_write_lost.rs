@@ -11,11 +11,14 @@ use crate::trade::{Acknowledged, History, Request, text};
 
 /// Checks an order that a node has returned against the one that was acknowledged.
 pub fn check(placed: &Acknowledged, order: &Value) -> Result<()> {
-    // An edit changes the order's total, and may cancel units of its first line.
+    // An edit changes the order's total, and may cancel units. So does a withdrawal from before the edit: it leaves the added line.
     let is_edited = edits(order) > 0;
+    let has_lost_units = |line: &Value| {
+        is_edited && each(order, "lines").any(|now| now["line"] == line["line"] && now["canceled"] != 0)
+    };
     let facts = |order: &Value| {
         let lines = each(order, "lines").filter(|line| !is_added(line)).map(|line| {
-            let price = if is_edited && line["line"] == 0 { "unit_price" } else { "total" };
+            let price = if has_lost_units(line) { "unit_price" } else { "total" };
             ["sku", "quantity", price].map(|fact| line[fact].clone())
         });
         let total = (!is_edited).then(|| order["total"].clone());
