@@ -123,9 +123,14 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     for named in ["declared for #", "--rehearse", &returned, &deleted, &eve, "role packer", "shipped 1"] {
         ensure!(report.contains(named) && !report.contains("could not"), "{named}:\n{report}");
     }
-    for words in
-        ["shop: store name", "changed the shop's settings: 1", "(hidden from public", "left the group trade"]
-    {
+    for words in [
+        "shop: store name",
+        "changed the shop's settings: 1",
+        "(hidden from public",
+        "left the group trade",
+        "membership of the group retail",
+        "settings: last changed at",
+    ] {
         ensure!(report.contains(words), "{words}:\n{report}");
     }
     let page = shop.get("/console/restore").await?.text;

@@ -177,9 +177,11 @@ impl Search<'_> {
 
 impl Later {
     pub fn compare(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {
+        self.list_changed(then, end)?;
         self.compare_orders(then, end, lineage)?;
         self.list_settings(then, end)?;
-        self.list_republished(then, end)?;
+        self.list_groups(then, end)?;
+        self.list_republished(then, end, lineage)?;
         self.compare_guard(then, end)?;
         self.compare_kafka_groups(then, end)?;
         self.drop_reversed(then, end)?;

@@ -6,6 +6,7 @@
 
 mod access;
 mod contacts;
+mod discarded;
 mod gap;
 mod later;
 mod narrow;

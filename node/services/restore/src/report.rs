@@ -35,6 +35,7 @@ pub fn progress(log: &'static str, last_index: u64) -> impl FnMut(Step) -> bool 
 /// In the order in which they need attention.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Section {
+    Emptied,
     Gaps,
     NotRepeated,
     GuardRules,
@@ -52,6 +53,7 @@ pub enum Section {
     Messages,
     Systems,
     Changes,
+    Changed,
     Sessions,
     Repeated,
 }
@@ -137,17 +139,37 @@ pub(crate) fn changed_fields<T: Serialize>(before: &T, after: &T) -> BTreeSet<St
     let names = before.as_object().into_iter().chain(after.as_object()).flat_map(serde_json::Map::keys);
     names
         .filter(|name| before[name] != after[name] && !["revision", "updated_at"].contains(&name.as_str()))
-        .map(|name| name.replace('_', " "))
+        .map(|name| in_words(name))
         .collect()
+}
+
+/// Most names of the API are plain words already.
+pub(crate) fn in_words(name: &str) -> String {
+    let words = match name {
+        "identity" => "company and contact details",
+        "hold_minutes" => "how long unpaid orders hold stock",
+        "guest_hold_percent" | "guest_hold_units" | "guest_hold_exempt_units" => {
+            "how much stock guests may hold"
+        }
+        "cart_days" => "how long carts are kept",
+        "event_days" => "how long events are kept",
+        "window_days" => "return period",
+        "issue_on" => "when invoices are issued",
+        other => other,
+    };
+    words.replace('_', " ")
 }
 
 fn title(section: Section) -> &'static str {
     match section {
+        Section::Emptied => {
+            "Settings that are now empty, because their old values were revoked; set them first"
+        }
         Section::Gaps => "Timelines that this report covers only in part; check their revocations yourself",
         Section::NotRepeated => "Revocations that could not be repeated; do these yourself",
         Section::GuardRules => "Guard rules that were added or changed later; set those again that you need",
         Section::Republished => {
-            "Content that was hidden later, and is published again; hide what must not be seen"
+            "Content that was hidden or deleted later, and is published again; hide what must not be seen"
         }
         Section::Settings => "Settings whose later values are discarded; set those again that you need",
         Section::Disputes => "Disputes whose later steps are discarded; check them at the processor",
@@ -166,6 +188,7 @@ fn title(section: Section) -> &'static str {
         Section::Messages => "Messages that were sent later",
         Section::Systems => "What other systems may have received later",
         Section::Changes => "Changes by staff and API clients that are discarded, unless repeated below",
+        Section::Changed => "What those changes concerned",
         Section::Sessions => "Sessions that ended later, and are ended again",
         Section::Repeated => "Revocations and erasures that were repeated",
     }

@@ -66,7 +66,7 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
             (Err(rejection), subject) => later.report.add(
                 Section::NotRepeated,
                 subject.unwrap_or_default(),
-                format!("{what}: {}", rejection.detail),
+                format!("{summary}: {}", rejection.detail),
             ),
             (Ok(_), None) => {}
         }
@@ -99,6 +99,11 @@ fn effect(command: &Command, state: &View<'_>) -> Result<Option<String>, Fault> 
         Command::User(user::Command::UpdateCustomer(update)) if update.personal.0.terms.group.is_none() => {
             let group = state.get::<user::Customers>(&update.id)?.and_then(|now| now.personal?.0.terms.group);
             return Ok(group.map(|group| format!("left the group {group} and is now in none")));
+        }
+        Command::Catalog(shop::catalog::Command::PutField(_)) => return Ok(Some("stays private".into())),
+        Command::Pricing(shop::pricing::Command::PutPromotion(_)) => return Ok(Some("is paused".into())),
+        Command::Order(shop::order::Command::CorrectContact(_)) => {
+            return Ok(Some("keeps its corrected email address and phone number".into()));
         }
         _ => return Ok(None),
     };
@@ -143,13 +148,11 @@ fn subject(command: &Command) -> Option<String> {
             storefront::Access::Open => "storefront".to_owned(),
         },
         Command::Catalog(shop::catalog::Command::PutField(put)) => {
-            format!("custom field {} (now private)", put.definition.key)
+            format!("custom field {}", put.definition.key)
         }
-        Command::Order(shop::order::Command::CorrectContact(correct)) => {
-            format!("{} (only its email address and phone number)", correct.order)
-        }
+        Command::Order(shop::order::Command::CorrectContact(correct)) => correct.order.to_string(),
         Command::Pricing(shop::pricing::Command::PutPromotion(put)) => {
-            format!("promotion {} (now paused)", put.promotion.name)
+            format!("discount {}", put.promotion.name)
         }
         Command::Order(shop::order::Command::DeleteNote(delete)) => delete.order.to_string(),
         Command::Order(shop::order::Command::EraseOrders(erase)) => erase.orders.first()?.to_string(),

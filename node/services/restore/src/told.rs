@@ -1,22 +1,17 @@
 //! Lists what people and systems outside the shop were told or have received after the restored point.
 
-use serde::Serialize;
 use shop::broker::{CommitKafkaOffsets, KafkaGroups};
-use shop::catalog::{Products, Status};
 use shop::command::AfterRestore;
 use shop::order::{self, Order, Orders};
-use shop::settings::settings;
-use shop::storefront::{Articles, Pages, storefront};
 use shop::{
     Command, Envelope, Event, Money, Timestamp, audit, email, guard, invoice, payment, pricing, returns, sms,
     staff, user, webhook,
 };
 use storage::{Fault, Read, Span, View};
 
-use super::access::{Lineage, each_changed};
+use super::access::Lineage;
 use super::later::Later;
-use super::report::{Section, changed_fields};
-use super::rules::Revocable;
+use super::report::{Section, in_words};
 
 impl Later {
     pub fn note_command(&mut self, Envelope { command, actor, .. }: &Envelope) {
@@ -103,11 +98,11 @@ impl Later {
             Event::Notification(email::Event::Sent { order, kind, .. }) => {
                 self.orders.insert(*order);
                 self.sent.entry(*order).or_default().push(*kind);
-                report.add(Section::Messages, order, format!("email {}", kind.as_str()));
+                report.add(Section::Messages, order, format!("email \"{}\"", in_words(kind.as_str())));
             }
             Event::Sms(sms::Event::Sent { order, kind, .. }) => {
                 self.orders.insert(*order);
-                report.add(Section::Messages, order, format!("SMS {}", kind.as_str()))
+                report.add(Section::Messages, order, format!("SMS \"{}\"", in_words(kind.as_str())))
             }
             Event::User(user::Event::CustomerCreated { customer }) => {
                 report.note(Section::Accounts, customer, "customer")
@@ -156,45 +151,6 @@ impl Later {
         Ok(())
     }
 
-    pub fn list_settings(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
-        self.list_fields("shop", settings(then)?, &settings(end)?);
-        self.list_fields("storefront", storefront(then)?.settings, &storefront(end)?.settings);
-        self.list_fields(
-            "email",
-            email::email_settings(then)?.settings,
-            &email::email_settings(end)?.settings,
-        );
-        self.list_fields("invoices", invoice::invoicing(then)?.settings, &invoice::invoicing(end)?.settings);
-        self.list_fields("returns", returns::settings(then)?.settings, &returns::settings(end)?.settings);
-        Ok(())
-    }
-
-    fn list_fields<T: Revocable + Serialize>(&mut self, subject: &str, mut restored: T, later: &T) {
-        restored.keep_revocations(later);
-        for field in changed_fields(&restored, later) {
-            self.report.add(Section::Settings, subject, field);
-        }
-    }
-
-    /// These are only listed, because an import that has hidden the catalogue may be the reason for the restore.
-    pub fn list_republished(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
-        each_changed::<Products>(then, end, |_, first, last| {
-            if first.status == Status::Published && last.status != Status::Published {
-                self.report.add(Section::Republished, first.slug, "product");
-            }
-        })?;
-        each_changed::<Pages>(then, end, |slug, first, last| {
-            if !first.content.hidden && last.content.hidden {
-                self.report.add(Section::Republished, slug, "page");
-            }
-        })?;
-        each_changed::<Articles>(then, end, |(blog, slug), first, last| {
-            if !first.content.hidden && last.content.hidden {
-                self.report.add(Section::Republished, format!("{blog}/{slug}"), "article");
-            }
-        })
-    }
-
     /// A Kafka client without a committed offset may start at the end, and miss the event that announces the restore.
     pub fn compare_kafka_groups(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
         let first_discarded = shop::apply::read_counters(then)?.next_seq;
@@ -225,19 +181,29 @@ impl Later {
             match first {
                 None if last.captured() > 0 => self.report.note(Section::PaidOrders, subject, line),
                 None => self.report.note(Section::UnpaidOrders, subject, line),
-                Some(first) if facts(&first) != line => self.report.note(
-                    Section::ChangedOrders,
-                    subject,
-                    format!("{line}; restored as {}", facts(&first)),
-                ),
-                Some(first) if last.personal.is_some() && first.personal != last.personal => {
-                    self.report.note(Section::ChangedOrders, subject, "its address or details were corrected")
+                Some(first) => {
+                    let changed =
+                        (facts(&first) != line).then(|| format!("{line}; restored as {}", facts(&first)));
+                    let lost =
+                        Vec::from_iter(changed.as_deref().into_iter().chain(lost_correction(&first, &last)));
+                    if !lost.is_empty() {
+                        self.report.note(Section::ChangedOrders, subject, lost.join("; "));
+                    }
                 }
-                Some(_) => {}
             }
         }
         Ok(())
     }
+}
+
+/// A corrected email address or phone number is [kept](crate::contacts), and so is not named.
+fn lost_correction(first: &Order, last: &Order) -> Option<&'static str> {
+    let (first, last) = (first.personal.as_ref()?.reveal(), last.personal.as_ref()?.reveal());
+    if first.shipping_address != last.shipping_address {
+        return Some("its shipping address was corrected, and the old one is back");
+    }
+    let kept = order::Personal { email: last.email.clone(), phone: last.phone.clone(), ..first.clone() };
+    (kept != *last).then_some("its billing address or details were corrected, and the old ones are back")
 }
 
 fn facts(order: &Order) -> String {

@@ -65,14 +65,18 @@ impl Revocable for Storefront {
 impl Revocable for StorefrontSettings {
     fn keep_revocations(&mut self, later: &Self) {
         decide! {
-            let Self { access, order_emails: _ } = later;
-            discard: languages, currencies, identity, image_ratio, image_fit, announcement, home, menus,
+            let Self { access, identity, order_emails: _ } = later;
+            discard: languages, currencies, image_ratio, image_fit, announcement, home, menus,
                 translations, withdrawal_function, guarantee_notice, guarantee_images, forms
         }
         if self.access == Access::Open || *access == Access::Off {
             self.access = *access;
         }
         self.order_emails.retain(|address| merchant_addresses(later).contains(address));
+        // Without those recipients, the contact address gets the notices. So a former one must not return.
+        if self.order_emails.is_empty() && self.identity.email != identity.email {
+            self.identity.email.take_if(|address| !later.order_emails.contains(address));
+        }
     }
 }
 

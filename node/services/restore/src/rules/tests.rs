@@ -73,6 +73,7 @@ fn what_was_hidden_stays_hidden() {
         ((Nothing, ""), (Prices, "trade"), (Prices, "trade")),
         ((Products, "a b"), (Prices, "b c"), (Products, "b")),
         ((Prices, "a"), (Nothing, ""), (Prices, "a")),
+        ((Prices, "a"), (Prices, "b"), (Prices, "")),
         ((Nothing, ""), (Nothing, ""), (Nothing, "")),
     ] {
         restore(
@@ -88,6 +89,11 @@ fn what_was_hidden_stays_hidden() {
                 let now = settings(&desk.harness.view()).unwrap();
                 assert_eq!((now.hidden_from_public, now.wholesale_groups), (expected.0, slugs(expected.1)));
                 assert_eq!(now.store_name, "Shop");
+                assert_eq!(
+                    report.contains("no customer can see prices"),
+                    expected == (Prices, ""),
+                    "{report}"
+                );
                 assert!(report.contains("store name") && !report.contains("revision"), "{report}");
                 assert_eq!(report.contains("hidden from public"), last.0 != expected.0, "{report}");
             },
@@ -168,6 +174,56 @@ fn a_page_that_is_published_again_is_reported() {
         |desk, ()| put(desk, true),
         |_, (), report| assert!(report.contains("offer: page"), "{report}"),
     );
+    restore(
+        |desk| put(desk, false),
+        |desk, ()| {
+            change(&desk.harness.store, |tx| {
+                tx.delete::<shop::storefront::Pages>(&slugs("offer")[0]).map(drop)
+            })
+            .unwrap()
+        },
+        |_, (), report| assert!(report.contains("offer: page"), "{report}"),
+    );
+}
+
+#[test]
+fn a_former_contact_address_gets_no_notices() {
+    let set = |desk: &mut Desk, address: &str| {
+        let mut settings =
+            Box::new(StorefrontSettings { order_emails: vec![address.into()], ..Default::default() });
+        settings.identity.email = Some(address.into());
+        desk.harness.ok(UpdateStorefront { if_revision: None, settings, password: None });
+    };
+    restore(
+        |desk| set(desk, "former@example.com"),
+        |desk, ()| set(desk, "now@example.com"),
+        |desk, (), report| {
+            let now = storefront(&desk.harness.view()).unwrap().settings;
+            assert!(shop::email::merchant_addresses(&now).is_empty());
+            assert!(
+                report.contains("contact email: nobody") && report.contains("order emails: nobody"),
+                "{report}"
+            );
+        },
+    );
+}
+
+#[test]
+fn a_lost_correction_of_a_shipping_address_is_reported() {
+    let ship_to = |desk: &mut Desk, id, street: &str| {
+        let mut order = desk.order(id);
+        let address = json!({"name": "Ada", "line1": street, "city": "Berlin", "country": "DE"});
+        order.personal.as_mut().unwrap().0.shipping_address = from_value(address).unwrap();
+        desk.write::<Orders>(&id, &order);
+    };
+    let (mut then, mut end, mut later) = (Desk::new(), Desk::new(), Later::default());
+    for (desk, street) in [(&mut then, "1 Wrong St"), (&mut end, "2 Right St")] {
+        let id = desk.place(lines(&[("TEA-1", 1)]));
+        ship_to(desk, id, street);
+        later.orders.insert(id);
+    }
+    later.compare(&then.harness.view(), &end.harness.view(), Lineage::Same).unwrap();
+    assert!(later.report.text(9).contains("its shipping address was corrected, and the old one is back"));
 }
 
 #[test]
