@@ -37,9 +37,15 @@ fn bucket(settings: &S3) -> Bucket {
     Bucket::open(settings.url.as_ref().unwrap(), settings, RetryPolicy::Request).unwrap()
 }
 
+/// Opens the bucket as a backup does. The deadlines of a request are too short for parts of 16 MiB.
 fn at(port: u16) -> (tempfile::TempDir, Bucket) {
+    with_policy(port, RetryPolicy::Job)
+}
+
+fn with_policy(port: u16, policy: RetryPolicy) -> (tempfile::TempDir, Bucket) {
     let home = tempfile::tempdir().unwrap();
-    let bucket = bucket(&settings(home.path(), &format!("http://127.0.0.1:{port}")));
+    let settings = settings(home.path(), &format!("http://127.0.0.1:{port}"));
+    let bucket = Bucket::open(settings.url.as_ref().unwrap(), &settings, policy).unwrap();
     (home, bucket)
 }
 
@@ -172,7 +178,8 @@ async fn what_fails_for_a_while_is_tried_again() {
 #[tokio::test]
 async fn what_fails_for_good_leaves_nothing_and_says_why() {
     let (server, port) = Server::start().await;
-    let (home, bucket) = at(port);
+    // A job would go on trying for minutes.
+    let (home, bucket) = with_policy(port, RetryPolicy::Request);
     off(move || {
         for kind in ["part", "complete"] {
             server.fail(kind, 100, 503, "SlowDown");
