@@ -30,7 +30,9 @@ impl Caller {
         bench.desk.place(lines(&[("TEA-1", 2), ("POT-1", 1)]));
         bench.catch_up().await;
         let rights = Rights { scopes: scopes.parse().unwrap(), is_staff: true };
-        Caller { bench, rights, limits: Limits::until(patience()), _alone: alone }
+        // On a busy machine, the time limit would come before the one that a test is about.
+        let limits = Limits { time: Duration::from_secs(120), ..Limits::until(patience()) };
+        Caller { bench, rights, limits, _alone: alone }
     }
 
     async fn run(&self, query: &str, parameters: Value) -> Result<SqlResult, Error> {
@@ -298,8 +300,7 @@ async fn a_query_ends_at_each_limit() {
 
 #[tokio::test]
 async fn grouping_a_million_rows_is_within_the_limits() {
-    let mut caller = Caller::with("*").await;
-    caller.limits.time = Duration::from_secs(120);
+    let caller = Caller::with("*").await;
     let rows = "SELECT printf('%030d', i % 50000) AS id, i FROM n LIMIT 1000000";
     let query = format!("{ENDLESS} SELECT count(*) FROM (SELECT sum(i) FROM ({rows}) GROUP BY id)");
     caller.check(&[(&query, "[[50000]]")]).await;
