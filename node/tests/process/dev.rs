@@ -4,10 +4,11 @@ use std::net::{SocketAddr, TcpListener};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::shopnode::{Running, command, get, output, send, until};
+use crate::shopnode::{Running, command, get, output, send, until, until_within};
 
 /// A development shop, and where it says what.
 struct Dev {
@@ -37,19 +38,22 @@ impl Dev {
 
     /// What dev.json says, once it is there.
     fn file(&self) -> Value {
-        until("dev.json", || {
+        self.wait_for("dev.json", || {
             std::fs::read(self.data.join("dev.json")).ok().and_then(|t| serde_json::from_slice(&t).ok())
         })
     }
 
-    /// Returns the content of dev.json once the demo is complete. The wait goes on while the log grows.
+    /// Waits while dev runs. It has deadlines of its own, and the demo takes much processor time.
+    fn wait_for<T>(&self, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+        until_within(Duration::from_secs(600), what, || {
+            assert!(is_alive(self.parent.id()), "dev has ended before {what}: {}", self.said());
+            look()
+        })
+    }
+
+    /// Returns the content of dev.json once the demo is complete.
     fn seeded(&self) -> Value {
-        while self.file()["seeding"] == "running" {
-            let index = self.applied_index();
-            until("more of the demo", || {
-                (self.file()["seeding"] != "running" || self.applied_index() > index).then_some(())
-            });
-        }
+        self.wait_for("the demo", || (self.file()["seeding"] != "running").then_some(()));
         assert_eq!(self.file()["seeding"], "done", "{}", self.said());
         self.file()
     }
