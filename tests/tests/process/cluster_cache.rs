@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 use shopnode_tests::network::with_network;
 use shopnode_tests::{Api, Cluster, api, orders, soak, turn, wait};
 
-const READERS: usize = 64;
 const PATHS: [&str; 2] = ["/store/v1/products/tea-1", "/store/v1/products?limit=5"];
 
 /// The last change that was answered: its price, and its index.
@@ -79,7 +78,8 @@ fn an_old_price_is_shown_nowhere() -> Result<()> {
             Ok(())
         };
         change(1_000).await?;
-        let readers: Vec<_> = (0..READERS)
+        // Two readers race for each path on each node. On a busy machine, a longer queue of reads makes a change miss its deadline.
+        let readers: Vec<_> = (0..soak::size(12, 64))
             .map(|number| {
                 let place = number / 2 % 3;
                 let guest = cluster.admin(place).with_token(None);
