@@ -66,14 +66,8 @@ pub fn check(evidence: &Evidence, history: &History) -> Result<()> {
             ensure!(is_done, "outcomes_resolved: this refund is unfinished: {refund}");
         }
     }
-    // The shop must not announce a shipment whose label was canceled before the email went out.
     let is_dropped = |email: &Value| {
-        email["kind"] == "order_shipped"
-            && email["reason"] == "the email no longer applies to the order"
-            && evidence
-                .labels
-                .iter()
-                .any(|label| label["order_id"] == email["order_id"] && label["state"] == "canceled")
+        email["reason"] == "the email no longer applies to the order" && is_outdated(evidence, email)
     };
     let email = evidence.emails.iter().find(|email| email["status"] != "sent" && !is_dropped(email));
     let label =
@@ -81,4 +75,19 @@ pub fn check(evidence: &Evidence, history: &History) -> Result<()> {
     let waiting = email.or(label).or(evidence.jobs.iter().find(|job| job["status"] == "running"));
     ensure!(waiting.is_none(), "outcomes_resolved: this is unfinished: {waiting:?}");
     Ok(())
+}
+
+/// Returns whether something has happened after which the shop must not send this email.
+fn is_outdated(evidence: &Evidence, email: &Value) -> bool {
+    let id = &email["order_id"];
+    match text(email, "kind") {
+        "order_shipped" => {
+            evidence.labels.iter().any(|label| label["order_id"] == *id && label["state"] == "canceled")
+        }
+        // It asks for another payment.
+        "payment_failed" => evidence.orders.iter().any(|order| {
+            order["id"] == *id && (!is_alive(order) || each(order, "payment_attempts").count() > 1)
+        }),
+        _ => false,
+    }
 }
