@@ -22,10 +22,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use net::Isolated;
+use shop::Timestamp;
 use shop::event::Counters;
 use shop::job::{FinishJob, JobKind, JobStatus};
 use shop::restore::RecordRestore;
-use shop::{Actor, Timestamp};
 use shopnode_backup::archive::{Plan, Restored};
 use shopnode_backup::error::BackupError;
 use shopnode_backup::open::BlobStores;
@@ -401,7 +401,7 @@ async fn end_jobs(store: &Store, proposer: &Proposer, mut backed_up_by: Option<u
                         None => (JobStatus::Failed, JOB_ENDED),
                     };
                 let command = FinishJob { id, status, detail: Some(detail.into()) };
-                proposer.run(Actor::System, command.into()).await?;
+                proposer.run_offline(command.into()).await?;
             }
         }
         after = found.next;

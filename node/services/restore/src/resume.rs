@@ -3,7 +3,7 @@
 use anyhow::Result;
 use shop::cluster::RaiseActiveVersion;
 use shop::invoice::{self, InvoiceSettings, IssueOn, UpdateInvoiceSettings};
-use shop::{Actor, Code, Command, Outcome, VERSIONS, oauth, payment, staff, storefront, user, webhook};
+use shop::{Code, Command, Outcome, VERSIONS, oauth, payment, staff, storefront, user, webhook};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::replica::Replica;
@@ -49,7 +49,7 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
             has_revoked_admin |= key.is_some_and(|key| key.client.is_none());
         }
         let result = loop {
-            match (replica.proposer.run(Actor::System, command.clone()).await?.result, &mut command) {
+            match (replica.proposer.run_offline(command.clone()).await?.result, &mut command) {
                 (
                     Ok(Outcome::User(user::Outcome::Erased { next: next @ Some(_) })),
                     Command::User(user::Command::EraseCustomer(erase)),
@@ -74,7 +74,7 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
     // These come last, because a repeated deletion could hit a new note's id. A missing or erased order rejects its note.
     for order in std::mem::take(&mut later.called_off) {
         let note = shop::order::AddNote { order, text: shop::Private(CALLED_OFF.to_owned()) };
-        replica.proposer.run(Actor::System, note.into()).await?;
+        replica.proposer.run_offline(note.into()).await?;
     }
     Ok(has_revoked_admin)
 }

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail};
 use shop::user::{self, AddSigningKey, CreateApiKey, Scopes};
-use shop::{Actor, Command, Outcome};
+use shop::{Command, Outcome};
 use shopnode_auth::{ApiKeySecret, new_signing_key};
 use shopnode_base::secrets::SealKey;
 
@@ -12,7 +12,7 @@ use super::proposer::Proposer;
 pub async fn run(proposer: &Proposer, command: impl Into<Command>) -> Result<Outcome> {
     let command = command.into();
     let name = command.name();
-    let reply = proposer.run(Actor::System, command).await?;
+    let reply = proposer.run_offline(command).await?;
     reply
         .result
         .map_err(|rejection| anyhow::anyhow!("{name} was rejected: {}: {}", rejection.code, rejection.detail))

@@ -28,6 +28,8 @@ use submission::Submission;
 const IN_FLIGHT: usize = 1024;
 /// How long the node waits for a command of its own.
 const OWN_DEADLINE: Duration = Duration::from_secs(5);
+/// The same before it serves. No client waits then, and giving up would fail the whole set-up or restore.
+const OFFLINE_DEADLINE: Duration = Duration::from_secs(120);
 
 /// Submits commands. Cheap to clone.
 #[derive(Clone)]
@@ -56,12 +58,29 @@ impl Proposer {
     /// # Errors
     /// See [`Unavailable`].
     pub async fn run(&self, actor: Actor, command: Command) -> Result<Reply, Unavailable> {
+        self.run_within(OWN_DEADLINE, actor, command).await
+    }
+
+    /// As [`Proposer::run`], for a cluster's only node before it serves.
+    ///
+    /// # Errors
+    /// See [`Unavailable`].
+    pub async fn run_offline(&self, command: Command) -> Result<Reply, Unavailable> {
+        self.run_within(OFFLINE_DEADLINE, Actor::System, command).await
+    }
+
+    async fn run_within(
+        &self,
+        limit: Duration,
+        actor: Actor,
+        command: Command,
+    ) -> Result<Reply, Unavailable> {
         let request = fresh_request_id(&self.clock).map_err(|error| {
             tracing::error!(%error, "cannot generate an id for a command");
             Unavailable::NotReady
         })?;
         let envelope = self.envelope(request, actor, Dedupe::Request, command);
-        self.submit(&envelope, Instant::now() + OWN_DEADLINE).await
+        self.submit(&envelope, Instant::now() + limit).await
     }
 
     /// Submits a command and waits for its reply, at most until `deadline`. The command is proposed here if this node
