@@ -43,7 +43,7 @@ impl Dev {
         })
     }
 
-    /// Waits while dev runs. It has deadlines of its own, and the demo takes much processor time.
+    /// Waits while dev runs. It has deadlines of its own, and the demo takes much CPU time.
     fn wait_for<T>(&self, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
         until_within(Duration::from_secs(600), what, || {
             assert!(is_alive(self.parent.id()), "dev has ended before {what}: {}", self.said());

@@ -27,7 +27,7 @@ const MAX_VALUE_BYTES: usize = 16 << 20;
 /// What one item of a list or an object counts as.
 pub(crate) const ITEM_BYTES: usize = 32;
 const MAX_VALUE_DEPTH: usize = 16;
-/// In processor time, so that a sound template does not fail on a busy machine.
+/// In CPU time, so that a sound template does not fail on a busy machine.
 const MAX_TIME: Duration = Duration::from_secs(1);
 /// An `include` counts as ten levels, and a macro as about five.
 const MAX_DEPTH: usize = 80;
@@ -37,7 +37,7 @@ thread_local! {
     static MADE: Cell<usize> = const { Cell::new(0) };
     /// The language of the current rendering.
     static TEXTS: RefCell<Option<Arc<Texts>>> = const { RefCell::new(None) };
-    /// When the current rendering reached its first guard, by the clock and in processor time.
+    /// When the current rendering reached its first guard, by the clock and in CPU time.
     static STARTED: Cell<Option<(Instant, Duration)>> = const { Cell::new(None) };
 }
 

@@ -16,7 +16,7 @@ use shop::ids::RequestId;
 #[error("cannot get random bytes from the operating system")]
 pub struct NoRandomness;
 
-/// Returns the processor time that this thread has used. Unlike a clock, it stands still while other work has the processor.
+/// Returns the CPU time that this thread has used. Unlike a clock, it stands still while other work has the CPU.
 #[allow(unsafe_code, reason = "the standard library has no such clock")]
 pub fn thread_cpu_time() -> Duration {
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
