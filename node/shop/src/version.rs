@@ -182,6 +182,8 @@ pub const SHARED_FOLDING_SINCE: u32 = 11;
 pub const PROVIDER_MINIMUM_SINCE: u32 = 11;
 /// An erasure finds a customer's cart whose only input is the recipient of a gift card.
 pub const LISTED_GIFT_CARTS_SINCE: u32 = 11;
+/// A capture that a connected provider has provably not executed is sent again without a further pause.
+pub const PROMPT_RECAPTURE_SINCE: u32 = 11;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

@@ -20,6 +20,7 @@ use crate::providers::connection;
 use crate::rejection::Halt;
 use crate::settings::settings;
 use crate::time::Timestamp;
+use crate::version::PROMPT_RECAPTURE_SINCE;
 
 const NOTHING_NEW: Outcome = Outcome::Payment(payment::Outcome::NothingNew);
 
@@ -152,6 +153,12 @@ impl ObserveConnected {
                 let gained = if state == State::Captured { attempt.amount } else { 0 };
                 change(attempt, Some(state), gained, report, ctx.now, ctx.now.plus_millis(deadline_millis));
                 attempt.watch(false);
+                // The buyer has waited for the proof that the last capture was lost, so the next one needs no pause.
+                if let Some(sent) = &mut attempt.sent
+                    && ctx.active_version >= PROMPT_RECAPTURE_SINCE
+                {
+                    sent.tries = 0;
+                }
                 // An approval reserves no money, so nothing is left to release when it ends.
                 attempt.authorized = if state == State::Authorized { attempt.amount } else { gained };
                 attempt.intent = None;

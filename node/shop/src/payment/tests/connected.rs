@@ -156,6 +156,24 @@ fn a_capture_in_flight_keeps_the_stock() {
 }
 
 #[test]
+fn a_lost_capture_is_sent_again_as_soon_as_that_is_safe() {
+    for (version, is_prompt) in [(10, false), (11, true)] {
+        let mut case = Case::on_page(WALLET, 0);
+        case.desk.harness.active_version = version;
+        case.hint(Authorized);
+        case.send(Operation::Capture);
+        let is_proven = (0..100).any(|_| {
+            case.step();
+            case.see(case.first, Authorized, Source::Poll);
+            case.attempt(case.first).state == State::Authorized
+        });
+        let proven_at = case.desk.harness.now();
+        case.send(Operation::Capture);
+        assert_eq!((is_proven, case.desk.harness.now().since(proven_at) < MINUTE), (true, is_prompt));
+    }
+}
+
+#[test]
 fn an_approval_after_a_review_is_captured_once() {
     let mut case = Case::on_page(WALLET, 0);
     case.hint(Processing);
