@@ -11,13 +11,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use net::NodeId;
-use raft::{Applied, Host, SubmitError};
-use shop::command::Dedupe;
+use raft::{Applied, ArchivedEntry, Host, SubmitError};
+use shop::command::{Dedupe, Envelope};
 use shop::ids::RequestId;
 use shop::{Reply, broker};
 use shopnode_base::backoff;
 use shopnode_base::terms::STORE;
 use shopnode_base::unavailable::Unavailable;
+use storage::Fault;
 use tokio::time::{Instant, sleep};
 
 use crate::peers::Peers;
@@ -135,23 +136,31 @@ impl Submission<'_> {
             // No other request has this request id.
             Dedupe::Request => true,
             Dedupe::Idempotent => false,
-            // Without events the request is unknown. Then a command that came after the start of this request counts
-            // as its own.
+            // If the request is unknown, a command that came after the start of this request counts as its own.
             Dedupe::Key { .. } => {
                 self.request_at(index).await.map_or(index > self.begun_at, |request| request == self.request)
             }
         }
     }
 
-    /// Returns the request whose command was carried out at `index`, according to its events.
+    /// Returns the request whose command was carried out at `index`.
     async fn request_at(&self, index: u64) -> Option<RequestId> {
         self.host.read(raft::Consistency::Local, Some(index), self.deadline).await.ok()?;
         let host = self.host.clone();
-        let read = move || broker::queries::request_at(&host.view().in_scope(STORE), index);
+        let read = move || read_request(&host, index);
         tokio::task::spawn_blocking(read).await.ok()?.unwrap_or_else(|fault| {
-            tracing::error!(%fault, "the event feed cannot be read");
+            tracing::error!(%fault, index, "the request of a log entry cannot be read");
             None
         })
+    }
+}
+
+fn read_request(host: &Host, index: u64) -> Result<Option<RequestId>, Fault> {
+    let entries = host.read_log(index..=index, 1)?.unwrap_or_default();
+    match entries.first().and_then(ArchivedEntry::command) {
+        Some(command) => Ok(Some(Envelope::decode(command)?.request)),
+        // A snapshot has replaced the entry. Its events, if it has any, name the request too.
+        None => broker::queries::request_at(&host.view().in_scope(STORE), index),
     }
 }
 

@@ -227,3 +227,25 @@ async fn a_retry_inside_the_cluster_is_told_from_an_earlier_request_with_the_sam
     }
     cluster.close().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_lags_recognises_a_repeated_key_of_a_command_without_events() {
+    let (cluster, network) = Cluster::cuttable(3).await;
+    let leader = cluster.leader().await;
+    let others: Vec<u64> = cluster.ids().filter(|id| *id != leader).collect();
+    let submit = |node: u64, request: u8| {
+        let proposer = cluster.replica(node).proposer.clone();
+        let key = Dedupe::Key { scope: [7; 32], fingerprint: [8; 32] };
+        let acquire = AcquireLease { queue: "q".into(), holder: 1 };
+        let envelope = proposer.envelope(RequestId([request; 16]), Actor::System, key, acquire.into());
+        tokio::spawn(async move { proposer.submit(&envelope, Instant::now() + LIMIT).await })
+    };
+    open_the_way(&cluster.replica(others[0]).proposer).await;
+    network.cut_one_way(leader, others[0]);
+    assert!(!submit(leader, 1).await.unwrap().unwrap().replayed);
+    let second = submit(others[0], 2);
+    network.cut(&[leader], &others);
+    assert!(second.await.unwrap().unwrap().replayed);
+    network.heal();
+    cluster.close().await;
+}
