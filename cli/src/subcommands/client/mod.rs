@@ -10,7 +10,7 @@ use shopnode_api_types::Reference;
 use shopnode_api_types::oauth::AppSettings;
 use shopnode_api_types::pricing::read_time;
 use shopnode_api_types::user::{
-    ApiKeyCreated, ApiKeyInput, ClientCreated, ClientInput, ClientView, ClientsQuery,
+    ApiKeyCreated, ApiKeyInput, ClientCreated, ClientInput, ClientPatch, ClientView, ClientsQuery,
 };
 use shopnode_operations::{self as op, Operation};
 
@@ -30,6 +30,14 @@ pub enum Client {
         grant: Grant,
         #[command(flatten)]
         app: AppArgs,
+    },
+    /// Set the API version of a client that cannot send Shopnode-Version
+    Set {
+        /// The client's name or id
+        id: Reference<ClientId>,
+        /// The release that the client was written for, e.g. 0.3; `none` removes it
+        #[arg(long, value_name = "VERSION")]
+        api_version: String,
     },
     /// Configure user sign-in for a client, replacing its previous app settings
     SetApp {
@@ -137,6 +145,14 @@ impl Client {
                 let answer = context.client.change(&op::CreateClient.at([]), body).await?;
                 context.changed(&answer, |made: &ClientCreated| {
                     (format!("created client {}", made.client_id), view::created(made))
+                })
+            }
+            Self::Set { id, api_version } => {
+                let api_version = Some(api_version).filter(|version| version != "none");
+                let body = Payload::json(&ClientPatch { api_version })?;
+                let answer = context.client.change(&op::PatchClient.at([&id]), body).await?;
+                context.changed(&answer, |client: &ClientView| {
+                    (format!("changed client {}", client.id), view::one(client))
                 })
             }
             Self::SetApp { id, app } => {

@@ -29,6 +29,7 @@ pub fn one(client: &ClientView) -> Vec<Table> {
         ("name", Cell::text(&client.name)),
         ("state", state(client.revoked_at.is_some())),
         ("scopes", Cell::of(client.scopes)),
+        ("API version", Cell::maybe(client.api_version.as_ref())),
         ("created", Cell::time(client.created_at)),
         ("revoked", Cell::maybe(client.revoked_at.map(format_time))),
     ]);

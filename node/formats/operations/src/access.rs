@@ -4,12 +4,12 @@ use shop::ids::{ApiKeyId, ClientId};
 use shop::user::Scope::ClientsWrite;
 use shopnode_api_types::oauth::AppSettings;
 use shopnode_api_types::user::{
-    ApiKeyCreated, ApiKeyInput, ClientCreated, ClientInput, ClientView, ClientsQuery,
+    ApiKeyCreated, ApiKeyInput, ClientCreated, ClientInput, ClientPatch, ClientView, ClientsQuery,
 };
 
 use crate::Policy;
 use crate::declare::operations;
-use crate::input::{Json, Named, Query};
+use crate::input::{Json, Named, Patch, Query};
 use crate::schema::List;
 
 operations! { "clients":
@@ -26,6 +26,12 @@ operations! { "clients":
     /// Returns an API client with its keys.
     GetClient: GET "/admin/v1/clients/{id}", Policy::staff(ClientsWrite),
         (Named<ClientId>) -> 200 "The client": ClientView;
+
+    /// Sets the API version of a client that cannot send `Shopnode-Version`.
+    ///
+    /// Requires active version 11.
+    PatchClient: PATCH "/admin/v1/clients/{id}", Policy::staff(ClientsWrite).recent(),
+        (Named<ClientId>, Patch<ClientPatch>) -> 200 "The updated client": ClientView;
 
     /// Revokes an API client immediately, including its tokens and keys.
     RevokeClient: DELETE "/admin/v1/clients/{id}", Policy::staff(ClientsWrite).recent(),

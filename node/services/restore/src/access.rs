@@ -120,7 +120,7 @@ impl Later {
         })?;
         // No command changes the scopes or the secret of a client or a key.
         each_changed::<user::Clients>(then, end, |id, first, last| {
-            decide! { let Client { revoked_at } = last; discard: name, scopes, secret_hash, keys, created_at }
+            decide! { let Client { revoked_at } = last; discard: name, scopes, secret_hash, keys, created_at, api_version }
             if first.revoked_at.is_none() && revoked_at.is_some() {
                 self.add(user::RevokeClient { id });
             }

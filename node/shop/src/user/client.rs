@@ -1,11 +1,12 @@
 //! API clients, their keys, and the keys that sign tokens. Hashes and sealed bytes only, never a secret.
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use crate::ids::{ApiKeyId, ClientId};
 use crate::table;
 use crate::time::Timestamp;
-use crate::user::Scopes;
+use crate::user::{ApiVersion, Scopes};
 
 /// The maximum number of API keys that a client has that are not revoked.
 pub const MAX_KEYS_PER_CLIENT: usize = 100;
@@ -44,6 +45,9 @@ pub struct Client {
     pub created_at: Timestamp,
     /// Set once it was revoked, with all its keys.
     pub revoked_at: Option<Timestamp>,
+    /// The version of its requests that name none.
+    #[serde(default, with = "Since::<11>")]
+    pub api_version: Option<ApiVersion>,
 }
 
 storage::versioned!(Client, 1);

@@ -5,6 +5,7 @@
 
 mod account_mail;
 mod address;
+mod api_version;
 pub mod application;
 mod by_phone;
 mod client;
@@ -23,6 +24,7 @@ mod spellings;
 
 pub use account_mail::{AccountMail, AccountMails, account_mails};
 pub use address::Address;
+pub use api_version::{ApiVersion, ParseApiVersionError};
 pub use by_phone::CustomersByPhone;
 pub use client::{ApiKey, ApiKeys, Client, Clients, MAX_KEYS_PER_CLIENT, SigningKey, SigningKeys};
 pub use commands::*;

@@ -60,6 +60,7 @@ fn user() {
         keys: vec![KEY],
         created_at: AT,
         revoked_at: None,
+        api_version: None,
     };
     let key = ApiKey {
         name: "nightly".into(),

@@ -10,6 +10,7 @@
 
 mod advice;
 mod answers;
+mod api_versions;
 mod applications;
 mod apps;
 mod articles;
@@ -152,6 +153,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_private_files", private_files::play),
     ("from7_findings", findings::play),
     ("from7_preferred_zones", preferred_zones::play),
+    ("from7_api_versions", api_versions::play),
     ("from7_pricing", pricing::play),
     ("from7_tax_transactions", tax_transactions::play),
     ("from7_pickup_points", pickup_points::play),

@@ -1,14 +1,15 @@
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use shop::codes::Code;
 use shop::ids::{ApiKeyId, ClientId};
 use shop::oauth::App;
 use shop::rejection::Rejection;
 use shop::time::Timestamp;
-use shop::user::{ApiKey, Client, CreateApiKey, CreateClient, Scopes};
+use shop::user::{ApiKey, ApiVersion, Client, CreateApiKey, CreateClient, Scopes, SetApiVersion};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::oauth::AppSettings;
-use crate::{Checks, Cursor, Limit};
+use crate::{Checks, Cursor, Limit, from_value, merge_patch};
 
 /// The body of `POST /admin/v1/clients`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -28,6 +29,27 @@ impl ClientInput {
     pub fn command(self, secret_hash: String) -> Result<CreateClient, Rejection> {
         check_grant(&self.name, self.scopes)?;
         Ok(CreateClient { name: self.name, scopes: self.scopes, secret_hash })
+    }
+}
+
+/// The body of `PATCH /admin/v1/clients/{id}`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ClientPatch {
+    /// The `Shopnode-Version` of the client's requests that have none. Null removes it.
+    #[schema(example = "0.3")]
+    pub api_version: Option<String>,
+}
+
+impl ClientPatch {
+    /// Returns the command that applies a merge patch to a client.
+    pub fn command(id: ClientId, client: &Client, patch: Value) -> Result<SetApiVersion, Rejection> {
+        let current = json!({"api_version": client.api_version.map(|version| version.to_string())});
+        let Self { api_version } = from_value(merge_patch(current, patch))?;
+        match api_version.as_deref().map(str::parse::<ApiVersion>).transpose() {
+            Ok(version) => Ok(SetApiVersion { client: id, version }),
+            Err(error) => Err(Rejection::at(Code::InvalidValue, "/api_version", error.to_string())),
+        }
     }
 }
 
@@ -100,6 +122,9 @@ pub struct ClientView {
     /// The sign-in settings, if the client is an app.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub app: Option<AppSettings>,
+    /// The `Shopnode-Version` of the client's requests that have none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub api_version: Option<String>,
 }
 
 impl ClientView {
@@ -113,6 +138,7 @@ impl ClientView {
             created_at: client.created_at,
             revoked_at: client.revoked_at,
             app: app.map(AppSettings::from),
+            api_version: client.api_version.map(|version| version.to_string()),
         }
     }
 }

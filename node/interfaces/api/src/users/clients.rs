@@ -2,11 +2,11 @@
 //! if it repeats that request with the same `Idempotency-Key`.
 
 use axum::response::Response;
-use shop::Code;
 use shop::ids::ClientId;
 use shop::oauth::SetApp;
-use shop::user::client;
-use shopnode_api_types::oauth::AppSettings;
+use shop::user::{Client, client};
+use shop::{Code, Command, Rejection};
+use shopnode_api_types::user::ClientPatch;
 use shopnode_app::clients::{
     check_may_change, create_api_key, create_client, list_clients, revoke_api_key, revoke_client, view_of,
 };
@@ -30,7 +30,17 @@ pub fn routes(api: &mut Api) {
         seen.await?.answer()
     });
     api.add(op::RevokeClient, async |call, id| Ok(revoke_client(&call, id).await?.no_content()));
-    api.add(op::SetApp, |call, (id, body)| set_app(call, id, body));
+    api.add(op::PatchClient, |call, (id, Json { value, fingerprint })| {
+        change_client(
+            call,
+            id,
+            fingerprint,
+            move |client| Ok(ClientPatch::command(id, client, value)?.into()),
+        )
+    });
+    api.add(op::SetApp, |call, (id, Json { value, fingerprint })| {
+        change_client(call, id, fingerprint, move |_| Ok(SetApp { client: id, app: value.app("")? }.into()))
+    });
     api.add(op::CreateApiKey, async |call, (client, body)| {
         let (done, created) = create_api_key(&call, client, body.value, body.fingerprint).await?;
         done.created(&format!("/admin/v1/keys/{}", created.id), &created)
@@ -38,13 +48,19 @@ pub fn routes(api: &mut Api) {
     api.add(op::RevokeApiKey, async |call, id| Ok(revoke_api_key(&call, id).await?.no_content()));
 }
 
-async fn set_app(call: Call, id: ClientId, body: Json<AppSettings>) -> Result<Response, Problem> {
+/// Executes the command that `change` makes for a client, and responds with the changed client.
+async fn change_client(
+    call: Call,
+    id: ClientId,
+    fingerprint: [u8; 32],
+    change: impl FnOnce(&Client) -> Result<Command, Rejection>,
+) -> Result<Response, Problem> {
     let missing = || Problem::new(Code::NotFound, "client not found");
     let found = call.read_records(|view| client(view, id)?.ok_or_else(missing)).await?.value;
-    // The settings decide where people's codes go. So nobody sets them for a client that may do more.
+    // An app's settings decide where people's codes go. So nobody changes a client that may do more.
     check_may_change(&call, "client", found.scopes)?;
-    let command = SetApp { client: id, app: body.value.app("")? };
-    let done = call.execute(command, body.fingerprint).await?;
+    let command = change(&found)?;
+    let done = call.execute(command, fingerprint).await?;
     let seen = call.read_after(done.index, move |view| {
         let client = client(view, id)?.ok_or_else(missing)?;
         Ok(view_of(view, id, &client)?)

@@ -26,6 +26,7 @@ impl Execute for CreateClient {
             keys: Vec::new(),
             created_at: ctx.now,
             revoked_at: None,
+            api_version: None,
         };
         ctx.tx.insert::<Clients>(&id, &client)?;
         ctx.emit(crate::Event::User(Event::ClientCreated { client: id }));

@@ -18,6 +18,7 @@ mod request_sign_in_code;
 mod retire_signing_key;
 mod revoke_api_key;
 mod revoke_client;
+mod set_api_version;
 mod sign_in;
 mod sign_in_with_account;
 mod submit_application;
@@ -54,6 +55,7 @@ crate::commands! {
     "submit_application" => submit_application::SubmitApplication { adds_data: true, audited: false, restore: Discard, since: 10 },
     "approve_application" => decide_application::ApproveApplication { adds_data: false, audited: true, restore: Discard, since: 10, summary: "approved a business account" },
     "decline_application" => decide_application::DeclineApplication { adds_data: false, audited: true, restore: Discard, since: 10, summary: "declined a business account" },
+    "set_api_version" => set_api_version::SetApiVersion { adds_data: false, audited: true, restore: Discard, since: 11, summary: "changed the version of an API client" },
 }
 
 pub use end_sessions::WhichSessions;
