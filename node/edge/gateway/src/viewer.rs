@@ -72,13 +72,18 @@ impl Viewer {
     /// later change of the settings, the response may show what is now hidden.
     pub(crate) fn restrict_caching(&self, app: &App, since: u64, response: &mut HeaderMap) {
         if self.is_personal || app.core.changes().last(Slot::of(SETTINGS)) > since {
-            response.remove(SURROGATE_KEY);
-            response.remove(CDN_CACHE_CONTROL);
-            response.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+            forbid_caching(response);
         } else if self.is_wholesale {
             response.append(VARY, HeaderValue::from_static("cookie, authorization"));
         }
     }
+}
+
+/// Keeps a response out of all caches.
+pub fn forbid_caching(response: &mut HeaderMap) {
+    response.remove(SURROGATE_KEY);
+    response.remove(CDN_CACHE_CONTROL);
+    response.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
 }
 
 /// Returns whether the caller gets the response that guests get for this path.

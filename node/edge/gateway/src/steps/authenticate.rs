@@ -10,7 +10,7 @@
 use std::time::{Duration, Instant};
 
 use axum::extract::Request;
-use http::header::{AUTHORIZATION, HeaderMap};
+use http::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use http::{Method, Uri};
 use shop::Timestamp;
 use shopnode_auth::Principal;
@@ -24,6 +24,7 @@ use super::hygiene::ClientAddress;
 use super::rate_limit::{LimitStatus, RouteClass};
 use super::route::min_index;
 use super::verify::{self, BearerError};
+use super::version::{self, VERSION};
 use crate::handler::cookies::{self, cookie, refuse_cross_site};
 use crate::handler::problem::Problem;
 use crate::state::app::App;
@@ -88,6 +89,10 @@ pub async fn authenticate(app: &App, request: &mut Request) -> Result<Option<Lim
         && let Some(address) = address
     {
         standing = Some(app.rate_limits.charge_customer(address, class)?);
+    }
+    let version = version::of_client(app, &principal, request.headers()).await?;
+    if let Some(value) = version.and_then(|version| HeaderValue::try_from(version.to_string()).ok()) {
+        request.headers_mut().entry(VERSION).or_insert(value);
     }
     request.extensions_mut().insert(principal);
     Ok(standing.flatten())
@@ -265,7 +270,7 @@ fn invalid() -> Problem {
 }
 
 /// Returns the token of the request, if it has one.
-fn token(headers: &HeaderMap) -> Result<Option<&str>, Problem> {
+pub(super) fn token(headers: &HeaderMap) -> Result<Option<&str>, Problem> {
     let mut values = headers.get_all(AUTHORIZATION).iter();
     let (Some(value), another) = (values.next(), values.next()) else { return Ok(None) };
     let refuse = |detail: &str| unauthenticated(detail, "invalid_token");
