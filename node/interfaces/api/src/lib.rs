@@ -46,6 +46,7 @@ mod subscribers;
 mod telemetry;
 mod themes;
 mod users;
+mod v0_3;
 mod views;
 mod waiting_room;
 mod webhooks;
