@@ -11,14 +11,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use net::NodeId;
-use raft::{Applied, ArchivedEntry, Host, SubmitError};
+use raft::{Applied, ArchivedEntry, Fault, Host, SubmitError};
 use shop::command::{Dedupe, Envelope};
 use shop::ids::RequestId;
 use shop::{Reply, broker};
 use shopnode_base::backoff;
 use shopnode_base::terms::STORE;
 use shopnode_base::unavailable::Unavailable;
-use storage::Fault;
 use tokio::time::{Instant, sleep};
 
 use crate::peers::Peers;
@@ -160,7 +159,7 @@ fn read_request(host: &Host, index: u64) -> Result<Option<RequestId>, Fault> {
     match entries.first().and_then(ArchivedEntry::command) {
         Some(command) => Ok(Some(Envelope::decode(command)?.request)),
         // A snapshot has replaced the entry. Its events, if it has any, name the request too.
-        None => broker::queries::request_at(&host.view().in_scope(STORE), index),
+        None => Ok(broker::queries::request_at(&host.view().in_scope(STORE), index)?),
     }
 }
 
