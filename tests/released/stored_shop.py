@@ -1,0 +1,117 @@
+"""Serves a copy of the shop that a release has stored."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import os
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from urllib.parse import quote
+
+from openapi import Json, Object, Say
+
+READY_WITHIN_S = 60
+STOPPED_WITHIN_S = 40
+
+
+@dataclass(frozen=True)
+class Node:
+    """A node that serves a stored shop."""
+
+    port: int
+    token: str
+
+    def send(self, method: str, path: str, headers: dict[str, str], body: bytes | None = None) -> tuple[http.client.HTTPResponse, bytes]:
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=15)
+        try:
+            usual = {"Authorization": f"Bearer {self.token}", "Consistency": "linearizable"}
+            connection.request(method, path, body, usual | headers)
+            response = connection.getresponse()
+            return response, response.read()
+        finally:
+            connection.close()
+
+    def get(self, path: str) -> tuple[int, bytes]:
+        response, body = self.send("GET", path, {})
+        return response.status, body
+
+    def is_ready(self) -> bool:
+        try:
+            return self.get("/readyz")[0] == 200
+        except OSError:
+            return False
+
+    def read(self, path: str) -> Json:
+        """Returns the answer; for a list, all of its pages."""
+        items: list[Json] = []
+        cursor = ""
+        while True:
+            status, body = self.get(path + cursor)
+            if status != 200:
+                return f"status {status}: {body[:200]!r}"
+            page: Object = json.loads(body)
+            data = page.get("data")
+            if not isinstance(data, list):
+                return page
+            items += data
+            following = page.get("next_cursor")
+            if not isinstance(following, str):
+                return items
+            cursor = f"{'&' if '?' in path else '?'}cursor={quote(following)}"
+
+
+def free_port(kind: socket.SocketKind) -> int:
+    with socket.socket(socket.AF_INET, kind) as probe:
+        probe.bind(("127.0.0.1", 0))
+        port: int = probe.getsockname()[1]
+        return port
+
+
+@contextmanager
+def serving(programs: Path, released: Path, say: Say) -> Iterator[Node | None]:
+    """Serves a copy of the stored shop. Yields nothing if the node does not start."""
+    with tempfile.TemporaryDirectory(prefix="released-") as home:
+        subprocess.run(["tar", "-C", home, "-xJf", released / "data.tar.xz"], check=True)
+        node = Node(free_port(socket.SOCK_STREAM), (released / "token").read_text().strip())
+        # Responses such as the next invoice number depend on the date, so the node runs a minute after its last write.
+        stored_at = max(path.stat().st_mtime for path in Path(home, "node-1").rglob("*"))
+        passphrase = Path(home, "passphrase")
+        passphrase.touch(0o600)
+        passphrase.write_text("a passphrase for test backups")
+        environment = os.environ | {
+            "LD_PRELOAD": "/usr/$LIB/faketime/libfaketimeMT.so.1",
+            "FAKETIME": f"{stored_at + 60 - time.time():+.0f}",
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+            "SHOPNODE_HTTP__LISTEN": f"127.0.0.1:{node.port}",
+            "SHOPNODE_CLUSTER__LISTEN": f"127.0.0.1:{free_port(socket.SOCK_DGRAM)}",
+            "SHOPNODE_BACKUP__DIRECTORY": str(Path(home, "backups")),
+            "SHOPNODE_BACKUP__PASSPHRASE_FILE": str(passphrase),
+            "SHOPNODE_WORKERS__ENABLED": "false",
+        }
+        log = Path(home, "log")
+        with log.open("wb") as output:
+            command: list[str | Path] = [programs / "shopnode", "run", "--data", Path(home, "node-1")]
+            process = subprocess.Popen(command, stdout=output, stderr=output, env=environment)
+        try:
+            until = time.monotonic() + READY_WITHIN_S
+            while not (ready := node.is_ready()) and process.poll() is None and time.monotonic() < until:
+                time.sleep(0.1)
+            if not ready:
+                say(f"the node does not serve its data: {log.read_text(errors='replace')[-600:]}")
+            yield node if ready else None
+        finally:
+            process.send_signal(signal.SIGTERM)
+            try:
+                process.wait(STOPPED_WITHIN_S)
+            except subprocess.TimeoutExpired:
+                process.kill()
+                process.wait()
+                say(f"the node does not stop within {STOPPED_WITHIN_S} s")
