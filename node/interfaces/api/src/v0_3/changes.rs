@@ -124,14 +124,24 @@ impl Schema {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::Value;
+    use serde_json::{Value, json};
+    use shopnode_api_types::order::OrderView;
+    use shopnode_operations::schema::Described;
 
-    use super::nearest_value;
+    use super::{Schema, nearest_value};
 
     fn schemas(commit: &str) -> Value {
         let path = format!("{}/../../../tests/released/{commit}/openapi.json", env!("CARGO_MANIFEST_DIR"));
         serde_json::from_slice::<Value>(&std::fs::read(path).unwrap()).unwrap()["components"]["schemas"]
             .take()
+    }
+
+    #[test]
+    fn a_pickup_gets_a_street_and_the_merchants_own_data_stays() {
+        let metadata = json!({"provider": "connected", "purchase_order": "7", "line1": ""});
+        let mut order = json!({"shipping_address": {"line1": ""}, "details": {"purchase_order": "7", "metadata": metadata}});
+        Schema::of(<OrderView as Described>::add).downgrade(&mut order);
+        assert_eq!(order, json!({"shipping_address": {"line1": "-"}, "details": {"metadata": metadata}}));
     }
 
     #[test]
