@@ -20,6 +20,7 @@ mod console_forms;
 mod console_labels;
 mod consumer_groups;
 mod content;
+mod conventions;
 mod credentials;
 mod document;
 mod emails;
