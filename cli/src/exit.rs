@@ -15,7 +15,7 @@ pub enum Exit {
     Unreachable = 3,
     /// The request was sent, and its outcome is unknown: repeat it with the same key.
     Unknown = 4,
-    /// `doctor` or `extension check` found something that needs attention.
+    /// `doctor` or `extension check` found something that needs attention, or `diff` a difference.
     Findings = 5,
 }
 

@@ -42,6 +42,11 @@ pub enum Failure {
 }
 
 impl Failure {
+    /// The error of a `create` that would overwrite something.
+    pub fn exists(noun: &str, name: impl std::fmt::Display) -> Self {
+        Self::Failed(format!("the {noun} {name} already exists: change it with `shopctl {noun} set`"))
+    }
+
     pub fn exit(&self) -> Exit {
         match self {
             Self::Usage(_) => Exit::Usage,

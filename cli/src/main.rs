@@ -4,8 +4,10 @@ mod client;
 mod context;
 #[path = "../../packaging/documents.rs"]
 mod documents;
+mod edit;
 mod exit;
 mod failure;
+mod help;
 mod interrupt;
 mod login;
 mod output;
@@ -14,16 +16,18 @@ mod problem;
 mod profile;
 mod retry;
 mod subcommands;
+mod synonyms;
 mod table;
 mod target;
 mod token;
+mod tolerant;
 
 use std::io::Write;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::error::ErrorKind;
-use clap::{CommandFactory, Parser};
+use clap::{CommandFactory, FromArgMatches, Parser};
 
 use crate::client::{Client, Settings};
 use crate::context::Context;
@@ -47,7 +51,8 @@ use crate::target::{Environment, TargetArgs};
     disable_help_subcommand = true,
     after_help = "Data goes to stdout, messages to stderr.\n\
                   Exit codes: 0 success, 1 rejected or failed, 2 usage error, 3 unreachable, 4 outcome unknown \
-                  (retry with the printed --idempotency-key), 5 `doctor` or `extension check` has findings."
+                  (retry with the printed --idempotency-key), 5 `doctor` or `extension check` has findings, \
+                  or `diff` has differences."
 )]
 struct Arguments {
     #[command(subcommand)]
@@ -78,7 +83,7 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
-    let arguments = match Arguments::try_parse() {
+    let arguments = match parse() {
         Ok(arguments) => arguments,
         Err(error) => {
             // Requested help is data; a usage error is not. A closed stream is not an error.
@@ -97,6 +102,20 @@ fn main() -> ExitCode {
             failure.exit().into()
         }
     }
+}
+
+/// Returns the whole command line, with synonyms and examples.
+fn command() -> clap::Command {
+    help::add(synonyms::add(Arguments::command()))
+}
+
+fn parse() -> Result<Arguments, clap::Error> {
+    let mut matches = command().try_get_matches()?;
+    if let Some(line) = help::requested(&matches) {
+        // clap returns a help page as an error.
+        command().try_get_matches_from(line)?;
+    }
+    Arguments::from_arg_matches_mut(&mut matches)
 }
 
 fn run(arguments: Arguments) -> Result<(), Failure> {
@@ -120,27 +139,35 @@ fn run(arguments: Arguments) -> Result<(), Failure> {
         }
         Noun::Extension(Extension::Authoring(verb)) => return runtime()?.block_on(verb.run(&output)),
         Noun::Documents { directory } => {
-            return documents::write(&Arguments::command(), "1", &directory)
+            return documents::write(&command(), "1", &directory)
                 .map_err(|error| Failure::Failed(format!("cannot write {}: {error}", directory.display())));
         }
         noun => noun,
     };
     let target = target::resolve(&arguments.target, &environment)?;
+    let credential = target.credential();
     let settings =
         Settings { deadline: Duration::from_secs(arguments.deadline), key: arguments.idempotency_key };
     let interrupt = Interrupt::default();
     let context =
         Context { client: Client::new(target, settings, output, interrupt.clone())?, output, interrupt };
     // At the prompt, Ctrl-C ends only the statement.
-    if matches!(&noun, Noun::Sql(sql) if sql.opens_prompt()) {
-        return runtime()?.block_on(subcommands::sql::prompt(&context, environment.config.as_deref()));
+    let mut result = if matches!(&noun, Noun::Sql(sql) if sql.opens_prompt()) {
+        runtime()?.block_on(subcommands::sql::prompt(&context, environment.config.as_deref()))
+    } else {
+        runtime()?.block_on(async {
+            tokio::select! {
+                result = noun.run(&context) => result,
+                _ = tokio::signal::ctrl_c() => context.interrupt.end(),
+            }
+        })
+    };
+    if let Err(Failure::Refused(refusal)) = &mut result
+        && matches!(refusal.status, 401 | 403)
+    {
+        refusal.credential = Some(credential);
     }
-    runtime()?.block_on(async {
-        tokio::select! {
-            result = noun.run(&context) => result,
-            _ = tokio::signal::ctrl_c() => context.interrupt.end(),
-        }
-    })
+    result
 }
 
 fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
@@ -159,20 +186,16 @@ fn parse_key(text: &str) -> Result<String, String> {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
-    use super::Arguments;
-
     #[test]
     fn the_command_line_is_consistent() {
-        Arguments::command().debug_assert();
+        super::command().debug_assert();
     }
 
     /// Every help page is in a snapshot, so that a review shows each change.
     #[test]
     fn help_is_as_reviewed() {
         let mut pages = String::new();
-        let mut root = Arguments::command();
+        let mut root = super::command();
         root.build();
         collect(&root, vec!["shopctl".into()], &mut pages);
         insta::assert_snapshot!("help", pages);
@@ -180,7 +203,7 @@ mod tests {
 
     fn collect(command: &clap::Command, path: Vec<String>, pages: &mut String) {
         let asked = path.iter().map(String::as_str).chain(["--help"]);
-        let help = Arguments::command().term_width(100).try_get_matches_from(asked).unwrap_err();
+        let help = super::command().term_width(100).try_get_matches_from(asked).unwrap_err();
         pages.push_str(&format!("$ {} --help\n{help}\n", path.join(" ")));
         for verb in command.get_subcommands() {
             collect(verb, [path.as_slice(), &[verb.get_name().to_owned()]].concat(), pages);

@@ -6,9 +6,12 @@ use std::io::{self, IsTerminal, Write};
 use console::Term;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde_json::Value;
+use serde_json::value::RawValue;
 
 use crate::failure::Failure;
 use crate::table::Table;
+use crate::tolerant::{Tolerant, is_unknown_value};
 
 /// The form of the data on stdout.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -62,7 +65,47 @@ impl Output {
         if self.is_json() {
             return self.line(body);
         }
-        self.tables(&tables(&read(body)?))
+        match parse(body) {
+            Ok(response) => self.tables(&tables(&response)),
+            Err(error) => {
+                self.tolerate(error)?;
+                self.tables(&[Table::of_fields(&read(body)?)])
+            }
+        }
+    }
+
+    /// Writes the items of a list as one table.
+    pub fn rows<T: DeserializeOwned>(
+        &self,
+        rows: &[Box<RawValue>],
+        table: impl FnOnce(&[T]) -> Table,
+    ) -> Result<(), Failure> {
+        match rows.iter().map(|row| parse(row.get())).collect::<Result<Vec<T>, _>>() {
+            Ok(items) => self.tables(&[table(&items)]),
+            Err(error) => {
+                self.tolerate(error)?;
+                let items: Result<Vec<Value>, _> = rows.iter().map(|row| read(row.get())).collect();
+                self.tables(&[Table::of_items(&items?)])
+            }
+        }
+    }
+
+    /// A known value in place of an unknown one would mislead, so the caller shows the response's own words.
+    fn tolerate(&self, error: serde_json::Error) -> Result<(), Failure> {
+        if !is_unknown_value(&error) {
+            return Err(unreadable(error));
+        }
+        self.say(&format!(
+            "warning: showing plain fields, because this shopctl does not know a value: {error}"
+        ));
+        Ok(())
+    }
+
+    /// Warns if `-o json` was given for a file. It is no error, because scripts may pass it to every command.
+    pub fn has_no_json(&self) {
+        if self.is_json() {
+            self.say("warning: `-o json` has no effect: this command writes a file in its own format");
+        }
     }
 
     /// Writes tables to stdout, with an empty line between two.
@@ -94,19 +137,26 @@ impl Output {
     }
 }
 
-/// Reads a response of the API as the type that the server and shopctl share.
+/// Reads a response of the API as the type that the server and shopctl share. It ignores unknown fields.
 pub fn read<T: DeserializeOwned>(body: &str) -> Result<T, Failure> {
-    read_borrowed(body)
+    parse(body).map_err(unreadable)
 }
 
 /// As [`read`], for a type that keeps parts of the response unchanged.
 pub fn read_borrowed<'a, T: Deserialize<'a>>(body: &'a str) -> Result<T, Failure> {
-    serde_json::from_str(body).map_err(|error| {
-        Failure::Unreadable(format!(
-            "this shopctl ({}) cannot parse the response: {error}; use `-o json` to print it unmodified",
-            env!("CARGO_PKG_VERSION")
-        ))
-    })
+    serde_json::from_str(body).map_err(unreadable)
+}
+
+fn parse<T: DeserializeOwned>(body: &str) -> serde_json::Result<T> {
+    // Only the text can fill a `RawValue`, and it needs no copy.
+    serde_json::from_str(body).or_else(|_| T::deserialize(Tolerant(serde_json::from_str(body)?)))
+}
+
+fn unreadable(error: serde_json::Error) -> Failure {
+    Failure::Unreadable(format!(
+        "this shopctl ({}) cannot parse the response: {error}; upgrade shopctl, or read it with `-o json`",
+        env!("CARGO_PKG_VERSION")
+    ))
 }
 
 /// Returns the text without characters that could control a terminal. Control characters become U+FFFD, line

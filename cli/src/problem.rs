@@ -28,6 +28,8 @@ pub struct Refusal {
     pub retry_after: Option<u64>,
     /// Lines that show the error in the user's input.
     pub excerpt: Option<String>,
+    /// Where the credential came from, if it may be the cause.
+    pub credential: Option<String>,
 }
 
 impl Refusal {
@@ -39,9 +41,9 @@ impl Refusal {
         request_id: Option<String>,
         retry_after: Option<u64>,
     ) -> Self {
-        let problem: Option<Problem> = serde_json::from_str(&body).ok();
+        let problem: Option<Problem> = crate::output::read(&body).ok();
         let request_id = problem.as_ref().and_then(|problem| problem.request_id.clone()).or(request_id);
-        Self { request, status, problem, request_id, body, retry_after, excerpt: None }
+        Self { request, status, problem, request_id, body, retry_after, excerpt: None, credential: None }
     }
 
     /// Returns the stable code, if this shopctl knows it.
@@ -58,6 +60,9 @@ impl Refusal {
         text.push_str(self.excerpt.as_deref().unwrap_or_default());
         if let Some(problem) = &self.problem {
             places(&mut text, problem);
+        }
+        if let Some(credential) = &self.credential {
+            let _ = writeln!(text, "  credential: {}", clean(credential));
         }
         if let Some(code) = self.code() {
             let advice = match code {

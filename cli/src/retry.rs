@@ -68,6 +68,8 @@ pub fn judge(refusal: &Refusal, in_doubt: bool) -> Verdict {
         }
         // The server checks credentials before it looks the key up.
         (_, 401 | 403) if in_doubt => Verdict::StillUnknown,
+        // The earlier attempt may itself have changed the revision.
+        (_, 412) if in_doubt => Verdict::StillUnknown,
         // The server or a proxy failed.
         (_, 500..) => Verdict::InDoubt,
         _ => Verdict::Final,
@@ -91,6 +93,7 @@ mod tests {
         check(404, "not_found", Final, Final);
         check(403, "forbidden", Final, StillUnknown);
         check(401, "unauthenticated", Final, StillUnknown);
+        check(412, "precondition_failed", Final, StillUnknown);
         check(429, "rate_limited", Later, InDoubt);
         check(503, "outcome_unknown", InDoubt, InDoubt);
         check(504, "gateway_timeout", InDoubt, InDoubt);

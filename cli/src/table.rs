@@ -1,6 +1,7 @@
 //! Tables for people: columns without frames, numbers on the right, states in colour, fitted to the terminal.
 
 mod cell;
+mod plain;
 
 use comfy_table::{Attribute, CellAlignment, Color, ContentArrangement, presets};
 

@@ -89,6 +89,17 @@ pub struct Target {
     pub login: Option<Login>,
 }
 
+impl Target {
+    /// Says which credential requests carry, without revealing it.
+    pub fn credential(&self) -> String {
+        match (&self.token, &self.login) {
+            (Some(token), _) => format!("the token from {}", token.source),
+            (None, Some(_)) => "the sign-in from `shopctl login`".to_owned(),
+            (None, None) => "none was sent".to_owned(),
+        }
+    }
+}
+
 /// The file that `shopnode dev` writes about its shop.
 #[derive(Deserialize)]
 struct DevJson {
@@ -204,8 +215,11 @@ fn of_profile(name: Option<&str>, environment: &Environment) -> Result<Target, F
     };
     match (profiles.profiles.get(name), &environment.dev_json) {
         (Some(profile), _) => {
-            let token =
-                profile.token.as_deref().map(|token| Token::parse(token, "the profile")).transpose()?;
+            let token = profile
+                .token
+                .as_deref()
+                .map(|token| Token::parse(token, &format!("the profile `{name}`")))
+                .transpose()?;
             let login = Login::load(file_of(environment.config_path()?, name))?;
             let token = token.filter(|_| login.is_none());
             Ok(Target { servers: parse_servers(&profile.servers)?, token, login })

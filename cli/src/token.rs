@@ -13,7 +13,11 @@ const MAX_BYTES: usize = 8 * 1024;
 
 /// An access token or API key, as sent after `Authorization: Bearer` (RFC 6750).
 #[derive(Clone, PartialEq, Eq)]
-pub struct Token(String);
+pub struct Token {
+    secret: String,
+    /// The option, variable, file or profile that it came from.
+    pub source: String,
+}
 
 impl Token {
     /// Checks that the text can be sent in a header. White space around it is removed.
@@ -27,7 +31,7 @@ impl Token {
                 "{source} contains no valid token: expected at most {MAX_BYTES} visible ASCII characters without spaces"
             )));
         }
-        Ok(Self(text.to_owned()))
+        Ok(Self { secret: text.to_owned(), source: source.to_owned() })
     }
 
     /// Reads the token from a file, or from stdin if the path is `-`.
@@ -53,7 +57,7 @@ impl Token {
 
     /// Returns the secret, for the request's header and the profile file only.
     pub fn reveal(&self) -> &str {
-        &self.0
+        &self.secret
     }
 }
 

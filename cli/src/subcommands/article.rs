@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use serde_json::json;
+use serde_json::{Value, json};
 use shop::catalog::Slug;
 use shopnode_api_types::merge_patch;
 use shopnode_api_types::storefront::{ArticleStatus, ArticleSummary, ArticleView, ArticlesQuery};
@@ -39,6 +39,8 @@ pub enum Article {
         #[arg(long)]
         body: bool,
     },
+    /// Create an article
+    Create(Box<Set>),
     /// Create an article, or change parts of it. An empty value resets a part
     Set(Box<Set>),
     /// Delete an article
@@ -105,10 +107,12 @@ impl Article {
                 if !body {
                     return context.output.answer(&answer.body, one);
                 }
+                context.output.has_no_json();
                 let html = output::read::<ArticleView>(&answer.body)?.content.body;
                 context.output.line(&html.split('\t').map(clean).collect::<Vec<_>>().join("\t"))
             }
-            Self::Set(set) => set.run(context).await,
+            Self::Create(set) => set.run(context, true).await,
+            Self::Set(set) => set.run(context, false).await,
             Self::Delete(Name { blog, slug }) => {
                 let target = op::DeleteArticle.at([&blog, &slug]);
                 let answer = context.client.change_if(&target, Payload::Nothing, None).await?;
@@ -119,7 +123,7 @@ impl Article {
 }
 
 impl Set {
-    async fn run(self, context: &Context) -> Result<(), Failure> {
+    async fn run(self, context: &Context, must_be_new: bool) -> Result<(), Failure> {
         let mut patch = Patch::of(None)?;
         let (within, body, summary) = match &self.language {
             Some(language) => {
@@ -146,9 +150,11 @@ impl Set {
         let (patch, Name { blog, slug }) = (patch.finish()?, self.name);
         let target = op::PutArticle.at([&blog, &slug]);
         let (verb, answer) = match context.client.get(&op::GetArticle.at([&blog, &slug]), &()).await {
+            Ok(_) if must_be_new => return Err(Failure::exists("article", &slug)),
             Ok(answer) => {
                 let article: ArticleView = output::read(&answer.body)?;
-                let content = Payload::json(&merge_patch(json!(article.content), patch))?;
+                let received: Value = output::read(&answer.body)?;
+                let content = Payload::json(&merge_patch(received["content"].clone(), patch))?;
                 ("updated", context.client.change_if(&target, content, Some(article.revision)).await?)
             }
             Err(Failure::Refused(refusal)) if refusal.status == 404 => (

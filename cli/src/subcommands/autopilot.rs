@@ -5,6 +5,7 @@ use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
+use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
@@ -58,7 +59,9 @@ impl Autopilot {
             return context.output.answer(&answer.body, |settings: &Settings| vec![table(settings)]);
         };
         let after = change.apply(output::read(&answer.body)?);
-        let answer = context.client.change(&op::PutAutopilot.at([]), Payload::json(&after)?).await?;
+        let after = keep_unknown::<Settings>(&output::read(&answer.body)?, &after)?;
+        let answer =
+            context.client.write_back(&op::PutAutopilot.at([]), Payload::json(&after)?, &answer).await?;
         context.changed(&answer, |settings: &Settings| {
             ("updated the autopilot settings".to_owned(), vec![table(settings)])
         })

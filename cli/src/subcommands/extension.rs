@@ -15,7 +15,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table};
 
-/// Add and test extensions; `shopctl connection` lists, changes and removes them
+/// Add and test extensions. `list`, `get`, `set` and `remove` are those of `shopctl connection`
 #[derive(Debug, clap::Subcommand)]
 pub enum Extension {
     /// Add an extension, and print its signing secret
@@ -46,12 +46,15 @@ pub enum Extension {
     },
     #[command(flatten)]
     Authoring(Authoring),
+    #[command(flatten)]
+    Connection(connection::Connection),
 }
 
 impl Extension {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let client = &context.client;
         match self {
+            Self::Connection(verb) => verb.run(context).await,
             Self::Authoring(verb) => verb.run(&context.output).await,
             Self::Add { name, url, personal_data, secret_file } => {
                 let secret = secret_file

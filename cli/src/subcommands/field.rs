@@ -17,6 +17,13 @@ use crate::table::{Cell, Table};
 pub enum Field {
     /// List the fields in their order
     List,
+    /// Show one field
+    Get {
+        /// Field key, e.g. material
+        key: Slug,
+    },
+    /// Create a field
+    Create(Set),
     /// Create a field, or change parts of it. `product set --field` sets its values
     Set(Set),
     /// Delete a field. Products keep their values, which shoppers no longer see
@@ -66,7 +73,14 @@ impl Field {
                 let answer = context.client.get(&op::ListProductFields.at([]), &()).await?;
                 context.output.answer(&answer.body, |page: &Page<FieldDefinition>| list(&page.data))
             }
-            Self::Set(set) => set.run(context).await,
+            Self::Get { key } => {
+                let answer = context.client.get(&op::GetProductField.at([&key]), &()).await?;
+                context
+                    .output
+                    .answer(&answer.body, |field: &FieldDefinition| list(std::slice::from_ref(field)))
+            }
+            Self::Create(set) => set.run(context, true).await,
+            Self::Set(set) => set.run(context, false).await,
             Self::Delete { key } => {
                 let answer = context
                     .client
@@ -79,7 +93,7 @@ impl Field {
 }
 
 impl Set {
-    async fn run(self, context: &Context) -> Result<(), Failure> {
+    async fn run(self, context: &Context, must_be_new: bool) -> Result<(), Failure> {
         let (mut patch, key) = (Patch::of(None)?, &self.key);
         let has_label = self.label.is_some() && self.language.is_none();
         match &self.language {
@@ -99,6 +113,7 @@ impl Set {
         patch.set(&["position"], self.position);
         let (patch, client) = (patch.finish()?, &context.client);
         let (verb, answer) = match client.get(&op::GetProductField.at([key]), &()).await {
+            Ok(_) if must_be_new => return Err(Failure::exists("field", key)),
             Ok(_) => (
                 "updated",
                 client.change_if(&op::PatchProductField.at([key]), Payload::json(&patch)?, None).await?,

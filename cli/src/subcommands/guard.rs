@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use serde_json::{Value, json};
 use shop::guard::{GuardAction, GuardHeader, GuardRule};
 use shopnode_api_types::guard::{GuardInput, GuardTestQuery, GuardTestView, GuardView, WaitingRoomInput};
 use shopnode_operations::{self as op, Operation};
@@ -10,6 +11,7 @@ use super::pricing::time;
 use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
+use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
@@ -192,8 +194,11 @@ async fn change(
     let before: GuardView = output::read(&answer.body)?;
     let mut rules: Vec<GuardRule> = before.rules.into_iter().map(|seen| seen.rule).collect();
     edit(&mut rules)?;
-    let body = GuardInput { rules, revision: Some(before.revision), confirmed };
-    let answer = context.client.change(&op::PutGuardRules.at([]), Payload::json(&body)?).await?;
+    let received: Value = output::read(&answer.body)?;
+    let received = received["rules"].as_array().into_iter().flatten().map(|seen| seen["rule"].clone());
+    let mut body = json!(GuardInput { rules, revision: Some(before.revision), confirmed });
+    body["rules"] = keep_unknown::<Vec<GuardRule>>(&received.collect(), &body["rules"])?;
+    let answer = context.client.write_back(&op::PutGuardRules.at([]), Payload::json(&body)?, &answer).await?;
     context.ended(&answer, sentence)
 }
 

@@ -28,6 +28,8 @@ pub enum Import {
         #[command(flatten)]
         paging: Paging,
     },
+    /// Show one preview or import
+    Get { id: JobId },
     /// List the changes of a preview or an import, with old and new values
     Changes {
         id: JobId,
@@ -64,6 +66,12 @@ impl Import {
         match self {
             Self::List { paging } => {
                 paging::list(context, &op::ListImports.at([]), paging, query, list).await
+            }
+            Self::Get { id } => {
+                let answer = context.client.get(&op::GetImport.at([&id]), &()).await?;
+                context
+                    .output
+                    .answer(&answer.body, |import: &ImportView| vec![list(std::slice::from_ref(import))])
             }
             Self::Changes { id, paging } => {
                 paging::list(context, &op::ListImportChanges.at([&id]), paging, query, changes).await

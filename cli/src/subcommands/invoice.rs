@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use shop::Currency;
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{Company, ExchangeRate, Kind};
@@ -17,6 +17,7 @@ use super::input::Patch;
 use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
+use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Paging};
@@ -249,8 +250,9 @@ impl InvoiceOptions {
 
 /// Drops old rates, so that a daily job never fills the list.
 async fn set_rate(context: &Context, new: ExchangeRate) -> Result<(), Failure> {
-    let InvoiceSettingsView { exchange_rates, revision, .. } =
-        output::read(&context.client.get(&op::GetInvoiceSettings.at([]), &()).await?.body)?;
+    let answer = context.client.get(&op::GetInvoiceSettings.at([]), &()).await?;
+    let received: Value = output::read(&answer.body)?;
+    let InvoiceSettingsView { exchange_rates, revision, .. } = output::read(&answer.body)?;
     let (mut same, mut rates): (Vec<_>, Vec<_>) = exchange_rates
         .into_iter()
         .partition(|rate| (rate.currency, rate.tax_currency) == (new.currency, new.tax_currency));
@@ -258,6 +260,7 @@ async fn set_rate(context: &Context, new: ExchangeRate) -> Result<(), Failure> {
     same.sort_by(|a, b| b.valid_from.cmp(&a.valid_from));
     rates.push(new);
     rates.extend(same.into_iter().take(3));
+    let rates = keep_unknown::<Vec<ExchangeRate>>(&received["exchange_rates"], &rates)?;
     let body = Payload::json(&json!({"exchange_rates": rates}))?;
     let answer = context.client.change_if(&op::PatchInvoiceSettings.at([]), body, Some(revision)).await?;
     context.changed(&answer, |view| ("set the exchange rate".to_owned(), settings(view)))

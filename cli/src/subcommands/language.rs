@@ -60,6 +60,7 @@ impl Language {
             Self::Get { tag, file } => {
                 let answer = client.get(&op::GetLanguage.at([&tag]), &()).await?;
                 if file {
+                    context.output.has_no_json();
                     let language: LanguageView = output::read(&answer.body)?;
                     return context.output.line(&Vec::from_iter(language.file.lines().map(clean)).join("\n"));
                 }

@@ -3,13 +3,15 @@
 use shopnode_api_types::Reference;
 use shopnode_operations::{self as op, Operation};
 
-use super::member::order;
+use super::member::{Member, order};
 use crate::context::Context;
 use crate::failure::Failure;
 
-/// Drain, undrain or compact a node
+/// List, drain, undrain or compact a node
 #[derive(Debug, clap::Subcommand)]
 pub enum Node {
+    /// List the nodes with their role, standing and lag
+    List,
     /// Take a node out of service: it hands over leadership and background work, and tells load balancers to
     /// send no new requests
     Drain {
@@ -31,6 +33,7 @@ pub enum Node {
 impl Node {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
+            Self::List => Member::List.run(context).await,
             Self::Drain { node } => order(context, &op::DrainNode.at([&node]), &node, "is draining").await,
             Self::Undrain { node } => {
                 order(context, &op::UndrainNode.at([&node]), &node, "is back in service").await

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use serde_json::json;
+use serde_json::{Value, json};
 use shop::catalog::Slug;
 use shopnode_api_types::merge_patch;
 use shopnode_api_types::storefront::{ContentPageSummary, ContentPageView, ContentQuery};
@@ -31,6 +31,8 @@ pub enum Page {
         #[arg(long)]
         body: bool,
     },
+    /// Create a page
+    Create(Set),
     /// Create a page, or change parts of it
     ///
     /// These slugs are policies, which every page links to: legal-notice, privacy-policy, terms-of-service, refund-policy,
@@ -80,6 +82,7 @@ impl Page {
             Self::Get { slug, body } => {
                 let answer = context.client.get(&op::GetPage.at([&slug]), &()).await?;
                 if body {
+                    context.output.has_no_json();
                     let page: ContentPageView = output::read(&answer.body)?;
                     return context
                         .output
@@ -87,7 +90,8 @@ impl Page {
                 }
                 context.output.answer(&answer.body, one)
             }
-            Self::Set(set) => set.run(context).await,
+            Self::Create(set) => set.run(context, true).await,
+            Self::Set(set) => set.run(context, false).await,
             Self::Delete { slug } => {
                 let answer =
                     context.client.change_if(&op::DeletePage.at([&slug]), Payload::Nothing, None).await?;
@@ -98,7 +102,7 @@ impl Page {
 }
 
 impl Set {
-    async fn run(self, context: &Context) -> Result<(), Failure> {
+    async fn run(self, context: &Context, must_be_new: bool) -> Result<(), Failure> {
         let mut patch = Patch::of(None)?;
         let (within, body) = match &self.language {
             Some(language) => (vec!["translations", language.as_str()], "description"),
@@ -115,10 +119,14 @@ impl Set {
         patch.set(&["hidden"], self.hidden);
         let patch = patch.finish()?;
         let (verb, answer) = match context.client.get(&op::GetPage.at([&self.slug]), &()).await {
+            Ok(_) if must_be_new => return Err(Failure::exists("page", &self.slug)),
             Ok(answer) => {
                 let page: ContentPageView = output::read(&answer.body)?;
                 let revision = Some(page.revision);
-                let content = Payload::json(&merge_patch(json!(page.content()), patch))?;
+                // An unknown field of the view itself may be read-only. The shop keeps it.
+                let mut content = json!(page.content());
+                content["translations"] = output::read::<Value>(&answer.body)?["translations"].clone();
+                let content = Payload::json(&merge_patch(content, patch))?;
                 ("updated", context.client.change_if(&op::PutPage.at([&self.slug]), content, revision).await?)
             }
             Err(Failure::Refused(refusal)) if refusal.status == 404 => {

@@ -1,7 +1,7 @@
 //! `shopctl redirect`: lists, sets and deletes the storefront's redirects.
 
 use serde_json::json;
-use shopnode_api_types::storefront::{RedirectChanges, RedirectView, RedirectsQuery};
+use shopnode_api_types::storefront::{RedirectChanges, RedirectView, RedirectsQuery, read_redirect};
 use shopnode_files::import::ContentKind;
 use shopnode_operations::{self as op, Operation};
 
@@ -22,6 +22,13 @@ pub enum Redirect {
         search: Option<String>,
         #[command(flatten)]
         paging: Paging,
+    },
+    /// Create a redirect
+    Create {
+        /// Old path or URL, e.g. /about-us.html
+        from: String,
+        /// New path or URL, e.g. /pages/about
+        to: String,
     },
     /// Create or replace a redirect. It applies if the storefront has no page at the old path
     Set {
@@ -52,6 +59,16 @@ impl Redirect {
                     list,
                 )
                 .await;
+            }
+            Self::Create { from, to } => {
+                let (path, _) =
+                    read_redirect(&from, &to).map_err(|rejection| Failure::Usage(rejection.detail.into()))?;
+                let stored: Vec<RedirectView> =
+                    super::pricing::search(context, &op::ListRedirects.at([]), Some(&path)).await?;
+                if stored.iter().any(|redirect| redirect.from == path) {
+                    return Err(Failure::exists("redirect", path));
+                }
+                json!({ from: to })
             }
             Self::Set { from, to } => json!({ from: to }),
             Self::Delete { from } => json!({ from: null }),

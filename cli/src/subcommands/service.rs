@@ -1,11 +1,14 @@
 //! `shopctl service`: lists, sets and removes the storefront's third-party services.
 
+use serde_json::{Value, json};
 use shop::storefront::{Purpose, ServiceKind};
-use shopnode_api_types::storefront::{ServiceInput, ServicesBlocker, ServicesInput, ServicesView};
+use shopnode_api_types::storefront::{ServiceInput, ServicesBlocker, ServicesView};
 use shopnode_operations::{self as op, Operation};
 
+use super::input::items;
 use crate::client::Payload;
 use crate::context::Context;
+use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
@@ -15,28 +18,33 @@ use crate::table::{Cell, Table};
 pub enum Service {
     /// List the services
     List,
-    /// Add or replace a service. Visitors are asked again
-    Set {
-        /// google-analytics, google-ads, meta, or the name of another service
-        name: String,
-        /// ID at Google or Meta, e.g. G-AB12CD34EF or AW-123456789/AbCdEfGh
-        #[arg(long, required_unless_present = "script", conflicts_with = "script")]
-        id: Option<String>,
-        /// URL of another service's script. Requires the scope *
-        #[arg(long, value_name = "URL", requires = "purpose")]
-        script: Option<String>,
-        /// What visitors agree to
-        #[arg(long, value_parser = Purpose::ALL.map(Purpose::as_str))]
-        purpose: Option<String>,
-        /// Further hosts that the script may reach, e.g. '*.chat.example'. Requires the scope *
-        #[arg(long, value_name = "LIST", value_delimiter = ',')]
-        hosts: Vec<String>,
-    },
+    /// Add a service. Visitors are asked again
+    Create(Set),
+    /// Add or change a service. Visitors are asked again
+    Set(Set),
     /// Remove a service
     Remove {
         /// google-analytics, google-ads, meta, or the name of another service
         name: String,
     },
+}
+
+#[derive(Debug, clap::Args)]
+pub struct Set {
+    /// google-analytics, google-ads, meta, or the name of another service
+    name: String,
+    /// ID at Google or Meta, e.g. G-AB12CD34EF or AW-123456789/AbCdEfGh
+    #[arg(long, required_unless_present = "script", conflicts_with = "script")]
+    id: Option<String>,
+    /// URL of another service's script. Requires the scope *
+    #[arg(long, value_name = "URL", requires = "purpose")]
+    script: Option<String>,
+    /// What visitors agree to
+    #[arg(long, value_parser = Purpose::ALL.map(Purpose::as_str))]
+    purpose: Option<String>,
+    /// Further hosts that the script may reach, e.g. '*.chat.example'. An empty value removes them. Requires the scope *
+    #[arg(long, value_name = "LIST", value_delimiter = ',')]
+    hosts: Option<Vec<String>>,
 }
 
 impl Service {
@@ -52,10 +60,15 @@ impl Service {
             });
         }
         let place = |name: &str| current.services.iter().position(|service| key(&service.name) == key(name));
-        let mut services = Vec::from_iter(current.services.iter().cloned().map(ServiceInput::from));
+        let received: Value = output::read(&answer.body)?;
+        let mut services = received["services"].as_array().cloned().unwrap_or_default();
         let sentence = match self {
             Self::List => return context.output.answer(&answer.body, tables),
-            Self::Set { name, id, script, purpose, hosts } => {
+            Self::Create(set) if place(&set.name).is_some() => {
+                return Err(Failure::exists("service", set.name));
+            }
+            Self::Create(set) | Self::Set(set) => {
+                let Set { name, id, script, purpose, hosts } = set;
                 let kind: ServiceKind = serde_json::from_value(key(&name).into()).unwrap_or_default();
                 if id.is_some() && kind == ServiceKind::Custom {
                     return Err(Failure::Usage(
@@ -65,10 +78,14 @@ impl Service {
                 let purpose =
                     Purpose::ALL.into_iter().find(|known| Some(known.as_str()) == purpose.as_deref());
                 let own_name = (kind == ServiceKind::Custom).then(|| name.clone());
+                let at = place(&name);
+                let old = at.map(|at| ServiceInput::from(current.services[at].clone())).unwrap_or_default();
+                let purpose = purpose.or(old.purpose);
+                let hosts = items(hosts).unwrap_or(old.hosts);
                 let input = ServiceInput { kind, id, name: own_name, purpose, script, hosts };
-                match place(&name) {
-                    Some(place) => services[place] = input,
-                    None => services.push(input),
+                match at {
+                    Some(at) => services[at] = keep_unknown::<ServiceInput>(&services[at], &input)?,
+                    None => services.push(json!(input)),
                 }
                 format!("saved the service {name}")
             }
@@ -80,7 +97,7 @@ impl Service {
                 format!("removed the service {name}")
             }
         };
-        let payload = Payload::json(&ServicesInput { services })?;
+        let payload = Payload::json(&json!({"services": services}))?;
         let answer =
             context.client.change_if(&op::PutServices.at([]), payload, Some(current.revision)).await?;
         context.changed(&answer, |view: &ServicesView| (sentence, tables(view)))

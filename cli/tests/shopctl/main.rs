@@ -3,9 +3,11 @@
 // A test that cannot be set up can only stop.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
+mod api;
 mod bodies;
 mod changes;
 mod content;
+mod edits;
 mod jobs;
 mod profiles;
 mod reads;

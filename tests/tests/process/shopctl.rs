@@ -2,10 +2,13 @@
 //! clients, events, errors.
 
 use std::path::Path;
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
+use shopnode_tests::backups::Destination;
+use shopnode_tests::dev::binary;
 use shopnode_tests::shopctl::{Ran, at_a_terminal, shopctl};
 use shopnode_tests::{Dev, orders, ports, wait};
 
@@ -319,5 +322,33 @@ async fn a_rule_says_what_it_would_refuse_and_then_refuses() -> Result<()> {
     assert_eq!((refused.status, refused.code()), (403, "refused_by_rule".to_owned()));
     operator.run(&["guard", "remove", "shut"])?.done()?;
     guest.get(LIST).await?.expect(200)?;
+    Ok(())
+}
+
+/// The help takes its examples from the same file.
+#[tokio::test]
+async fn the_examples_of_the_help_work() -> Result<()> {
+    let backups = Destination::new()?;
+    let dev = Dev::empty_with(&backups.environment()).await?;
+    let program = binary("shopctl")?;
+    for example in include_str!("../../../cli/src/help/examples.txt").lines() {
+        if example.starts_with("shopctl order list") {
+            for _ in 0..2 {
+                let order = orders::order("TEA-1", 2, "manual", "");
+                dev.admin().post("/store/v1/orders", &order).await?.expect(201)?;
+            }
+        }
+        let output = Command::new("/bin/sh")
+            .args(["-c", example])
+            .current_dir(&dev.dir)
+            .env_clear()
+            .env("PATH", program.parent().context("shopctl has no directory")?)
+            .env("SHOPNODE_DEV_JSON", dev.home())
+            .output()?;
+        let ran = Ran::of(output)?;
+        // Findings, such as a disk that is nearly full, depend on the machine.
+        let has_findings = example == "shopctl doctor" && ran.code == 5;
+        assert!(ran.code == 0 || has_findings, "{example}: {ran:#?}");
+    }
     Ok(())
 }

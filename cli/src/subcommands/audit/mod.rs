@@ -47,6 +47,8 @@ struct List {
 
 #[derive(Debug, clap::Subcommand)]
 enum Verb {
+    /// List entries, newest first
+    List(List),
     /// Show an entry with its old and new values
     Show {
         /// Index of the entry, as shown in the list
@@ -68,6 +70,7 @@ enum Verb {
 impl Audit {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self.verb {
+            Some(Verb::List(list)) => list.run(context).await,
             None => self.list.run(context).await,
             Some(Verb::Show { index }) => {
                 let answer = context.client.get(&op::GetAuditEntry.at([&index]), &()).await?;

@@ -9,8 +9,10 @@ use shop::ids::{ClientId, CustomerId};
 use shop::private::Private;
 use shop::time::Timestamp;
 use shopnode_api_types::pricing::read_time;
-use shopnode_api_types::user::{CustomerView, CustomersQuery, Erasure, GuestsQuery, PrivacyRequest};
-use shopnode_api_types::{Cursor, Limit, Reference, Sort, merge_patch};
+use shopnode_api_types::user::{
+    CustomerSort, CustomerView, CustomersQuery, Erasure, GuestsQuery, PrivacyRequest,
+};
+use shopnode_api_types::{Cursor, Limit, Reference, merge_patch};
 use shopnode_files::import::ContentKind;
 use shopnode_operations::{self as op, Operation};
 
@@ -119,9 +121,15 @@ pub struct CustomerFilters {
     /// Only customers created before this time
     #[arg(long, value_name = "TIME", value_parser = read_time)]
     until: Option<Timestamp>,
-    /// Sort by created_at. A leading minus sorts in descending order (default: -created_at)
-    #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = word::<Sort>)]
-    sort: Option<Sort>,
+    /// Only customers last changed at or after this time
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    updated_from: Option<Timestamp>,
+    /// Only customers last changed before this time
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    updated_until: Option<Timestamp>,
+    /// Sort by created_at or updated_at. A leading minus sorts in descending order (default: -created_at)
+    #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = word::<CustomerSort>)]
+    sort: Option<CustomerSort>,
 }
 
 impl CustomerFilters {
@@ -133,6 +141,8 @@ impl CustomerFilters {
             country: self.country,
             created_from: self.from,
             created_before: self.until,
+            updated_from: self.updated_from,
+            updated_before: self.updated_until,
             sort: self.sort,
             ..CustomersQuery::default()
         }

@@ -134,6 +134,7 @@ impl Destination {
         target: &Target,
         query: &impl Serialize,
     ) -> Result<(), Failure> {
+        context.output.has_no_json();
         if self.file.as_os_str() == "-" {
             let (is_terminal, mut pending) = (io::stdout().is_terminal(), Vec::new());
             let print = |part: &[u8]| {

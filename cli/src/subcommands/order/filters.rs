@@ -58,7 +58,13 @@ pub struct OrderFilters {
     /// Only orders placed before this time
     #[arg(long, value_name = "TIME", value_parser = read_time)]
     until: Option<Timestamp>,
-    /// Sort by created_at, number or total. A leading minus sorts in descending order (default: -created_at)
+    /// Only orders last changed at or after this time
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    updated_from: Option<Timestamp>,
+    /// Only orders last changed before this time
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    updated_until: Option<Timestamp>,
+    /// Sort by created_at, updated_at, number or total. A leading minus sorts in descending order (default: -created_at)
     #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = word::<OrderSort>)]
     sort: Option<OrderSort>,
 }
@@ -88,6 +94,8 @@ impl OrderFilters {
             customer_id: self.customer,
             from: self.from,
             until: self.until,
+            updated_from: self.updated_from,
+            updated_before: self.updated_until,
             sort: self.sort,
             ..OrdersQuery::default()
         })

@@ -11,9 +11,9 @@ mod tax;
 mod view;
 
 use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
 use shop::Timestamp;
-use shopnode_api_types::pricing::RulesQuery;
-use shopnode_api_types::{Limit, Page};
+use shopnode_api_types::Page;
 use shopnode_operations::Target;
 
 pub use self::conversion::warn_of_missing_prices;
@@ -56,11 +56,31 @@ async fn all_if_allowed<T: DeserializeOwned>(
     }
 }
 
+/// Prints a whole list as one page of JSON.
+async fn export_json(context: &Context, target: &Target) -> Result<(), Failure> {
+    let data: Vec<Value> = all(context, target).await?;
+    context.output.line(&json!(Page { data, next_cursor: None }).to_string())
+}
+
+/// Reads the items of a list that is also needed as it was received.
+fn typed<T: DeserializeOwned>(received: &[Value]) -> Result<Vec<T>, Failure> {
+    received.iter().map(|item| output::read(&item.to_string())).collect()
+}
+
 /// Reads a list to its end.
 async fn all<T: DeserializeOwned>(context: &Context, target: &Target) -> Result<Vec<T>, Failure> {
+    search(context, target, None).await
+}
+
+/// As [`all`], for the items that match the parameter `q`.
+pub(super) async fn search<T: DeserializeOwned>(
+    context: &Context,
+    target: &Target,
+    q: Option<&str>,
+) -> Result<Vec<T>, Failure> {
     let (mut all, mut cursor) = (Vec::new(), None);
     for _ in 0..MAX_PAGES {
-        let answer = context.client.get(target, &RulesQuery { limit: Limit::new(100), cursor }).await?;
+        let answer = context.client.get(target, &json!({"limit": 100, "cursor": cursor, "q": q})).await?;
         let page: Page<T> = output::read(&answer.body)?;
         all.extend(page.data);
         cursor = page.next_cursor;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::json;
+use serde_json::{Value, json};
 use shop::Currency;
 use shop::catalog::{Sku, Slug};
 use shop::pricing::{Area, PriceRule};
-use shopnode_api_types::pricing::{PricesInput, QuoteView, RulesQuery, VariantPrices};
+use shopnode_api_types::pricing::{QuoteView, RulesQuery, VariantPrices};
 use shopnode_files::rule_sheet::PriceRow;
 use shopnode_operations::{self as op, Operation};
 
@@ -15,7 +15,9 @@ use super::file::{Sheet, export};
 use super::{idle, view};
 use crate::client::Payload;
 use crate::context::Context;
+use crate::edit::keep_unknown;
 use crate::failure::Failure;
+use crate::output;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
 
@@ -30,7 +32,7 @@ pub enum Price {
     /// Import price rules. Replaces the rules of the file's variants in the file's price lists, and keeps all
     /// others
     Import(Sheet),
-    /// Export all price rules as CSV
+    /// Export all price rules as CSV, or as JSON (`-o json`)
     Export,
     /// Delete a price list or a sale
     Delete {
@@ -50,8 +52,9 @@ pub struct Quote {
     /// Order lines, e.g. TEA-1 or TEA-1=3
     #[arg(required = true, value_name = "SKU[=UNITS]")]
     lines: Vec<String>,
-    #[arg(long, default_value = "EUR")]
-    currency: Currency,
+    /// Default: the shop's currency
+    #[arg(long)]
+    currency: Option<Currency>,
     /// Shipping destination, e.g. FR or US-TX/78701
     #[arg(long, value_name = "PLACE")]
     to: Option<Area>,
@@ -76,16 +79,29 @@ impl Price {
                 )
                 .await
             }
+            Self::Export if context.output.is_json() => {
+                super::export_json(context, &op::ListPrices.at([])).await
+            }
             Self::Export => export(context, &rows(&super::all(context, &op::ListPrices.at([])).await?)),
             Self::Import(sheet) => {
-                let rules =
-                    sheet.numbered(context, &rows(&super::all(context, &op::ListPrices.at([])).await?))?;
+                let received: Vec<Value> = super::all(context, &op::ListPrices.at([])).await?;
+                let stored: Vec<VariantPrices> = super::typed(&received)?;
+                let rules = sheet.numbered(context, &rows(&stored))?;
                 idle::prices(context, &rules).await?;
                 let mut lists = BTreeMap::<Slug, BTreeMap<Sku, Vec<PriceRule>>>::new();
                 for (_, PriceRow { sku, rule }) in rules {
                     lists.entry(rule.list.clone()).or_default().entry(sku).or_default().push(rule);
                 }
+                let received = BTreeMap::from_iter(stored.iter().map(|variant| &variant.sku).zip(&received));
+                let mut changes = BTreeMap::<Slug, BTreeMap<Sku, Value>>::new();
                 for (list, variants) in lists {
+                    let change = changes.entry(list).or_default();
+                    for (sku, rules) in variants {
+                        let old = received.get(&sku).map_or(&Value::Null, |variant| &variant["rules"]);
+                        change.insert(sku, keep_unknown::<Vec<PriceRule>>(old, &rules)?);
+                    }
+                }
+                for (list, variants) in changes {
                     replace(context, &list, variants).await?;
                 }
                 Ok(())
@@ -98,7 +114,7 @@ impl Price {
                         "the list {list} has no such prices: see `shopctl price list`"
                     )));
                 }
-                replace(context, &list, found.into_iter().map(|row| (row.sku, Vec::new())).collect()).await
+                replace(context, &list, found.into_iter().map(|row| (row.sku, json!([]))).collect()).await
             }
             Self::Quote(quote) => quote.run(context).await,
             Self::Missing(missing) => missing.run(context).await,
@@ -112,14 +128,11 @@ fn rows(variants: &[VariantPrices]) -> Vec<PriceRow> {
     rules.map(|(sku, rule)| PriceRow { sku: sku.clone(), rule: rule.clone() }).collect()
 }
 
-async fn replace(
-    context: &Context,
-    list: &Slug,
-    variants: BTreeMap<Sku, Vec<PriceRule>>,
-) -> Result<(), Failure> {
-    let variants: Vec<_> = variants.into_iter().map(|(sku, rules)| VariantPrices { sku, rules }).collect();
+async fn replace(context: &Context, list: &Slug, variants: BTreeMap<Sku, Value>) -> Result<(), Failure> {
+    let variants: Vec<_> =
+        variants.into_iter().map(|(sku, rules)| json!({"sku": sku, "rules": rules})).collect();
     for (step, part) in variants.chunks(VARIANTS_PER_COMMAND).enumerate() {
-        let body = Payload::json(&PricesInput { list: Some(list.clone()), variants: part.to_vec() })?;
+        let body = Payload::json(&json!({"list": list, "variants": part}))?;
         let done = step * VARIANTS_PER_COMMAND;
         let put = context.client.change(&op::PutPrices.at([]), body).await;
         put.inspect_err(|_| {
@@ -134,13 +147,17 @@ async fn replace(
 
 impl Quote {
     async fn run(self, context: &Context) -> Result<(), Failure> {
+        let currency = match self.currency {
+            Some(currency) => currency,
+            None => shop_currency(context).await?,
+        };
         let lines = self.lines.iter().map(|line| line.rsplit_once('=').unwrap_or((line, "1")));
         let lines: Vec<_> = lines.map(|(sku, quantity)| json!({"sku": sku, "quantity": quantity})).collect();
         let to = self.to.map(
             |to| json!({"country": to.country(), "region": to.region(), "postal_code": to.postal_code()}),
         );
         let body = json!({
-            "currency": self.currency, "lines": lines, "shipping_address": to, "codes": self.code, "shipping_method": self.method,
+            "currency": currency, "lines": lines, "shipping_address": to, "codes": self.code, "shipping_method": self.method,
         });
         let answer = context.client.change(&op::Quote.at([]), Payload::json(&body)?).await?;
         context.output.answer(&answer.body, |quote: &QuoteView| {
@@ -156,10 +173,26 @@ impl Quote {
             let sums = Table::details(
                 sums.into_iter().map(|(name, money)| (name, Cell::money(money))).chain(obstacles),
             );
-            [sums, view::breakdown(&quote.pricing, self.currency)]
+            [sums, view::breakdown(&quote.pricing, currency)]
                 .into_iter()
                 .filter(|table| !table.is_empty())
                 .collect()
         })
+    }
+}
+
+async fn shop_currency(context: &Context) -> Result<Currency, Failure> {
+    #[derive(serde::Deserialize)]
+    struct Settings {
+        currency: Currency,
+    }
+
+    match context.client.get(&op::GetSettings.at([]), &()).await {
+        // A quote needs no right to the settings, and scripts without it have always got euros.
+        Err(Failure::Refused(refusal)) if matches!(refusal.status, 401 | 403) => {
+            context.output.say("warning: you may not read the shop's currency: assuming --currency EUR");
+            Ok(Currency::EUR)
+        }
+        answer => Ok(output::read::<Settings>(&answer?.body)?.currency),
     }
 }

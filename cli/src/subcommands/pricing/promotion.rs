@@ -2,21 +2,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::{Value, json};
+use shop::catalog::Slug;
 use shop::pricing::promotion::Promotion as Rule;
+use shopnode_api_types::merge_patch;
 use shopnode_api_types::pricing::{
     CodesInput, GeneratedCodes, PromotionState, PromotionView, PromotionsQuery, ShopZone, SimulationInput,
 };
-use shopnode_files::rule_sheet::{Row, cells};
+use shopnode_files::rule_sheet::{self, Hints, Row, cells};
 use shopnode_operations::{self as op, Operation};
 
 use super::file::{Sheet, export};
 use super::idle;
 use super::simulate::Simulate;
-use crate::client::Payload;
+use crate::client::{Answer, Payload};
 use crate::context::Context;
+use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Paging};
+use crate::subcommands::input::pair;
 use crate::subcommands::words::word;
 use crate::table::{Cell, Table};
 
@@ -36,9 +41,13 @@ pub enum Promotion {
     },
     /// Show a promotion with all its conditions
     Show { name: String },
+    /// Create a promotion
+    Create(Columns),
+    /// Change parts of a promotion. An empty value resets one
+    Set(Columns),
     /// Create promotions, or update those with the same names. Other promotions are kept
     Import(Sheet),
-    /// Export all promotions as CSV
+    /// Export all promotions as CSV, or as JSON (`-o json`)
     Export,
     /// Show how the promotions in a file would have changed past orders
     Simulate(Simulate),
@@ -63,6 +72,14 @@ pub enum Promotion {
     DeleteCodes { name: String },
 }
 
+#[derive(Debug, clap::Args)]
+pub struct Columns {
+    name: Slug,
+    /// Any columns that `export` writes, e.g. kind=order_percentage, percent=10 or until=2027-12-24
+    #[arg(required = true, value_name = "COLUMN=VALUE", value_parser = pair)]
+    values: Vec<(String, String)>,
+}
+
 impl Promotion {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
@@ -80,7 +97,16 @@ impl Promotion {
                 let answer = context.client.get(&op::GetPromotion.at([&name]), &()).await?;
                 context.output.answer(&answer.body, |view| one(view, &context.client.zone()))
             }
-            Self::Import(sheet) => import(context, &sheet).await,
+            Self::Create(columns) => columns.save(context, true).await,
+            Self::Set(columns) => columns.save(context, false).await,
+            Self::Import(sheet) => {
+                let count = import(context, |stored| sheet.numbered(context, stored)).await?;
+                context.output.say(&format!("promotions imported: {count}"));
+                Ok(())
+            }
+            Self::Export if context.output.is_json() => {
+                super::export_json(context, &op::ListPromotions.at([])).await
+            }
             Self::Export => export(context, &rules(super::all(context, &op::ListPromotions.at([])).await?)),
             Self::Simulate(simulate) => {
                 let stored = super::all_if_allowed(context, &op::ListPromotions.at([])).await?;
@@ -107,6 +133,7 @@ impl Promotion {
                 context.output.line(&output::read::<GeneratedCodes>(&answer.body)?.codes.join("\n"))
             }
             Self::ExportCodes { name } => {
+                context.output.has_no_json();
                 let answer = context.client.get(&op::ExportPromotionCodes.at([&name]), &()).await?;
                 answer.body.lines().try_for_each(|line| context.output.line(line))
             }
@@ -119,13 +146,48 @@ impl Promotion {
     }
 }
 
+impl Columns {
+    async fn save(&self, context: &Context, is_new: bool) -> Result<(), Failure> {
+        let name = &self.name;
+        let read = |stored: &[Rule]| match stored.iter().any(|rule| rule.name == *name) {
+            true if is_new => Err(Failure::exists("promotion", name)),
+            false if !is_new => {
+                Err(Failure::Failed(format!("there is no promotion {name}: see `shopctl promotion list`")))
+            }
+            _ => self.rows(context, stored),
+        };
+        import(context, read).await?;
+        context.output.say(&format!("saved the promotion {name}"));
+        Ok(())
+    }
+
+    /// Reads the values as a file of one row, so that they mean the same as in `import`.
+    fn rows(&self, context: &Context, stored: &[Rule]) -> Result<Vec<(u32, Rule)>, Failure> {
+        let cell = |text: &str| format!(",\"{}\"", text.replace('"', "\"\""));
+        let header: String = self.values.iter().map(|(column, _)| cell(column)).collect();
+        let row: String = self.values.iter().map(|(_, value)| cell(value)).collect();
+        let file = format!("name{header}\n{}{row}\n", self.name);
+        let hints = Hints { encoding: None, date_order: None, zone: context.client.zone() };
+        let sheet = rule_sheet::read(file.as_bytes(), hints, stored)
+            .map_err(|errors| Failure::Usage(errors.join("\n")))?;
+        sheet.notes.iter().for_each(|note| context.output.say(note));
+        Ok(sheet.rows)
+    }
+}
+
 fn rules(views: Vec<PromotionView>) -> Vec<Rule> {
     views.into_iter().map(|view| view.promotion).collect()
 }
 
-async fn import(context: &Context, sheet: &Sheet) -> Result<(), Failure> {
-    let stored = rules(super::all(context, &op::ListPromotions.at([])).await?);
-    let rules = sheet.numbered(context, &stored)?;
+/// Saves the numbered rows that `read` makes of the stored promotions, and returns their count.
+async fn import(
+    context: &Context,
+    read: impl FnOnce(&[Rule]) -> Result<Vec<(u32, Rule)>, Failure>,
+) -> Result<usize, Failure> {
+    let received: Vec<Value> = super::all(context, &op::ListPromotions.at([])).await?;
+    let stored = rules(super::typed(&received)?);
+    let received = BTreeMap::from_iter(stored.iter().map(|rule| &rule.name).zip(&received));
+    let rules = read(&stored)?;
     let (mut names, mut codes) = (BTreeSet::new(), BTreeSet::new());
     if let Some((_, twice)) = rules.iter().find(|(_, rule)| {
         !names.insert(&rule.name) || rule.code.as_ref().is_some_and(|code| !codes.insert(code))
@@ -151,22 +213,31 @@ async fn import(context: &Context, sheet: &Sheet) -> Result<(), Failure> {
     }
     idle::promotions(context, &rules).await?;
     for (done, (_, rule)) in rules.iter().enumerate() {
-        let put = context.client.change(&op::PutPromotion.at([&rule.name]), Payload::json(rule)?).await;
-        put.inspect_err(|_| {
+        let view = received.get(&rule.name).copied().unwrap_or(&Value::Null);
+        let edited = keep_unknown::<Rule>(&view["promotion"], rule)?;
+        put(context, rule.name.as_str(), view, &edited).await.inspect_err(|_| {
             context
                 .output
                 .say(&format!("stopped at {} after {done} promotions; it is safe to import again", rule.name))
         })?;
     }
-    context.output.say(&format!("promotions imported: {}", rules.len()));
-    Ok(())
+    Ok(rules.len())
+}
+
+/// Saves a promotion, unless it has changed since `view` was read.
+async fn put(context: &Context, name: &str, view: &Value, edited: &Value) -> Result<Answer, Failure> {
+    let target = op::PutPromotion.at([&name]);
+    let body = Payload::json(edited)?;
+    match view["revision"].as_u64() {
+        None => context.client.change(&target, body).await,
+        revision => context.client.change_if(&target, body, revision).await,
+    }
 }
 
 async fn pause(context: &Context, name: &str, paused: bool) -> Result<(), Failure> {
-    let view: PromotionView =
-        output::read(&context.client.get(&op::GetPromotion.at([&name]), &()).await?.body)?;
-    let body = Payload::json(&Rule { paused, ..view.promotion })?;
-    let answer = context.client.change(&op::PutPromotion.at([&name]), body).await?;
+    let view: Value = output::read(&context.client.get(&op::GetPromotion.at([&name]), &()).await?.body)?;
+    let edited = merge_patch(view["promotion"].clone(), json!({"paused": paused}));
+    let answer = put(context, name, &view, &edited).await?;
     context.ended(&answer, &format!("the promotion {name} is {}", if paused { "paused" } else { "on" }))
 }
 

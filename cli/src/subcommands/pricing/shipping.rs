@@ -9,6 +9,7 @@ use super::simulate::Simulate;
 use super::{idle, view};
 use crate::client::Payload;
 use crate::context::Context;
+use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
@@ -20,7 +21,7 @@ pub enum Shipping {
     Show,
     /// Replace all shipping methods with those in a file
     Import(Sheet),
-    /// Export all shipping methods as CSV
+    /// Export all shipping methods as CSV, or with their settings as JSON (`-o json`)
     Export,
     /// Show how the shipping methods in a file would have changed past orders
     Simulate(Simulate),
@@ -41,9 +42,13 @@ pub enum Shipping {
 impl Shipping {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let current = context.client.get(&op::GetShipping.at([]), &()).await?;
+        if matches!(self, Self::Show) || (matches!(self, Self::Export) && context.output.is_json()) {
+            return context.output.answer(&current.body, |table| show(context, table));
+        }
         let mut table: ShippingTable = output::read(&current.body)?;
         match self {
-            Self::Show => return context.output.answer(&current.body, |table| show(context, table)),
+            // It was shown before parsing, which an unknown value would fail.
+            Self::Show => return Ok(()),
             Self::Export => return export(context, &table.methods),
             Self::Simulate(simulate) => {
                 table.methods = simulate.draft.rows(context, &table.methods)?;
@@ -69,7 +74,9 @@ impl Shipping {
                 table.thresholds_after_discounts = thresholds_after_discounts
             }
         }
-        let answer = context.client.change(&op::PutShipping.at([]), Payload::json(&table)?).await?;
+        let body = keep_unknown::<ShippingTable>(&output::read(&current.body)?, &table)?;
+        let answer =
+            context.client.write_back(&op::PutShipping.at([]), Payload::json(&body)?, &current).await?;
         view::warn_of_impossible(context, table.methods.iter().flat_map(|method| &method.zone));
         context.ended(&answer, &format!("updated shipping; methods: {}", table.methods.len()))
     }

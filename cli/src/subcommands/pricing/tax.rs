@@ -15,6 +15,7 @@ use super::simulate::Simulate;
 use super::{time, view};
 use crate::client::Payload;
 use crate::context::Context;
+use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::subcommands::words::word;
@@ -40,7 +41,7 @@ pub enum Tax {
         #[arg(long)]
         dry_run: bool,
     },
-    /// Export all rates as CSV
+    /// Export all rates as CSV, or with the settings as JSON (`-o json`)
     Export,
     /// Show how the rates in a file, and the given settings, would have changed past orders
     Simulate {
@@ -49,7 +50,7 @@ pub enum Tax {
         #[command(flatten)]
         settings: Settings,
     },
-    /// Charge tax in another country or state
+    /// Charge tax in another country or state, or change a registration. An empty value removes a part
     Register {
         /// Country or state, e.g. GB or US-TX
         area: Area,
@@ -99,8 +100,16 @@ pub struct Settings {
 
 impl Tax {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let body = context.client.get(&op::GetTax.at([]), &()).await?.body;
-        let current: Option<TaxTable> = if body.is_empty() { None } else { Some(output::read(&body)?) };
+        let stored = context.client.get(&op::GetTax.at([]), &()).await?;
+        let body = if stored.body.is_empty() { "null" } else { stored.body.as_str() };
+        match self {
+            Self::Show if !stored.body.is_empty() => {
+                return context.output.answer(body, |table| show(context, table));
+            }
+            Self::Export if context.output.is_json() => return context.output.line(body),
+            _ => {}
+        }
+        let current: Option<TaxTable> = output::read(body)?;
         let table = match (self, current) {
             (Self::Delete, _) => {
                 let answer = context.client.change(&op::DeleteTax.at([]), Payload::Nothing).await?;
@@ -122,12 +131,15 @@ impl Tax {
             (Self::Export, current) => {
                 return export(context, &current.map(|table| table.rates).unwrap_or_default());
             }
-            (_, None) => {
+            (_, None) | (Self::Show, _) => {
                 return Err(Failure::Failed("the shop charges no tax: run `shopctl tax set` first".into()));
             }
-            (Self::Show, Some(_)) => return context.output.answer(&body, |table| show(context, table)),
             (Self::Correct { dry_run }, Some(mut table)) => {
                 let corrections = table.corrections();
+                if dry_run && context.output.is_json() {
+                    let data = corrections.iter().map(|it| json!({"action": action(it), "rate": it.rate()}));
+                    context.output.line(&json!({"data": Value::from_iter(data)}).to_string())?;
+                }
                 if corrections.is_empty() {
                     context.output.say("the rates need no correction");
                     return Ok(());
@@ -141,8 +153,14 @@ impl Tax {
                 table
             }
             (Self::Register { area, number, from }, Some(mut table)) => {
+                let old = table.registrations.iter().find(|known| known.area == area);
+                let number = number.or_else(|| old?.number.clone()).filter(|number| !number.is_empty());
+                let from = match from {
+                    None => old.and_then(|old| old.from),
+                    given => time(context, "--from", given.filter(|text| !text.is_empty()))?,
+                };
                 table.registrations.retain(|known| known.area != area);
-                table.registrations.push(Registration { area, number, from: time(context, "--from", from)? });
+                table.registrations.push(Registration { area, number, from });
                 table
             }
             (Self::Unregister { area }, Some(mut table)) => {
@@ -153,7 +171,8 @@ impl Tax {
                 table
             }
         };
-        let answer = context.client.change(&op::PutTax.at([]), Payload::json(&table)?).await?;
+        let body = keep_unknown::<TaxTable>(&output::read(body)?, &table)?;
+        let answer = context.client.write_back(&op::PutTax.at([]), Payload::json(&body)?, &stored).await?;
         view::warn_of_impossible(context, table.rates.iter().map(|rate| &rate.area));
         if !table.urgent_corrections().is_empty() {
             context
@@ -188,8 +207,12 @@ impl Settings {
     }
 }
 
+fn action(correction: &Correction) -> &'static str {
+    if matches!(correction, Correction::Add(_)) { "add" } else { "remove" }
+}
+
 fn describe(correction: &Correction) -> String {
-    let verb = if matches!(correction, Correction::Add(_)) { "add" } else { "remove" };
+    let verb = action(correction);
     let rate = correction.rate();
     let category = rate.category.as_ref().map_or("standard", |category| category.as_str());
     format!("{verb} {}: {} {} % ({category})", rate.area, rate.name, rate.percent)

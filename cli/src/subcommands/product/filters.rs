@@ -36,6 +36,12 @@ pub struct ProductFilters {
     /// Only products created before this time
     #[arg(long, value_name = "TIME", value_parser = read_time)]
     until: Option<Timestamp>,
+    /// Only products last changed at or after this time
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    updated_from: Option<Timestamp>,
+    /// Only products last changed before this time
+    #[arg(long, value_name = "TIME", value_parser = read_time)]
+    updated_until: Option<Timestamp>,
     /// Sort by created_at, updated_at or title. A leading minus sorts in descending order (default: -created_at)
     #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = word::<ProductSort>)]
     sort: Option<ProductSort>,
@@ -53,6 +59,8 @@ impl ProductFilters {
             low_stock: self.low_stock.then_some(true),
             created_from: self.from,
             created_before: self.until,
+            updated_from: self.updated_from,
+            updated_before: self.updated_until,
             sort: self.sort,
             ..ProductsQuery::default()
         }

@@ -1,6 +1,6 @@
 //! `shopctl product line-field`: the fields that buyers fill in for a product.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use shop::catalog::{LineField, LineFieldType, Slug};
 use shop::ids::ProductId;
 use shop::money::Money;
@@ -11,36 +11,43 @@ use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
+use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::subcommands::words::word;
 use crate::table::{Cell, Table, format_money};
 
-/// Add, replace or remove a field that buyers fill in, such as an engraving
+/// Add, change or remove a field that buyers fill in, such as an engraving. A change keeps what it does not name
 #[derive(Debug, clap::Args)]
 pub struct SetLineField {
     /// Product slug, SKU or id
     id: Reference<ProductId>,
     /// The field's key, e.g. engraving
     key: Slug,
-    /// What buyers read
-    #[arg(long, required_unless_present = "remove")]
+    /// What buyers read. A new field needs it
+    #[arg(long)]
     label: Option<String>,
-    /// text, textarea, choice or checkbox
-    #[arg(long = "type", value_name = "TYPE", value_parser = word::<LineFieldType>, default_value = "text")]
-    kind: LineFieldType,
+    /// text, textarea, choice or checkbox (default for a new field: text)
+    #[arg(long = "type", value_name = "TYPE", value_parser = word::<LineFieldType>)]
+    kind: Option<LineFieldType>,
     /// Buyers must fill it in
     #[arg(long)]
     required: bool,
+    /// Buyers may leave it empty
+    #[arg(long, conflicts_with_all = ["required", "remove"])]
+    optional: bool,
     /// Maximum number of characters of a text (default: 100)
     #[arg(long, value_name = "N")]
     max_length: Option<u32>,
     /// One of the choices. Can be repeated
     #[arg(long, value_name = "TEXT")]
     choice: Vec<String>,
-    /// What each unit costs more, e.g. '5.00 EUR'. Repeat it for each currency
+    /// What each unit costs more, e.g. '5.00 EUR'. Repeat it for each currency; other currencies stay
     #[arg(long, value_name = "AMOUNT", value_parser = money)]
     surcharge: Vec<Money>,
+    /// Remove the stored surcharge in all currencies
+    #[arg(long, conflicts_with = "remove")]
+    no_surcharge: bool,
     /// Remove the field
     #[arg(long, conflicts_with_all = ["label", "kind", "required", "max_length", "choice", "surcharge"])]
     remove: bool,
@@ -48,19 +55,31 @@ pub struct SetLineField {
 
 impl SetLineField {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let Self { id, key, label, kind, required, max_length, choice: choices, surcharge, remove } = self;
-        let product: ProductView =
-            output::read(&context.client.get(&op::GetProduct.at([&id]), &()).await?.body)?;
+        let answer = context.client.get(&op::GetProduct.at([&self.id]), &()).await?;
+        let received: Value = output::read(&answer.body)?;
+        let product: ProductView = output::read(&answer.body)?;
         let mut fields = product.details.line_fields;
-        let place = match fields.iter().position(|field| field.key == key) {
-            Some(at) => at..at + 1,
-            None if remove => return Err(Failure::Usage(format!("the product has no line field {key}"))),
-            None => fields.len()..fields.len(),
-        };
-        fields.splice(
-            place,
-            label.map(|label| LineField { key, label, kind, required, max_length, choices, surcharge }),
-        );
+        match fields.iter().position(|field| field.key == self.key) {
+            Some(at) if self.remove => _ = fields.remove(at),
+            Some(at) => fields[at] = self.change(fields[at].clone()),
+            None if self.label.is_none() => {
+                let advice = if self.remove { "" } else { ": add it with --label" };
+                return Err(Failure::Usage(format!("the product has no line field {}{advice}", self.key)));
+            }
+            None => {
+                let blank = LineField {
+                    key: self.key.clone(),
+                    label: String::new(),
+                    kind: LineFieldType::Text,
+                    required: false,
+                    max_length: None,
+                    choices: Vec::new(),
+                    surcharge: Vec::new(),
+                };
+                fields.push(self.change(blank));
+            }
+        }
+        let fields = keep_unknown::<Vec<LineField>>(&received["details"]["line_fields"], &fields)?;
         let body = Payload::json(&json!({"details": {"line_fields": fields}}))?;
         let answer = context
             .client
@@ -69,6 +88,22 @@ impl SetLineField {
         context.changed(&answer, |product: &ProductView| {
             (format!("updated the product {}", product.slug), Vec::from_iter(table(product)))
         })
+    }
+
+    fn change(self, mut field: LineField) -> LineField {
+        field.label = self.label.unwrap_or(field.label);
+        field.kind = self.kind.unwrap_or(field.kind);
+        field.required = (field.required || self.required) && !self.optional;
+        // A new type may have no length, or no choices.
+        field.max_length = self.max_length.or(field.length_limit().and(field.max_length));
+        if !self.choice.is_empty() || field.kind != LineFieldType::Choice {
+            field.choices = self.choice;
+        }
+        field.surcharge.retain(|old| {
+            !self.no_surcharge && self.surcharge.iter().all(|new| new.currency != old.currency)
+        });
+        field.surcharge.extend(self.surcharge);
+        field
     }
 }
 

@@ -20,11 +20,13 @@ pub use self::create::weight;
 pub use self::filters::ProductFilters;
 pub use self::image::image_url;
 pub use self::import::ImportContent;
+use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::output;
 use crate::paging::{self, Counting};
 
-/// Import, list, show and change products, and upload images
+/// Create, import, list, change and delete products, and upload images
 #[derive(Debug, clap::Subcommand)]
 pub enum Product {
     Import(import::Import),
@@ -49,6 +51,11 @@ pub enum Product {
         /// Product slug, SKU or id
         id: Reference<ProductId>,
     },
+    /// Delete a product with all its variants. `set --status archived` only hides it
+    Delete {
+        /// Product slug or id, or the SKU of its only variant
+        id: Reference<ProductId>,
+    },
 }
 
 impl Product {
@@ -69,10 +76,26 @@ impl Product {
                 let query = |limit, cursor, count| ProductsQuery { limit, cursor, count, ..filters.clone() };
                 paging::list_or_count(context, &op::ListProducts.at([]), counting, query, view::list).await
             }
+            Self::Delete { id } => delete(context, &id).await,
             Self::Get { id } => {
                 let answer = context.client.get(&op::GetProduct.at([&id]), &()).await?;
                 context.output.answer(&answer.body, |product: &ProductView| view::one(product))
             }
         }
     }
+}
+
+async fn delete(context: &Context, id: &Reference<ProductId>) -> Result<(), Failure> {
+    let answer = context.client.get(&op::GetProduct.at([id]), &()).await?;
+    let product: ProductView = output::read(&answer.body)?;
+    let slug = &product.slug;
+    let name = id.to_string();
+    if product.variants.len() > 1 && name != slug.as_str() && name != product.id.to_string() {
+        return Err(Failure::Usage(format!(
+            "the product has several variants: to delete all of them, name it as {slug}"
+        )));
+    }
+    let target = op::DeleteProduct.at([&product.id]);
+    let answer = context.client.change_if(&target, Payload::Nothing, Some(product.revision)).await?;
+    context.ended(&answer, &format!("deleted the product {slug}"))
 }

@@ -10,6 +10,7 @@ use shopnode_operations::{self as op, Operation};
 use super::view;
 use crate::client::Payload;
 use crate::context::Context;
+use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::subcommands::input::Patch;
@@ -54,8 +55,15 @@ impl Quantities {
         patch.set(&["details", "max_per_customer"], self.max_per_customer.map(|limit| json!(limit.0)));
         if self.min.or(self.max).or(self.step).is_some() {
             let only = self.only(&product)?;
-            let variants = product.variants.iter().map(|variant| self.variant(variant, only));
-            patch.set(&["variants"], Some(Vec::from_iter(variants)));
+            let received: Value = output::read(&answer.body)?;
+            let mut variants =
+                Vec::from_iter(product.variants.iter().map(|variant| self.variant(variant, only)));
+            for (at, variant) in variants.iter_mut().enumerate() {
+                let stored = &received["variants"][at]["details"]["quantity_rules"];
+                let rules = &mut variant["details"]["quantity_rules"];
+                *rules = keep_unknown::<Vec<QuantityRule>>(stored, &*rules)?;
+            }
+            patch.set(&["variants"], Some(variants));
         }
         let body = Payload::json(&patch.finish()?)?;
         let answer = context

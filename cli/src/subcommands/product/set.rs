@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
-use shop::catalog::{NetContent, Unit};
+use shop::catalog::{NetContent, Status, Unit};
 use shop::ids::ProductId;
 use shopnode_api_types::Reference;
 use shopnode_api_types::catalog::ProductView;
@@ -14,15 +14,36 @@ use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
-use crate::subcommands::input::{Patch, pair};
+use crate::subcommands::input::{Patch, items, pair};
 use crate::subcommands::pricing::time;
 use crate::subcommands::words::word;
 
-/// Change a product's custom fields, swatches, variant images, net content or safety data. An empty value removes an entry
+/// Change the given parts of a product. An empty value removes one. `variant` changes prices
 #[derive(Debug, clap::Args)]
 pub struct Set {
     /// Product slug, SKU or id
     id: Reference<ProductId>,
+    /// New title
+    #[arg(long)]
+    title: Option<String>,
+    /// Description, as HTML or plain text
+    #[arg(long, value_name = "TEXT")]
+    description: Option<String>,
+    /// draft, published or archived
+    #[arg(long, value_parser = word::<Status>)]
+    status: Option<Status>,
+    /// The product's name in URLs
+    #[arg(long)]
+    slug: Option<String>,
+    /// Brand or supplier
+    #[arg(long, value_name = "NAME")]
+    vendor: Option<String>,
+    /// Main category
+    #[arg(long, value_name = "SLUG")]
+    category: Option<String>,
+    /// Tags, separated by commas. Replaces all tags
+    #[arg(long, value_name = "LIST", value_delimiter = ',')]
+    tags: Option<Vec<String>>,
     /// Value of a custom field, e.g. material=Wool. Repeat a key for each item of a list
     #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
     field: Vec<(String, String)>,
@@ -67,6 +88,13 @@ impl Set {
             let at = time(context, "--available-from", Some(text).filter(|text| !text.is_empty()))?;
             patch.set(&["details", "available_from"], Some(json!(at)));
         }
+        patch.set(&["title"], self.title);
+        patch.set(&["description"], self.description);
+        patch.set(&["slug"], self.slug);
+        patch.set(&["vendor"], self.vendor);
+        patch.set(&["category"], self.category);
+        patch.set(&["status"], self.status.map(Status::as_str));
+        patch.set(&["tags"], items(self.tags));
         patch.set(&["details", "ships_from"], self.ships_from);
         patch.set(&["details", "safety", "manufacturer"], self.manufacturer);
         patch.set(&["details", "safety", "responsible_person"], self.responsible_person);

@@ -29,7 +29,7 @@ pub enum Settings {
     /// Change one or more settings, all or none
     ///
     /// KEY+=VALUE adds to a list, and KEY-=VALUE removes from it. Separate the items of a list with semicolons or line
-    /// breaks. Example: shopctl settings set time_zone=Europe/Berlin 'search_synonyms+=sofa, couch'
+    /// breaks.
     Set {
         /// Setting and its new value, e.g. hold_minutes=45. `settings show` lists the keys
         #[arg(required = true, value_name = "KEY=VALUE", value_parser = Assignment::parse)]
@@ -45,6 +45,7 @@ pub enum Settings {
 
 impl Settings {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let mut revision = None;
         let patch = match self {
             Self::Show { key } => {
                 let body = context.client.get(&op::GetSettings.at([]), &()).await?.body;
@@ -56,11 +57,12 @@ impl Settings {
                 };
             }
             Self::Set { assignments } => {
-                let current = match assignments.iter().any(|assignment| assignment.operator != Operator::Set)
-                {
-                    true => output::read(&context.client.get(&op::GetSettings.at([]), &()).await?.body)?,
-                    false => Value::Null,
-                };
+                let current: Value =
+                    match assignments.iter().any(|assignment| assignment.operator != Operator::Set) {
+                        true => output::read(&context.client.get(&op::GetSettings.at([]), &()).await?.body)?,
+                        false => Value::Null,
+                    };
+                revision = current["revision"].as_u64();
                 patch(assignments, &current).map_err(Failure::Usage)?
             }
             Self::Unset { keys } => {
@@ -69,7 +71,7 @@ impl Settings {
             }
         };
         let answer =
-            context.client.change_if(&op::PatchSettings.at([]), Payload::json(&patch)?, None).await?;
+            context.client.change_if(&op::PatchSettings.at([]), Payload::json(&patch)?, revision).await?;
         let follows_country = |name: &str| patch.contains_key("country") && OF_COUNTRY.contains(&name);
         context.changed(&answer, |settings: &Value| {
             let is_shown = |name: &str| patch.contains_key(name) || follows_country(name);

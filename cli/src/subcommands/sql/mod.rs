@@ -27,10 +27,6 @@ SELECT ...;       Run a query in SQLite's dialect
 
 /// Query the shop with SQL; without a query, open a prompt
 #[derive(Debug, clap::Args)]
-#[command(after_help = "Examples:\n  \
-    shopctl sql 'SELECT status, count(*) FROM orders GROUP BY status'\n  \
-    shopctl sql 'SELECT number FROM orders WHERE country = ?' --param DE -o csv\n  \
-    shopctl sql .schema orders")]
 pub struct Sql {
     #[command(subcommand)]
     verb: Option<Verb>,

@@ -3,18 +3,29 @@
 pub(super) mod tail;
 
 use shopnode_api_types::Page;
-use shopnode_api_types::broker::TopicView;
+use shopnode_api_types::broker::{TopicInput, TopicView};
 use shopnode_operations::{self as op, Operation};
 
+use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::table::{Cell, Table};
 
-/// List topics, and follow their events
+/// List and create topics, and follow their events
 #[derive(Debug, clap::Subcommand)]
 pub enum Topic {
     /// List topics
     List,
+    /// Create a topic to which partners can publish
+    Create {
+        name: String,
+        /// Number of partitions
+        #[arg(long, value_name = "N")]
+        partitions: Option<u16>,
+        /// Days for which events are kept (default: as for the shop's topics)
+        #[arg(long, value_name = "DAYS")]
+        retention_days: Option<u32>,
+    },
     Tail(tail::Tail),
 }
 
@@ -24,6 +35,13 @@ impl Topic {
             Self::List => {
                 let answer = context.client.get(&op::ListTopics.at([]), &()).await?;
                 context.output.answer(&answer.body, |page: &Page<TopicView>| vec![list(&page.data)])
+            }
+            Self::Create { name, partitions, retention_days } => {
+                let body = Payload::json(&TopicInput { name, partitions, retention_days })?;
+                let answer = context.client.change(&op::CreateTopic.at([]), body).await?;
+                context.changed(&answer, |topic: &TopicView| {
+                    (format!("created the topic {}", topic.name), vec![list(std::slice::from_ref(topic))])
+                })
             }
             Self::Tail(verb) => verb.run(context).await,
         }
