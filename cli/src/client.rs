@@ -97,13 +97,21 @@ impl Client {
     /// Reads from the shop. A lost response is retried a few times, because a read changes nothing.
     pub async fn get(&self, target: &Target, query: &impl Serialize) -> Result<Answer, Failure> {
         let query = pairs(query)?;
-        self.read(Request { target, query, payload: Payload::Nothing, headers: HeaderMap::new() }).await
+        self.read(Request {
+            target,
+            query,
+            payload: Payload::Nothing,
+            headers: HeaderMap::new(),
+            is_raw: false,
+        })
+        .await
     }
 
     /// Like [`Client::get`], for a read that has a body.
     pub async fn query(&self, target: &Target, body: &impl Serialize) -> Result<Answer, Failure> {
         let payload = Payload::Query(serde_json::json!(body).to_string());
-        self.read(Request { target, query: Vec::new(), payload, headers: HeaderMap::new() }).await
+        self.read(Request { target, query: Vec::new(), payload, headers: HeaderMap::new(), is_raw: false })
+            .await
     }
 
     async fn read(&self, request: Request<'_>) -> Result<Answer, Failure> {
@@ -182,7 +190,7 @@ impl Client {
             let wrong = |_| Failure::Usage("--idempotency-key accepts only visible ASCII characters".into());
             headers.insert("idempotency-key", HeaderValue::from_str(key).map_err(wrong)?);
         }
-        self.write(Request { target, query, payload, headers }, key).await
+        self.write(Request { target, query, payload, headers, is_raw: false }, key).await
     }
 
     /// Changes a resource if it still has this revision, or whatever its revision is for `None`. It needs no key,
@@ -196,7 +204,42 @@ impl Client {
         let tag = HeaderValue::try_from(revision.map_or_else(|| "*".to_owned(), shopnode_api_types::etag));
         let headers =
             HeaderMap::from_iter([(IF_MATCH, tag.map_err(|error| Failure::Usage(error.to_string()))?)]);
-        self.write(Request { target, query: Vec::new(), payload, headers }, None).await
+        self.write(Request { target, query: Vec::new(), payload, headers, is_raw: false }, None).await
+    }
+
+    /// Changes a resource if it is still as in `read`. An older node may have sent no `ETag`.
+    pub async fn write_back(
+        &self,
+        target: &Target,
+        payload: Payload,
+        read: &Answer,
+    ) -> Result<Answer, Failure> {
+        let mut headers = HeaderMap::new();
+        if let Some(tag) = &read.etag {
+            headers.insert(IF_MATCH, header_value(tag)?);
+        }
+        self.write(Request { target, query: Vec::new(), payload, headers, is_raw: false }, None).await
+    }
+
+    /// Sends any request. Every change carries an idempotency key, which `headers` may name. A response that is not
+    /// JSON is left in [`Answer::file`].
+    pub async fn send(
+        &self,
+        target: &Target,
+        query: Vec<(String, String)>,
+        payload: Payload,
+        headers: HeaderMap,
+    ) -> Result<Answer, Failure> {
+        let mut request = Request { target, query, payload, headers, is_raw: true };
+        if target.method.is_safe() {
+            return self.read(request).await;
+        }
+        let key = match request.headers.get("idempotency-key") {
+            Some(key) => String::from_utf8_lossy(key.as_bytes()).into_owned(),
+            None => self.key.clone().unwrap_or_else(fresh_key),
+        };
+        request.headers.insert("idempotency-key", header_value(&key)?);
+        self.write(request, Some(key)).await
     }
 
     async fn write(&self, request: Request<'_>, key: Option<String>) -> Result<Answer, Failure> {
@@ -298,8 +341,12 @@ impl Client {
     }
 }
 
+pub fn header_value(text: &str) -> Result<HeaderValue, Failure> {
+    HeaderValue::from_str(text).map_err(|_| Failure::Usage(format!("{text:?} is not a valid header value")))
+}
+
 /// Returns a new key: a random UUID (RFC 9562, version 4).
-fn fresh_key() -> String {
+pub fn fresh_key() -> String {
     let random = rand::random::<u128>() & !(0xf << 76) & !(0x3 << 62) | (0x4 << 76) | (0x2 << 62);
     let hex = format!("{random:032x}");
     let part = |from: usize, to: usize| hex.get(from..to).unwrap_or_default();

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::value::RawValue;
 use shopnode_api_types::{CountedPage, Cursor, DEFAULT_LIMIT, Limit, Page};
 use shopnode_operations::Target;
 
@@ -13,7 +14,7 @@ use crate::table::Table;
 /// The maximum number of rows per page, which is the API's limit.
 const PAGE_ROWS: u16 = 100;
 /// The maximum number of pages that `--all` fetches.
-const MAX_PAGES: u32 = 1_000;
+pub const MAX_PAGES: u32 = 1_000;
 
 /// The part of a list that the user wants.
 #[derive(Debug, clap::Args)]
@@ -73,14 +74,14 @@ pub async fn list<T: DeserializeOwned, Q: Serialize>(
 ) -> Result<(), Failure> {
     let limit = Limit::new(if paging.all { PAGE_ROWS } else { paging.limit });
     let mut cursor = paging.cursor.map(Cursor::from_text);
-    let mut rows: Vec<T> = Vec::new();
+    let mut rows: Vec<Box<RawValue>> = Vec::new();
     for page in 1.. {
         let answer = context.client.get(target, &query(limit, cursor.take())).await?;
         cursor = if context.output.is_json() {
             context.output.line(&answer.body)?;
             output::read::<Page<IgnoredAny>>(&answer.body)?.next_cursor
         } else {
-            let page: Page<T> = output::read(&answer.body)?;
+            let page: Page<Box<RawValue>> = output::read(&answer.body)?;
             rows.extend(page.data);
             page.next_cursor
         };
@@ -95,7 +96,7 @@ pub async fn list<T: DeserializeOwned, Q: Serialize>(
         // A page of a filtered list may be empty and still have a next page.
         context.output.say(if cursor.is_some() { "nothing found so far" } else { "nothing found" });
     } else {
-        context.output.tables(&[table(&rows)])?;
+        context.output.rows(&rows, table)?;
     }
     if let Some(cursor) = cursor {
         let all = if paging.all { "" } else { ", or --all" };

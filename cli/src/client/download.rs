@@ -21,10 +21,18 @@ impl Client {
         &self,
         target: &Target,
         query: &impl Serialize,
+        write: impl FnMut(&[u8]) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
+        self.receive(self.begin_download(target, &wire::pairs(query)?).await?, write).await
+    }
+
+    /// Like [`Client::download`], for a response that has begun.
+    pub async fn receive(
+        &self,
+        mut response: Response,
         mut write: impl FnMut(&[u8]) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         let broken = |reason: &str| Failure::Unreachable(format!("the download is incomplete: {reason}"));
-        let mut response = self.begin_download(target, &wire::pairs(query)?).await?;
         while let Some(chunk) = timeout(self.deadline, response.chunk())
             .await
             .map_err(|_| broken("timed out"))?

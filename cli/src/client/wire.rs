@@ -3,12 +3,13 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use reqwest::Url;
 use reqwest::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, HeaderValue, RETRY_AFTER};
+use reqwest::{StatusCode, Url};
 use serde::Serialize;
 use serde_json::Value;
 use shopnode_api_types::pricing::TIME_ZONE;
 use shopnode_operations::Target;
+use tokio::time::timeout_at;
 
 use crate::failure::Failure;
 use crate::problem::Refusal;
@@ -21,7 +22,12 @@ const MAX_ANSWER_BYTES: usize = 32 * 1024 * 1024;
 /// A successful response.
 #[derive(Debug)]
 pub struct Answer {
+    pub status: StatusCode,
+    pub headers: HeaderMap,
     pub body: String,
+    /// The unread response to a raw request, if it is not JSON. `body` is then empty.
+    pub file: Option<Box<reqwest::Response>>,
+    pub etag: Option<String>,
     /// Whether this is the stored response to an earlier request with the same key.
     pub replayed: bool,
     /// The `Idempotency-Key` of the request.
@@ -75,6 +81,21 @@ pub struct Request<'a> {
     pub query: Vec<(String, String)>,
     pub payload: Payload,
     pub headers: HeaderMap,
+    /// Whether the request can be any operation, so that its response may be slow, large or binary.
+    pub is_raw: bool,
+}
+
+impl Request<'_> {
+    /// Returns how much of the remaining time one attempt may take.
+    fn timeout(&self, remaining: Duration) -> Duration {
+        match self.payload {
+            Payload::Nothing | Payload::Json(_) if self.is_raw => {
+                remaining.min(ATTEMPT_TIMEOUT.max(remaining / 2))
+            }
+            Payload::Nothing | Payload::Json(_) => remaining.min(ATTEMPT_TIMEOUT),
+            _ => remaining,
+        }
+    }
 }
 
 /// The result of one attempt.
@@ -95,11 +116,11 @@ pub async fn send(
     authorization: Option<&HeaderValue>,
     end: Instant,
 ) -> Result<Seen, Failure> {
-    let remaining = end.saturating_duration_since(Instant::now());
+    let end = tokio::time::Instant::now() + request.timeout(end.saturating_duration_since(Instant::now()));
     let Target { method, segments } = request.target;
     let url = join(server, segments)?;
     let shown = format!("{method} {}", url.path());
-    let mut builder = http.request(method.clone(), url).headers(request.headers.clone());
+    let mut builder = http.request(method.clone(), url);
     if let Some(authorization) = authorization {
         builder = builder.header(AUTHORIZATION, authorization.clone());
     }
@@ -107,29 +128,25 @@ pub async fn send(
         builder = builder.query(&request.query);
     }
     builder = match &request.payload {
-        Payload::Nothing => builder.timeout(remaining.min(ATTEMPT_TIMEOUT)),
-        Payload::Json(text) => builder
-            .header(CONTENT_TYPE, "application/json")
-            .body(text.clone())
-            .timeout(remaining.min(ATTEMPT_TIMEOUT)),
-        Payload::Query(text) => {
-            builder.header(CONTENT_TYPE, "application/json").body(text.clone()).timeout(remaining)
+        Payload::Nothing => builder,
+        Payload::Json(text) | Payload::Query(text) => {
+            builder.header(CONTENT_TYPE, "application/json").body(text.clone())
         }
-        Payload::Csv(bytes) => {
-            builder.header(CONTENT_TYPE, "text/csv").body(bytes.clone()).timeout(remaining)
-        }
+        Payload::Csv(bytes) => builder.header(CONTENT_TYPE, "text/csv").body(bytes.clone()),
         Payload::CsvFile(path, bytes) => {
             let file = tokio::fs::File::open(path).await;
             let file =
                 file.map_err(|error| Failure::Usage(format!("cannot read {}: {error}", path.display())))?;
             let builder = builder.header(CONTENT_TYPE, "text/csv").header(CONTENT_LENGTH, *bytes);
-            builder.body(reqwest::Body::from(file)).timeout(remaining)
+            builder.body(reqwest::Body::from(file))
         }
-        Payload::Image(media, bytes) => {
-            builder.header(CONTENT_TYPE, *media).body(bytes.clone()).timeout(remaining)
-        }
+        Payload::Image(media, bytes) => builder.header(CONTENT_TYPE, *media).body(bytes.clone()),
     };
-    let mut response = match builder.send().await {
+    // The request's own headers replace those above.
+    let Ok(sent) = timeout_at(end, builder.headers(request.headers.clone()).send()).await else {
+        return Ok(Seen::Lost(format!("{} did not respond: timed out", origin(server))));
+    };
+    let mut response = match sent {
         Ok(response) => response,
         Err(error) if error.is_builder() => {
             return Err(Failure::Usage(format!("cannot make the request: {}", cause(&error))));
@@ -149,16 +166,32 @@ pub async fn send(
     let time_zone = header(TIME_ZONE);
     let invoices_kept_until = header(shopnode_api_types::invoice::INVOICES_KEPT_UNTIL);
     let retry_after = header(RETRY_AFTER.as_str()).and_then(|value| value.trim().parse().ok());
-    let body = match read(&mut response).await {
+    let is_json = header(CONTENT_TYPE.as_str()).is_some_and(|media| media.starts_with("application/json"));
+    let answer = Answer {
+        status,
+        headers: response.headers().clone(),
+        body: String::new(),
+        file: None,
+        etag: header("etag"),
+        replayed,
+        key: None,
+        time_zone,
+        invoices_kept_until,
+    };
+    let is_success = status.is_success() || (request.is_raw && status == StatusCode::NOT_MODIFIED);
+    if is_success && request.is_raw && !is_json {
+        return Ok(Seen::Answer(Answer { file: Some(Box::new(response)), ..answer }));
+    }
+    let body = match timeout_at(end, read(&mut response)).await.unwrap_or_else(|_| Err("timed out".into())) {
         Ok(body) => body,
         Err(reason) => {
             return Ok(Seen::Lost(format!("incomplete response from {}: {reason}", origin(server))));
         }
     };
-    if status.is_success() {
+    if is_success {
         let body = String::from_utf8(body)
             .map_err(|_| Failure::Unreadable("the response is not valid UTF-8".into()))?;
-        return Ok(Seen::Answer(Answer { body, replayed, key: None, time_zone, invoices_kept_until }));
+        return Ok(Seen::Answer(Answer { body, ..answer }));
     }
     let body = String::from_utf8_lossy(&body).into_owned();
     Ok(Seen::Refused(Refusal::read(shown, status.as_u16(), body, request_id, retry_after)))
