@@ -1,5 +1,6 @@
 //! The nouns of the command line, each with its verbs.
 
+mod api;
 mod article;
 mod audit;
 mod authority;
@@ -59,6 +60,7 @@ mod settings;
 mod setup;
 mod signing_key;
 mod sms;
+mod snapshot;
 pub mod sql;
 mod staff;
 mod status;
@@ -150,6 +152,10 @@ pub enum Noun {
     #[command(subcommand)]
     Settings(settings::Settings),
     Setup(setup::Setup),
+    Dump(snapshot::Dump),
+    Diff(snapshot::Diff),
+    Apply(snapshot::Apply),
+    Api(api::Api),
     #[command(subcommand)]
     Stripe(stripe::Stripe),
     #[command(subcommand)]
@@ -267,6 +273,10 @@ impl Noun {
             Self::Sms(verb) => verb.run(context).await,
             Self::Settings(verb) => verb.run(context).await,
             Self::Setup(verb) => verb.run(context).await,
+            Self::Dump(verb) => verb.run(context).await,
+            Self::Diff(verb) => verb.run(context).await,
+            Self::Apply(verb) => verb.run(context).await,
+            Self::Api(verb) => verb.run(context).await,
             Self::Stripe(verb) => verb.run(context).await,
             Self::Paypal(verb) => verb.run(context).await,
             Self::Sendcloud(verb) => verb.run(context).await,

@@ -100,7 +100,7 @@ async fn a_parcel_is_told_of_by_one_text_whatever_breaks() -> Result<()> {
 }
 
 /// Returns all items of a list, page by page.
-async fn all(api: &Api, path: &str) -> Result<Vec<Value>> {
+pub async fn all(api: &Api, path: &str) -> Result<Vec<Value>> {
     let (mut items, mut cursor) = (Vec::new(), String::new());
     loop {
         let page = api.get(&format!("{path}?limit=100{cursor}")).await?.expect(200)?;
@@ -210,7 +210,7 @@ async fn a_newcomer_pastes_what_is_printed() -> Result<()> {
     let placed = all(&admin, "/admin/v1/orders").await?;
     let states: BTreeSet<_> = placed.iter().filter_map(|order| order["status"].as_str()).collect();
     assert_eq!(states, BTreeSet::from(["canceled", "completed", "open", "pending_payment"]));
-    Ok(())
+    crate::setup_in_git::the_demo_can_be_rebuilt_from_its_set_up(&dev).await
 }
 
 #[tokio::test]

@@ -53,6 +53,7 @@ mod read_model;
 mod read_model_faults;
 mod restore_again;
 mod restore_payments;
+mod setup_in_git;
 mod shopctl;
 mod shopctl_login;
 mod storefront;

@@ -1,0 +1,93 @@
+//! `shopctl dump`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
+
+use serde_json::json;
+
+use super::directory::{self, Directory};
+use super::media;
+use super::remote::{Remote, found};
+use super::resources::RESOURCES;
+use crate::context::Context;
+use crate::failure::Failure;
+
+/// Lists the files that `dump` wrote, which are the only ones that it removes.
+const MANIFEST: &str = ".shopctl-files";
+
+/// Write the shop's set-up to a directory, to keep it in git
+///
+/// It has the settings, tax, shipping, price rules, promotions, collections, pages and the design, with their images. It
+/// has no products, credentials or customers. `shopctl apply` brings a shop to this state.
+#[derive(Debug, clap::Args)]
+pub struct Dump {
+    #[command(flatten)]
+    directory: Directory,
+}
+
+impl Dump {
+    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+        let earlier = self.earlier_files().map_err(Failure::Usage)?;
+        let mut remote = Remote::connect(&context.client).await?;
+        let mut texts = BTreeMap::new();
+        let mut urls = BTreeSet::new();
+        for resource in RESOURCES {
+            for name in remote.names(resource).await? {
+                let record = remote.get(resource, &name).await?.record;
+                if !record.is_null() {
+                    urls.extend(media::urls(&record));
+                    texts.extend(directory::files(resource, &name, record));
+                }
+            }
+        }
+        // This marks the directory, so that an interrupted run can be repeated.
+        self.write_manifest(&earlier).map_err(Failure::Failed)?;
+        let mut files = BTreeSet::from_iter(texts.keys().cloned());
+        for url in urls {
+            let Some((file, bytes)) = found(media::download(&context.client, &url).await)? else {
+                context.output.say(&format!("warning: the set-up uses {url}, which the shop does not have"));
+                continue;
+            };
+            self.directory.write(&file, &bytes).map_err(Failure::Failed)?;
+            files.insert(file);
+        }
+        for (file, text) in &texts {
+            self.directory.write(file, text.as_bytes()).map_err(Failure::Failed)?;
+        }
+        let removed = Vec::from_iter(earlier.difference(&files));
+        for file in &removed {
+            match std::fs::remove_file(self.directory.path(file).map_err(Failure::Failed)?) {
+                Ok(()) => context.output.say(&format!("removed {file}")),
+                Err(error) if error.kind() == ErrorKind::NotFound => {}
+                Err(error) => return Err(Failure::Failed(format!("cannot remove {file}: {error}"))),
+            }
+        }
+        self.write_manifest(&files).map_err(Failure::Failed)?;
+        if context.output.is_json() {
+            return context.output.line(&json!({"written": files, "removed": removed}).to_string());
+        }
+        context.output.say(&format!("wrote {} files to {}", files.len(), self.directory.root.display()));
+        Ok(())
+    }
+
+    fn earlier_files(&self) -> Result<BTreeSet<String>, String> {
+        let known = directory::top_level_names();
+        if self.directory.path(MANIFEST)?.exists() {
+            let is_known =
+                |file: &&str| known.iter().any(|name| file.split('/').next() == Some(name.as_str()));
+            return Ok(self.directory.text(MANIFEST)?.lines().filter(is_known).map(str::to_owned).collect());
+        }
+        match self.directory.list("")?.iter().find(|name| known.contains(name)) {
+            Some(name) => Err(format!(
+                "{} has {name}, but no {MANIFEST} from an earlier dump: choose another directory",
+                self.directory.root.display()
+            )),
+            None => Ok(BTreeSet::new()),
+        }
+    }
+
+    fn write_manifest(&self, files: &BTreeSet<String>) -> Result<(), String> {
+        let lines = String::from_iter(files.iter().flat_map(|file| [file.as_str(), "\n"]));
+        self.directory.write(MANIFEST, lines.as_bytes())
+    }
+}

@@ -1,0 +1,80 @@
+//! Copies images, videos and fonts. Their URLs follow from their content, so they are the same in every shop.
+
+use std::collections::BTreeSet;
+
+use reqwest::Method;
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+use shop::catalog::{ImageType, image_in};
+use shopnode_api_types::catalog::upload_format;
+use shopnode_api_types::media::{MAX_VIDEO_BYTES, MediaName, media_format};
+use shopnode_operations::{self as op, Operation, Target};
+
+use super::directory::{Directory, MEDIA};
+use super::remote::found;
+use crate::client::{Client, Payload};
+use crate::failure::Failure;
+
+/// Returns the URLs of the uploads that a record uses, also within HTML.
+pub fn urls(record: &Value) -> BTreeSet<String> {
+    let text = record.to_string();
+    let words = text.split(['"', '\'', '\\', ' ', '?', '#']);
+    let is_upload = |word: &&str| matches!(image_in(word), Some(Ok(_))) || MediaName::in_url(word).is_some();
+    words.filter(is_upload).map(str::to_owned).collect()
+}
+
+pub async fn exists(client: &Client, url: &str) -> Result<bool, Failure> {
+    Ok(found(client.get(&target(Method::HEAD, url), &()).await)?.is_some())
+}
+
+/// Returns the path and the content of an upload's file.
+pub async fn download(client: &Client, url: &str) -> Result<(String, Vec<u8>), Failure> {
+    let mut bytes = Vec::new();
+    let append = |part: &[u8]| {
+        if bytes.len() + part.len() > MAX_VIDEO_BYTES {
+            return Err(Failure::Failed(format!("{url} is larger than {} MiB", MAX_VIDEO_BYTES >> 20)));
+        }
+        bytes.extend_from_slice(part);
+        Ok(())
+    };
+    // Unlike an export, this is retried when the shop limits the rate.
+    let answer =
+        client.send(&target(Method::GET, url), Vec::new(), Payload::Nothing, Default::default()).await?;
+    let file = answer.file.ok_or_else(|| Failure::Unreadable(format!("{url} returned JSON, not a file")))?;
+    client.receive(*file, append).await?;
+    let extension = ImageType::of(&bytes).map(|format| format.as_str().replace("image/", "."));
+    Ok((format!("{MEDIA}/{}{}", name(url), extension.unwrap_or_default()), bytes))
+}
+
+/// Finds and checks the file for a URL.
+pub fn find(directory: &Directory, url: &str) -> Result<String, String> {
+    let file = directory.list(MEDIA)?.into_iter().find(|file| file.starts_with(name(url)));
+    let file = file.ok_or_else(|| format!("{url} is neither in the shop nor in {MEDIA}/"))?;
+    let file = format!("{MEDIA}/{file}");
+    upload(directory, &file, url)?;
+    Ok(file)
+}
+
+/// Returns the request that uploads a file.
+pub fn upload(directory: &Directory, file: &str, url: &str) -> Result<(Target, Payload), String> {
+    let bytes = directory.bytes(file)?;
+    let Some(Ok(hash)) = image_in(url) else {
+        let format = media_format(file, &bytes, None)?;
+        return Ok((op::UploadMedia.at([]), Payload::Image(format.as_str(), bytes.into())));
+    };
+    let format = upload_format(file, &bytes)?;
+    if Sha256::digest(&bytes)[..] != hash.0 {
+        return Err(format!(
+            "{file} was edited: restore it, or upload it with `shopctl product image` and use its new URL"
+        ));
+    }
+    Ok((op::UploadImage.at([]), Payload::Image(format.as_str(), bytes.into())))
+}
+
+fn name(url: &str) -> &str {
+    url.rsplit('/').next().unwrap_or_default()
+}
+
+fn target(method: Method, url: &str) -> Target {
+    Target { method, segments: url.split('/').skip(1).map(str::to_owned).collect() }
+}

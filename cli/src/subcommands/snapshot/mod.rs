@@ -1,0 +1,20 @@
+//! `shopctl dump`, `diff` and `apply`: a shop's set-up as a directory.
+//!
+//! Records stay JSON values, and the node's own OpenAPI document says which fields can be written. So the fields of
+//! a newer node survive.
+
+mod apply;
+mod compare;
+mod diff;
+mod directory;
+mod dump;
+mod json;
+mod media;
+mod plan;
+mod remote;
+mod resources;
+mod schema;
+
+pub use apply::Apply;
+pub use diff::Diff;
+pub use dump::Dump;
