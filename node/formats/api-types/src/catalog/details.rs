@@ -204,14 +204,22 @@ pub fn read_variant_details(
     details
 }
 
-/// Merges the stored details into the variants of a patch. A merge patch replaces a whole list, so a client
-/// that is unaware of details would delete them with each price change.
+/// Completes the variants of a patch with what is stored. A merge patch replaces a whole list, so a client that sets
+/// only a weight would delete the prices.
 pub(super) fn keep_unsaid(current: &Product, patch: &mut Value) {
     let stored: BTreeMap<&str, &Variant> =
         current.variants.iter().map(|variant| (variant.sku.as_str(), variant)).collect();
+    // Values of options that the patch removes are not kept.
+    let names = patch.get("options").cloned().unwrap_or_else(|| json!(current.options));
+    let remains = |name: &str| names.as_array().is_some_and(|names| names.iter().any(|it| it == name));
     let variants = patch.get_mut("variants").and_then(Value::as_array_mut);
     for variant in variants.into_iter().flatten().filter_map(Value::as_object_mut) {
-        let Some(known) = variant.get("sku").and_then(|sku| stored.get(sku.as_str()?)) else { continue };
+        let find = |field: &str| stored.get(variant.get(field)?.as_str()?).copied();
+        let Some(known) = find("previous_sku").or_else(|| find("sku")) else { continue };
+        let options = current.options.iter().zip(&known.options).filter(|(name, _)| remains(name));
+        variant.entry("options").or_insert_with(|| json!(BTreeMap::from_iter(options)));
+        variant.entry("prices").or_insert_with(|| json!(known.prices));
+        variant.entry("backorder").or_insert_with(|| json!(known.backorder));
         let backorder = variant.get("backorder").and_then(|said| Backorder::deserialize(said).ok());
         let details = known.details.after_backorder(known.backorder, backorder.unwrap_or(known.backorder));
         let merged = merge_patch(json!(details), variant.remove("details").unwrap_or(json!({})));

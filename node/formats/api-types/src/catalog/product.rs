@@ -59,7 +59,7 @@ pub struct ProductInput {
     pub details: ProductDetails,
 }
 
-/// A variant in a request.
+/// A variant in a request. In a patch, the fields that an existing variant omits keep their values.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VariantInput {
@@ -363,6 +363,29 @@ mod tests {
         let found: Vec<(usize, String)> =
             content.own_images().map(|(at, hash)| (at, hash.to_string())).collect();
         assert_eq!(found, [(1, "0a".repeat(32))]);
+    }
+
+    #[test]
+    fn a_variant_in_a_patch_keeps_what_it_does_not_name() {
+        let mut content = tea("green-tea", "TEA-1");
+        content.variants[0].backorder = shop::catalog::Backorder::Allow;
+        let (id, mut product) = create(&mut Harness::new(), content);
+        product.variants[0].details.needs_shipping = false;
+        let patched = |patch: Value| patch_product(id, &product, patch).unwrap().content.variants.remove(0);
+        let mut expected = product.content().variants.remove(0);
+
+        let weighed = patched(json!({"variants": [{"sku": "TEA-1", "details": {"weight_grams": 5}}]}));
+        assert_eq!(json!(weighed.details.weight_grams), 5);
+        assert_eq!(weighed.prices, expected.prices);
+        expected.sku = "TEA-2".parse().unwrap();
+        assert_eq!(patched(json!({"variants": [{"sku": "TEA-2", "previous_sku": "TEA-1"}]})), expected);
+
+        for options in [json!([]), Value::Null] {
+            let cleared = patched(json!({"options": options, "variants": [{"sku": "TEA-1", "prices": []}]}));
+            assert!(cleared.prices.is_empty() && cleared.options.is_empty());
+        }
+        let other = json!({"options": ["tin"], "variants": [{"sku": "TEA-1", "options": {"tin": "red"}}]});
+        assert_eq!(patched(other).options, ["red"]);
     }
 
     #[test]
