@@ -60,7 +60,9 @@ pub struct InvoiceView {
     pub prices_include_tax: bool,
     pub lines: Vec<InvoiceLineView>,
     pub tax_groups: Vec<InvoiceTaxGroupView>,
+    #[schema(value_type = crate::SignedMoney)]
     pub net: Money,
+    #[schema(value_type = crate::SignedMoney)]
     pub tax: Money,
     pub total: Money,
     /// The part of the total that was not paid, authorized or refunded when the document was issued.
@@ -69,6 +71,7 @@ pub struct InvoiceView {
     pub due_on: Option<String>,
     /// The tax in the currency of the country that levies it, if that country asks for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<crate::SignedMoney>)]
     pub local_tax: Option<Money>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exchange_rate: Option<ExchangeRate>,
@@ -132,7 +135,9 @@ pub struct InvoiceLineView {
     pub unit_price: Option<Money>,
     pub discount: Money,
     /// The amount after discounts, without tax.
+    #[schema(value_type = crate::SignedMoney)]
     pub net: Money,
+    #[schema(value_type = crate::SignedMoney)]
     pub tax: Money,
     /// A position in `tax_groups`, from 0.
     pub tax_group: u16,
@@ -143,6 +148,7 @@ pub struct InvoiceLineView {
 pub struct InvoiceTaxGroupView {
     /// Null if the shop had not set up tax.
     pub reason: Option<TaxReason>,
+    #[schema(value_type = crate::SignedMoney)]
     pub net: Money,
     pub taxes: Vec<InvoiceTaxView>,
 }
@@ -152,6 +158,7 @@ pub struct InvoiceTaxView {
     pub name: String,
     pub percent: Percent,
     pub area: Area,
+    #[schema(value_type = crate::SignedMoney)]
     pub amount: Money,
 }
 

@@ -17,6 +17,7 @@ pub struct LedgerEntryView {
     /// How the sale has changed at each rate. Empty for a movement of money.
     pub tax_groups: Vec<LedgerTaxGroupView>,
     /// Positive if the shop gets it. Null for a change of the sale.
+    #[schema(value_type = Option<crate::SignedMoney>)]
     pub money: Option<Money>,
 }
 
@@ -25,8 +26,10 @@ pub struct LedgerEntryView {
 pub struct LedgerTaxGroupView {
     /// Null if the shop had not set up tax.
     pub reason: Option<TaxReason>,
+    #[schema(value_type = crate::SignedMoney)]
     pub net: Money,
     /// The sum of `taxes`.
+    #[schema(value_type = crate::SignedMoney)]
     pub tax: Money,
     pub taxes: Vec<LedgerTaxView>,
 }
@@ -37,6 +40,7 @@ pub struct LedgerTaxView {
     pub name: Option<String>,
     pub percent: Option<Percent>,
     pub area: Option<Area>,
+    #[schema(value_type = crate::SignedMoney)]
     pub amount: Money,
 }
 

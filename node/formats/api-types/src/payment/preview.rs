@@ -17,6 +17,7 @@ pub struct RefundPreview {
     /// The tax in `items` and `shipping`.
     pub tax: Money,
     /// Goodwill. Negative if less is refunded than the price of the units and shipping.
+    #[schema(value_type = crate::SignedMoney)]
     pub adjustment: Money,
     pub refunds: Vec<PlannedRefund>,
     /// Whether the order has no other units, and would be canceled.
