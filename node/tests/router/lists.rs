@@ -49,6 +49,44 @@ async fn a_search_returns_the_same_items_as_the_plain_list() {
 }
 
 #[tokio::test]
+async fn a_changed_record_is_found_by_its_updated_at() {
+    let harness = with_orders().await;
+    let mug = r#"{"title": "Mug", "variants": [{"sku": "MUG"}]}"#;
+    harness.admin("POST /admin/v1/products", &[], mug).await.expect(201);
+    harness.core.active_version.store(shop::VERSIONS.most, std::sync::atomic::Ordering::Relaxed);
+    for email in ["a@example.com", "b@example.com"] {
+        harness
+            .admin("POST /admin/v1/customers", &[], &json!({"email": email}).to_string())
+            .await
+            .expect(201);
+    }
+    let ids = async |target: String| {
+        let page = get(&harness, &target, 200).await;
+        Vec::from_iter(
+            page["data"].as_array().unwrap().iter().map(|it| it["id"].as_str().unwrap().to_owned()),
+        )
+    };
+    // Times have milliseconds.
+    tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+    for (list, patch) in [
+        ("orders", r#"{"details": {"purchase_order": "7"}}"#),
+        ("products", r#"{"title": "New"}"#),
+        ("customers", r#"{"name": "New"}"#),
+    ] {
+        let before = ids(format!("{list}?sort=updated_at")).await;
+        let oldest = format!("{list}/{}", before[0]);
+        let changed = harness.admin(&format!("PATCH /admin/v1/{oldest}"), &["if-match: *"], patch).await;
+        assert!(changed.status.is_success(), "{}", changed.text);
+        let at = get(&harness, &oldest, 200).await["updated_at"].as_str().unwrap().to_owned();
+        assert_eq!(ids(format!("{list}?updated_at%5Bgte%5D={at}")).await, before[..1]);
+        assert_eq!(ids(format!("{list}?updated_at%5Blt%5D={at}&sort=updated_at")).await, before[1..]);
+        let first = get(&harness, &format!("{list}?sort=-updated_at&limit=1"), 200).await;
+        let cursor = first["next_cursor"].as_str().unwrap();
+        assert_eq!(ids(format!("{list}?sort=-updated_at&cursor={cursor}")).await, before[1..]);
+    }
+}
+
+#[tokio::test]
 async fn a_cursor_continues_only_its_own_list() {
     let harness = with_orders().await;
     let cursor =

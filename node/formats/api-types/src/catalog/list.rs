@@ -27,6 +27,12 @@ pub struct ProductsQuery {
     /// Created before this time.
     #[serde(rename = "created_at[lt]", skip_serializing_if = "Option::is_none")]
     pub created_before: Option<Timestamp>,
+    /// Last changed at this time or later.
+    #[serde(rename = "updated_at[gte]", skip_serializing_if = "Option::is_none")]
+    pub updated_from: Option<Timestamp>,
+    /// Last changed before this time.
+    #[serde(rename = "updated_at[lt]", skip_serializing_if = "Option::is_none")]
+    pub updated_before: Option<Timestamp>,
     /// Words to search for: a title, a SKU, a barcode or an id.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub q: Option<String>,

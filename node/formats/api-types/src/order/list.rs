@@ -41,6 +41,12 @@ pub struct OrdersQuery {
     /// Placed before this time.
     #[serde(rename = "created_at[lt]", skip_serializing_if = "Option::is_none")]
     pub until: Option<Timestamp>,
+    /// Last changed at this time or later.
+    #[serde(rename = "updated_at[gte]", skip_serializing_if = "Option::is_none")]
+    pub updated_from: Option<Timestamp>,
+    /// Last changed before this time.
+    #[serde(rename = "updated_at[lt]", skip_serializing_if = "Option::is_none")]
+    pub updated_before: Option<Timestamp>,
     /// Words to search for: a number, an id, a name, a company, an email address, a phone number, a SKU, a postal code or a tracking number.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[param(value_type = Option<String>)]
@@ -135,11 +141,18 @@ pub enum OrderSort {
     LowestTotal,
     #[serde(rename = "-total")]
     HighestTotal,
+    #[serde(rename = "updated_at")]
+    LeastRecentlyUpdated,
+    #[serde(rename = "-updated_at")]
+    MostRecentlyUpdated,
 }
 
 impl OrderSort {
     pub fn is_descending(self) -> bool {
-        matches!(self, Self::NewestFirst | Self::HighestNumber | Self::HighestTotal)
+        matches!(
+            self,
+            Self::NewestFirst | Self::HighestNumber | Self::HighestTotal | Self::MostRecentlyUpdated
+        )
     }
 }
 

@@ -16,7 +16,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::details::{check_internal_details, check_terms, read_buyer_details};
 use super::{AddressWarning, Purchases};
 use crate::user::address::{read_address, read_email, read_phone};
-use crate::{Checks, Cursor, Limit, Sort, from_value, item, merge_patch};
+use crate::{Checks, Cursor, Limit, from_value, item, merge_patch};
 
 /// The number identifies such a customer, so it must be complete.
 pub const NEEDS_PHONE: &str = detail!(
@@ -320,8 +320,15 @@ pub struct CustomersQuery {
     /// Created before this time.
     #[serde(rename = "created_at[lt]", skip_serializing_if = "Option::is_none")]
     pub created_before: Option<Timestamp>,
+    /// Last changed at this time or later.
+    #[serde(rename = "updated_at[gte]", skip_serializing_if = "Option::is_none")]
+    pub updated_from: Option<Timestamp>,
+    /// Last changed before this time.
+    #[serde(rename = "updated_at[lt]", skip_serializing_if = "Option::is_none")]
+    pub updated_before: Option<Timestamp>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub sort: Option<Sort>,
+    #[param(inline)]
+    pub sort: Option<CustomerSort>,
     /// Whether to return the number of matches as `count`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count: Option<bool>,
@@ -330,10 +337,35 @@ pub struct CustomersQuery {
     pub purchases: Option<bool>,
 }
 
+/// The sort order of customers. A leading `-` means descending.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub enum CustomerSort {
+    #[serde(rename = "created_at")]
+    OldestFirst,
+    #[default]
+    #[serde(rename = "-created_at")]
+    NewestFirst,
+    #[serde(rename = "updated_at")]
+    LeastRecentlyUpdated,
+    #[serde(rename = "-updated_at")]
+    MostRecentlyUpdated,
+}
+
+impl CustomerSort {
+    pub fn is_descending(self) -> bool {
+        matches!(self, Self::NewestFirst | Self::MostRecentlyUpdated)
+    }
+
+    pub fn is_by_update(self) -> bool {
+        matches!(self, Self::LeastRecentlyUpdated | Self::MostRecentlyUpdated)
+    }
+}
+
 impl CustomersQuery {
     /// Returns whether the query asks for more than the indexes of the state can answer.
     pub fn needs_read_model(&self) -> bool {
         let Self { limit, cursor, email, client_id, sort, purchases, .. } = self.clone();
+        let sort = sort.filter(|sort| !sort.is_by_update());
         *self != Self { limit, cursor, email, client_id, sort, purchases, ..Self::default() }
     }
 
@@ -344,7 +376,7 @@ impl CustomersQuery {
             email: email
                 .map_err(|error| Rejection::new(Code::InvalidParameter, format!("email: {error}")))?,
             owner: self.client_id,
-            newest_first: self.sort.unwrap_or_default() == Sort::NewestFirst,
+            newest_first: self.sort.unwrap_or_default().is_descending(),
         };
         let after = self.cursor.as_ref().map(Cursor::key).transpose()?;
         Ok((filter, after, self.limit.unwrap_or_default().get()))

@@ -3,8 +3,8 @@
 use rusqlite::Connection;
 use shop::ids::CustomerId;
 use shop::user::{normalize_email, spellings};
+use shopnode_api_types::CountedPage;
 use shopnode_api_types::user::CustomersQuery;
-use shopnode_api_types::{CountedPage, Sort};
 
 use super::plan::{JOINED, List, all_of, indexed};
 use super::search::{Index, rowids, text_of};
@@ -16,6 +16,7 @@ const BY_ID: &str = "sqlite_autoindex_customers_1";
 const BY_EMAIL: &str = "customers_0";
 const BY_CLIENT: &str = "customers_1";
 const BY_COUNTRY: &str = "customers_2";
+const BY_UPDATE: &str = "customers_3";
 
 const WORDS: Index = Index {
     words: "customer_words",
@@ -39,8 +40,10 @@ pub fn each_customer(
 }
 
 fn list(db: &Connection, query: &CustomersQuery) -> Result<List, Error> {
-    let is_descending = query.sort.unwrap_or_default() == Sort::NewestFirst;
-    let mut list = List { table: "customers", keys: &["id"], is_descending, ..List::default() };
+    let sort = query.sort.unwrap_or_default();
+    let by_id = !sort.is_by_update();
+    let keys: &[&str] = if by_id { &["id"] } else { &["updated_at", "id"] };
+    let mut list = List { table: "customers", keys, is_descending: sort.is_descending(), ..List::default() };
     if let Some(typed) = &query.email {
         let email = normalize_email(typed.reveal()).map_err(|error| invalid("email", error))?;
         let any = Vec::from_iter(spellings(&email).into_iter().map(|spelling| list.bind(spelling)));
@@ -49,21 +52,22 @@ fn list(db: &Connection, query: &CustomersQuery) -> Result<List, Error> {
     }
     if let Some(client) = query.client_id {
         let test = format!("client_id = {}", list.bind(client));
-        list.filter_by(BY_CLIENT, test, JOINED, true);
+        list.filter_by(BY_CLIENT, test, JOINED, by_id);
     }
     if let Some(typed) = &query.country {
         let test = format!("country = {}", list.bind(country(typed)?));
-        list.filter_by(BY_COUNTRY, test, JOINED, true);
+        list.filter_by(BY_COUNTRY, test, JOINED, by_id);
     }
     let (from, until) =
         (query.created_from.map(CustomerId::least_at), query.created_before.map(CustomerId::least_at));
     let period = list.compare([("id >=", from), ("id <", until)]);
     if !period.is_empty() {
-        list.filter_by(BY_ID, all_of(&period), JOINED, true);
+        list.filter_by(BY_ID, all_of(&period), JOINED, by_id);
     }
     if let Some(text) = text_of(query.q.as_ref().map(|q| q.reveal()))? {
         WORDS.search(db, &mut list, text, false)?;
     }
     list.sorted = indexed("customers", BY_ID, &all_of(&period));
+    list.filter_by_update(BY_UPDATE, query.updated_from, query.updated_before);
     Ok(list)
 }

@@ -21,6 +21,7 @@ const BY_NUMBER: &str = "orders_3";
 const BY_STATE: &str = "orders_4";
 const BY_COUNTRY: &str = "orders_5";
 const BY_TOTAL: &str = "orders_6";
+const BY_UPDATE: &str = "orders_7";
 const JOIN: &str = "CROSS JOIN orders INDEXED BY orders_3 ON number = at";
 /// Finds the currencies with one seek each.
 const CURRENCIES: &str = "WITH RECURSIVE used (code) AS (
@@ -61,8 +62,16 @@ fn id(db: &Connection, keys: &Keys) -> Result<OrderId, Error> {
 
 fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
     let sort = query.sort.unwrap_or_default();
-    let by_number = !matches!(sort, OrderSort::LowestTotal | OrderSort::HighestTotal);
-    let keys: &[&str] = if by_number { &["at"] } else { &["total", "at"] };
+    let keys: &[&str] = match sort {
+        OrderSort::OldestFirst
+        | OrderSort::NewestFirst
+        | OrderSort::LowestNumber
+        | OrderSort::HighestNumber => &["at"],
+        OrderSort::LowestTotal | OrderSort::HighestTotal => &["total", "at"],
+        OrderSort::LeastRecentlyUpdated | OrderSort::MostRecentlyUpdated => &["updated_at", "at"],
+    };
+    let by_number = keys == ["at"];
+    let by_total = keys == ["total", "at"];
     let mut list = List { table: "orders", keys, is_descending: sort.is_descending(), ..List::default() };
     let joined = |rows| Some(Source { rows, join: JOIN, cost: JOINED, is_sorted: by_number });
 
@@ -95,7 +104,7 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
     }
     let totals = totals(&mut list, query)?;
     if !totals.is_empty() {
-        list.filter_by(BY_TOTAL, all_of(&totals), SCATTERED, !by_number);
+        list.filter_by(BY_TOTAL, all_of(&totals), SCATTERED, by_total);
     }
     let first_at = |time: Option<Timestamp>| time.map(|time| first_number(db, time)).transpose();
     let (from, until) = (first_at(query.from)?, first_at(query.until)?);
@@ -124,7 +133,7 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
         let test = format!("currency = {}", list.bind(currency));
         list.filters[0].test = test;
         list.filters.truncate(1);
-        list.filter_by(BY_TOTAL, all_of(&totals), COVERED, !by_number);
+        list.filter_by(BY_TOTAL, all_of(&totals), COVERED, by_total);
         list.filters.reverse();
     }
     list.sorted = if by_number {
@@ -132,6 +141,7 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
     } else {
         indexed("orders", BY_TOTAL, &all_of(&totals))
     };
+    list.filter_by_update(BY_UPDATE, query.updated_from, query.updated_before);
     Ok(list)
 }
 

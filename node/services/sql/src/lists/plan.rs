@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 
 use rusqlite::types::Value;
 use rusqlite::{CachedStatement, Connection};
+use shop::Timestamp;
 use shopnode_api_types::{CountedPage, Cursor, Limit, MAX_COUNT};
 
 use crate::Error;
@@ -106,6 +107,18 @@ impl List {
     pub fn filter_by(&mut self, index: &str, test: String, cost: u64, is_sorted: bool) {
         let source = Source { rows: indexed(self.table, index, &test), join: "", cost, is_sorted };
         self.filter(test, Some(source));
+    }
+
+    /// Adds the filter by `updated_at`. If the list is sorted by that time, it is read from the same index.
+    pub fn filter_by_update(&mut self, index: &str, from: Option<Timestamp>, before: Option<Timestamp>) {
+        let is_sorted = self.keys.first() == Some(&"updated_at");
+        let period = self.compare([("updated_at >=", from), ("updated_at <", before)]);
+        if !period.is_empty() {
+            self.filter_by(index, all_of(&period), SCATTERED, is_sorted);
+        }
+        if is_sorted {
+            self.sorted = indexed(self.table, index, &all_of(&period));
+        }
     }
 
     pub fn prepare<'db>(&self, db: &'db Connection, sql: &str) -> Result<CachedStatement<'db>, Error> {

@@ -111,5 +111,6 @@ fn list(db: &Connection, query: &ProductsQuery) -> Result<List, Error> {
         WORDS.search(db, &mut list, text, false)?;
     }
     list.sorted = indexed("products", index, &all_of(period.iter().filter(|_| by_id)));
+    list.filter_by_update(BY_UPDATE, query.updated_from, query.updated_before);
     Ok(list)
 }

@@ -325,6 +325,16 @@ async fn lists_read_the_indexes_that_were_made_for_them() {
             (of_products(json!({"vendor": "Acme"})), "products_1 (vendor=?)", false),
             (of_products(json!({"sort": "-title"})), "INDEX products_2", false),
             (of_products(json!({"sort": "updated_at"})), "INDEX products_3", false),
+            (
+                of_orders(json!({"sort": "updated_at", "updated_at[gte]": from})),
+                "orders_7 (updated_at>?)",
+                false,
+            ),
+            (
+                of_customers(json!({"sort": "-updated_at", "updated_at[lt]": from})),
+                "customers_3 (updated_at<?)",
+                false,
+            ),
         ];
         let is_wrong = |(plan, step, may_sort): &(String, &str, bool)| {
             !plan.contains(step) || !may_sort && plan.contains("TEMP B-TREE") || plan.contains("AUTOMATIC")

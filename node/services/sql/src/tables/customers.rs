@@ -30,7 +30,12 @@ table! {
         owner: &["id"],
         key: &["id"],
         // `lists` refers to these by their position.
-        indexes: &["(email)", "(client_id, id) WHERE client_id IS NOT NULL", "(country, id) WHERE country IS NOT NULL"],
+        indexes: &[
+            "(email)",
+            "(client_id, id) WHERE client_id IS NOT NULL",
+            "(country, id) WHERE country IS NOT NULL",
+            "(updated_at, id)",
+        ],
     }
     fn add_customer(id: CustomerId, customer: &Customer, personal: Option<&Personal>, address: Option<&Address>) {
         id TEXT = id,

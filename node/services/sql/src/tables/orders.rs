@@ -84,6 +84,7 @@ table! {
             "(currency, status, payment_status, fulfilment_status, number, country, total)",
             "(country)",
             "(total, number, currency)",
+            "(updated_at, number)",
         ],
     }
     fn add_order(id: OrderId, order: &Order, personal: Option<&Personal>, address: Option<&Address>) {
