@@ -30,6 +30,15 @@ pub async fn find(call: &Call, tag: &str) -> Result<ReadResult<LanguageView>, Pr
     call.read(move |view| describe(view, language)).await
 }
 
+/// Returns the spelling of a tag under which its texts are stored.
+///
+/// # Errors
+/// `not_found` if it is not a language tag.
+pub fn stored_tag(tag: &str) -> Result<String, Problem> {
+    let language: Language = tag.trim().parse().map_err(|_| not_found(tag))?;
+    Ok(language.to_string())
+}
+
 /// Adds a language from its file, or replaces the merchant's texts in it.
 ///
 /// # Errors

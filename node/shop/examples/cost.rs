@@ -156,6 +156,7 @@ impl Log {
             command: command.into(),
             address: None,
             tracestate: None,
+            precondition: None,
         };
         let mut seed = [0; 16];
         seed[..8].copy_from_slice(&self.index.wrapping_mul(0x9e37_79b9_7f4a_7c15).to_le_bytes());

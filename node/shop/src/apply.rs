@@ -157,7 +157,7 @@ impl Shop {
             let mut results = Vec::new();
             for TracedStep { trace, tracestate, step } in record.steps.iter().cloned() {
                 let (dedupe, command) = (Dedupe::Idempotent, step.into());
-                let step = Envelope { trace, tracestate, dedupe, command, ..*envelope };
+                let step = Envelope { trace, tracestate, dedupe, command, precondition: None, ..*envelope };
                 let entry = EntryInfo { seed: seeds.next_uuid(), ..*entry };
                 results.push(self.apply_command(tx, &entry, &step)?.result);
             }
@@ -193,6 +193,9 @@ impl Shop {
             return Ok(earlier);
         }
         check_actor(tx, envelope.actor)?;
+        if let Some(precondition) = &envelope.precondition {
+            precondition.check(&*tx)?;
+        }
 
         let Executed { outcome, mut batch, raised } = self.execute(tx, entry, envelope, counters)?;
         store_events(tx, counters, envelope, batch.as_mut(), &outcome)?;

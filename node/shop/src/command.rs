@@ -8,6 +8,7 @@ use storage::{Fault, codec};
 
 use crate::actor::Actor;
 use crate::ids::RequestId;
+use crate::precondition::Precondition;
 use crate::{Ctx, Halt, Outcome};
 
 /// How the shop recognises a repeated command.
@@ -64,18 +65,25 @@ pub struct Envelope {
     /// What other tracing systems keep about the trace: at most 512 characters.
     #[serde(skip)]
     pub tracestate: Option<String>,
+    /// What must hold for the command to be executed, from active version 11 on.
+    #[serde(skip)]
+    pub precondition: Option<Box<Precondition>>,
 }
 
 /// The newest version byte before an encoded envelope. Version 2 puts the address before the fields of version 1, and
-/// version 3 an optional address and the `tracestate`. An envelope has the lowest version that holds it.
-pub const ENVELOPE_VERSION: u8 = 3;
+/// version 3 an optional address and the `tracestate`. Version 4 has both as options, and the precondition. An envelope has
+/// the lowest version that holds it.
+pub const ENVELOPE_VERSION: u8 = 4;
 
 impl Envelope {
     pub fn encode(&self) -> Result<Vec<u8>, Fault> {
-        let mut bytes = match (&self.address, &self.tracestate) {
-            (None, None) => vec![1],
-            (Some(address), None) => codec::encode_versioned(2, address)?,
-            (address, Some(tracestate)) => codec::encode_versioned(3, &(address, tracestate))?,
+        let mut bytes = match (&self.address, &self.tracestate, &self.precondition) {
+            (None, None, None) => vec![1],
+            (Some(address), None, None) => codec::encode_versioned(2, address)?,
+            (address, Some(tracestate), None) => codec::encode_versioned(3, &(address, tracestate))?,
+            (address, tracestate, Some(precondition)) => {
+                codec::encode_versioned(4, &(address, tracestate, precondition))?
+            }
         };
         bytes.extend(storage::encode(self)?);
         Ok(bytes)
@@ -85,15 +93,19 @@ impl Envelope {
     /// node is too old for the log. Damage does not get here, because the log guards its bytes with
     /// checksums.
     pub fn decode(bytes: &[u8]) -> Result<Self, Fault> {
-        let (address, tracestate, body) = match bytes.split_first() {
-            Some((1, body)) => (None, None, body),
+        let (address, tracestate, precondition, body) = match bytes.split_first() {
+            Some((1, body)) => (None, None, None, body),
             Some((2, body)) => {
                 let (address, body) = codec::decode_front(body)?;
-                (Some(address), None, body)
+                (Some(address), None, None, body)
             }
             Some((3, body)) => {
                 let ((address, tracestate), body) = codec::decode_front(body)?;
-                (address, Some(tracestate), body)
+                (address, Some(tracestate), None, body)
+            }
+            Some((4, body)) => {
+                let ((address, tracestate, precondition), body) = codec::decode_front(body)?;
+                (address, tracestate, Some(precondition), body)
             }
             Some((&newer, _)) => {
                 let (what, known) = ("command envelope", ENVELOPE_VERSION);
@@ -105,7 +117,7 @@ impl Envelope {
             Fault::Corrupt { detail, .. } => Fault::NewerKind { what: "a command in the log", detail },
             fault => fault,
         })?;
-        Ok(Self { address, tracestate, ..envelope })
+        Ok(Self { address, tracestate, precondition, ..envelope })
     }
 }
 

@@ -47,6 +47,7 @@ pub mod pagination;
 pub mod passkey;
 pub mod past_order;
 pub mod payment;
+pub mod precondition;
 pub mod pricing;
 pub mod private;
 pub mod providers;

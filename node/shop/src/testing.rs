@@ -38,6 +38,7 @@ pub struct Harness {
     pub actor: Actor,
     /// The address that commands come from.
     pub address: Option<IpAddr>,
+    pub precondition: Option<crate::precondition::Precondition>,
     /// The request of the next commands, if they are steps of one request.
     pub request: Option<RequestId>,
     /// Every applied entry, so that a test can apply them again elsewhere.
@@ -56,6 +57,7 @@ impl Harness {
             shop: Shop::default(),
             actor: Actor::System,
             address: None,
+            precondition: None,
             request: None,
             log: Vec::new(),
             active_version: VERSIONS.least,
@@ -106,6 +108,7 @@ impl Harness {
             command: command.into(),
             address: self.address,
             tracestate: None,
+            precondition: self.precondition.clone().map(Box::new),
         };
         let payload = envelope.encode().expect("an envelope");
         let mut seed = [0; 16];

@@ -184,6 +184,10 @@ pub const PROVIDER_MINIMUM_SINCE: u32 = 11;
 pub const LISTED_GIFT_CARTS_SINCE: u32 = 11;
 /// A capture that a connected provider has provably not executed is sent again without a further pause.
 pub const PROMPT_RECAPTURE_SINCE: u32 = 11;
+/// An envelope can have a precondition.
+pub const PRECONDITIONS_SINCE: u32 = 11;
+/// An order's `updated_at` also moves with a change that has no event.
+pub const QUIET_UPDATES_SINCE: u32 = 11;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

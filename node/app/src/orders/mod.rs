@@ -131,6 +131,15 @@ pub async fn find_order(call: &Call, id: OrderId) -> Result<VisibleOrder, Proble
     Ok(VisibleOrder { seen, awaits_provider_library })
 }
 
+/// Checks that the caller may see an order.
+///
+/// # Errors
+/// As [`find_order`].
+pub async fn check_own_order(call: &Call, id: OrderId) -> Result<(), Problem> {
+    let caller = caller(call, id, Scope::OrdersRead).await?;
+    call.read_records(|view| visible(view, id, caller)).await.map(drop)
+}
+
 fn visible(view: &storage::View<'_>, id: OrderId, caller: Caller) -> Result<OrderView, Problem> {
     let order =
         queries::get(view, id)?.filter(|order| caller.may_touch(order.owner)).ok_or_else(order_not_found)?;

@@ -51,7 +51,7 @@ pub async fn save_promotion(
 /// `not_found`, and as [`Call::execute`].
 pub async fn delete_promotion(call: &Call, name: Slug) -> Result<CommandResult, Problem> {
     for _ in 0..commands_to_delete(call, &name).await? {
-        call.execute_further(DeleteCodes { name: name.clone() }).await?;
+        call.execute_before(DeleteCodes { name: name.clone() }).await?;
     }
     call.execute(DeletePromotion { name }, call.no_body()).await
 }
@@ -63,7 +63,7 @@ pub async fn delete_promotion(call: &Call, name: Slug) -> Result<CommandResult, 
 pub async fn delete_codes(call: &Call, name: Slug) -> Result<CommandResult, Problem> {
     find_promotion(call, &name).await?;
     for _ in 1..commands_to_delete(call, &name).await? {
-        call.execute_further(DeleteCodes { name: name.clone() }).await?;
+        call.execute_before(DeleteCodes { name: name.clone() }).await?;
     }
     call.execute(DeleteCodes { name }, call.no_body()).await
 }

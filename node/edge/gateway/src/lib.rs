@@ -32,7 +32,7 @@ pub use handler::document::Document;
 pub use handler::erased::{Methods, get, post};
 pub use handler::pieces::{read_pieces, send_private_file};
 pub use handler::problem::{OwnErrorBody, PROBLEM_JSON, Problem};
-pub use handler::query::{PathId, PathIds, Query, form_pairs, parse_id};
+pub use handler::query::{PathId, PathIds, Query, form_pairs, form_text, parse_id};
 pub use handler::range::ranged;
 pub use handler::reader::{Reader, Wishes, is_page};
 pub use handler::response::{CommandResult, INDEX, ReadResult, Tagged, json, unexpected};

@@ -495,6 +495,7 @@ impl<S: Site> Harness<S> {
             command: command.into(),
             address: None,
             tracestate: None,
+            precondition: None,
         }
     }
 

@@ -20,7 +20,7 @@ operations! { "backups":
     /// Lists the spans of time that the archive can restore, newest first.
     ///
     /// The list is empty if backups are not configured on this node.
-    ListBackupSpans: GET "/admin/v1/backups/spans", Policy::staff(BackupsWrite).stateless(),
+    ListBackupSpans: GET "/admin/v1/backups/spans", Policy::staff(BackupsWrite).stateless().whole_list(),
         () -> 200 "Spans": BackupSpansView;
 
     /// Returns the report of the shop's last restore.

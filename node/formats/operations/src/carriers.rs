@@ -25,7 +25,7 @@ operations! { "store":
     /// Lists the pickup points of a shipping method near a postal code.
     ///
     /// If the carrier does not respond, the status is 503: offer home delivery.
-    ListPickupPoints: GET "/store/v1/pickup-points", Policy::guest_or(OrdersPlace),
+    ListPickupPoints: GET "/store/v1/pickup-points", Policy::guest_or(OrdersPlace).whole_list(),
         (Query<PickupPointsQuery>) -> 200 "At most 8 points, nearest first": List<NearbyPointView>,
         422 "The country, the postal code or the shipping method is invalid": Problem as PROBLEM;
 }

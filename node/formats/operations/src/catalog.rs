@@ -44,7 +44,7 @@ operations! { "catalog":
         (Id<Slug, String>) -> 204 "The category was deleted";
 
     /// Lists all custom fields of products, in their order.
-    ListProductFields: GET "/admin/v1/product-fields", Policy::only(CatalogRead),
+    ListProductFields: GET "/admin/v1/product-fields", Policy::only(CatalogRead).whole_list(),
         () -> 200 "Custom fields": List<FieldDefinition>;
 
     /// Defines a custom field. Products have its values in `details.fields`.
@@ -163,7 +163,8 @@ operations! { "store":
         -> 200 "The product": ProductView, 304 "Not modified";
 
     /// Lists the public custom fields of products, in their order.
-    ListStoreProductFields: GET "/store/v1/product-fields", Policy::open().shows_products().same_for_all(),
+    ListStoreProductFields: GET "/store/v1/product-fields",
+        Policy::open().shows_products().same_for_all().whole_list(),
         () -> 200 "Custom fields": List<FieldDefinition>, 304 "Not modified";
 
     /// Lists the categories.

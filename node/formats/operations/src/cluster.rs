@@ -21,7 +21,7 @@ operations! { "cluster":
     /// Lists the cluster's certificate authorities (CAs), including retired ones, and the nodes that use each.
     ///
     /// This node queries every other node, with a timeout of half a second and four round trips.
-    ListAuthorities: GET "/admin/v1/cluster/authorities", Policy::only(ClusterRead),
+    ListAuthorities: GET "/admin/v1/cluster/authorities", Policy::only(ClusterRead).whole_list(),
         () -> 200 "Certificate authorities, oldest first": AuthoritiesView;
 
     /// Creates a new certificate authority (CA), which signs all certificates from now on.
@@ -75,7 +75,7 @@ operations! { "cluster":
     ///
     /// This node queries every other node, with a timeout of one second and four round trips.
     /// An unreachable node is itself reported as a finding.
-    ListFindings: GET "/admin/v1/cluster/findings", Policy::only(ClusterRead).stateless(),
+    ListFindings: GET "/admin/v1/cluster/findings", Policy::only(ClusterRead).stateless().whole_list(),
         () -> 200 "The findings": FindingsView;
 
     /// Transfers leadership to another node, and responds once that node is the leader.

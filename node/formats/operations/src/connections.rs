@@ -15,7 +15,7 @@ use crate::{Media, Policy};
 
 operations! { "settings":
     /// Lists the connected payment providers, carriers and extensions (at most 20).
-    ListConnections: GET "/admin/v1/connections", Policy::only(SettingsWrite),
+    ListConnections: GET "/admin/v1/connections", Policy::only(SettingsWrite).whole_list(),
         () -> 200 "The connections, in one page": List<ConnectionView>;
 
     /// Returns a connection with its last failures.

@@ -79,7 +79,7 @@ operations! { "customers":
     /// Lists or searches buyers without an account.
     ///
     /// Returns up to 20 guests of the latest 500 orders that match. Also requires the scope `orders:read`.
-    ListGuests: GET "/admin/v1/guests", Policy::staff(CustomersRead),
+    ListGuests: GET "/admin/v1/guests", Policy::staff(CustomersRead).whole_list(),
         (Query<GuestsQuery>) -> 200 "Guests, in one page": List<GuestView>;
 
     /// Exports all data under an email address: customers, their orders, orders placed as a guest, and drafts.
@@ -98,7 +98,7 @@ operations! { "customers":
 
 operations! { "store":
     /// Lists the apps that may use the customer's account, in one page.
-    ListMyApps: GET "/store/v1/me/apps", Policy::customer(),
+    ListMyApps: GET "/store/v1/me/apps", Policy::customer().whole_list(),
         () -> 200 "Apps": List<GrantedAppView>;
 
     /// Revokes an app's access to the customer's account, on all devices.
@@ -174,7 +174,7 @@ operations! { "store":
            409 "The setting is off, or another application is pending or approved": Problem as PROBLEM;
 
     /// Lists the customer's addresses in one page, the default address first.
-    ListMyAddresses: GET "/store/v1/me/addresses", Policy::account(),
+    ListMyAddresses: GET "/store/v1/me/addresses", Policy::account().whole_list(),
         () -> 200 "Addresses": List<Address>;
 
     /// Adds an address at the end of the list.
@@ -215,7 +215,7 @@ operations! { "store":
         (Json<ClaimInput>) -> 200 "The claimed orders": List<UnclaimedOrderView>;
 
     /// Lists the customer's active sessions in one page, oldest first.
-    ListMySessions: GET "/store/v1/me/sessions", Policy::customer(),
+    ListMySessions: GET "/store/v1/me/sessions", Policy::customer().whole_list(),
         () -> 200 "Sessions": List<SessionView>;
 
     /// Revokes all of the customer's sessions except the current one.
@@ -243,7 +243,7 @@ operations! { "store":
            403 "The request is cross-site: it did not come from the shop's own pages": Problem as PROBLEM;
 
     /// Lists the customer's passkeys in one page, oldest first.
-    ListMyPasskeys: GET "/store/v1/me/passkeys", Policy::customer(),
+    ListMyPasskeys: GET "/store/v1/me/passkeys", Policy::customer().whole_list(),
         () -> 200 "Passkeys": List<PasskeyView>;
 
     /// Returns the options for `navigator.credentials.create()`.

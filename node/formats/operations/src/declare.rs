@@ -50,6 +50,12 @@ pub struct Target {
 }
 
 impl Route {
+    /// Returns whether this is a write of the shop's own API. OAuth and the providers' webhooks follow their own standards.
+    pub fn honours_if_match(&self) -> bool {
+        let is_own = self.path.starts_with("/admin/") || self.path.starts_with("/store/");
+        is_own && self.method != Method::GET && !self.policy.changes_nothing
+    }
+
     fn at(self, ids: &[&dyn Display]) -> Target {
         let mut ids = ids.iter();
         let segments = self.path.split('/').skip(1).map(|segment| {

@@ -13,13 +13,14 @@ use crate::{Field, Policy};
 
 operations! { "orders":
     /// Lists the lines of an order that have files, and whether the buyer can download them.
-    ListOrderDownloads: GET "/admin/v1/orders/{id}/downloads", Policy::only(OrdersRead),
+    ListOrderDownloads: GET "/admin/v1/orders/{id}/downloads", Policy::only(OrdersRead).whole_list(),
         (Named<OrderId>) -> 200 "The lines in one page, without links": List<DownloadView>;
 }
 
 operations! { "store":
     /// Lists the downloads of one of the caller's own orders in one page.
-    ListOwnDownloads: GET "/store/v1/orders/{id}/downloads", Policy::guest_or(OrdersPlace).looks_at(&[Field::OrderToken]),
+    ListOwnDownloads: GET "/store/v1/orders/{id}/downloads",
+        Policy::guest_or(OrdersPlace).looks_at(&[Field::OrderToken]).whole_list(),
         (Id<OrderId>) -> 200 "The lines that have files": List<DownloadView>;
 
     /// Returns a purchased file. Use the `url` from the order's downloads.

@@ -2,16 +2,17 @@
 
 use shop::ids::{DraftId, OrderId};
 use shop::user::Scope::{OrdersRead, OrdersWrite};
+use shopnode_api_types::Problem;
 use shopnode_api_types::order::{
     DraftInput, DraftView, DraftsQuery, PaymentLink, PaymentLinkInput, PlaceDraftInput, PlacedDraft,
     SavedDraft,
 };
 use shopnode_api_types::pricing::QuoteView;
 
-use crate::Policy;
 use crate::declare::operations;
 use crate::input::{Id, Json, MaybeJson, Named, Query};
-use crate::schema::List;
+use crate::schema::{List, PROBLEM};
+use crate::{Field, Policy};
 
 operations! { "orders":
     /// Lists draft orders, newest first.
@@ -47,13 +48,15 @@ operations! { "orders":
     /// Turns a draft into an order, and removes the draft.
     ///
     /// A draft becomes at most one order. With `If-Match`, only that revision is placed.
-    PlaceDraft: POST "/admin/v1/drafts/{id}/place", Policy::only(OrdersWrite).key_required(),
+    PlaceDraft: POST "/admin/v1/drafts/{id}/place",
+        Policy::only(OrdersWrite).key_required().looks_at(&[Field::Revision]),
         (Id<DraftId>, Json<PlaceDraftInput>) -> 201 "The order, and its payment link": PlacedDraft;
 
     // Whoever has the link can cancel the order.
     /// Returns the link with which the buyer of an unpaid order can pay.
     GetPaymentLink: GET "/admin/v1/orders/{id}/payment-link", Policy::only(OrdersWrite),
-        (Named<OrderId>) -> 200 "The link": PaymentLink;
+        (Named<OrderId>) -> 200 "The link": PaymentLink,
+           409 "`conflict`: the order cannot be paid on its page": Problem as PROBLEM;
 
     /// Extends the payment link of an unpaid order, and optionally emails it to the buyer.
     RequestPayment: POST "/admin/v1/orders/{id}/payment-link", Policy::only(OrdersWrite).key_required(),

@@ -69,7 +69,7 @@ operations! { "events":
         (Id<String>, Json<PositionInput>) -> 200 "The new epoch": EpochView;
 
     /// Lists all topics (at most 200).
-    ListTopics: GET "/admin/v1/topics", Policy::only(EventsRead),
+    ListTopics: GET "/admin/v1/topics", Policy::only(EventsRead).whole_list(),
         () -> 200 "Topics": List<TopicView>;
 
     /// Creates a topic.

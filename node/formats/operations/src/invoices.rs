@@ -66,7 +66,8 @@ operations! { "invoices":
 
 operations! { "store":
     /// Lists the invoices and credit notes of one of the caller's own orders in one page, oldest first.
-    ListOwnInvoices: GET "/store/v1/orders/{id}/invoices", Policy::guest_or(OrdersPlace).looks_at(&[Field::OrderToken]),
+    ListOwnInvoices: GET "/store/v1/orders/{id}/invoices",
+        Policy::guest_or(OrdersPlace).looks_at(&[Field::OrderToken]).whole_list(),
         (Id<OrderId>) -> 200 "The documents. An erased order has none": List<InvoiceView>;
 
     /// Returns an invoice or a credit note of one of the caller's own orders as PDF.

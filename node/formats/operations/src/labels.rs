@@ -55,7 +55,7 @@ operations! { "orders":
         (Id<LabelId>, MaybeJson<Empty>) -> 204 "The call is scheduled";
 
     /// Lists the services of a connected carrier.
-    ListCarrierServices: GET "/admin/v1/carrier-services", Policy::only(OrdersRead),
+    ListCarrierServices: GET "/admin/v1/carrier-services", Policy::only(OrdersRead).whole_list(),
         (Query<CarrierServicesQuery>) -> 200 "Services": List<CarrierServiceView>,
         409 "The shop has no address to send from": Problem as PROBLEM;
 }

@@ -5,6 +5,7 @@ mod declare;
 mod headers;
 pub mod input;
 mod policy;
+pub mod query;
 pub mod schema;
 
 mod access;

@@ -76,7 +76,7 @@ operations! { "auth":
 
 operations! { "clients":
     /// Lists the token signing keys, in one page.
-    ListSigningKeys: GET "/admin/v1/signing-keys", Policy::staff(ClientsWrite),
+    ListSigningKeys: GET "/admin/v1/signing-keys", Policy::staff(ClientsWrite).whole_list(),
         () -> 200 "Keys": List<SigningKeyView>;
 
     /// Rotates a signing key.

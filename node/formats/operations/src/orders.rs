@@ -33,11 +33,11 @@ operations! { "orders":
     /// Returns the timeline of an order, oldest step first.
     ///
     /// Each step includes the index of its log entry.
-    GetOrderTimeline: GET "/admin/v1/orders/{id}/timeline", Policy::only(OrdersRead),
+    GetOrderTimeline: GET "/admin/v1/orders/{id}/timeline", Policy::only(OrdersRead).whole_list(),
         (Named<OrderId>) -> 200 "The order's timeline, in one page": List<TimelineStepView>;
 
     /// Returns the ledger of an order: each change of the sale, and each movement of money.
-    GetOrderLedger: GET "/admin/v1/orders/{id}/ledger", Policy::only(OrdersRead),
+    GetOrderLedger: GET "/admin/v1/orders/{id}/ledger", Policy::only(OrdersRead).whole_list(),
         (Named<OrderId>) -> 200 "The entries as they were recorded, in one page": List<LedgerEntryView>;
 
     /// Cancels an order from which nothing has shipped, or individual unshipped units.
@@ -115,7 +115,7 @@ operations! { "orders":
         (Named<OrderId>, MaybeJson<ResendInput>) -> 204 "The email is queued";
 
     /// Lists the notes of an order, oldest first.
-    ListOrderNotes: GET "/admin/v1/orders/{id}/notes", Policy::only(OrdersRead),
+    ListOrderNotes: GET "/admin/v1/orders/{id}/notes", Policy::only(OrdersRead).whole_list(),
         (Named<OrderId>) -> 200 "The notes, in one page": List<NoteView>;
 
     /// Adds a note to an order.

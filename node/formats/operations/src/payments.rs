@@ -82,7 +82,7 @@ operations! { "payments":
 
 operations! { "store":
     /// Lists the providers on whose pages a shopper can pay an amount.
-    ListOnlineMethods: GET "/store/v1/payment-methods", Policy::open(),
+    ListOnlineMethods: GET "/store/v1/payment-methods", Policy::open().whole_list(),
         (Query<OnlineMethodsQuery>) -> 200 "The card processor, then connected providers": List<OnlineMethodView>;
 }
 

@@ -126,6 +126,8 @@ pub struct Policy {
     pub changes_nothing: bool,
     /// Whether the response is a file of any size, which no other node can send in this node's place.
     pub is_download: bool,
+    /// Whether the handler returns all items of a short list. The node then cuts out the page that `limit` and `cursor` ask for.
+    pub is_whole_list: bool,
 }
 
 impl Policy {
@@ -145,6 +147,7 @@ impl Policy {
             shows: None,
             changes_nothing: false,
             is_download: false,
+            is_whole_list: false,
         }
     }
 
@@ -226,6 +229,16 @@ impl Policy {
     pub const fn download(mut self) -> Self {
         self.is_download = true;
         self
+    }
+
+    pub const fn whole_list(mut self) -> Self {
+        self.is_whole_list = true;
+        self
+    }
+
+    /// Returns whether the handler puts `If-Match` into its command. For other writes, the node adds a precondition.
+    pub fn compares_revision(&self) -> bool {
+        self.conditional || self.fields.contains(&Field::Revision)
     }
 
     pub const fn key_required(mut self) -> Self {

@@ -19,7 +19,7 @@ operations! { "reports":
     /// Reconciles the invoices and credit notes of a period with its payments and refunds, and reports gift-card liabilities.
     ///
     /// It also requires the scope `orders:read`. It includes every commit, whatever `Consistency` asks for.
-    ReportBooks: GET "/admin/v1/reports/books", Policy::only(PaymentsRead),
+    ReportBooks: GET "/admin/v1/reports/books", Policy::only(PaymentsRead).whole_list(),
         (Query<BooksQuery>) -> 200 "The summary": BooksReport;
 
     /// Exports the books of a period for the accountant: a ZIP archive of CSV files, or one of them.

@@ -23,7 +23,7 @@ operations! { "orders":
         (Named<ReturnId>) -> 200 "The return": ReturnView;
 
     /// Lists the returns of an order, and the units that can still be returned.
-    ListOrderReturns: GET "/admin/v1/orders/{id}/returns", Policy::only(OrdersRead),
+    ListOrderReturns: GET "/admin/v1/orders/{id}/returns", Policy::only(OrdersRead).whole_list(),
         (Named<OrderId>) -> 200 "The returns": OrderReturns;
 
     /// Enters a return, which is approved at once. It can be received, refunded and exchanged in the same request.
@@ -77,7 +77,8 @@ operations! { "settings":
 
 operations! { "store":
     /// Lists the returns of the caller's order, the units that can be returned now, and the shop's instructions.
-    ListOwnReturns: GET "/store/v1/orders/{id}/returns", Policy::guest_or(OrdersPlace).looks_at(&[Field::OrderToken]),
+    ListOwnReturns: GET "/store/v1/orders/{id}/returns",
+        Policy::guest_or(OrdersPlace).looks_at(&[Field::OrderToken]).whole_list(),
         (Id<OrderId>) -> 200 "The returns": OrderReturns;
 
     /// Requests a return of shipped units, within the shop's return window.

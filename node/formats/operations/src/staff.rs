@@ -68,7 +68,7 @@ operations! { "staff":
         (MaybeJson<Empty>) -> 201 "The new codes; the old ones are no longer valid": RecoveryCodesView;
 
     /// Lists the staff member's active sessions in one page, oldest first.
-    ListStaffSessions: GET "/admin/v1/staff/me/sessions", Policy::member(),
+    ListStaffSessions: GET "/admin/v1/staff/me/sessions", Policy::member().whole_list(),
         () -> 200 "Sessions": List<StaffSessionView>;
 
     /// Revokes all of the staff member's sessions except the current one.
@@ -136,7 +136,7 @@ operations! { "staff":
            403 "The request is cross-site: it did not come from the shop's own pages": Problem as PROBLEM;
 
     /// Lists the staff member's passkeys in one page, oldest first.
-    ListStaffPasskeys: GET "/admin/v1/staff/me/passkeys", Policy::member(),
+    ListStaffPasskeys: GET "/admin/v1/staff/me/passkeys", Policy::member().whole_list(),
         () -> 200 "Passkeys": List<PasskeyView>;
 
     /// Returns the options for `navigator.credentials.create()`.
@@ -163,7 +163,7 @@ operations! { "staff":
         (Id<PasskeyId>) -> 204 "The passkey was removed, by this or an earlier request";
 
     /// Lists all roles in one page: built-in roles first, then custom roles.
-    ListRoles: GET "/admin/v1/roles", Policy::staff(StaffWrite),
+    ListRoles: GET "/admin/v1/roles", Policy::staff(StaffWrite).whole_list(),
         () -> 200 "Roles": List<RoleView>;
 
     /// Creates a role, or updates its scopes.

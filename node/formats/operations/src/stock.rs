@@ -17,7 +17,7 @@ operations! { "store":
     /// Returns how many units of each SKU can be ordered now.
     ///
     /// SKUs that are not for sale are omitted from the response.
-    GetAvailability: GET "/store/v1/availability", Policy::open().shows_products(),
+    GetAvailability: GET "/store/v1/availability", Policy::open().shows_products().whole_list(),
         (Query<AvailabilityQuery>) -> 200 "Available units across all locations": List<AvailabilityView>;
 }
 
@@ -57,7 +57,7 @@ operations! { "stock":
         (Json<ThresholdsInput>) -> 200 "The updated stock level": StockView;
 
     /// Lists all locations, the default one first.
-    ListLocations: GET "/admin/v1/locations", Policy::only(StockRead),
+    ListLocations: GET "/admin/v1/locations", Policy::only(StockRead).whole_list(),
         () -> 200 "Locations": List<LocationView>;
 
     /// Creates a location.

@@ -73,7 +73,7 @@ operations! { "storefront":
         (Json<ServicesInput>) -> 200 "The services": ServicesView;
 
     /// Lists the languages that the storefront can offer: the built-in ones and your own.
-    ListLanguages: GET "/admin/v1/languages", Policy::only(SettingsWrite),
+    ListLanguages: GET "/admin/v1/languages", Policy::only(SettingsWrite).whole_list(),
         () -> 200 "All languages": List<LanguageSummary>;
 
     /// Returns the texts of a language.
@@ -108,7 +108,7 @@ operations! { "store":
 
 operations! { "catalog":
     /// Lists the themes, newest first. The last one is the built-in theme.
-    ListThemes: GET "/admin/v1/themes", Policy::only(ThemesWrite),
+    ListThemes: GET "/admin/v1/themes", Policy::only(ThemesWrite).whole_list(),
         () -> 200 "All themes": List<ThemeView>;
 
     /// Checks and stores a theme, without publishing it.

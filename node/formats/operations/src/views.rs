@@ -12,7 +12,7 @@ use crate::schema::List;
 
 operations! { "views":
     /// Lists saved views by name.
-    ListOrdersViews: GET "/admin/v1/views/orders", Policy::only(OrdersRead),
+    ListOrdersViews: GET "/admin/v1/views/orders", Policy::only(OrdersRead).whole_list(),
         () -> 200 "The views, in one page": List<SavedView>;
 
     /// Creates or replaces a saved view.
@@ -24,7 +24,7 @@ operations! { "views":
         (Id<String>) -> 204 "The view was deleted";
 
     /// Lists saved views by name.
-    ListProductsViews: GET "/admin/v1/views/products", Policy::only(CatalogRead),
+    ListProductsViews: GET "/admin/v1/views/products", Policy::only(CatalogRead).whole_list(),
         () -> 200 "The views, in one page": List<SavedView>;
 
     /// Creates or replaces a saved view.
@@ -36,7 +36,7 @@ operations! { "views":
         (Id<String>) -> 204 "The view was deleted";
 
     /// Lists saved views by name.
-    ListCustomersViews: GET "/admin/v1/views/customers", Policy::staff(CustomersRead),
+    ListCustomersViews: GET "/admin/v1/views/customers", Policy::staff(CustomersRead).whole_list(),
         () -> 200 "The views, in one page": List<SavedView>;
 
     /// Creates or replaces a saved view.
@@ -48,7 +48,7 @@ operations! { "views":
         (Id<String>) -> 204 "The view was deleted";
 
     /// Lists saved views by name.
-    ListSqlViews: GET "/admin/v1/views/sql", Policy::only(SqlRead),
+    ListSqlViews: GET "/admin/v1/views/sql", Policy::only(SqlRead).whole_list(),
         () -> 200 "The views, in one page": List<SavedView>;
 
     /// Creates or replaces a saved view.

@@ -15,7 +15,7 @@ use crate::schema::List;
 // Reading an endpoint needs the scope to write it, because its URL may contain a token.
 operations! { "events":
     /// Lists all webhook endpoints (at most 50).
-    ListWebhooks: GET "/admin/v1/webhooks", Policy::staff(EventsWrite),
+    ListWebhooks: GET "/admin/v1/webhooks", Policy::staff(EventsWrite).whole_list(),
         () -> 200 "The endpoints, in one page": List<WebhookView>;
 
     /// Creates a webhook endpoint, and returns its secret.

@@ -17,9 +17,9 @@ use shopnode_gateway::steps::version::wants_0_3;
 use shopnode_gateway::{Call, Document, Json, MaybeJson, Problem, Query, Raw, Routes, parse_id};
 use shopnode_operations::{Description, Operation, Route, input};
 
-use crate::v0_3;
+use crate::{conventions, v0_3};
 
-type Handler = Arc<dyn Fn(Received) -> BoxFuture<'static, Result<Response, Problem>> + Send + Sync>;
+pub type Handler = Arc<dyn Fn(Received) -> BoxFuture<'static, Result<Response, Problem>> + Send + Sync>;
 
 /// The table of operations and their handlers.
 #[derive(Default)]
@@ -41,7 +41,7 @@ impl Api {
                 handler(received.call, input).await.map(R::into_response)
             })
         });
-        self.0.push((O::ROUTE, O::DESCRIPTION, handler));
+        self.0.push((O::ROUTE, O::DESCRIPTION, conventions::around(O::ROUTE, O::DESCRIPTION, handler)));
     }
 
     pub fn document(self) -> Document {

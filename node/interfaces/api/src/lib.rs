@@ -14,6 +14,7 @@ mod carts;
 mod catalog;
 mod cluster;
 mod connections;
+mod conventions;
 mod errors;
 mod exports;
 mod find;

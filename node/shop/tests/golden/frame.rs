@@ -7,6 +7,7 @@ use shop::event::{Answer, Batch, Counters};
 use shop::idempotency::{StoredOutcome, StoredReply};
 use shop::ids::{ApiKeyId, ClientId, CustomerId, EventId, OrderId, PaymentId, ProductId, RequestId, StaffId};
 use shop::lease::AcquireLease;
+use shop::precondition::{Precondition, Resource};
 use shop::rejection::Rejection;
 use shop::tables::Present;
 use shop::{Actor, Code, Command, Event, Money, Outcome, Private, Reply, Timestamp};
@@ -29,7 +30,32 @@ fn envelope(dedupe: Dedupe) -> Envelope {
         })),
         address: None,
         tracestate: None,
+        precondition: None,
     }
+}
+
+fn resources() -> Vec<Resource> {
+    vec![
+        Resource::Order(OrderId(sixteen(1))),
+        Resource::Customer(CustomerId(sixteen(2))),
+        Resource::GiftCard(shop::ids::GiftCardId(sixteen(3))),
+        Resource::Webhook(shop::ids::WebhookId(sixteen(4))),
+        Resource::Connection("a".into()),
+        Resource::Promotion("b".parse().expect("a slug")),
+        Resource::Shipping,
+        Resource::Tax,
+        Resource::Guard,
+        Resource::Design,
+        Resource::Stripe,
+        Resource::EmailSettings,
+        Resource::Language("sv".into()),
+        Resource::File("c".parse().expect("a slug")),
+        Resource::AuditRetention,
+        Resource::ClusterSettings,
+        Resource::StaffSettings,
+        Resource::Meta,
+        Resource::Client(ClientId(sixteen(5))),
+    ]
 }
 
 fn whole(name: &str, envelope: &Envelope) -> Golden {
@@ -72,6 +98,7 @@ fn frame() {
     let tracestate = || Some("rojo=1".to_owned());
     let answer = Answer::of(&outcome).ok();
     let with_tracestate = Batch { tracestate: tracestate(), answer, ..batch.clone() };
+    let precondition = Some(Box::new(Precondition { resource: Resource::Tax, revisions: vec![3, 2] }));
     let golden = vec![
         whole("envelope without dedupe", &envelope(Dedupe::Idempotent)),
         whole("envelope by request", &envelope(Dedupe::Request)),
@@ -115,6 +142,8 @@ fn frame() {
             &Envelope { tracestate: tracestate(), ..from([192, 0, 2, 7].into()) },
         ),
         value("Batch with tracestate", &with_tracestate),
+        whole("envelope with precondition", &Envelope { precondition, ..envelope(Dedupe::Request) }),
+        part("resources", &resources()),
     ];
     check("frame", golden);
 }

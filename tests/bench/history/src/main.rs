@@ -117,6 +117,7 @@ impl Log {
             command: command.into(),
             address: None,
             tracestate: None,
+            precondition: None,
         };
         let entry = EntryInfo { index: self.index, now_ms, seed: id(), active_version: self.active_version };
         let reply = self.shop.apply_envelope(tx, &entry, &envelope)?;

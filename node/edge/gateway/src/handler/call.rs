@@ -13,8 +13,9 @@ use shop::audit;
 use shop::command::Dedupe;
 use shop::ids::RequestId;
 use shop::input::{correct_skus, names_skus};
+use shop::precondition::Precondition;
 use shop::user::Scope;
-use shop::version::AUDITED_SINCE;
+use shop::version::{AUDITED_SINCE, PRECONDITIONS_SINCE};
 use shop::{Actor, Code, Command, Envelope, Rejection, Reply};
 use shopnode_api_types::IfMatch;
 use shopnode_auth::Principal;
@@ -63,6 +64,7 @@ pub struct Authorized {
     pub(crate) reads_own_writes: bool,
     pub(crate) key: Option<String>,
     pub(crate) viewer: OnceLock<Viewer>,
+    pub(crate) precondition: Option<Box<Precondition>>,
 }
 
 impl From<Authorized> for Call {
@@ -145,6 +147,15 @@ impl Call {
         Authorized { key: Some(key), ..Authorized::clone(self) }.into()
     }
 
+    /// Returns a call whose command apply rejects unless the precondition holds. Further commands do not carry it,
+    /// because the first one changes the revision. None does while a node may run that cannot read it.
+    #[must_use]
+    pub fn with_precondition(&self, precondition: Precondition) -> Call {
+        let is_readable = self.app.health.active_version() >= PRECONDITIONS_SINCE;
+        let precondition = is_readable.then(|| Box::new(precondition));
+        Authorized { precondition, ..Authorized::clone(self) }.into()
+    }
+
     /// Returns the call as if the request had asked for `Consistency: linearizable`.
     #[must_use]
     pub fn linearizable(&self) -> Call {
@@ -177,7 +188,8 @@ impl Call {
     /// # Errors
     /// As [`App::fresh_request`].
     pub fn follow_up(&self) -> Result<Call, Problem> {
-        Ok(Authorized { request: self.app.fresh_request()?, key: None, ..Authorized::clone(self) }.into())
+        let request = self.app.fresh_request()?;
+        Ok(Authorized { request, key: None, precondition: None, ..Authorized::clone(self) }.into())
     }
 
     /// Returns a call for one item of a batch. If the request is repeated with its key, so is each item.
@@ -186,7 +198,8 @@ impl Call {
     /// As [`Call::follow_up`].
     pub fn for_item(&self, item: impl std::fmt::Display) -> Result<Call, Problem> {
         let key = self.key.as_ref().map(|key| format!("{key} {item}"));
-        Ok(Authorized { request: self.app.fresh_request()?, key, ..Authorized::clone(self) }.into())
+        let request = self.app.fresh_request()?;
+        Ok(Authorized { request, key, precondition: None, ..Authorized::clone(self) }.into())
     }
 
     /// Counts a form that places or pays an order. Its path alone does not tell, because `edge.upstream` may serve the same.
@@ -422,6 +435,14 @@ impl Call {
         self.execute_further_as(self.principal.actor(), command).await
     }
 
+    /// As [`Call::execute_further`], for a command before the request's own. It has the same precondition.
+    ///
+    /// # Errors
+    /// As [`Call::submit`].
+    pub async fn execute_before(&self, command: impl Into<Command>) -> Result<CommandResult, Problem> {
+        CommandResult::of(self.send(&self.envelope(Dedupe::Idempotent, command.into())).await?)
+    }
+
     /// As [`Call::execute_further`], for an actor that was authenticated in another way.
     ///
     /// # Errors
@@ -431,7 +452,8 @@ impl Call {
         actor: Actor,
         command: impl Into<Command>,
     ) -> Result<CommandResult, Problem> {
-        let envelope = Envelope { actor, ..self.envelope(Dedupe::Idempotent, command.into()) };
+        let envelope =
+            Envelope { actor, precondition: None, ..self.envelope(Dedupe::Idempotent, command.into()) };
         CommandResult::of(self.send(&envelope).await?)
     }
 
@@ -458,6 +480,7 @@ impl Call {
             dedupe,
             command,
             address: has_address.then_some(self.address),
+            precondition: self.precondition.clone(),
         }
     }
 

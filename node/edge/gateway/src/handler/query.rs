@@ -18,6 +18,11 @@ pub fn form_pairs(text: &str) -> Vec<(String, String)> {
     form_urlencoded::parse(text.as_bytes()).into_owned().collect()
 }
 
+/// The reverse of [`form_pairs`].
+pub fn form_text(pairs: &[(String, String)]) -> String {
+    form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish()
+}
+
 /// The query parameters as a type. Unknown parameters were rejected before.
 #[derive(Debug)]
 pub struct Query<T>(pub T);

@@ -242,8 +242,17 @@ impl App {
     ) -> Result<Reply, Problem> {
         let (trace, dedupe, command) = (current_trace(), Dedupe::Idempotent, command.into());
         let tracestate = tracestate_for_command(trace.as_ref(), || self.health.active_version());
-        let envelope =
-            Envelope { store: STORE.0, request, actor, trace, tracestate, dedupe, command, address: None };
+        let envelope = Envelope {
+            store: STORE.0,
+            request,
+            actor,
+            trace,
+            tracestate,
+            dedupe,
+            command,
+            address: None,
+            precondition: None,
+        };
         Ok(self.core.submit(&envelope, deadline).await?)
     }
 }

@@ -14,6 +14,7 @@ use shop::Code;
 use shop::settings::Hidden;
 use shopnode_auth::Principal;
 use shopnode_base::terms::Consistency;
+use shopnode_operations::query::query_parameters;
 use shopnode_operations::{Description, Policy, Route};
 
 use super::guard::OwnersOnly;
@@ -22,7 +23,6 @@ use super::limits::Deadline;
 use super::observe::Arrival;
 use super::{authorize, cache, idempotency};
 use crate::handler::call::{Authorized, Call};
-use crate::handler::document;
 use crate::handler::erased::{Erased, Methods};
 use crate::handler::own_writes::OwnWrites;
 use crate::handler::problem::Problem;
@@ -74,14 +74,11 @@ impl Routes {
 
     /// Adds an operation of the API.
     #[must_use]
-    pub fn operation(
-        self,
-        Route { method, path, policy }: Route,
-        description: &Description,
-        handler: OperationHandler,
-    ) -> Self {
+    pub fn operation(self, route: Route, description: &Description, handler: OperationHandler) -> Self {
+        let Route { method, path, policy } = route;
         let filter = MethodFilter::try_from(method.clone()).unwrap_or(MethodFilter::GET);
-        let query = document::query_names(description);
+        let query =
+            query_parameters(route, description).into_iter().map(|parameter| parameter.name).collect();
         let contract = Contract { app: self.app.clone(), policy, name: RouteName(path.into()), query };
         let contract = Arc::new(contract);
         let admitted = Erased(Arc::new(move |request: Request, _: App| -> BoxFuture<'static, Response> {
@@ -260,6 +257,7 @@ fn call(contract: &Contract, request: &Request, target: &Target) -> Result<Call,
         own_writes: own_writes.map(Arc::new),
         reads_own_writes: false,
         viewer: OnceLock::new(),
+        precondition: None,
         key,
     }))
 }

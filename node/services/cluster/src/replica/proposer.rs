@@ -50,7 +50,17 @@ impl Proposer {
     pub fn envelope(&self, request: RequestId, actor: Actor, dedupe: Dedupe, command: Command) -> Envelope {
         let trace = current_trace();
         let tracestate = tracestate_for_command(trace.as_ref(), || self.host.active_version());
-        Envelope { store: STORE.0, request, actor, trace, tracestate, dedupe, command, address: None }
+        Envelope {
+            store: STORE.0,
+            request,
+            actor,
+            trace,
+            tracestate,
+            dedupe,
+            command,
+            address: None,
+            precondition: None,
+        }
     }
 
     /// Submits a command of the node itself. Its request id ensures that it takes effect once only.

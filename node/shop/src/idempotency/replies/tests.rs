@@ -299,6 +299,7 @@ fn a_repetition_is_known_without_applying_it() {
             command: seen().into(),
             address: None,
             tracestate: None,
+            precondition: None,
         };
         is_answered(&harness.view(), &envelope, harness.now()).unwrap()
     };

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use storage::{Fault, Read, ReadBytes, Since};
 
 use crate::catalog::{Sku, Slug};
@@ -223,8 +222,7 @@ pub fn by_code(read: &dyn ReadBytes, code: &str) -> Result<Option<Promotion>, Fa
 impl Promotion {
     /// Returns a number that changes with the content, and is never 0. It fits into a JSON number.
     pub fn revision(&self) -> Result<u64, Fault> {
-        let hash = Sha256::digest(storage::encode(self)?);
-        Ok(hash.iter().take(6).fold(1, |number, byte| (number << 8) | u64::from(*byte)))
+        Ok(crate::precondition::content_revision(&storage::encode(self)?))
     }
 
     /// Returns whether a discount on shipping applies to this method.

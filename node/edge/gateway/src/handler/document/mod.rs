@@ -1,5 +1,6 @@
 //! Builds the OpenAPI document. Everything that routes have in common is added here, from their policies.
 
+mod lists;
 mod operation;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use http::Method;
 use shop::user::Scope;
 use shopnode_auth::{CART_TOKEN, ORDER_TOKEN, TICKET};
-use shopnode_operations::input::InputKind;
 use shopnode_operations::schema::Schemas;
 use shopnode_operations::{Access, Description, Field, Policy, Route};
 use utoipa::openapi::path::{Operation, Parameter, ParameterBuilder, ParameterIn};
@@ -39,9 +39,14 @@ pub struct Document(pub Vec<(Route, &'static Description)>);
 impl Document {
     pub fn build(&self, app: &App) -> OpenApi {
         let (mut document, mut schemas) = (frame(app), Schemas::new());
-        for (Route { method, path, policy }, description) in &self.0 {
-            let mut operation = describe(path, description, &mut schemas);
-            complete(&mut operation, method.as_str(), policy);
+        let mut whole_lists = Vec::new();
+        for (route, description) in &self.0 {
+            let Route { method, path, policy } = route;
+            let mut operation = describe(*route, description, &mut schemas);
+            if policy.is_whole_list {
+                whole_lists.extend(lists::schema_name(description));
+            }
+            complete(&mut operation, route);
             let method = match **method {
                 Method::POST => HttpMethod::Post,
                 Method::PUT => HttpMethod::Put,
@@ -51,6 +56,7 @@ impl Document {
             };
             document.paths.add_path_operation(path, vec![method], operation);
         }
+        lists::add_next_cursor(&mut schemas, &whole_lists);
         document.components.get_or_insert_default().schemas.extend(schemas);
         document
     }
@@ -59,20 +65,11 @@ impl Document {
     pub fn clashes(&self) -> BTreeSet<String> {
         let mut schemas = Schemas::new();
         for (route, description) in &self.0 {
-            describe(route.path, description, &mut schemas);
+            describe(*route, description, &mut schemas);
         }
         let last: BTreeMap<_, _> = schemas.iter().map(|(name, schema)| (name, schema)).collect();
         schemas.iter().filter(|(name, schema)| last[name] != schema).map(|(name, _)| name.clone()).collect()
     }
-}
-
-/// Returns the query parameters that an operation accepts.
-pub(crate) fn query_names(description: &Description) -> Vec<String> {
-    let parameters = description.inputs.iter().flat_map(|input| match input.kind {
-        InputKind::Query(list) => list(),
-        _ => Vec::new(),
-    });
-    parameters.map(|parameter| parameter.name).collect()
 }
 
 /// Returns the document without operations.
@@ -233,12 +230,13 @@ fn problem_response(title: &str, extra: &[(&str, &str)]) -> Response {
 
 /// Completes an operation from the policy of its route: parameters, security, and all errors that the pipeline can
 /// answer with.
-fn complete(operation: &mut Operation, method: &str, policy: &Policy) {
+fn complete(operation: &mut Operation, route: &Route) {
+    let policy = &route.policy;
     let has_body = operation.request_body.is_some();
     let has_path = operation.parameters.iter().flatten().any(
         |parameter| matches!(parameter, RefOr::T(parameter) if parameter.parameter_in == ParameterIn::Path),
     );
-    let changes = method != "GET" && !policy.changes_nothing;
+    let changes = route.method != Method::GET && !policy.changes_nothing;
     let is_webhook = policy.fields.contains(&Field::Signature);
     let mut statuses = vec!["400", "401", "405", "408", "413", "429", "431", "500", "503", "504"];
     if !matches!(policy.access, Access::Open) || policy.shows.is_some() {
@@ -259,7 +257,7 @@ fn complete(operation: &mut Operation, method: &str, policy: &Policy) {
     if policy.conditional {
         statuses.extend(["412", "428"]);
     }
-    if changes && policy.stateful {
+    if route.honours_if_match() || (changes && policy.stateful) {
         statuses.push("412");
     }
     for status in statuses {
@@ -268,6 +266,10 @@ fn complete(operation: &mut Operation, method: &str, policy: &Policy) {
     }
     let parameters = operation.parameters.get_or_insert_with(Vec::new);
     parameters.extend(headers(policy, changes).into_iter().map(RefOr::T));
+    if route.honours_if_match() && !policy.compares_revision() {
+        let about = "The ETag of the resource, or `*`. Any other tag gets 412, as does each tag if the resource has none.";
+        parameters.push(RefOr::T(header("If-Match", about, false, |text| text.pattern(Some(IF_MATCH)))));
+    }
     operation.security = Some(security(policy.access));
 }
 

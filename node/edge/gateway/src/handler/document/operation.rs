@@ -1,8 +1,9 @@
 //! Turns the declaration of an operation into its entry in the OpenAPI document.
 
 use shopnode_operations::input::{InputDescription, InputKind};
+use shopnode_operations::query::query_parameters;
 use shopnode_operations::schema::{MediaTypes, Schemas};
-use shopnode_operations::{Description, ResponseDescription};
+use shopnode_operations::{Description, ResponseDescription, Route};
 use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn};
 use utoipa::openapi::request_body::{RequestBody, RequestBodyBuilder};
 use utoipa::openapi::schema::{OneOfBuilder, SchemaType};
@@ -10,8 +11,8 @@ use utoipa::openapi::{
     Content, HeaderBuilder, Object, RefOr, Required, Response, ResponseBuilder, Schema, Type,
 };
 
-/// Returns the operation at `path` without what follows from its policy, and adds the schemas that it refers to.
-pub(super) fn describe(path: &str, description: &Description, schemas: &mut Schemas) -> Operation {
+/// Returns the operation without what follows from its policy, and adds the schemas that it refers to.
+pub(super) fn describe(route: Route, description: &Description, schemas: &mut Schemas) -> Operation {
     let mut operation = Operation::new();
     operation.operation_id = Some(snake_case(description.name));
     operation.tags = Some(vec![description.tag.to_owned()]);
@@ -20,7 +21,7 @@ pub(super) fn describe(path: &str, description: &Description, schemas: &mut Sche
     let mut paragraphs = text.splitn(2, "\n\n").map(str::to_owned);
     (operation.summary, operation.description) = (paragraphs.next(), paragraphs.next());
 
-    let mut names = path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
+    let mut names = route.path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
     let mut in_path = |input: &InputDescription| {
         let parameter = ParameterBuilder::new().name(names.next().unwrap_or_default());
         let parameter = parameter.parameter_in(ParameterIn::Path).required(Required::True);
@@ -35,7 +36,7 @@ pub(super) fn describe(path: &str, description: &Description, schemas: &mut Sche
                     in_path(input).description(Some(format!("The id of the {noun}, or its {name}")));
                 parameters.push(parameter.schema(Some(Object::with_type(Type::String))).build());
             }
-            InputKind::Query(list) => parameters.extend(list()),
+            InputKind::Query(_) => {}
             InputKind::Body(add) => {
                 operation.request_body = Some(request_body(input, add(schemas), Some(Required::True)).into());
             }
@@ -45,6 +46,7 @@ pub(super) fn describe(path: &str, description: &Description, schemas: &mut Sche
             }
         }
     }
+    parameters.extend(query_parameters(route, description));
     operation.parameters = Some(parameters.into_iter().map(RefOr::T).collect());
     for declared in description.responses {
         operation.responses.responses.insert(declared.status.to_string(), response(declared, schemas).into());

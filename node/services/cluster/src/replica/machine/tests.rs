@@ -75,6 +75,7 @@ fn create(slug: &str) -> Envelope {
         .into(),
         address: None,
         tracestate: None,
+        precondition: None,
     }
 }
 
