@@ -7,6 +7,7 @@ use crate::codes::Code;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::invoice;
+use crate::label::Calls;
 use crate::ledger;
 use crate::metadata::{self, Holder};
 use crate::order::indexes::IndexEntries;
@@ -16,6 +17,7 @@ use crate::payment::{self, receivable};
 use crate::pricing::promotion::uses;
 use crate::pricing::tax::transactions;
 use crate::rejection::{Halt, Rejection};
+use crate::version::QUIET_UPDATES_SINCE;
 
 /// Stores a new order.
 pub(super) fn insert(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Halt> {
@@ -115,7 +117,12 @@ impl Draft {
 
     /// Stores that a call was made or answered. Use it only where there is no event, no new revision, and no
     /// failed refund.
-    pub(crate) fn save_quietly(self, ctx: &mut Ctx<'_, '_>) -> Result<(), Halt> {
+    pub(crate) fn save_quietly(mut self, ctx: &mut Ctx<'_, '_>) -> Result<(), Halt> {
+        if ctx.active_version >= QUIET_UPDATES_SINCE
+            && ctx.tx.get::<Orders>(&self.id)?.is_some_and(|stored| differs_beyond_calls(stored, &self.order))
+        {
+            self.order.updated_at = ctx.now;
+        }
         payment::check_invariants(&self.order)?;
         self.before.entries.with_payment_states(&self.order).replace(ctx.tx, self.id, self.before.entries)?;
         ctx.tx.put::<Orders>(&self.id, &self.order)?;
@@ -129,6 +136,21 @@ impl Order {
         self.erase_label_texts();
         Self { personal: None, ledger: Vec::new(), ..self }
     }
+}
+
+/// Returns whether more has changed than the record of calls to providers. Programs that list orders by `updated_at`
+/// must see such a change, but not each poll.
+fn differs_beyond_calls(mut stored: Order, changed: &Order) -> bool {
+    for (stored, changed) in stored.attempts.iter_mut().zip(&changed.attempts) {
+        stored.sent = changed.sent;
+    }
+    for (stored, changed) in stored.refunds.iter_mut().zip(&changed.refunds) {
+        stored.sent = changed.sent;
+    }
+    for (stored, changed) in stored.labels.iter_mut().zip(&changed.labels) {
+        stored.calls = Calls { error: stored.calls.error.take(), ..changed.calls.clone() };
+    }
+    stored != *changed
 }
 
 /// Adds the batch under `first_seq` to the order's history.

@@ -32,6 +32,24 @@ fn refunds_never_exceed_what_was_captured() {
 }
 
 #[test]
+fn a_refund_that_becomes_unknown_moves_updated_at_and_a_further_try_does_not() {
+    for (version, moves) in [(10, false), (11, true)] {
+        let mut desk = Desk::new();
+        let (order, payment) = ordered(&mut desk);
+        desk.pay(order);
+        desk.harness.ok(RequestRefund { payment, amount: None });
+        desk.send(payment, Operation::Refund, 1);
+        desk.harness.active_version = version;
+        let call = Call { payment, operation: Operation::Refund, sequence: 1 };
+        for expected in [moves, false] {
+            let before = desk.order(order).updated_at;
+            desk.harness.ok(ReportNoAnswer { fence: fence(), call });
+            assert_eq!(desk.order(order).updated_at > before, expected, "at version {version}");
+        }
+    }
+}
+
+#[test]
 fn a_refund_without_an_answer_is_repeated_then_looked_up() {
     let mut desk = Desk::new();
     let (order, payment) = ordered(&mut desk);
