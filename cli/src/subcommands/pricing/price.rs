@@ -183,16 +183,14 @@ impl Quote {
 
 async fn shop_currency(context: &Context) -> Result<Currency, Failure> {
     #[derive(serde::Deserialize)]
-    struct Settings {
-        currency: Currency,
+    struct Storefront {
+        currency: Option<Currency>,
     }
-
-    match context.client.get(&op::GetSettings.at([]), &()).await {
-        // A quote needs no right to the settings, and scripts without it have always got euros.
-        Err(Failure::Refused(refusal)) if matches!(refusal.status, 401 | 403) => {
-            context.output.say("warning: you may not read the shop's currency: assuming --currency EUR");
-            Ok(Currency::EUR)
-        }
-        answer => Ok(output::read::<Settings>(&answer?.body)?.currency),
-    }
+    let answer = context.client.get(&op::GetStoreStorefront.at([]), &()).await?;
+    Ok(output::read::<Storefront>(&answer.body)?.currency.unwrap_or_else(|| {
+        context
+            .output
+            .say("warning: a shop before 0.5.0 does not name its currency: assuming --currency EUR");
+        Currency::EUR
+    }))
 }

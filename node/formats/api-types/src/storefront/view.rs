@@ -109,6 +109,8 @@ pub struct PublicStorefrontView {
     pub hidden: Hidden,
     /// The first is the default. Empty means English.
     pub languages: Vec<String>,
+    /// The shop's own currency.
+    pub currency: Currency,
     /// The currencies that shoppers can choose besides the shop's own.
     pub currencies: Vec<Currency>,
     pub identity: Identity,
@@ -151,6 +153,7 @@ impl PublicStorefrontView {
         } = settings;
         Self {
             name: shop.store_name,
+            currency: shop.currency,
             checkout_fields: shop.checkout_fields,
             hidden,
             languages,
