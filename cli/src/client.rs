@@ -193,18 +193,15 @@ impl Client {
         self.write(Request { target, query, payload, headers, is_raw: false }, key).await
     }
 
-    /// Changes a resource if it still has this revision, or whatever its revision is for `None`. It needs no key,
-    /// because repeating it does no harm.
+    /// Changes a resource if it still has this revision, or whatever its revision is for `None`.
     pub async fn change_if(
         &self,
         target: &Target,
         payload: Payload,
         revision: Option<u64>,
     ) -> Result<Answer, Failure> {
-        let tag = HeaderValue::try_from(revision.map_or_else(|| "*".to_owned(), shopnode_api_types::etag));
-        let headers =
-            HeaderMap::from_iter([(IF_MATCH, tag.map_err(|error| Failure::Usage(error.to_string()))?)]);
-        self.write(Request { target, query: Vec::new(), payload, headers, is_raw: false }, None).await
+        let tag = revision.map_or_else(|| "*".to_owned(), shopnode_api_types::etag);
+        self.write_if(target, payload, Some(&tag)).await
     }
 
     /// Changes a resource if it is still as in `read`. An older node may have sent no `ETag`.
@@ -214,9 +211,21 @@ impl Client {
         payload: Payload,
         read: &Answer,
     ) -> Result<Answer, Failure> {
+        self.write_if(target, payload, read.etag.as_deref()).await
+    }
+
+    /// The key keeps a retry from failing on the revision that the lost attempt has raised. The user never needs it,
+    /// because repeating the command does no harm.
+    async fn write_if(
+        &self,
+        target: &Target,
+        payload: Payload,
+        tag: Option<&str>,
+    ) -> Result<Answer, Failure> {
         let mut headers = HeaderMap::new();
-        if let Some(tag) = &read.etag {
+        if let Some(tag) = tag {
             headers.insert(IF_MATCH, header_value(tag)?);
+            headers.insert("idempotency-key", header_value(&fresh_key())?);
         }
         self.write(Request { target, query: Vec::new(), payload, headers, is_raw: false }, None).await
     }

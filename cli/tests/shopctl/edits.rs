@@ -48,6 +48,7 @@ fn edit(command: &str, input: &str, response: &Value) -> Value {
     assert_eq!(ran.code, 0, "{command}: {ran:?}");
     let sent = sent.unwrap();
     assert!(sent.header("if-match").is_some_and(|tag| tag != "*"), "{command}");
+    assert!(sent.header("idempotency-key").is_some(), "a retry of {command} would get 412");
     serde_json::from_str(&sent.body).unwrap()
 }
 
