@@ -36,6 +36,8 @@ pub enum Failure {
     /// The number of findings.
     #[error("findings: {0}")]
     Findings(usize),
+    #[error("files that differ: {0}")]
+    Differences(usize),
     /// stdout cannot be written.
     #[error("cannot write to stdout: {0}")]
     Stdout(#[from] io::Error),
@@ -55,7 +57,7 @@ impl Failure {
             Self::Refused(_) | Self::Failed(_) | Self::Unreadable(_) | Self::Stdout(_) => Exit::Failed,
             Self::Unreachable(_) => Exit::Unreachable,
             Self::Unknown { .. } => Exit::Unknown,
-            Self::Findings(_) => Exit::Findings,
+            Self::Findings(_) | Self::Differences(_) => Exit::Findings,
         }
     }
 
@@ -72,6 +74,7 @@ impl Failure {
     pub fn render(&self, format: Format) -> String {
         match self {
             Self::Stdout(error) if error.kind() == io::ErrorKind::BrokenPipe => String::new(),
+            Self::Differences(_) => format!("{self}\n"),
             Self::Refused(refusal) => refusal.render(format),
             Self::Unknown { key, reason } => {
                 let mut text = format!("error: the outcome is unknown: {}\n", clean(reason));

@@ -36,7 +36,7 @@ impl Diff {
             }
         }
         if !plan.changes.is_empty() {
-            return Err(Failure::Findings(plan.changes.len()));
+            return Err(Failure::Differences(plan.changes.len()));
         }
         output.say("nothing to change");
         Ok(())
