@@ -3,6 +3,9 @@
 use serde_json::{Value, json};
 use shopnode_operations::{self as op, Operation};
 
+/// Handlers refuse a longer list, so it is not worth comparing.
+const MAX_ENTRIES: usize = 1_000;
+
 /// For an operation that replaces later fields, returns how its resource's `GET` body becomes a request that changes nothing.
 pub(super) fn stored_form(operation: &str) -> Option<fn(Value) -> Value> {
     if operation == op::PutShipping::DESCRIPTION.name || operation == op::PatchSettings::DESCRIPTION.name {
@@ -44,11 +47,13 @@ pub(super) fn restore(request: &mut Value, stored: &Value, known: &Value) {
                 }
             }
         }
-        (Value::Array(request), Value::Array(stored), Value::Array(known)) => {
+        (Value::Array(request), Value::Array(stored), Value::Array(known))
+            if request.len() <= MAX_ENTRIES =>
+        {
             let mut sent = Vec::from_iter(request);
             let mut unclaimed = Vec::from_iter(stored.iter().zip(known));
             // Two lines can have one SKU, so unchanged entries choose first.
-            for is_same in [is_unchanged, has_same_name, is_renamed] {
+            for is_same in [is_unchanged, is_same_rate, has_same_name, is_renamed] {
                 sent.retain_mut(|entry| {
                     let Some(at) = unclaimed.iter().position(|(_, known)| is_same(entry, known)) else {
                         return true;
@@ -65,6 +70,12 @@ pub(super) fn restore(request: &mut Value, stored: &Value, known: &Value) {
 
 fn is_unchanged(sent: &Value, known: &Value) -> bool {
     differs_only_in(&[], sent, known)
+}
+
+/// A shipping method can have one entry for each zone and range of weights.
+fn is_same_rate(sent: &Value, known: &Value) -> bool {
+    has_same_name(sent, known)
+        && ["zone", "min_grams", "max_grams"].iter().all(|name| sent[name] == known[name])
 }
 
 fn has_same_name(sent: &Value, known: &Value) -> bool {
@@ -109,6 +120,10 @@ mod tests {
         let renamed_and_replaced = json!([{"name": "c", "price": 1}, {"name": "d", "price": 5}]);
         assert_eq!(kept(&methods, renamed_and_replaced), json!(["A", null]));
         assert_eq!(kept(&methods, json!([{"name": "a", "later": null}])), json!([null]));
+
+        let zones =
+            json!([{"name": "a", "zone": ["DE"], "later": "A"}, {"name": "a", "zone": ["AT"], "later": "B"}]);
+        assert_eq!(kept(&zones, json!([{"name": "a", "zone": ["AT"], "price": 1}])), json!(["B"]));
 
         let lines =
             json!([{"sku": "A", "quantity": 1, "later": "Ada"}, {"sku": "A", "quantity": 2, "later": "Bob"}]);
