@@ -23,7 +23,8 @@ async fn lead(cluster: &Cluster, id: u64) {
     let deadline = tokio::time::Instant::now() + LIMIT;
     loop {
         let leader = cluster.replica(cluster.leader().await).host.clone();
-        match leader.transfer_leader(id, deadline).await {
+        // If the same node is elected again, an attempt waits until its own deadline.
+        match leader.transfer_leader(id, tokio::time::Instant::now() + LIMIT / 10).await {
             Ok(()) => break,
             // The leader may not have heard from the node since both started.
             Err(error) => assert!(tokio::time::Instant::now() < deadline, "{error}"),
