@@ -235,6 +235,7 @@ impl<P: Platform> Scenario<P> {
 
     async fn check(&mut self) -> Result<()> {
         let (began, mut calm_order) = (Instant::now(), None);
+        let mut unfinished = String::new();
         let evidence = loop {
             self.recover().await?;
             let evidence = Evidence::begin(&self.trade.any_node()?, &self.providers).await;
@@ -247,8 +248,14 @@ impl<P: Platform> Scenario<P> {
                 (Ok(evidence), Some(_)) => break evidence,
                 (Ok(_), None) => calm_order = self.place_last_order().await?,
                 (Err(error), _) => {
-                    self.say(format!("{error:#}"));
+                    let before = std::mem::replace(&mut unfinished, format!("{error:#}"));
+                    self.say(&unfinished);
                     ensure!(began.elapsed() < SETTLE_WITHIN, error.context("the shop does not settle"));
+                    // Skipping minutes freezes every node, which is a new fault for a call that has just begun.
+                    if unfinished != before && began.elapsed() > SETTLE_WITHIN / 10 {
+                        self.wait(Duration::from_secs(5)).await?;
+                        continue;
+                    }
                 }
             }
             // Simulating minutes of heartbeats would take most of a seed's time.
