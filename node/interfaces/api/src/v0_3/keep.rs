@@ -1,7 +1,11 @@
 //! Keeps later fields where a request replaces a whole object or list. Elsewhere, a merge patch keeps them by itself.
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
+use shop::{Code, Rejection};
+use shopnode_api_types::{item, member};
 use shopnode_operations::{self as op, Operation};
+
+type Fields = Map<String, Value>;
 
 /// Handlers refuse a longer list, so it is not worth comparing.
 const MAX_ENTRIES: usize = 1_000;
@@ -30,42 +34,93 @@ fn cart_line(item: &Value) -> Value {
     json!({"sku": item["sku"], "quantity": item["quantity"], "recipient": item["recipient"], "fields": fields})
 }
 
-/// Adds to `request` each field that is in `stored`, but not in `known`, which is what the client sees of it.
-pub(super) fn restore(request: &mut Value, stored: &Value, known: &Value) {
+/// Adds to `request` each field that is in `stored`, but not in `known`, which is what the client sees of it. It refuses
+/// where it would have to guess. `at` points to the request's part.
+pub(super) fn restore(at: &str, request: &mut Value, stored: &Value, known: &Value) -> Result<(), Rejection> {
     match (request, stored, known) {
-        _ if stored == known => {}
+        _ if stored == known => Ok(()),
         (Value::Object(request), Value::Object(stored), Value::Object(known)) => {
-            for (name, stored) in stored {
-                match (request.get_mut(name), known.get(name)) {
-                    (None, None) => _ = request.insert(name.clone(), stored.clone()),
-                    (Some(request), Some(known)) => restore(request, stored, known),
-                    // Details that look empty to the client may have a later field.
-                    (None, Some(known)) if name == "details" => {
-                        restore(request.entry(name.clone()).or_insert(json!({})), stored, known);
-                    }
-                    _ => {}
-                }
-            }
+            restore_fields(at, request, stored, known)
         }
         (Value::Array(request), Value::Array(stored), Value::Array(known))
             if request.len() <= MAX_ENTRIES =>
         {
-            let mut sent = Vec::from_iter(request);
-            let mut unclaimed = Vec::from_iter(stored.iter().zip(known));
-            // Two lines can have one SKU, so unchanged entries choose first.
-            for is_same in [is_unchanged, is_same_rate, has_same_name, is_renamed] {
-                sent.retain_mut(|entry| {
-                    let Some(at) = unclaimed.iter().position(|(_, known)| is_same(entry, known)) else {
-                        return true;
-                    };
-                    let (stored, known) = unclaimed.remove(at);
-                    restore(entry, stored, known);
-                    false
-                });
-            }
+            restore_entries(at, request, stored, known)
         }
-        _ => {}
+        _ => Ok(()),
     }
+}
+
+fn restore_fields(at: &str, request: &mut Fields, stored: &Fields, known: &Fields) -> Result<(), Rejection> {
+    for (name, value) in stored {
+        let is_pickup = request.get("pickup_at").is_some_and(|area| !area.is_null());
+        let has_other_iban = request.get("iban") != stored.get("iban");
+        match (request.get_mut(name), known.get(name)) {
+            (None, None) if name == "pickup_address" && !is_pickup => {}
+            // Buyers would see the numbers of two accounts.
+            (None, None) if name == "account_number" && has_other_iban => {
+                return Err(refusal(member(at, "iban"), "the account also has a national number"));
+            }
+            (None, None) => _ = request.insert(name.clone(), value.clone()),
+            (Some(request), Some(known)) => restore(&member(at, name), request, value, known)?,
+            // Details that look empty to the client may have a later field.
+            (None, Some(known)) if name == "details" => {
+                restore(&member(at, name), request.entry(name.clone()).or_insert(json!({})), value, known)?;
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn restore_entries(
+    at: &str,
+    request: &mut [Value],
+    stored: &[Value],
+    known: &[Value],
+) -> Result<(), Rejection> {
+    // Several entries can have one name. If none of them was added or removed, they are matched in their order.
+    let count =
+        |list: &[Value], entry: &Value| list.iter().filter(|other| is_same_rate(other, entry)).count();
+    let goes_by_order =
+        Vec::from_iter(request.iter().map(|entry| count(request, entry) == count(known, entry)));
+    let mut unclaimed = Vec::from_iter(stored.iter().zip(known));
+    let mut others = Vec::new();
+    for (position, entry) in request.iter_mut().enumerate() {
+        let first = unclaimed.iter().position(|(_, known)| is_same_rate(entry, known));
+        match first.filter(|_| goes_by_order[position]).map(|first| unclaimed.remove(first)) {
+            Some((stored, known)) => restore(&item(at, position), entry, stored, known)?,
+            None => others.push((item(at, position), entry)),
+        }
+    }
+    for is_same in [is_unchanged, is_same_rate, has_same_name, is_renamed] {
+        for (at, entry) in std::mem::take(&mut others) {
+            let Some(first) = unclaimed.iter().position(|(_, known)| is_same(entry, known)) else {
+                others.push((at, entry));
+                continue;
+            };
+            let complete = |(stored, known): (&Value, &Value)| {
+                let mut completed = entry.clone();
+                restore(&at, &mut completed, stored, known).map(|()| completed)
+            };
+            let completed = complete(unclaimed.remove(first))?;
+            for rival in unclaimed.iter().filter(|(_, known)| is_same(entry, known)) {
+                if complete(*rival)? != completed {
+                    return Err(refusal(
+                        at,
+                        "this could be one of several stored entries, and they differ in a field",
+                    ));
+                }
+            }
+            *entry = completed;
+        }
+    }
+    Ok(())
+}
+
+fn refusal(at: String, cause: &str) -> Rejection {
+    let detail = format!("{cause} that version 0.3 does not show: make this change with a later version");
+    Rejection::at(Code::Conflict, at, detail)
 }
 
 fn is_unchanged(sent: &Value, known: &Value) -> bool {
@@ -82,7 +137,7 @@ fn has_same_name(sent: &Value, known: &Value) -> bool {
     fn name(entry: &Value) -> Option<&str> {
         ["id", "name", "sku", "title"].iter().find_map(|field| entry[field].as_str())
     }
-    name(sent).zip(name(known)).is_some_and(|(sent, known)| sent.trim().eq_ignore_ascii_case(known))
+    name(sent).zip(name(known)).is_some_and(|(sent, known)| sent.trim().eq_ignore_ascii_case(known.trim()))
 }
 
 fn is_renamed(sent: &Value, known: &Value) -> bool {
@@ -100,13 +155,15 @@ mod tests {
 
     use super::restore;
 
-    /// Returns the field `later` that each entry of a request gets.
+    /// Returns the field `later` that each entry of a request gets, or the place of the refusal.
     fn kept(stored: &Value, mut request: Value) -> Value {
         let mut known = stored.clone();
         for entry in known.as_array_mut().unwrap() {
             entry.as_object_mut().unwrap().remove("later");
         }
-        restore(&mut request, stored, &known);
+        if let Err(refused) = restore("", &mut request, stored, &known) {
+            return json!(refused.errors[0].pointer);
+        }
         request.as_array().unwrap().iter().map(|entry| entry["later"].clone()).collect()
     }
 
@@ -124,11 +181,33 @@ mod tests {
         let zones =
             json!([{"name": "a", "zone": ["DE"], "later": "A"}, {"name": "a", "zone": ["AT"], "later": "B"}]);
         assert_eq!(kept(&zones, json!([{"name": "a", "zone": ["AT"], "price": 1}])), json!(["B"]));
+    }
 
+    #[test]
+    fn lines_with_one_sku_never_swap_their_fields() {
         let lines =
             json!([{"sku": "A", "quantity": 1, "later": "Ada"}, {"sku": "A", "quantity": 2, "later": "Bob"}]);
-        let changed =
-            json!([{"sku": "B", "quantity": 2}, {"sku": "a", "quantity": 3}, {"sku": "A", "quantity": 1}]);
-        assert_eq!(kept(&lines, changed), json!([null, "Bob", "Ada"]));
+        for (quantities, expected) in [
+            (vec![2, 3], json!(["Ada", "Bob"])),
+            (vec![2], json!(["Bob"])),
+            (vec![5, 1, 2], json!([null, "Ada", "Bob"])),
+            (vec![3], json!("/0")),
+        ] {
+            let request = quantities.iter().map(|quantity| json!({"sku": "A", "quantity": quantity}));
+            assert_eq!(kept(&lines, request.collect()), expected, "{quantities:?}");
+        }
+    }
+
+    #[test]
+    fn a_later_field_does_not_outlive_what_it_belongs_to() {
+        let mut delivery = json!({"pickup_at": null});
+        let pickup = json!({"pickup_at": "DE", "pickup_address": "Mill Lane 1"});
+        restore("", &mut delivery, &pickup, &json!({"pickup_at": "DE"})).unwrap();
+        assert_eq!(delivery, json!({"pickup_at": null}));
+
+        let account = json!({"iban": "", "account_number": "00012345"});
+        let refused =
+            restore("", &mut json!({"iban": "DE02120300000000202051"}), &account, &json!({"iban": ""}));
+        assert_eq!(refused.unwrap_err().errors[0].pointer, "/iban");
     }
 }

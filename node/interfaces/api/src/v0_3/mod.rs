@@ -79,7 +79,7 @@ async fn write(endpoint: &Endpoint, received: Received, schema: Schema) -> Resul
         let mut known = stored.clone();
         schema.downgrade(&mut known);
         let mut completed = Json { value: body.value.clone(), fingerprint: body.fingerprint };
-        keep::restore(&mut completed.value, &stored, &known);
+        keep::restore("", &mut completed.value, &stored, &known)?;
         let writer = match current.headers.get(ETAG) {
             Some(tag) if is_unconditional => call.with_header(IF_MATCH, tag.clone()),
             _ => call.clone(),
