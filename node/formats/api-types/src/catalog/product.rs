@@ -59,7 +59,8 @@ pub struct ProductInput {
     pub details: ProductDetails,
 }
 
-/// A variant in a request. In a patch, the fields that an existing variant omits keep their values.
+/// A variant in a request. In a patch, the fields that an existing variant omits keep their values, but `prices`
+/// without `backorder` ends backorders.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VariantInput {
@@ -383,6 +384,7 @@ mod tests {
         for options in [json!([]), Value::Null] {
             let cleared = patched(json!({"options": options, "variants": [{"sku": "TEA-1", "prices": []}]}));
             assert!(cleared.prices.is_empty() && cleared.options.is_empty());
+            assert_eq!(cleared.backorder, shop::catalog::Backorder::Refuse);
         }
         let other = json!({"options": ["tin"], "variants": [{"sku": "TEA-1", "options": {"tin": "red"}}]});
         assert_eq!(patched(other).options, ["red"]);
