@@ -60,6 +60,9 @@ impl Sheet {
         if read.map_err(|error| refuse(&error.to_string()))? as u64 > MAX_BYTES {
             return Err(refuse("the file is larger than 64 MiB: split it"));
         }
+        if bytes.starts_with(b"{") {
+            return Err(refuse("expected CSV or .xlsx, but this is JSON: export it without `-o json`"));
+        }
         let hints =
             Hints { encoding: self.encoding, date_order: self.date_order, zone: context.client.zone() };
         let sheet = rule_sheet::read(&bytes, hints, stored)

@@ -146,7 +146,8 @@ fn records<T: Row>(
 fn columns<T: Row>(header: &StringRecord) -> Result<Vec<Option<&'static Column>>, String> {
     let all = || T::COLUMNS.iter().map(|column| column.0).collect::<Vec<_>>().join(", ");
     let columns: Vec<_> = header.iter().map(known::<T>).collect();
-    if columns.iter().flatten().count() < 2 {
+    let named = header.iter().filter(|name| !name.trim().is_empty()).count();
+    if named < 2 || columns.iter().all(Option::is_none) {
         return Err(format!("there is no header: the columns are {}", all()));
     }
     for (at, name) in header.iter().enumerate().filter(|(_, name)| !name.trim().is_empty()) {
