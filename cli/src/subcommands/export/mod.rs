@@ -1,5 +1,6 @@
 //! `shopctl export`: downloads lists as CSV files, and the SQL tables as an SQLite database.
 
+mod images;
 mod partial;
 
 use std::io::{self, IsTerminal, Write};
@@ -57,6 +58,12 @@ pub enum Export {
         #[command(flatten)]
         filters: ProductFilters,
     },
+    /// The images of all products. `product image DIR/*` uploads them to another shop
+    Images {
+        /// Directory to write them to
+        #[arg(value_name = "DIR")]
+        directory: PathBuf,
+    },
     /// Export stock by SKU and location as CSV, to edit it for `shopctl product import`
     Stock {
         #[command(flatten)]
@@ -110,6 +117,7 @@ impl Export {
             Self::Products { to, filters } => {
                 to.download(context, &op::ExportProducts.at([]), &filters.query()).await
             }
+            Self::Images { directory } => images::run(context, &directory).await,
             Self::Stock { to, filters } => {
                 to.download(context, &op::ExportStock.at([]), &filters.query()).await
             }

@@ -14,22 +14,26 @@ use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
 
-/// Upload an image, and print the URL to use in products
+/// Upload images, and print the URLs to use in products
 ///
 /// Uploading the same file again returns the same image.
 #[derive(Debug, clap::Args)]
 pub struct Image {
     /// PNG, JPEG or WebP file of at most 25 MiB, or GIF or AVIF file of at most 5 MiB
-    file: PathBuf,
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<PathBuf>,
 }
 
 impl Image {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let answer = context.client.change(&op::UploadImage.at([]), read(&self.file)?).await?;
-        context.changed(&answer, |image: &ImageView| {
-            let details = [("url", Cell::text(&image.url)), ("bytes", Cell::number(image.bytes))];
-            (format!("uploaded {}", self.file.display()), vec![Table::details(details)])
-        })
+        for file in &self.files {
+            let answer = context.client.change(&op::UploadImage.at([]), read(file)?).await?;
+            context.changed(&answer, |image: &ImageView| {
+                let details = [("url", Cell::text(&image.url)), ("bytes", Cell::number(image.bytes))];
+                (format!("uploaded {}", file.display()), vec![Table::details(details)])
+            })?;
+        }
+        Ok(())
     }
 }
 

@@ -44,10 +44,11 @@ impl Dump {
         self.write_manifest(&earlier).map_err(Failure::Failed)?;
         let mut files = BTreeSet::from_iter(texts.keys().cloned());
         for url in urls {
-            let Some((file, bytes)) = found(media::download(&context.client, &url).await)? else {
+            let Some((name, bytes)) = found(media::download(&context.client, &url).await)? else {
                 context.output.say(&format!("warning: the set-up uses {url}, which the shop does not have"));
                 continue;
             };
+            let file = format!("{}/{name}", directory::MEDIA);
             self.directory.write(&file, &bytes).map_err(Failure::Failed)?;
             files.insert(file);
         }

@@ -27,7 +27,7 @@ pub async fn exists(client: &Client, url: &str) -> Result<bool, Failure> {
     Ok(found(client.get(&target(Method::HEAD, url), &()).await)?.is_some())
 }
 
-/// Returns the path and the content of an upload's file.
+/// Returns the name and the content of an upload's file.
 pub async fn download(client: &Client, url: &str) -> Result<(String, Vec<u8>), Failure> {
     let mut bytes = Vec::new();
     let append = |part: &[u8]| {
@@ -43,7 +43,7 @@ pub async fn download(client: &Client, url: &str) -> Result<(String, Vec<u8>), F
     let file = answer.file.ok_or_else(|| Failure::Unreadable(format!("{url} returned JSON, not a file")))?;
     client.receive(*file, append).await?;
     let extension = ImageType::of(&bytes).map(|format| format.as_str().replace("image/", "."));
-    Ok((format!("{MEDIA}/{}{}", name(url), extension.unwrap_or_default()), bytes))
+    Ok((format!("{}{}", name(url), extension.unwrap_or_default()), bytes))
 }
 
 /// Finds and checks the file for a URL.
@@ -53,6 +53,19 @@ pub fn find(directory: &Directory, url: &str) -> Result<String, String> {
     let file = format!("{MEDIA}/{file}");
     upload(directory, &file, url)?;
     Ok(file)
+}
+
+/// Rejects an image that was replaced. The shop may have the original, and then nothing else would read the file.
+pub fn check_unchanged(directory: &Directory) -> Result<(), String> {
+    for file in directory.list(MEDIA)? {
+        let url = format!("/store/v1/images/{}", file.split('.').next().unwrap_or_default());
+        if matches!(image_in(&url), Some(Ok(_)))
+            && MediaName::in_url(&format!("/store/v1/media/{file}")).is_none()
+        {
+            upload(directory, &format!("{MEDIA}/{file}"), &url)?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns the request that uploads a file.
