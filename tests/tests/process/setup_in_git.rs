@@ -73,6 +73,15 @@ pub async fn the_demo_can_be_rebuilt_from_its_set_up(demo: &Dev) -> Result<()> {
     }
     a_second_apply_changes_nothing(&shop, &directory).await?;
     assert!(dump(&shop, &directory)? == files, "the two shops give different files");
+
+    let images = Vec::from_iter(files.keys().filter(|file| file.ends_with(".jpeg")));
+    fs::copy(directory.join(images[0]), directory.join(images[1]))?;
+    assert!(on(&shop, "apply", &directory)?.ended(2)?.stderr.contains("was edited"));
+    let exported = shop.dir.path().join("images");
+    run(&shop, &["export", "images", &exported.to_string_lossy()])?.done()?;
+    let image = fs::read_dir(&exported)?.next().context("no image was exported")??.path();
+    let hash = image.file_stem().context("a name")?.to_string_lossy();
+    assert!(run(demo, &["product", "image", &image.to_string_lossy()])?.done()?.contains(&*hash));
     Ok(())
 }
 
@@ -144,13 +153,14 @@ async fn edited_files_are_checked_and_the_shop_keeps_what_they_lack() -> Result<
     write("product-fields/fibre.json", r#"{"key": "fibre", "label": "Fibre"}"#)?;
     write("promotions/ten.json", r#"{"name": "ten", "kind": "order_percentage", "percent": "10.0"}"#)?;
     write("pages/new.json", r#"{"title": "New", "body": "new.html"}"#)?;
-    write("pages/new.html", "<p>One</p>\r\n<p>Two</p>\r\n")?;
+    write("pages/new.html", "<p>One</p>\r\n<p>Two</p>\r\n\r\n")?;
     write("redirects.json", r#"{"/new": "/pages/new"}"#)?;
     write("design.json", &String::from_utf8_lossy(&files["design.json"]).replace("portrait", "square"))?;
 
     let before = latest_change(&shop).await?;
     for (file, text, cause) in [
         ("shiping.json", "{}", "unknown name; did you mean shipping.json?"),
+        ("pages/a.json", "<<<<<<< HEAD\n", "line 1 has a merge conflict"),
         ("pages/a.jsn", "{}", "this is not a .json file"),
         ("pages/a.json", r#"{"titel": "A"}"#, "/titel: unknown field; did you mean `title`?"),
         ("pages/a.json", r#"{"title": "A", "title": "B"}"#, "duplicate field `title` at line 1"),

@@ -79,7 +79,7 @@ impl Apply {
             if let Ok(stored) = remote.get(change.resource, &change.name).await {
                 let rest =
                     Change::new(change.resource, &change.name, stored.record, &change.new).differences();
-                if let Some(first) = rest.first() {
+                if let Some(first) = rest.iter().find(|rest| !(rest.old.is_null() && rest.new == json!([]))) {
                     context.output.say(&format!(
                         "warning: {}: the shop now has {} in another form, which `shopctl dump` writes",
                         change.file(),

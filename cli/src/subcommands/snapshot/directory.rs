@@ -55,7 +55,11 @@ impl Directory {
 
     pub fn text(&self, file: &str) -> Result<String, String> {
         let bytes = self.bytes(file)?;
-        Ok(saved_text(&bytes).map_err(|error| format!("{file}: {error}"))?.replace("\r\n", "\n"))
+        let text = saved_text(&bytes).map_err(|error| format!("{file}: {error}"))?.replace("\r\n", "\n");
+        match text.lines().position(|line| line.starts_with("<<<<<<< ")) {
+            Some(line) => Err(format!("{file}: line {} has a merge conflict: resolve it", line + 1)),
+            None => Ok(text),
+        }
     }
 
     pub fn write(&self, file: &str, bytes: &[u8]) -> Result<(), String> {
@@ -120,7 +124,7 @@ impl Directory {
                 let Some(field) = record.pointer_mut(&pointer) else { continue };
                 if field.as_str() == file.rsplit('/').next() {
                     let text = self.text(&file)?;
-                    *field = text.strip_suffix('\n').unwrap_or(&text).into();
+                    *field = text.trim().into();
                     unused.retain(|other| *other != file);
                 } else if field.as_str().is_some_and(|text| text.ends_with(".html") && !text.contains(' ')) {
                     return Err(format!("{}: {pointer}: its HTML file must be {file}", resource.file(name)));

@@ -77,6 +77,7 @@ impl Plan {
         output: &Output,
     ) -> Result<Self, Failure> {
         directory.check_names(output).map_err(Failure::Usage)?;
+        media::check_unchanged(directory).map_err(Failure::Usage)?;
         let mut plan = Self::default();
         for (resource, records) in read(directory, &remote.document)? {
             let existing = remote.names(resource).await?;
@@ -86,7 +87,10 @@ impl Plan {
                 }
             }
             let mut ordered = Vec::from_iter(&records);
-            ordered.sort_by_cached_key(|(name, _)| ancestors(&records, name).count());
+            // An update may free a code that a new promotion takes.
+            ordered.sort_by_cached_key(|(name, _)| {
+                (ancestors(&records, name).count(), !existing.contains(name))
+            });
             for (name, record) in ordered {
                 if let Some(parent) = record["details"]["parent"].as_str()
                     && !records.keys().chain(&existing).any(|known| known == parent)
