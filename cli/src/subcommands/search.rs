@@ -25,11 +25,11 @@ impl Search {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let query = FindQuery { q: Private(self.words.join(" ")), limit: self.limit.and_then(Limit::new) };
         let answer = context.client.get(&op::SearchEverything.at([]), &query).await?;
-        let matches: Matches = output::read(&answer.body)?;
-        if matches.is_incomplete {
+        let matches: serde_json::Value = output::read(&answer.body)?;
+        if matches["is_incomplete"] == true {
             context.output.say("warning: the read model is unavailable, so results may be missing");
         }
-        if !matches.has_more.is_empty() {
+        if matches["has_more"].get(0).is_some() {
             context.output.say("there are more results: add words, or raise --limit");
         }
         context.output.answer(&answer.body, |matches: &Matches| vec![table(matches)])
