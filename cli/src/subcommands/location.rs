@@ -10,6 +10,7 @@ use super::input::{Patch, pair};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::subcommands::lookup::Lookup;
 use crate::table::{Cell, Table};
 
 /// List, create, change and close the locations that hold stock
@@ -17,6 +18,7 @@ use crate::table::{Cell, Table};
 pub enum Location {
     /// List the locations in the order in which orders take stock from them
     List,
+    Get(Lookup),
     /// Create a location
     Create {
         name: String,
@@ -64,6 +66,7 @@ impl AddressFields {
 impl Location {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let (location, patch, verb) = match self {
+            Self::Get(lookup) => return lookup.run(context, &op::ListLocations.at([])).await,
             Self::List => {
                 let answer = context.client.get(&op::ListLocations.at([]), &()).await?;
                 return context

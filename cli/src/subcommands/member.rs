@@ -10,6 +10,7 @@ use shopnode_operations::{self as op, Operation, Target};
 use crate::client::{Answer, Payload};
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::subcommands::lookup::Lookup;
 use crate::table::{Cell, Table};
 
 const RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -22,6 +23,7 @@ const WAIT_LIMIT: Duration = Duration::from_secs(24 * 3_600);
 pub enum Member {
     /// List the nodes with their role, standing and lag
     List,
+    Get(Lookup),
     /// Promote a node that has caught up to voter. The autopilot does this automatically
     Promote {
         /// The node's id or name
@@ -64,6 +66,7 @@ pub(super) struct Node {
 impl Member {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
+            Self::Get(lookup) => lookup.run(context, &op::GetCluster.at([])).await,
             Self::List => {
                 let answer = context.client.get(&op::GetCluster.at([]), &()).await?;
                 context

@@ -35,6 +35,7 @@ mod language;
 mod leader;
 mod location;
 mod login;
+mod lookup;
 mod media;
 mod member;
 mod meta;

@@ -6,12 +6,14 @@ use shopnode_operations::{self as op, Operation};
 use super::member::{Member, order};
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::subcommands::lookup::Lookup;
 
 /// List, drain, undrain or compact a node
 #[derive(Debug, clap::Subcommand)]
 pub enum Node {
     /// List the nodes with their role, standing and lag
     List,
+    Get(Lookup),
     /// Take a node out of service: it hands over leadership and background work, and tells load balancers to
     /// send no new requests
     Drain {
@@ -33,6 +35,7 @@ pub enum Node {
 impl Node {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
+            Self::Get(lookup) => lookup.run(context, &op::GetCluster.at([])).await,
             Self::List => Member::List.run(context).await,
             Self::Drain { node } => order(context, &op::DrainNode.at([&node]), &node, "is draining").await,
             Self::Undrain { node } => {

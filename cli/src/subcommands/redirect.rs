@@ -10,6 +10,7 @@ use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
+use crate::subcommands::lookup::Lookup;
 use crate::table::{Cell, Table};
 
 /// Send visitors from old URLs to new ones
@@ -23,6 +24,7 @@ pub enum Redirect {
         #[command(flatten)]
         paging: Paging,
     },
+    Get(Lookup),
     /// Create a redirect
     Create {
         /// Old path or URL, e.g. /about-us.html
@@ -50,6 +52,7 @@ impl Redirect {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let patch = match self {
             Self::Import(verb) => return verb.run(context, ContentKind::Redirects).await,
+            Self::Get(lookup) => return lookup.run(context, &op::ListRedirects.at([])).await,
             Self::List { search, paging } => {
                 return paging::list(
                     context,

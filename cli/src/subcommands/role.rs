@@ -8,6 +8,7 @@ use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::subcommands::client::Grant;
+use crate::subcommands::lookup::Lookup;
 use crate::table::{Cell, Table};
 
 /// Create, list and delete staff roles
@@ -15,6 +16,7 @@ use crate::table::{Cell, Table};
 pub enum Role {
     /// List built-in and custom roles
     List,
+    Get(Lookup),
     /// Create a role, or change its scopes. Changes take effect immediately
     Create {
         /// Role name: lowercase letters, digits and -, e.g. night-shift
@@ -23,12 +25,15 @@ pub enum Role {
         grant: Grant,
     },
     /// Delete a role that is not assigned to anyone
-    Delete { name: String },
+    Delete {
+        name: String,
+    },
 }
 
 impl Role {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
+            Self::Get(lookup) => lookup.run(context, &op::ListRoles.at([])).await,
             Self::List => {
                 let answer = context.client.get(&op::ListRoles.at([]), &()).await?;
                 context.output.answer(&answer.body, |page: &Page<RoleView>| vec![table(&page.data)])

@@ -11,6 +11,7 @@ use crate::context::Context;
 use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
+use crate::subcommands::lookup::Lookup;
 use crate::table::{Cell, Table};
 
 /// Load Google's, Meta's and other scripts in the storefront, with the visitor's consent
@@ -18,6 +19,7 @@ use crate::table::{Cell, Table};
 pub enum Service {
     /// List the services
     List,
+    Get(Lookup),
     /// Add a service. Visitors are asked again
     Create(Set),
     /// Add or change a service. Visitors are asked again
@@ -63,6 +65,7 @@ impl Service {
         let received: Value = output::read(&answer.body)?;
         let mut services = received["services"].as_array().cloned().unwrap_or_default();
         let sentence = match self {
+            Self::Get(lookup) => return lookup.run(context, &op::GetServices.at([])).await,
             Self::List => return context.output.answer(&answer.body, tables),
             Self::Create(set) if place(&set.name).is_some() => {
                 return Err(Failure::exists("service", set.name));

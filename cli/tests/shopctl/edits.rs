@@ -94,7 +94,7 @@ fn edits_keep_unknown_fields() {
         ("service set meta --id 2", json!({"services": [service], "revision": 1}), "/services/0/new"),
         ("autopilot set --max-voters 3", autopilot, "/new"),
         (
-            "settings set offline_methods-={\"id\":\"a\"}",
+            "settings set offline_methods-=a",
             json!({"offline_methods": [{"id": "a"}, {"new": 7}], "revision": 1}),
             "/offline_methods/0/new",
         ),

@@ -16,6 +16,7 @@ use crate::interrupt::Meaning;
 use crate::output;
 use crate::paging::{self, Paging};
 use crate::subcommands::job::{view as job_view, watch};
+use crate::subcommands::lookup::Lookup;
 
 /// Create, list and verify backups
 ///
@@ -33,6 +34,7 @@ pub enum Backup {
         #[command(flatten)]
         paging: Paging,
     },
+    Get(Lookup),
     /// List only the spans of time that the archive can restore
     Spans,
     /// Restore the archive beside the running shop, to prove that it works
@@ -63,6 +65,7 @@ impl Backup {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::Create { waiting } => waiting.begin(context, &op::CreateBackup.at([]), "the backup").await,
+            Self::Get(lookup) => lookup.run(context, &op::ListBackups.at([])).await,
             Self::List { paging } => {
                 let query = |limit, cursor| BackupsQuery { limit, cursor };
                 paging::list(context, &op::ListBackups.at([]), paging, query, view::list).await?;

@@ -43,6 +43,9 @@ pub enum Category {
     Set {
         /// Category slug, e.g. green-tea
         slug: Slug,
+        /// New title
+        #[arg(long)]
+        title: Option<String>,
         #[command(flatten)]
         details: Box<Details>,
     },
@@ -94,8 +97,9 @@ impl Category {
                 }
                 ("created", context.client.change(&op::CreateCategory.at([]), Payload::json(&body)?).await?)
             }
-            Self::Set { slug, details } => {
+            Self::Set { slug, title, details } => {
                 let mut patch = Patch::of(None)?;
+                patch.set(&["title"], title);
                 patch.set(&["details"], details.patch(context).await?);
                 let body = Payload::json(&patch.finish()?)?;
                 ("updated", context.client.change_if(&op::PatchCategory.at([&slug]), body, None).await?)

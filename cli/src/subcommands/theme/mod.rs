@@ -15,6 +15,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::interrupt::Meaning;
 use crate::output::{clean, read};
+use crate::subcommands::lookup::Lookup;
 use crate::table::{Cell, Table};
 
 const BUILT_IN: &str = "built-in";
@@ -25,6 +26,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 pub enum Theme {
     /// List the themes, newest first
     List,
+    Get(Lookup),
     /// Copy the live theme into a directory, with all built-in files and examples
     Pull {
         #[arg(value_name = "DIR", default_value = "theme")]
@@ -62,6 +64,7 @@ pub enum Theme {
 impl Theme {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
+            Self::Get(lookup) => lookup.run(context, &op::ListThemes.at([])).await,
             Self::List => {
                 context.output.answer(&context.client.get(&op::ListThemes.at([]), &()).await?.body, table)
             }

@@ -12,6 +12,7 @@ use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::paging::{self, Paging};
+use crate::subcommands::lookup::Lookup;
 
 /// Create, list and revoke cluster join tokens
 #[derive(Debug, clap::Subcommand)]
@@ -27,8 +28,11 @@ pub enum Token {
         #[command(flatten)]
         paging: Paging,
     },
+    Get(Lookup),
     /// Revoke an unused join token
-    Revoke { id: JoinTokenId },
+    Revoke {
+        id: JoinTokenId,
+    },
 }
 
 impl Token {
@@ -42,6 +46,7 @@ impl Token {
                     (format!("created token {}", made.id), view::created(made))
                 })
             }
+            Self::Get(lookup) => lookup.run(context, &op::ListJoinTokens.at([])).await,
             Self::List { paging } => {
                 let query = |limit, cursor| JoinTokensQuery { limit, cursor };
                 paging::list(context, &op::ListJoinTokens.at([]), paging, query, view::list).await

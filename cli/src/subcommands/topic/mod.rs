@@ -9,6 +9,7 @@ use shopnode_operations::{self as op, Operation};
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::subcommands::lookup::Lookup;
 use crate::table::{Cell, Table};
 
 /// List and create topics, and follow their events
@@ -16,6 +17,7 @@ use crate::table::{Cell, Table};
 pub enum Topic {
     /// List topics
     List,
+    Get(Lookup),
     /// Create a topic to which partners can publish
     Create {
         name: String,
@@ -32,6 +34,7 @@ pub enum Topic {
 impl Topic {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
+            Self::Get(lookup) => lookup.run(context, &op::ListTopics.at([])).await,
             Self::List => {
                 let answer = context.client.get(&op::ListTopics.at([]), &()).await?;
                 context.output.answer(&answer.body, |page: &Page<TopicView>| vec![list(&page.data)])
