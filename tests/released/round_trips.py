@@ -53,7 +53,7 @@ FIRST_VALUES: dict[str, Json] = {"api_version": "0.3", "zones": ["a"]}
 # Some responses have the request's body in one of these fields.
 WRAPPERS = ("content", "design", "promotion")
 # These follow from a change.
-DERIVED = {"revision", "updated_at", "subtotal", "total", "has_draft"}
+DERIVED = {"revision", "updated_at", "subtotal", "total", "has_draft", "quote", "quantities"}
 
 
 def write_back_all(client: Client, today: Client, target_of: Callable[[str], str]) -> None:
