@@ -55,6 +55,8 @@ impl Api {
         let http = reqwest::Client::builder()
             .tls_certs_only([])
             .timeout(Duration::from_secs(20))
+            // Below the node's `http.idle_timeout_ms`: a test that blocks its runtime does not see the node close a connection.
+            .pool_idle_timeout(Duration::from_secs(30))
             .no_proxy()
             .build()?;
         Ok(Self { http, base: base.trim_end_matches('/').to_owned(), token: token.map(str::to_owned) })
