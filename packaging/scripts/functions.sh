@@ -1,18 +1,25 @@
 # Shared by the maintainer scripts of both formats. `packaging/build` prepends this file to each script.
 
 SERVICE=shopnode.service
+ADDRESS_SERVICE=shopnode-address.service
 DATA=/var/lib/shopnode
 CONFIG=/etc/shopnode
 
 systemd_runs() { [ -d /run/systemd/system ]; }
 
-# Creates the user, the data directory and the link to the configuration. Nothing is enabled, started or initialized:
+add_user() { # NAME HOME
+  getent passwd "$1" >/dev/null || useradd --system --user-group --home-dir "$2" --no-create-home --shell /usr/sbin/nologin "$1"
+}
+
+# Creates the users, the data directory and the link to the configuration. Nothing is enabled, started or initialized:
 # the admin decides whether this machine creates a shop or joins one.
 make_room() {
   if command -v systemd-sysusers >/dev/null; then
     systemd-sysusers shopnode.conf
-  elif ! getent passwd shopnode >/dev/null; then
-    useradd --system --user-group --home-dir "$DATA" --no-create-home --shell /usr/sbin/nologin shopnode
+  else
+    add_user shopnode "$DATA"
+    add_user shopnode-address /
+    usermod --append --groups shopnode-address shopnode
   fi
   if command -v systemd-tmpfiles >/dev/null; then
     systemd-tmpfiles --create shopnode.conf
@@ -27,18 +34,18 @@ after_install() {
   if systemd_runs; then systemctl daemon-reload; fi
 }
 
-# Restarts a running node: it drains, hands over leadership, and comes back with the new release.
+# Restarts a running node: it drains, hands over leadership and the floating address, and comes back with the new release.
 after_upgrade() {
   make_room
   if systemd_runs; then
     systemctl daemon-reload
-    systemctl try-restart "$SERVICE"
+    systemctl try-restart "$SERVICE" "$ADDRESS_SERVICE"
   fi
 }
 
-# The service stays enabled, in case the package is reinstalled.
+# The services stay enabled, in case the package is reinstalled.
 before_removal() {
-  if systemd_runs; then systemctl stop "$SERVICE"; fi
+  if systemd_runs; then systemctl stop "$SERVICE" "$ADDRESS_SERVICE"; fi
 }
 
 # The shop's data and modified configuration are kept.
@@ -46,8 +53,8 @@ after_removal() {
   if systemd_runs; then systemctl daemon-reload; fi
 }
 
-# Removes everything except the user, so that its UID is not reused.
+# Removes everything except the users, so that their UIDs are not reused.
 after_purge() {
   rm -rf "$DATA" "$CONFIG"
-  rm -f "/etc/systemd/system/multi-user.target.wants/$SERVICE"
+  rm -f "/etc/systemd/system/multi-user.target.wants/$SERVICE" "/etc/systemd/system/multi-user.target.wants/$ADDRESS_SERVICE"
 }
