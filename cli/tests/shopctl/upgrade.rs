@@ -98,6 +98,20 @@ fn the_command_runs_once_between_draining_and_coming_back() {
 }
 
 #[test]
+fn only_the_only_voter_is_restarted_without_a_drain() {
+    for (other, expected) in [("learner", (0, "ran\n")), ("voter", (1, ""))] {
+        let shop = FakeShop::start(vec![
+            led_by(2, &BACK, &BEFORE),
+            problem(409, "last_voter"),
+            json(200, &format!(r#"{{"nodes":[{{"id":1,"role":"{other}"}},{{"id":2,"role":"voter"}}]}}"#)),
+            led_by(2, &BACK, &BACK),
+        ]);
+        let (ran, left) = upgrade(&shop, "true");
+        assert_eq!((ran.code, left.as_str()), expected, "{ran:?}");
+    }
+}
+
+#[test]
 fn a_command_that_fails_leaves_the_node_out_of_service() {
     let shop = FakeShop::start(vec![view(&BEFORE), done(), view(&DRAINING)]);
     let (ran, left) = upgrade(&shop, "exit 3");

@@ -3,6 +3,8 @@
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use serde_json::Value;
+use shop::Code;
 use shopnode_api_types::Reference;
 use shopnode_operations::{self as op, Operation};
 
@@ -57,8 +59,9 @@ impl All {
         nodes.retain(|node| node.standing != "removed" && (wanted(node) || node.standing == "draining"));
         nodes.sort_by_key(|node| (node.leads, node.id));
         for node in nodes {
-            Step { node: node.id, how: &self.how }.bring(context, self.to.as_deref()).await?;
-            let now = read_upgrade(context).await?.node(node.id).cloned().ok_or_else(|| missing(node.id))?;
+            let step = Step { node: node.id, how: &self.how };
+            step.bring(context, self.to.as_deref()).await?;
+            let now = step.until(context, "the shop to respond", |_| true).await?;
             if let Some(to) = self.to.as_ref().filter(|_| wanted(&now)) {
                 return Err(Failure::Failed(format!(
                     "node {} runs shopnode {} now, not {to}: the remaining nodes were not changed",
@@ -71,7 +74,8 @@ impl All {
 }
 
 async fn show(context: &Context) -> Result<(), Failure> {
-    let answer = super::read(context).await?;
+    // A floating address may still be moving.
+    let answer = context.client.watch(&op::GetUpgrade.at([]), &()).await?;
     context.output.answer(&answer.body, Upgrade::tables)
 }
 
@@ -109,10 +113,21 @@ impl Step<'_> {
         let view = others_serve(context, id).await?;
         let before = view.node(id).cloned().ok_or_else(|| missing(id))?;
 
-        context.client.change(&op::DrainNode.at([&id]), Payload::Nothing).await?;
-        say(format!("node {id} is draining; if interrupted, retry or run `shopctl node undrain {id}`"));
-        let handed_over = |node: &NodeView| !node.leads && node.state == "draining";
-        self.until(context, "another node to become leader", handed_over).await?;
+        match context.client.change(&op::DrainNode.at([&id]), Payload::Nothing).await {
+            Ok(_) => {
+                say(format!(
+                    "node {id} is draining; if interrupted, retry or run `shopctl node undrain {id}`"
+                ));
+                let handed_over = |node: &NodeView| !node.leads && node.state == "draining";
+                self.until(context, "another node to become leader", handed_over).await?;
+            }
+            Err(failure) => {
+                if !is_only_voter(context, id, &failure).await? {
+                    return Err(failure);
+                }
+                say(format!("node {id} is the only voter: the shop accepts no orders while it restarts"));
+            }
+        }
         // An earlier run may have stopped after the installation. Then no newer release will come, and
         // waiting for one would not end.
         let has_it = to.map_or_else(|| view.is_upgraded(&before), |to| to == before.version);
@@ -121,7 +136,7 @@ impl Step<'_> {
             _ if is_new => say(format!("node {id} already runs the new release")),
             Some(command) => install(command, &before)?,
             None => say(format!(
-                "node {id} is out of service: install the new release on its machine and restart it there \
+                "install the new release on the machine of node {id}, and restart it there \
                  (`systemctl restart shopnode`)"
             )),
         }
@@ -159,8 +174,8 @@ impl Step<'_> {
             }
             if Instant::now() >= end {
                 return Err(Failure::Failed(format!(
-                    "waited {} s for {what}; node {id} stays out of service: retry this command, or run \
-                     `shopctl node undrain {id}`",
+                    "waited {} s for {what}; if node {id} was drained, it stays out of service: retry this command, or \
+                     run `shopctl node undrain {id}`",
                     self.how.wait,
                     id = self.node
                 )));
@@ -194,6 +209,17 @@ async fn others_serve(context: &Context, id: u64) -> Result<Upgrade, Failure> {
     }
 }
 
+/// Returns whether a drain was refused because no other node votes, as in a cluster of two. The refusal alone could also
+/// mean that the other voters have just failed.
+async fn is_only_voter(context: &Context, id: u64, failure: &Failure) -> Result<bool, Failure> {
+    if !matches!(failure, Failure::Refused(refusal) if refusal.code() == Some(Code::LastVoter)) {
+        return Ok(false);
+    }
+    let cluster: Value = output::read(&context.client.get(&op::GetCluster.at([]), &()).await?.body)?;
+    let voters = cluster["nodes"].as_array().into_iter().flatten().filter(|node| node["role"] == "voter");
+    Ok(voters.map(|node| node["id"].as_u64()).eq([Some(id)]))
+}
+
 fn install(command: &str, node: &NodeView) -> Result<(), Failure> {
     // The command's output goes to stderr: stdout is for the table at the end.
     let status = Command::new("sh")
@@ -208,7 +234,7 @@ fn install(command: &str, node: &NodeView) -> Result<(), Failure> {
         return Ok(());
     }
     Err(Failure::Failed(format!(
-        "the --after-drain command failed with {status}; the node stays out of service: retry this command, or bring the \
+        "the --after-drain command failed with {status}; a drained node stays out of service: retry this command, or bring the \
          node back with `shopctl node undrain`"
     )))
 }
