@@ -57,7 +57,8 @@ PARTS = [
     (r"settings/payments/stripe", None, "PATCH providers/stripe"),
     (r"settings/email/server", None, "PUT providers/smtp"),
     (r"settings", "GET settings", "PATCH settings"),
-    (r"cluster|charts", "GET cluster", None),
+    (r"cluster", "GET cluster", "POST cluster/alerts/test"),
+    (r"charts", "GET cluster", None),
     ("restore", "GET backups/last-restore", None),
     (r"logs|traces", "GET logs", None),
 ]

@@ -197,6 +197,7 @@ mod tests {
             is_rehearsal: false,
             failure_tolerance: None,
             preferred_zones: Vec::new(),
+            floating: Vec::new(),
             name: "s".into(),
             leader: Some(1),
             term: 1,

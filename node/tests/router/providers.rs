@@ -164,6 +164,33 @@ async fn a_password_stays_only_with_its_server_and_user() {
 }
 
 #[tokio::test]
+async fn owners_get_alerts_once_there_is_a_mail_server_and_a_failure_is_a_finding() {
+    let smtp = Scripted::start(Protection::None, vec![("MAIL", "553 5.7.1 not your address")]).await;
+    let harness = harness_with(|config| {
+        config.http.public_url = Some("https://shop.example".parse().unwrap());
+        config.alerts.owners = true;
+        config.outbound.allowed_networks = vec!["127.0.0.1/32".parse().unwrap()];
+    });
+    let test = async || harness.admin("POST /admin/v1/cluster/alerts/test", &[], "").await.expect(200);
+    let findings = async || harness.admin("GET /admin/v1/cluster/findings", &[], "").await.text;
+    for (email, role) in [("ada@example.com", "owner"), ("eve@example.com", "support")] {
+        send(&harness, "POST /admin/v1/staff", json!({"email": email, "role": role})).await.expect(201);
+    }
+    assert_eq!(test().await["deliveries"], json!([]));
+
+    send(&harness, SMTP, json!({"host": "127.0.0.1", "port": smtp.port, "security": "none"}))
+        .await
+        .expect(200);
+    assert!(test().await["deliveries"][0]["error"].is_string());
+    let found = findings().await;
+    assert!(found.contains("alert_undeliverable") && !found.contains("ada@"), "{found}");
+
+    smtp.answer(Vec::new());
+    assert_eq!(test().await["deliveries"], json!([{"destination": "ada@example.com", "error": null}]));
+    assert!(!findings().await.contains("alert_undeliverable"));
+}
+
+#[tokio::test]
 async fn a_test_email_has_the_sender_and_own_words_or_says_why_it_failed() {
     let smtp = Scripted::start(Protection::None, Vec::new()).await;
     let server = json!({"host": "127.0.0.1", "port": smtp.port, "security": "none"});

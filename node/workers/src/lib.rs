@@ -63,8 +63,6 @@ pub struct Resources {
     pub connected_providers: payments::connected::FindConnected,
     pub return_urls: payments::ReturnUrls,
     pub mail: FindMail,
-    /// `None`: nobody wants mails about findings.
-    pub findings: Option<email::FindingMails>,
     /// Opens the mails about accounts.
     pub account_mails: AccountMailKeys,
     /// `None`: the worker sends no text messages and queues none.
@@ -141,7 +139,7 @@ impl Workers {
                 resources.return_urls,
             )) as Box<dyn supervisor::Reconciler>);
             let notifications = email::Notifications::new(resources.mail, resources.account_mails);
-            supervise(Box::new(notifications.with_findings(resources.findings)));
+            supervise(Box::new(notifications));
             supervise(Box::new(sms::Sms::new(resources.sms)));
             supervise(Box::<retention::Retention>::default());
             supervise(Box::new(image_copies::ImageCopies::new(resources.copy_images)));

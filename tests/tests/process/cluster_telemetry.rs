@@ -166,6 +166,19 @@ async fn a_finding_is_mailed_once_and_its_end_too_whichever_node_sends() -> Resu
         items(&lines["data"]).filter(|it| it["message"] == "serving").count() == 2
     })
     .await?;
+    a_survivor_reports_the_lost_quorum(&mut dev).await
+}
+
+async fn a_survivor_reports_the_lost_quorum(dev: &mut Dev) -> Result<()> {
+    let count = |mails: &Value, words: &str| {
+        items(&mails["data"]).filter(|mail| mail.to_string().contains(words)).count()
+    };
+    dev.kill(0).await?;
+    dev.kill(1).await?;
+    until(&dev.mail(), "/mail", |mails| count(mails, "attention: quorum_lost") > 0).await?;
+    dev.run(0).await?;
+    let mails = until(&dev.mail(), "/mail", |mails| count(mails, "Resolved: quorum_lost") > 0).await?;
+    ensure!(count(&mails, "attention: quorum_lost") == 1, "{mails:#}");
     Ok(())
 }
 

@@ -1,6 +1,9 @@
 //! Finds what needs an operator's attention. It combines the nodes' reports with the state, and stores nothing.
 
+mod alerts;
+mod config;
 mod connections;
+mod guard;
 mod import_keys;
 mod labels;
 mod meta;
@@ -32,17 +35,21 @@ const MAX_JOBS: usize = 5_000;
 
 /// Returns what needs an operator's attention.
 pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
-    let (cluster, clocks) = tokio::join!(app.cluster.view(), app.cluster.clocks());
+    let (cluster, clocks, of_config) =
+        tokio::join!(app.cluster.view(), app.cluster.clocks(), config::find(app));
     let backlog = count_backlog(app, Part::FIRST).await?;
     let work = app.read_local(move |view| Ok(Work { backlog, ..work(view)? })).await?.value;
     let now = app.clock.now();
     let mut findings = rules::apply(&cluster, &clocks, &work, now);
+    findings.extend(of_config?);
+    findings.extend(alerts::find(app));
     findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(webhooks::find(view, now)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(import_keys::find(view, now)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(meta::find(view)?))?.value);
     findings.extend(app.read_local(move |view| Ok(labels::find(view, now)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(connections::find(view, now)?))?.value);
+    findings.extend(app.read_now(|view| Ok(guard::find(view)?))?.value);
     findings.extend(private_files::find(app).await?);
     if app.providers().stripe {
         findings.extend(app.read_local(move |view| Ok(stripe::find(view, now)?)).await?.value);

@@ -1,6 +1,7 @@
 //! The health rules. Each is a function of plain values, so tests can check both sides of its threshold.
 
 pub mod backups;
+mod floating;
 mod payments;
 mod replication;
 
@@ -58,10 +59,12 @@ pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Times
     // A removed node may still be on its way out of the Raft group.
     let nodes = || cluster.nodes.iter().filter(|node| node.standing != Standing::Removed);
     let mut findings = Vec::new();
+    findings.extend(replication::quorum_lost(cluster));
     findings.extend(nodes().filter_map(unreachable));
     findings.extend(nodes().filter_map(not_ready));
     findings.extend(voter_missing(cluster));
     findings.extend(replication::apply(cluster));
+    findings.extend(floating::apply(&cluster.floating));
     findings.extend(nodes().filter_map(|node| digest_differs(node, cluster)));
     findings.extend(clocks_apart(clocks));
     findings.extend(nodes().filter_map(disk_low));

@@ -2,10 +2,12 @@
 //!
 //! The HTTP side of the node uses it through the traits in [`services`].
 
+pub mod alerts;
 pub mod autopilot;
 pub mod clock_skew;
 pub mod disk_reserve;
 pub mod enrolment;
+pub mod floating;
 pub mod health;
 pub mod membership;
 pub mod peers;

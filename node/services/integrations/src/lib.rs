@@ -9,6 +9,7 @@
 
 pub mod acme;
 pub mod advice;
+pub mod alerts;
 pub mod carrier;
 pub mod checked;
 pub mod configured;

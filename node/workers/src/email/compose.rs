@@ -38,7 +38,7 @@ use shopnode_theme::{Frame, Theme, Themes, format};
 use storage::{Fault, Read, View};
 
 pub use self::common::Common;
-pub use self::letterhead::{Highlights, Letterhead};
+pub use self::letterhead::{Highlights, Letterhead, with_letterhead};
 use self::page::Page;
 pub use self::sample::sample;
 use self::words::Words;

@@ -18,7 +18,6 @@ mod compose;
 mod composer;
 mod derive;
 mod documents;
-mod findings;
 mod gift_cards;
 mod late_payments;
 mod notices;
@@ -40,12 +39,10 @@ use shop::subscriber::ReportNotices;
 use shop::user::ReportAccountMails;
 use shopnode_auth::AccountMailKeys;
 use shopnode_cluster::peers::ExternalService;
-use tokio_util::task::AbortOnDropHandle;
 use tracing::warn;
 
 use self::agenda::{Agenda, News};
-pub use self::compose::{for_staff, sample};
-pub use self::findings::FindingMails;
+pub use self::compose::{for_staff, sample, with_letterhead};
 use self::rush::Rush;
 use self::send::{History, Sender, Tried};
 use super::context::{WorkerContext, WorkerError};
@@ -81,9 +78,6 @@ pub struct Notifications {
     waitlist: notices::Waitlist,
     /// The keys that open the sealed mails about accounts.
     keys: Arc<AccountMailKeys>,
-    findings: Option<FindingMails>,
-    /// Runs while this node has the lease.
-    mailing_findings: Option<AbortOnDropHandle<()>>,
     rush: Rush,
 }
 
@@ -101,15 +95,8 @@ impl Notifications {
             unreported_notices: Vec::new(),
             waitlist: notices::Waitlist::default(),
             keys: Arc::new(keys),
-            findings: None,
-            mailing_findings: None,
             rush: Rush::new(),
         }
-    }
-
-    /// Returns a worker that also mails operators about findings.
-    pub fn with_findings(self, findings: Option<FindingMails>) -> Self {
-        Self { findings, ..self }
     }
 
     async fn work(
@@ -136,10 +123,6 @@ impl Notifications {
         calls.renew();
         let mut has_more = false;
         if let Some(sender) = self.sender.clone() {
-            if let (Some(findings), None) = (&self.findings, &self.mailing_findings) {
-                let mailing = findings.clone().run(context.clone(), sender.mail.clone(), fence.clone());
-                self.mailing_findings = Some(AbortOnDropHandle::new(tokio::spawn(mailing)));
-            }
             self.push_account_emails(context, calls, &sender, agenda.account_emails).await?;
             has_more = agenda.has_gift_cards && gift_cards::issue(&self.keys, context, fence).await?;
         }
@@ -239,7 +222,6 @@ impl Notifications {
         let known = self.sender.as_ref().map(|sender| Arc::as_ptr(&sender.mail.mailer));
         if known != mail.as_ref().map(|mail| Arc::as_ptr(&mail.mailer)) {
             calls.reset(context);
-            self.mailing_findings = None;
             self.sender = mail.map(|mail| Arc::new(Sender::new(context, mail)));
         }
     }
@@ -332,14 +314,12 @@ impl Reconciler for Notifications {
             || !self.unreported.is_empty()
             || !self.unreported_accounts.is_empty()
             || !self.unreported_notices.is_empty()
-            || self.findings.as_ref().is_some_and(|findings| findings.sending.try_lock().is_err())
     }
 
     fn begin(&mut self, _queue: &str) {
         self.seen = 0;
         self.calls.iter().for_each(Calls::drop_waiting);
         self.histories.clear();
-        self.mailing_findings = None;
     }
 
     fn pass<'a>(

@@ -4,7 +4,7 @@ use shop::cluster::Standing;
 use shop::detail;
 use shopnode_api_types::cluster::{ClusterView, FindingView, NodeHealth};
 use shopnode_cluster::health::SLOW_WRITE_MS;
-use shopnode_cluster::membership::tolerance::{critical_zone, voters};
+use shopnode_cluster::membership::tolerance::{critical_zone, failure_tolerance, voters};
 
 use super::{finding, in_log};
 
@@ -28,6 +28,20 @@ pub fn apply(cluster: &ClusterView) -> Vec<FindingView> {
     findings.extend(majority_in_one_zone(cluster));
     findings.extend(empty_preferred_zones(cluster));
     findings
+}
+
+/// A node that is still joining knows no voters. One that knows no leader may be the only one that lacks it.
+pub fn quorum_lost(cluster: &ClusterView) -> Option<FindingView> {
+    voters(&cluster.nodes).next()?;
+    let responding = || cluster.nodes.iter().filter(|node| node.levels.is_some());
+    let has_leader = cluster.leader.is_some() || responding().any(|node| node.unready.is_empty());
+    if has_leader && failure_tolerance(&cluster.nodes).is_some() {
+        return None;
+    }
+    let nodes = Vec::from_iter(responding().map(|node| node.id.to_string())).join(", ");
+    let cause =
+        detail!("the responding nodes ({nodes}) have no working quorum, so they cannot accept orders", nodes);
+    Some(finding("quorum_lost", None, cause, "shopctl status"))
 }
 
 /// The node's own reason is in `node_not_ready`.

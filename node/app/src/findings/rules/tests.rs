@@ -56,6 +56,7 @@ fn cluster(nodes: Vec<NodeView>) -> ClusterView {
         is_rehearsal: false,
         failure_tolerance: None,
         preferred_zones: Vec::new(),
+        floating: Vec::new(),
         name: "s".into(),
         leader: Some(1),
         term: 1,
@@ -158,6 +159,8 @@ fn zones_decide_which_failures_are_tolerated() {
         let cluster = ClusterView { preferred_zones: vec!["a".into()], ..cluster(nodes.collect()) };
         let found = failure_tolerance(&cluster.nodes).map(|found| (found.machines, found.zones));
         assert_eq!(found, tolerance, "{zones}");
+        let lost = tolerance.is_none().then_some(("quorum_lost", None));
+        check(super::replication::quorum_lost(&cluster), lost.as_slice());
         check(super::replication::apply(&cluster), code.map(|code| (code, None)).as_slice());
     }
 }

@@ -137,6 +137,7 @@ pub struct Shared {
     pub jobs: Jobs,
     /// Answers that are the same for every caller.
     pub response_cache: Cache,
+    pub alerts: Arc<shopnode_cluster::alerts::AlertState>,
     pub traffic: Arc<shopnode_telemetry::traffic::Traffic>,
     /// When devices last asked whether their person has answered.
     pub device_polls: Polls,
@@ -192,6 +193,7 @@ impl App {
             in_flight: Arc::new(InFlight::default()),
             jobs: Jobs::default(),
             response_cache,
+            alerts: Arc::default(),
             traffic: Arc::default(),
             device_polls: Polls::default(),
             origins: Origins::default(),

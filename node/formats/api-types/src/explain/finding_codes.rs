@@ -330,6 +330,16 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Its log shows why it ended. If it shows no error, the process was killed: `journalctl -k -g oom` shows whether memory ran out. The finding ends after ten minutes, or with a clean restart.",
     ),
     page(
+        "floating_address_unassigned",
+        "No node holds the floating address",
+        "Shoppers cannot reach the shop at that address. A move takes about four seconds. A holder must be ready, run shopnode-address, and reach a majority of the voters with release 0.5 or later.",
+    ),
+    page(
+        "floating_address_failing",
+        "The floating address does not work on a node",
+        "Correct what the finding names on that machine. `systemctl enable --now shopnode-address` starts the service, and `journalctl -u shopnode-address` shows the output of floating.command.",
+    ),
+    page(
         "majority_in_one_zone",
         "The shop stops if one particular zone fails",
         "Only voters in at least three zones survive the loss of any zone. Add a node in a further zone: the autopilot moves a vote there. If the nodes are not meant to survive the loss of a zone, give all of them the same node.zone.",
@@ -338,5 +348,31 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "preferred_zone_empty",
         "A preferred zone for the leader has no voter",
         "Compare its spelling with the zones in `shopctl status`. Add a node in that zone, or change the list with `shopctl leader prefer`.",
+    ),
+    page(
+        "quorum_lost",
+        "The nodes that respond cannot accept orders",
+        "`shopctl status` shows which voters are down or stuck. Start them, or repair the network between them. If only these nodes are cut off, the others may still be selling.",
+    ),
+    page(
+        "alert_undeliverable",
+        "Alerts do not reach a destination",
+        "Correct the mail server, the address or the URL. A URL with a private address needs outbound.allowed_networks on each node. The finding ends with the next delivery, such as that of `shopctl alert test`.",
+    ),
+    page(
+        "config_differs",
+        "Nodes have different values for a setting that must be equal",
+        "`shopctl config list` shows each value and its source. Store the right one with `shopctl config set` or `shopctl config adopt NODE`, remove the others from the nodes' files, and restart those nodes.",
+    ),
+    page("restart_pending", "A node runs with an outdated configuration", "Restart the nodes one at a time."),
+    page(
+        "config_invalid",
+        "A node could not start with its present configuration",
+        "Correct the setting that the finding names before you restart the node.",
+    ),
+    page(
+        "guard_rule_ineffective",
+        "A guard rule has a condition that requests do not meet",
+        "Remove the rule, and add it with a corrected condition. A path is a prefix: write `/products/` instead of `/products/*`.",
     ),
 ];

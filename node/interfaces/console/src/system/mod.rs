@@ -6,16 +6,18 @@ mod logs;
 
 use serde_json::json;
 use shopnode_api_types::cluster::FindingView;
+use shopnode_app::alerts::send_test_alert;
 use shopnode_app::backups::last_restore;
 use shopnode_app::findings;
 use shopnode_gateway::{Problem, Routes};
 use shopnode_operations as op;
 
-use crate::kit::{ConsoleRoutes, Page, Screen, with_keyed};
+use crate::kit::{ConsoleRoutes, Form, Page, Screen, with_keyed};
 
 pub fn routes(routes: Routes) -> Routes {
     routes
         .get("/console/cluster", cluster, op::GetCluster)
+        .post("/console/cluster", test_alert, op::SendTestAlert)
         .get("/console/restore", restore, op::GetLastRestore)
         .get("/console/charts", charts::show, op::GetMetricsRange)
         .get("/console/logs", logs::lines, op::SearchLogs)
@@ -32,6 +34,11 @@ async fn cluster(page: Page) -> Result<Screen, Problem> {
         "system/cluster.html",
         json!({"findings": keyed_findings(findings?), "cluster": cluster, "archive": archive}),
     ))
+}
+
+async fn test_alert(page: Page, form: Form) -> Result<Screen, Problem> {
+    let result = send_test_alert(&form.call).await?;
+    Ok(cluster(page).await?.and(json!({"test": result})).with_form(&form, None))
 }
 
 pub fn keyed_findings(findings: Vec<FindingView>) -> Vec<serde_json::Value> {

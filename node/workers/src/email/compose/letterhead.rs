@@ -35,6 +35,11 @@ struct Letter {
     highlights: Highlights,
 }
 
+/// Adds an English HTML part that loads nothing from the shop, which may be down.
+pub fn with_letterhead(view: &View<'_>, content: Rendered) -> Result<Rendered, Fault> {
+    Ok(Letterhead::read(view, Language::ENGLISH)?.render(None, content, Highlights::default()))
+}
+
 impl Letterhead {
     pub fn read(view: &View<'_>, language: Language) -> Result<Self, Fault> {
         let (settings, mut storefront) = (settings(view)?, storefront(view)?.settings);
@@ -48,7 +53,11 @@ impl Letterhead {
     }
 
     /// Adds the HTML part. If that fails, the email still has its text.
-    pub fn apply(&self, mail: &Mail, mut content: Rendered, highlights: Highlights) -> Rendered {
+    pub fn apply(&self, mail: &Mail, content: Rendered, highlights: Highlights) -> Rendered {
+        self.render(mail.is_public.then_some(mail.public_base.as_str()), content, highlights)
+    }
+
+    fn render(&self, base: Option<&str>, mut content: Rendered, highlights: Highlights) -> Rendered {
         let frame = &self.frame;
         // The footer takes the place of the signature.
         let signature = harmless(&self.shop);
@@ -56,7 +65,7 @@ impl Letterhead {
         let page = Page {
             subject: content.subject.clone(),
             heading: content.subject.clone(),
-            logo: logo(frame, mail.is_public.then_some(mail.public_base.as_str())),
+            logo: logo(frame, base),
             paragraphs: lines.map(str::to_owned).collect(),
             ..Page::default()
         };
