@@ -57,6 +57,7 @@ pub enum Resource {
     StaffSettings,
     Meta,
     Client(ClientId),
+    SharedConfig,
 }
 
 impl Resource {
@@ -83,6 +84,7 @@ impl Resource {
             Self::File(key) => of_record::<PrivateFiles>(read, key)?,
             Self::AuditRetention => of_record::<audit::RetentionTable>(read, &())?,
             Self::ClusterSettings => of_record::<cluster::ClusterSettingsTable>(read, &())?,
+            Self::SharedConfig => Some(cluster::shared_config(read)?.revision),
             Self::StaffSettings => of_record::<staff::SettingsTable>(read, &())?,
             Self::Client(id) => {
                 let parts = (of_record::<user::Clients>(read, id)?, of_record::<oauth::Apps>(read, id)?);

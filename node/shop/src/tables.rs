@@ -255,8 +255,9 @@ registry! {
         ORDER_WITHDRAWALS = 0xee => withdrawal::OrderWithdrawals;
         WITHDRAWAL_QUEUES = 0xed => withdrawal::WithdrawalQueues;
     }
-    // A new table goes last, with the next number from 1: `1 => review::Reviews;`. A retired number is never reused.
+    // A new table goes last, with the next number. A retired number is never reused.
     numbered {
+        1 => cluster::SharedConfigTable;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

@@ -186,6 +186,9 @@ pub const LISTED_GIFT_CARTS_SINCE: u32 = 11;
 pub const PROMPT_RECAPTURE_SINCE: u32 = 11;
 /// An envelope can have a precondition.
 pub const PRECONDITIONS_SINCE: u32 = 11;
+
+/// The cluster stores a configuration for its nodes.
+pub const SHARED_CONFIG_SINCE: u32 = 11;
 /// An order's `updated_at` also moves with a change that has no event.
 pub const QUIET_UPDATES_SINCE: u32 = 11;
 

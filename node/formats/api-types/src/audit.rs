@@ -270,6 +270,12 @@ const VIEWS: &[(TableId, View)] = &[
         crate::cluster::JoinTokenView::of(id, &token, token.created_at)
     }),
     view!(cluster::Authorities, |_, authority| authority),
+    view!(cluster::SharedConfigTable, |(), config| {
+        serde_json::Value::from_iter(config.settings.into_iter().map(|(key, setting)| match setting.value {
+            cluster::SharedValue::Text(text) => (key, text),
+            cluster::SharedValue::Sealed(_) => (key, format!("(secret of revision {})", setting.revision)),
+        }))
+    }),
     view!(cluster::ClusterSettingsTable, |(), settings| {
         let mut shown = json!(settings.autopilot);
         if !settings.preferred_zones.is_empty() {

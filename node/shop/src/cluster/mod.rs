@@ -1,5 +1,5 @@
-//! The machines of the cluster: nodes, join tokens, certificate authorities, the autopilot's settings, and
-//! the raises of the active version.
+//! The machines of the cluster: nodes, join tokens, certificate authorities, the autopilot's settings, their
+//! shared configuration, and the raises of the active version.
 //!
 //! The slice owns the nodes' identities. It does not own the voters: those are in the log's own membership,
 //! which follows these records. It never sees a token's secret or an authority's key. The node makes them,
@@ -14,6 +14,7 @@ mod outcome;
 mod queries;
 mod raise;
 mod settings;
+mod shared_config;
 mod token;
 
 pub use authority::{Authorities, Authority, MAX_CERTIFICATE_BYTES, MAX_SEALED_BYTES};
@@ -25,10 +26,12 @@ pub use node::{
 };
 pub use outcome::Outcome;
 pub use queries::{
-    authorities, autopilot, join_token, join_tokens, node, nodes, preferred_zones, raise, trusted_authorities,
+    authorities, autopilot, join_token, join_tokens, node, nodes, preferred_zones, raise, shared_config,
+    trusted_authorities,
 };
 pub use raise::{Raise, Raises};
 pub use settings::{Autopilot, ClusterSettings, ClusterSettingsTable};
+pub use shared_config::{ConfigChanges, SharedConfig, SharedConfigTable, SharedSetting, SharedValue};
 pub use token::{
     DEFAULT_TOKEN_LIFETIME_MS, JoinToken, JoinTokens, MAX_JOIN_TOKENS, MAX_TOKEN_LIFETIME_MS,
     MIN_TOKEN_LIFETIME_MS, Redeemed, TokenState,

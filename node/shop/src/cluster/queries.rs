@@ -4,7 +4,7 @@ use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::cluster::{
     Authorities, Authority, Autopilot, ClusterSettingsTable, JoinToken, JoinTokens, NodeRecord, Nodes, Raise,
-    Raises,
+    Raises, SharedConfig, SharedConfigTable,
 };
 use crate::ids::JoinTokenId;
 use crate::pagination::Found;
@@ -56,6 +56,11 @@ pub fn autopilot(read: &dyn ReadBytes) -> Result<Autopilot, Fault> {
 /// Returns the zones in which the leader should be, the best first.
 pub fn preferred_zones(read: &dyn ReadBytes) -> Result<Vec<String>, Fault> {
     Ok(read.get::<ClusterSettingsTable>(&())?.unwrap_or_default().preferred_zones)
+}
+
+/// Returns the configuration that the cluster stores for its nodes.
+pub fn shared_config(read: &dyn ReadBytes) -> Result<SharedConfig, Fault> {
+    Ok(read.get::<SharedConfigTable>(&())?.unwrap_or_default())
 }
 
 /// Returns the raise to `version`; `None` for the first version, which needed no raise.

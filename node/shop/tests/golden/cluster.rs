@@ -1,8 +1,9 @@
 use shop::Timestamp;
 use shop::cluster::{
-    AddAuthority, Authority, Autopilot, ClusterSettings, CreateJoinToken, Event, JoinToken, NodeInfo,
-    NodeRecord, Outcome, Raise, RaiseActiveVersion, RedeemJoinToken, Redeemed, RegisterNode, RetireAuthority,
-    RevokeJoinToken, SetAutopilot, SetNodeStanding, Standing, UpdateNode,
+    AddAuthority, Authority, Autopilot, ChangeSharedConfig, ClusterSettings, ConfigChanges, CreateJoinToken,
+    Event, JoinToken, NodeInfo, NodeRecord, Outcome, Raise, RaiseActiveVersion, RedeemJoinToken, Redeemed,
+    RegisterNode, RetireAuthority, RevokeJoinToken, SetAutopilot, SetNodeStanding, SharedConfig, SharedValue,
+    Standing, UpdateNode,
 };
 use shop::ids::JoinTokenId;
 
@@ -62,6 +63,11 @@ fn cluster() {
         http: None,
         version: Some("0.3.0".into()),
     };
+    let changes = ConfigChanges::from([
+        ("a.b".into(), Some(SharedValue::Text("c".into()))),
+        ("a.d".into(), Some(SharedValue::Sealed(vec![7; 3]))),
+        ("a.e".into(), None),
+    ]);
     let cluster = shop::Event::Cluster;
     let golden = vec![
         command(RegisterNode { info: info(), key_sha256: [2; 32] }),
@@ -101,6 +107,8 @@ fn cluster() {
             "ClusterSettings with zones",
             &ClusterSettings { autopilot, updated_at: AT, preferred_zones: vec!["z2".into()] },
         ),
+        value("SharedConfig", &SharedConfig::default().with(&changes)),
+        command(ChangeSharedConfig { if_revision: Some(1), changes }),
         value("Raise", &Raise { program: "0.2.0".into(), at: AT }),
     ];
     check("cluster", golden);

@@ -68,6 +68,7 @@ mod retry;
 mod returns;
 mod script;
 mod services;
+mod shared_config;
 mod sku_changes;
 mod sms;
 mod staff;
@@ -153,6 +154,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_private_files", private_files::play),
     ("from7_findings", findings::play),
     ("from7_preferred_zones", preferred_zones::play),
+    ("from7_shared_config", shared_config::play),
     ("from7_api_versions", api_versions::play),
     ("from7_pricing", pricing::play),
     ("from7_tax_transactions", tax_transactions::play),

@@ -1,6 +1,7 @@
 //! The commands of the cluster, one file each.
 
 mod add_authority;
+mod change_shared_config;
 mod create_join_token;
 #[cfg(test)]
 mod fixtures;
@@ -27,4 +28,5 @@ crate::commands! {
     "set_autopilot" => set_autopilot::SetAutopilot { adds_data: false, audited: true, restore: Discard, summary: "changed the cluster" },
     "raise_active_version" => raise_active_version::RaiseActiveVersion { adds_data: false, audited: true, restore: Discard, summary: "finalized an upgrade" },
     "set_preferred_zones" => set_preferred_zones::SetPreferredZones { adds_data: false, audited: true, restore: Discard, since: 11, summary: "changed the cluster" },
+    "change_config" => change_shared_config::ChangeSharedConfig { adds_data: false, audited: true, restore: Discard, since: 11, summary: "changed the cluster" },
 }
