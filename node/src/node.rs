@@ -1,9 +1,12 @@
 //! Opens one node and connects its parts.
 
+pub mod alerts;
 pub mod client_listeners;
+mod configuration;
 mod core;
 pub mod duplicate_node;
 pub mod external_services;
+mod failover;
 mod mirror;
 pub mod open_files;
 mod read_model;
@@ -167,6 +170,7 @@ impl Node {
             clock,
             cluster,
             cluster_name: config.cluster.name.clone(),
+            model: configuration::model_node(identity.node, &config),
         }));
         let shutdown = Shutdown::new();
         let node = Arc::new(Node {
@@ -193,6 +197,10 @@ impl Node {
         node.replica
             .peers
             .set_condition(move || weak.upgrade().map_or_else(Condition::starting, |node| node.condition()));
+        let weak = Arc::downgrade(&node);
+        node.replica.peers.on_config(Arc::new(move |request| {
+            weak.upgrade().ok_or("this node is stopping")?.answer_config(request)
+        }));
         let compactor = node.compactor.clone();
         node.replica.peers.on_compact(move || compactor.ask());
         node.consumers.listen(&node.replica);

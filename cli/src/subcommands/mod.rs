@@ -1,5 +1,6 @@
 //! The nouns of the command line, each with its verbs.
 
+mod alert;
 mod api;
 mod article;
 mod audit;
@@ -11,6 +12,7 @@ mod cache;
 mod category;
 mod client;
 mod clock;
+mod config;
 mod connection;
 mod customer;
 mod design;
@@ -197,6 +199,7 @@ pub enum Noun {
     Node(node::Node),
     #[command(subcommand)]
     Leader(leader::Leader),
+    Config(config::Config),
     #[command(subcommand)]
     Autopilot(autopilot::Autopilot),
     #[command(subcommand)]
@@ -225,6 +228,8 @@ pub enum Noun {
     Login(login::Login),
     Logout(login::Logout),
     Doctor(doctor::Doctor),
+    #[command(subcommand)]
+    Alert(alert::Alert),
     Logs(telemetry::Logs),
     Trace(telemetry::Trace),
     Top(telemetry::Top),
@@ -297,6 +302,7 @@ impl Noun {
             Self::Extension(verb) => verb.run(context).await,
             Self::Member(verb) => verb.run(context).await,
             Self::Node(verb) => verb.run(context).await,
+            Self::Config(config) => config.run(context).await,
             Self::Leader(verb) => verb.run(context).await,
             Self::Autopilot(verb) => verb.run(context).await,
             Self::Clock(verb) => verb.run(context).await,
@@ -310,6 +316,7 @@ impl Noun {
             Self::Import(verb) => verb.run(context).await,
             Self::Job(verb) => verb.run(context).await,
             Self::Cache(verb) => verb.run(context).await,
+            Self::Alert(verb) => verb.run(context).await,
             Self::Doctor(verb) => verb.run(context).await,
             Self::Logs(verb) => verb.run(context).await,
             Self::Trace(verb) => verb.run(context).await,

@@ -6,6 +6,7 @@
 //!
 //! An operation that is only one command or one query has no function here: the caller uses `Call` directly.
 
+pub mod alerts;
 pub mod articles;
 pub mod audit;
 pub mod backlog;
@@ -15,6 +16,7 @@ pub mod browser_carts;
 pub mod carts;
 pub mod catalog;
 pub mod clients;
+pub mod config;
 pub mod customer;
 pub mod design;
 pub mod drafts;

@@ -14,7 +14,7 @@ use shopnode_base::unavailable::Unavailable;
 use shopnode_cluster::clock_skew::Clocks;
 use shopnode_cluster::enrolment;
 use shopnode_cluster::peers::membership::{ChangeRejected, MembershipChange};
-use shopnode_cluster::peers::{SearchResult, TrafficResult};
+use shopnode_cluster::peers::{ConfigRequest, ConfigResponse, SearchResult, TrafficResult};
 use shopnode_cluster::replica::changes::Changes;
 use shopnode_cluster::services::{Cluster, Core, Health};
 use shopnode_telemetry::store::Query;
@@ -172,6 +172,14 @@ impl Cluster for Node {
 
     fn traffic<'a>(&'a self, node: u64, request: &'a TrafficRequest) -> BoxFuture<'a, TrafficResult> {
         Box::pin(self.replica.peers.traffic(node, request))
+    }
+
+    fn config<'a>(
+        &'a self,
+        node: u64,
+        request: &'a ConfigRequest,
+    ) -> BoxFuture<'a, Result<ConfigResponse, String>> {
+        Box::pin(self.replica.peers.config(node, request))
     }
 
     fn clocks(&self) -> BoxFuture<'_, ClocksView> {

@@ -23,6 +23,11 @@ pub fn fit(config: &mut Config) {
     }
 }
 
+/// Returns `http.connections` as [`fit`] leaves it.
+pub fn connections(config: &Config) -> u32 {
+    share(raise_limit(), config).min(config.http.connections.into()) as u32
+}
+
 /// Returns the maximum number of connections to a storefront.
 pub fn storefront_connections(config: &Config) -> usize {
     share(raise_limit(), config).min(MAX_STOREFRONT_CONNECTIONS) as usize

@@ -1,6 +1,6 @@
 //! Keeps the transport in step with the replicated records. The node rejects removed nodes as soon as it applies their
-//! removal. It follows changes of addresses and CAs, publishes its own address, and renews its certificate.
-//! Commits and a timer wake it, and a pass can be repeated at any time.
+//! removal. It follows changes of addresses and CAs, publishes its own address, renews its certificate, and saves the
+//! cluster's configuration. Commits and a timer wake it, and a pass can be repeated at any time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -71,7 +71,11 @@ impl RecordReconciler {
 
     async fn pass(&mut self) -> Result<()> {
         let node = self.node.clone();
-        let records = tokio::task::spawn_blocking(move || read(&node)).await??;
+        let records = tokio::task::spawn_blocking(move || {
+            node.copy_shared_config();
+            read(&node)
+        });
+        let records = records.await??;
         self.follow_nodes(&records);
         self.follow_authorities(&records)?;
         self.renew()?;

@@ -1,6 +1,6 @@
 //! The arguments of each subcommand.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
 use clap::Args;
@@ -8,6 +8,9 @@ use reqwest::Url;
 use shop::user::normalize_email;
 use shopnode_api_types::country::Country;
 use shopnode_base::config::{S3, SecretFile};
+
+/// The data directory of the package's service.
+pub const SERVICE_DATA: &str = "/var/lib/shopnode";
 
 #[derive(Debug, Args)]
 pub struct DevArguments {
@@ -34,7 +37,7 @@ pub struct DevArguments {
 #[derive(Debug, Default, Args)]
 pub struct InitArguments {
     /// The data directory to create
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", default_value = SERVICE_DATA)]
     pub data: PathBuf,
     /// Listen address of the HTTP API (default: 127.0.0.1:8080; with --domain, port 443 of all interfaces)
     #[arg(long, value_name = "ADDR")]
@@ -42,6 +45,9 @@ pub struct InitArguments {
     /// Listen address for cluster traffic
     #[arg(long, value_name = "ADDR")]
     pub cluster: Option<SocketAddr>,
+    /// An unused address in this machine's network, which one ready node holds at a time; repeat it for IPv4 and IPv6
+    #[arg(long = "floating-address", value_name = "IP")]
+    pub floating_addresses: Vec<IpAddr>,
     /// The zone (failure domain) of this node: nodes in one zone are expected to fail together
     #[arg(long, value_name = "ZONE")]
     pub zone: Option<String>,
@@ -276,12 +282,13 @@ pub struct JoinArguments {
     #[arg(long, value_name = "TOKEN")]
     pub token: String,
     /// The data directory to create
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", default_value = SERVICE_DATA)]
     pub data: PathBuf,
     /// Listen address of the HTTP API
     #[arg(long, value_name = "ADDR")]
     pub http: Option<SocketAddr>,
-    /// Listen address for cluster traffic; other nodes must be able to reach it
+    /// Listen address for cluster traffic; other nodes must be able to reach it (default: port 7080 of this machine's
+    /// address towards that node)
     #[arg(long, value_name = "ADDR")]
     pub cluster: Option<SocketAddr>,
     /// The zone (failure domain) of this node: nodes in one zone are expected to fail together

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use anyhow::{Context, Result, bail};
-use shopnode_base::config::Config;
+use shopnode_base::config::ConfigFile;
 use shopnode_base::data_dir::DataDir;
 use shopnode_cluster::replica::compaction::measure::Counted;
 use shopnode_cluster::replica::compaction::segments::open_state;
@@ -20,7 +20,9 @@ pub fn compact(arguments: &CompactArguments) -> Result<()> {
     let state = directory.state();
     let failed = || format!("cannot compact the state in {}", state.display());
     // The configuration may be elsewhere, and the defaults suit any state.
-    let config = Config::load(&directory.config_file(), std::env::vars()).unwrap_or_default();
+    let config = ConfigFile::load(&directory.config_file(), std::env::vars())
+        .and_then(|file| file.local())
+        .unwrap_or_default();
     let store = open_state(&state, &config.storage).with_context(failed)?;
     let without_rest = |_| ControlFlow::Continue(());
     let (live, files) = (store.live_bytes(without_rest).with_context(failed)?, store.size_bytes()?);

@@ -77,6 +77,7 @@ async fn serve(arguments: &DevArguments) -> Result<()> {
         owner: None,
         country: None,
         protects_storefront: false,
+        shared: Default::default(),
     };
     // On a terminal, the nodes' logs would hide the shop's address. Logs that go to a file or a program stay complete.
     let quiet = !arguments.verbose && std::io::stderr().is_terminal();

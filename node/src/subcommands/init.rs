@@ -12,9 +12,11 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use net::Isolated;
+use shop::cluster::{ConfigChanges, SharedConfig};
 use shopnode_api_types::country::Country;
 use shopnode_base::clock::SystemClock;
-use shopnode_base::config::{Config, SHIPPED, read_text, text_with};
+use shopnode_base::config::shared::SharedConfigCopy;
+use shopnode_base::config::{Config, ConfigFile, SHIPPED, read_text, text_with};
 use shopnode_base::data_dir::{DataDir, DataDirError, write_private};
 use shopnode_base::exit_error::ExitError;
 use shopnode_base::identity::Identity;
@@ -24,7 +26,7 @@ use shopnode_cluster::enrolment::{Credentials, establish, first_token};
 use shopnode_cluster::replica::Replica;
 use shopnode_telemetry::Metrics;
 
-use self::setup::Setup;
+use self::setup::{Purpose, Setup};
 use crate::subcommands::arguments::InitArguments;
 use crate::subcommands::dev::demo::PastClock;
 
@@ -47,14 +49,16 @@ pub struct Founding {
     pub country: Option<Country>,
     /// Whether to switch the storefront on, behind a generated password.
     pub protects_storefront: bool,
+    /// The cluster's first configuration.
+    pub shared: ConfigChanges,
 }
 
 /// The secrets and the address that `init` prints.
 #[derive(Debug)]
 pub struct Founded {
     pub admin_key: String,
-    /// The first join token, valid for an hour.
-    pub join_token: String,
+    /// The first join tokens, valid for an hour.
+    pub join_tokens: Vec<String>,
     /// The address that other machines join.
     pub address: String,
     /// The link with which the owner joins the staff.
@@ -83,11 +87,11 @@ pub fn create(arguments: &InitArguments) -> Result<Founded> {
         let (error, data) = (DataDirError::AlreadyInitialised(root.clone()), root.display());
         let text = format!(
             "{error}. For a new link to the console, run `shopnode invite --data {data} EMAIL`. To change the \
-             domain, edit {data}/config.toml"
+             domain, edit {data}/config.toml, or use `shopctl config set` in a cluster"
         );
         bail!(ExitError { code: error.code(), text });
     }
-    let setup = Setup::prepare(arguments)?;
+    let setup = Setup::prepare(arguments, Purpose::Init)?;
     let founding = Founding {
         store_name: arguments.name.clone().unwrap_or_else(|| "Shop".to_owned()),
         active_version: shop::VERSIONS.most,
@@ -96,11 +100,12 @@ pub fn create(arguments: &InitArguments) -> Result<Founded> {
         owner: arguments.owner.clone(),
         country: arguments.country,
         protects_storefront: true,
+        shared: setup.shared.clone(),
     };
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
     let founded = setup.apply(|| runtime.block_on(found(root, &setup.text, &founding)))?;
     if arguments.https.domain.is_some()
-        && let Some(warning) = domain::dns_warning(&founded.config.http)
+        && let Some(warning) = domain::dns_warning(&founded.config.http, &arguments.floating_addresses)
     {
         eprintln!("warning: {warning}\n");
     }
@@ -128,7 +133,8 @@ pub fn configuration(arguments: &InitArguments) -> Result<String> {
 /// # Errors
 /// When the configuration is rejected, the directory is in use or cannot be written, or a first command fails.
 pub async fn found(root: &Path, text: &str, founding: &Founding) -> Result<Founded> {
-    let config = Config::parse(text, &root.join("config.toml"), std::env::vars())?;
+    let shared = SharedConfig::default().with(&founding.shared);
+    let config = ConfigFile::parse(text, &root.join("config.toml"), std::env::vars())?.over(&shared, None)?;
     let directory = DataDir::create(root)?;
     let seal = match &config.node.seal_key_file {
         Some(file) => SealKey::load(Some(file), &directory.secrets())?,
@@ -151,7 +157,11 @@ pub async fn found(root: &Path, text: &str, founding: &Founding) -> Result<Found
         let admin_key = first_commands::submit(&replica, &seal, founding, past.as_deref()).await?;
         let credentials = Credentials::within(&directory.secrets());
         let established = establish(&replica, &config, identity.node, &seal, &clock, &credentials).await?;
-        let token = first_token(&replica.proposer, &established).await?;
+        // Two more machines make a cluster that tolerates a failure.
+        let mut tokens = Vec::new();
+        for _ in 0..if config.cluster.is_for_this_machine() { 1 } else { 2 } {
+            tokens.push(first_token(&replica.proposer, &established).await?.text());
+        }
         let secret = match &founding.owner {
             Some(email) => Some(first_commands::invite_owner(&replica.proposer, email).await?),
             None => None,
@@ -160,12 +170,13 @@ pub async fn found(root: &Path, text: &str, founding: &Founding) -> Result<Found
         let is_protected = founding.protects_storefront && config.edge.upstream.addresses.is_empty();
         let password =
             first_commands::set_up_storefront(&replica.proposer, &seal, founding, is_protected).await?;
-        Ok::<_, anyhow::Error>((admin_key, established, token, secret, password))
+        Ok::<_, anyhow::Error>((admin_key, established, tokens, secret, password))
     };
     let begun = begin.await;
     replica.close().await;
-    let (admin_key, established, token, secret, storefront_password) = begun?;
+    let (admin_key, established, join_tokens, secret, storefront_password) = begun?;
 
+    SharedConfigCopy::within(root).update(&shared)?;
     Identity { cluster: Some(established.cluster), ..identity }.store(root)?;
     // An existing config.toml stays as it is: it may be a link to this machine's managed configuration.
     if !directory.config_file().exists() {
@@ -174,5 +185,5 @@ pub async fn found(root: &Path, text: &str, founding: &Founding) -> Result<Found
     directory.finish()?;
     let address = config.cluster.advertised(None);
     let invitation = secret.map(|secret| secret.link(&summary::link_base(&config)));
-    Ok(Founded { admin_key, join_token: token.text(), address, invitation, storefront_password, config })
+    Ok(Founded { admin_key, join_tokens, address, invitation, storefront_password, config })
 }

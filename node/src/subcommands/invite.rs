@@ -40,7 +40,10 @@ pub fn invite(arguments: &InviteArguments) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
     let secret = runtime.block_on(within(&root, &config, &arguments.email))?;
     println!("{}", secret.link(&summary::link_base(&config)));
-    eprintln!("the link works once, for 7 days; start the node with: {}", summary::start_command(&root));
+    eprintln!(
+        "the link works once, for 7 days; start the node with: {}",
+        summary::start_command(&root, &config)
+    );
     if let Some(advice) = summary::advice(&config) {
         eprintln!("{advice}");
     }

@@ -3,16 +3,17 @@
 //! An interrupted join can be repeated with the same token. The machine stores its key before it sends anything, and
 //! the cluster gives the same key the same node id. Only the last step turns the directory into a node's.
 
+mod inherit;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use net::{ClusterId, JoinError, NodeKey, Transport, request_join};
 use shop::VERSIONS;
-use shopnode_base::config::{Config, is_loopback, text_with};
+use shopnode_base::config::{Cluster, Config, ConfigFile, is_loopback};
 use shopnode_base::data_dir::{DataDir, DataDirError, write_private};
 use shopnode_base::identity::Identity;
 use shopnode_base::node_info::own_record;
@@ -20,12 +21,12 @@ use shopnode_base::peers_file::PeersFile;
 use shopnode_base::secrets::SealKey;
 use shopnode_cluster::enrolment::address_check::{self, ADDRESS_UNREACHABLE};
 use shopnode_cluster::enrolment::credentials::Credentials;
-use shopnode_cluster::enrolment::message::{Answer, BAD_REQUEST, Enrolled, Request, decode};
+use shopnode_cluster::enrolment::message::{Answer, BAD_REQUEST, Enrolled, Inheritance, Request, decode};
 use shopnode_cluster::enrolment::token::JoinTokenText;
 use zeroize::Zeroizing;
 
 use crate::subcommands::arguments::{InitArguments, JoinArguments};
-use crate::subcommands::init::setup::Setup;
+use crate::subcommands::init::setup::{Purpose, Setup};
 use crate::subcommands::init::summary::start_command;
 
 /// The limit of one exchange. The cluster commits a command during it.
@@ -64,7 +65,10 @@ pub fn join(arguments: &JoinArguments) -> Result<()> {
     let joined = enrol_here(arguments)?;
     let data = arguments.data.display();
     eprintln!("this machine is node {} of {}; its data is in {data}", joined.node, joined.cluster_name);
-    eprintln!("start the node with: {}", start_command(&arguments.data));
+    if let Some(warning) = &joined.warning {
+        eprintln!("warning: {warning}");
+    }
+    eprintln!("start the node with: {}", start_command(&arguments.data, &joined.config));
     Ok(())
 }
 
@@ -73,9 +77,12 @@ pub fn join(arguments: &JoinArguments) -> Result<()> {
 pub struct Joined {
     pub node: u64,
     pub cluster_name: String,
+    pub config: Config,
+    /// What the node lacks in order to work as the others do.
+    pub warning: Option<String>,
 }
 
-/// Does the same as [`join`], but prints nothing.
+/// Does the same as [`join`], but prints no summary.
 ///
 /// # Errors
 /// As [`join`].
@@ -87,7 +94,7 @@ pub fn enrol_here(arguments: &JoinArguments) -> Result<Joined> {
         return Err(DataDirError::AlreadyInitialised(root.clone()).into());
     }
     // Checked before anything is created, so that its errors are reported first.
-    let setup = Setup::prepare(&as_init(arguments))?;
+    let setup = Setup::prepare(&as_init(arguments), Purpose::Join { peer: &arguments.peer })?;
     let config = &setup.config;
     let advertised = config.cluster.advertised(None);
     let is_elsewhere = !is_loopback(&arguments.peer);
@@ -110,14 +117,19 @@ pub fn enrol_here(arguments: &JoinArguments) -> Result<Joined> {
             true => runtime.block_on(enrol(&arguments.peer, &token, &request)),
             false => runtime.block_on(enrol_if_reachable(&arguments.peer, &token, request, listen)),
         };
-        let enrolled = enrolled.context("cannot join")?;
-        let name = [("cluster.name", enrolled.cluster_name.as_str().into())];
-        let text = match directory.config_file().exists() {
-            true => setup.text.clone(),
-            false => text_with(&setup.text, &name).map_err(anyhow::Error::msg)?,
-        };
-        settle(&directory, &credentials, &key, &token, &enrolled, &text)?;
-        Ok(Joined { node: enrolled.node, cluster_name: enrolled.cluster_name.clone() })
+        let (enrolled, inheritance) = enrolled.context("cannot join")?;
+        let mut settings = inherit::settings(arguments, config, &inheritance)?;
+        if config.cluster.name == Cluster::default().name && config.cluster.name != enrolled.cluster_name {
+            settings.push(("cluster.name", enrolled.cluster_name.as_str().into()));
+        }
+        let text = setup.extend(&settings)?;
+        let file = ConfigFile::parse(&text, &directory.config_file(), std::env::vars())?;
+        let config =
+            file.over(&inheritance.shared, None).context("correct this, and retry with the same token")?;
+        inherit::save(root, &inheritance)?;
+        settle(&directory, &credentials, &key, &token, &enrolled, &config, &text)?;
+        let warning = inherit::warning(&config, &inheritance.model);
+        Ok(Joined { node: enrolled.node, cluster_name: enrolled.cluster_name.clone(), config, warning })
     })
 }
 
@@ -131,10 +143,6 @@ fn as_init(arguments: &JoinArguments) -> InitArguments {
         https: arguments.https.clone(),
         ..InitArguments::default()
     }
-}
-
-fn parse(text: &str, root: &Path) -> Result<Config> {
-    Ok(Config::parse(text, &root.join("config.toml"), std::env::vars())?)
 }
 
 fn request(token: &JoinTokenText, key: &NodeKey, config: &Config, advertised: &str) -> Result<Request> {
@@ -155,7 +163,7 @@ async fn enrol_if_reachable(
     token: &JoinTokenText,
     mut request: Request,
     listen: SocketAddr,
-) -> Result<Enrolled, Failed> {
+) -> Result<(Enrolled, Inheritance), Failed> {
     let listening = address_check::listen(token.pin.cluster, listen).await;
     let (endpoint, pin) = listening.map_err(|error| Failed::Listen(error.to_string()))?;
     request.listener_sha256 = Some(pin);
@@ -176,13 +184,18 @@ async fn enrol_if_reachable(
 }
 
 /// Sends the request until it gets an answer that a retry would not change.
-async fn enrol(peer: &str, token: &JoinTokenText, request: &Request) -> Result<Enrolled, Failed> {
+async fn enrol(
+    peer: &str,
+    token: &JoinTokenText,
+    request: &Request,
+) -> Result<(Enrolled, Inheritance), Failed> {
     let request = request.encode().map(Bytes::from).map_err(|fault| Failed::Request(fault.to_string()))?;
     let deadline = Instant::now() + RETRY_FOR;
     loop {
         let failed = match request_join(peer, token.pin, request.clone(), ASK_LIMIT).await {
             Ok(answer) => match decode(&answer).map_err(|error| Failed::BadAnswer(error.to_string()))? {
-                Answer::Enrolled(enrolled) => return Ok(enrolled),
+                Answer::Enrolled(enrolled) => return Ok((enrolled, Inheritance::default())),
+                Answer::Configured(enrolled, inheritance) => return Ok((enrolled, inheritance)),
                 Answer::Refused { code, detail } => return Err(Failed::Refused { code, detail }),
                 Answer::Unavailable { detail } => Failed::Unavailable { detail },
             },
@@ -204,9 +217,9 @@ fn settle(
     key: &NodeKey,
     token: &JoinTokenText,
     enrolled: &Enrolled,
+    config: &Config,
     text: &str,
 ) -> Result<()> {
-    let config = parse(text, directory.root())?;
     if config.cluster.name != enrolled.cluster_name {
         bail!(
             "config.toml sets cluster.name to {:?}, but the cluster is named {:?}: correct the setting and \
@@ -217,7 +230,7 @@ fn settle(
     }
     let cluster = token.pin.cluster;
     credentials.keep(&identity(cluster, key, enrolled)?)?;
-    keep_seal_key(&config, directory, Zeroizing::new(enrolled.seal_key))?;
+    keep_seal_key(config, directory, Zeroizing::new(enrolled.seal_key))?;
     let peers: BTreeMap<u64, String> = enrolled.nodes.iter().cloned().collect();
     PeersFile::within(directory.root()).write(&peers)?;
     Identity { node: enrolled.node, cluster: Some(cluster) }.store(directory.root())?;

@@ -3,8 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use shopnode_base::config::Config;
+use shopnode_base::config::shared::SharedConfigCopy;
+use shopnode_base::config::{Config, ConfigError, ConfigFile};
 use shopnode_base::data_dir::{DataDir, REHEARSAL};
+use shopnode_base::secrets::SealKey;
 
 /// Returns the data directory and the configuration. `--data` and `--config` can each name the other.
 ///
@@ -22,14 +24,31 @@ pub fn load_config(data: Option<&Path>, file: Option<&Path>) -> Result<(PathBuf,
         }
         (None, None) => anyhow::bail!("either --data or --config is required"),
     };
-    let config = Config::load(&file, std::env::vars())?;
-    let data = match (data, &config.node.data) {
+    let own = ConfigFile::load(&file, std::env::vars())?;
+    let node = own.unchecked()?.node;
+    let data = match (data, &node.data) {
         (Some(data), _) => data.to_path_buf(),
         (None, Some(data)) => PathBuf::from(data),
         (None, None) => {
             anyhow::bail!("no data directory: pass --data, or set node.data in {}", file.display())
         }
     };
-    let is_rehearsal = data.join(REHEARSAL).exists();
-    Ok((data, if is_rehearsal { config.for_rehearsal() } else { config }))
+    if data.join(REHEARSAL).exists() {
+        return Ok((data, own.for_rehearsal()?));
+    }
+    let shared = SharedConfigCopy::within(&data).read()?;
+    // Whatever needs the key loads it again, and says how to replace a lost one.
+    let seal = SealKey::load(node.seal_key_file.as_ref(), &data.join("secrets")).ok();
+    let config = own.over(&shared, seal.as_ref()).map_err(|mut error| {
+        if let ConfigError::Refused { problems } = &mut error
+            && own.alone().is_ok()
+        {
+            problems.push(
+                "to start without a key of the cluster's configuration, list it in cluster.ignore_config"
+                    .to_owned(),
+            );
+        }
+        error
+    })?;
+    Ok((data, config))
 }

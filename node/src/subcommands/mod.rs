@@ -1,5 +1,6 @@
 //! The command line of `shopnode`. Scripts and service files rely on it.
 
+mod address;
 mod archive;
 pub mod arguments;
 mod compact;
@@ -46,7 +47,7 @@ enum Command {
     Dev(DevArguments),
     /// Create the data directory of a new cluster's first node
     #[command(
-        after_help = "Example: shopnode init --data /var/lib/shopnode --domain shop.example --owner ada@example.com --country US"
+        after_help = "Example: shopnode init --domain shop.example --owner ada@example.com --country US"
     )]
     Init(InitArguments),
     /// Print a new link to the console for the owner of a stopped single-node shop
@@ -66,6 +67,8 @@ enum Command {
     Join(JoinArguments),
     /// Run a node from its data directory; shuts down gracefully on SIGTERM and SIGINT
     Run(RunArguments),
+    /// Hold the floating address for this machine's node; shopnode-address.service runs this
+    Address(address::AddressArguments),
     /// Run a node in a container, set up by its environment
     #[command(subcommand)]
     Container(container::Container),
@@ -116,6 +119,7 @@ pub fn main() -> ExitCode {
         Command::Recover(arguments) => recover::recover(&arguments),
         Command::Join(arguments) => join::join(&arguments),
         Command::Run(arguments) => run::run(&arguments),
+        Command::Address(arguments) => address::address(&arguments),
         Command::Container(container) => container.run(),
         Command::Version => {
             println!("shopnode {}", env!("CARGO_PKG_VERSION"));

@@ -30,7 +30,6 @@ use shopnode_telemetry::store::Store;
 use shopnode_telemetry::{Metrics, OfNode};
 use shopnode_workers::Workers;
 use shopnode_workers::archive::{self, Archiving};
-use shopnode_workers::email::FindingMails;
 use storage::Fault;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinError;
@@ -162,7 +161,9 @@ pub async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Re
     let sampler = kept.map(|kept| tokio::spawn(sampler::run(node.clone(), app.clone(), kept)));
     let preparer = prepare_images(&node, &app);
     let stop_traffic = crate::node::traffic::start(&node, &app);
+    let alerts = crate::node::alerts::start(&node, &app);
     let ended = serve_until_shutdown(&node, app, clients).await;
+    alerts.await;
     if matches!(ended, Ok(Ending::Asked)) {
         starts.clear();
     }
@@ -318,7 +319,6 @@ fn start_workers(node: &Node, app: &App) -> Result<Workers> {
         webhooks: app.connections.webhooks.clone(),
         seal: node.seal.clone(),
         mail: external_services::mail(&node.config, app.clone()),
-        findings: finding_mails(&node.config, app.clone()),
         account_mails: app.keys.account_mails.clone(),
         copy_images: shopnode_app::imports::image_copier(app.clone()),
         sms: configured::sms(&node.config.sms)?,
@@ -326,18 +326,6 @@ fn start_workers(node: &Node, app: &App) -> Result<Workers> {
         archive: archiving(node, app),
         mirror: node.mirroring()?,
     }))
-}
-
-fn finding_mails(config: &Config, app: App) -> Option<FindingMails> {
-    (!config.telemetry.notify.is_empty()).then(|| FindingMails {
-        to: config.telemetry.notify.clone(),
-        after: Duration::from_secs(config.telemetry.notify_after_s),
-        sending: Arc::default(),
-        find: Arc::new(move || {
-            let app = app.clone();
-            Box::pin(async move { shopnode_app::findings::find(&app).await.ok() })
-        }),
-    })
 }
 
 fn start_membership(node: &Node) -> membership::MembershipTasks {

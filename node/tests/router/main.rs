@@ -11,6 +11,7 @@ mod cache;
 mod catalog_changes;
 mod certificate;
 mod clients;
+mod cluster_config;
 mod commerce;
 mod connected_worker;
 mod console_controls;

@@ -188,12 +188,7 @@ async fn first_run(mut network: Network, authority: &Authority, home: &Path) -> 
     let (program, root, other) = (binary("shopnode")?, authority.root().await?, network.machine()?);
     let (directory, peer) = (format!("https://{AUTHORITY}:14000/dir"), format!("{AUTHORITY}:7080"));
     let create = |mut command: Command, arguments: &[&str], name: &str| {
-        command.args(arguments).args(["--domain", HOST, "--acme-directory", &directory, "--acme-ca"]);
-        let made = command
-            .arg(authority.files.path().join("cert.pem"))
-            .arg("--data")
-            .arg(home.join(name))
-            .output()?;
+        let made = command.args(arguments).arg("--data").arg(home.join(name)).output()?;
         let told = String::from_utf8(made.stderr)?;
         ensure!(made.status.success(), "{told}");
         Ok(told)
@@ -208,7 +203,9 @@ async fn first_run(mut network: Network, authority: &Authority, home: &Path) -> 
     };
 
     let arguments = ["init", "--owner", "ada@example.com", "--country", "US", "--cluster", &peer];
-    let told = create(Command::new(&program), &arguments, "first")?;
+    let roots = authority.files.path().join("cert.pem").display().to_string();
+    let https = ["--domain", HOST, "--acme-directory", &directory, "--acme-ca", &roots];
+    let told = create(Command::new(&program), &[&arguments[..], &https].concat(), "first")?;
     ensure!(told.contains("finds no address for shop.example"), "this network has no DNS: {told}");
     let word =
         |start: &str| told.split_whitespace().find(|word| word.starts_with(start)).context(told.clone());
@@ -234,13 +231,8 @@ async fn first_run(mut network: Network, authority: &Authority, home: &Path) -> 
         |browser: &Client| browser.get("https://shop.example/console").header("Cookie", cookies.join("; "));
     ensure!(console(&browser).send().await?.status() == 200, "the owner is not signed in");
 
-    // A node that joins with the same options serves the same certificate and session.
-    let own = format!("{}:7080", other.address);
-    create(
-        other.command(&program),
-        &["join", &peer, "--token", word("shopnode-join_")?, "--cluster", &own],
-        "second",
-    )?;
+    // A node that joins without further options serves the same certificate and session.
+    create(other.command(&program), &["join", &peer, "--token", word("shopnode-join_")?], "second")?;
     let (_second, browser) = (run(other.command(&program), "second")?, browser_at(other.address)?);
     wait::until("the console at the second node", PATIENCE, || async {
         console(&browser).send().await.ok().filter(|page| page.status() == 200)

@@ -10,6 +10,7 @@ mod cluster_balance;
 mod cluster_cache;
 mod cluster_clocks;
 mod cluster_compaction;
+mod cluster_config;
 mod cluster_copied;
 mod cluster_failover;
 mod cluster_files;

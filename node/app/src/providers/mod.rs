@@ -16,7 +16,7 @@ use shop::user::Scopes;
 use shopnode_gateway::{Call, Problem};
 
 /// Whoever chooses these providers receives the shop's money and everybody's sign-in codes.
-fn require_every_scope(call: &Call) -> Result<(), Problem> {
+pub(crate) fn require_every_scope(call: &Call) -> Result<(), Problem> {
     if call.principal.scopes().covers(Scopes::EVERY) {
         return Ok(());
     }
@@ -35,7 +35,7 @@ pub(crate) fn keyed(call: &Call, fingerprint: [u8; 32]) -> [u8; 32] {
     call.app.keys.storefront.hash(&format!("{fingerprint:?}"))
 }
 
-fn permit(call: &Call) -> Result<tokio::sync::SemaphorePermit<'_>, Problem> {
+pub(crate) fn permit(call: &Call) -> Result<tokio::sync::SemaphorePermit<'_>, Problem> {
     let busy = |_| Problem::new(Code::Overloaded, "too many calls to providers").retry_after(1);
     call.app.providers_asked.try_acquire().map_err(busy)
 }

@@ -107,6 +107,26 @@ async fn with_key(
     })
 }
 
+/// Rejects a configured key unless it is of the live account that payments use now. While nodes restart, one may repeat the
+/// call of another, and a second account would charge the card again.
+pub(crate) async fn require_same_account(call: &Call, key: &str) -> Result<(), Problem> {
+    let Some(present) = call.app.stripe().filter(|client| client.is_live()) else { return Ok(()) };
+    let in_use = match ask(call, present.account(), conflict).await {
+        // A revoked key charges nobody, and must be replaceable.
+        Err(problem) if problem.code() == Code::Conflict => return Ok(()),
+        asked => asked?.0,
+    };
+    let client = configured::stripe(&call.app.connections.config, key.into(), None);
+    let client = client.map_err(|error| conflict(format!("{error:#}")))?;
+    if ask(call, client.account(), conflict).await?.0.is_same(&in_use) {
+        return Ok(());
+    }
+    Err(conflict(
+        "`payments.stripe.key_file` belongs to another account than the key in use: let its payments finish, remove that \
+         key, and restart the nodes first",
+    ))
+}
+
 /// Forgets the account and its keys. The request must have `If-Match`.
 ///
 /// # Errors

@@ -29,7 +29,7 @@ use shopnode_base::secrets::SealKey;
 use shopnode_base::terms::Consistency;
 use shopnode_base::unavailable::Unavailable;
 use shopnode_cluster::peers::membership::{ChangeRejected, MembershipChange};
-use shopnode_cluster::peers::{SearchResult, TrafficResult};
+use shopnode_cluster::peers::{ConfigRequest, ConfigResponse, SearchResult, TrafficResult};
 use shopnode_cluster::replica::changes::Changes;
 use shopnode_cluster::replica::images::Image;
 use shopnode_cluster::services::{Cluster, Core, Health, Images};
@@ -255,6 +255,7 @@ impl Cluster for Direct {
                 is_rehearsal: false,
                 failure_tolerance: None,
                 preferred_zones: Vec::new(),
+                floating: Vec::new(),
                 name: "shop".into(),
                 leader: Some(1),
                 term: 1,
@@ -295,6 +296,10 @@ impl Cluster for Direct {
     }
 
     fn traffic<'a>(&'a self, _: u64, _: &'a TrafficRequest) -> BoxFuture<'a, TrafficResult> {
+        Box::pin(std::future::ready(Err("does not respond".to_owned())))
+    }
+
+    fn config<'a>(&'a self, _: u64, _: &'a ConfigRequest) -> BoxFuture<'a, Result<ConfigResponse, String>> {
         Box::pin(std::future::ready(Err("does not respond".to_owned())))
     }
 

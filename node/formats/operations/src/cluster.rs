@@ -6,9 +6,10 @@ use shop::user::Scope::{ClusterRead, ClusterWrite};
 use shopnode_api_types::Empty;
 use shopnode_api_types::cache::CacheView;
 use shopnode_api_types::cluster::{
-    AuthoritiesView, AuthorityView, ClocksView, ClusterView, FindingsView, JoinTokenCreated, JoinTokenInput,
-    JoinTokenView, JoinTokensQuery, LeaderView, NodeId, NodeView, PreferredZonesInput, PreferredZonesView,
-    RetireAuthorityInput, TransferInput, UpgradeView,
+    AdoptConfigInput, AuthoritiesView, AuthorityView, ClocksView, ClusterView, ConfigChangeInput, ConfigView,
+    FindingsView, JoinTokenCreated, JoinTokenInput, JoinTokenView, JoinTokensQuery, LeaderView, NodeId,
+    NodeView, PreferredZonesInput, PreferredZonesView, RetireAuthorityInput, TestAlertResult, TransferInput,
+    UpgradeView,
 };
 use shopnode_api_types::read_model::{ReadModelCheckView, ReadModelRebuildView};
 
@@ -82,6 +83,24 @@ operations! { "cluster":
     TransferLeader: POST "/admin/v1/cluster/leader/transfer", Policy::only(ClusterWrite).recent(),
         (MaybeJson<TransferInput>) -> 200 "The new leader": LeaderView;
 
+    /// Returns the configuration of all nodes, with the source of each value.
+    ///
+    /// This node queries every other node, with a timeout of five seconds. Secrets are never returned.
+    GetConfig: GET "/admin/v1/cluster/config", Policy::only(ClusterRead),
+        () -> 200 "The configuration": ConfigView;
+
+    /// Changes the cluster's configuration, after each reachable node has checked it.
+    ///
+    /// A node uses the new values from its next start on. Requires the scope `*` and active version 11.
+    ChangeConfig: POST "/admin/v1/cluster/config/changes", Policy::staff(ClusterWrite).recent(),
+        (Json<ConfigChangeInput>) -> 200 "The changed configuration": ConfigView;
+
+    /// Stores in the cluster what a node's file and environment set, with the content of its secret files.
+    ///
+    /// Keys that belong to one machine are left out. Requires the scope `*` and active version 11.
+    AdoptConfig: POST "/admin/v1/cluster/nodes/{id}/adopt-config", Policy::staff(ClusterWrite).recent(),
+        (Named<NodeId>, MaybeJson<AdoptConfigInput>) -> 200 "The changed configuration": ConfigView;
+
     /// Returns the zones in which the leader should be.
     GetPreferredZones: GET "/admin/v1/cluster/leader/preferred-zones", Policy::only(ClusterRead),
         () -> 200 "The zones": PreferredZonesView;
@@ -131,6 +150,12 @@ operations! { "cluster":
     /// few of them have its images and files, the response is 409 `member_behind`.
     RemoveNode: DELETE "/admin/v1/cluster/nodes/{id}", Policy::only(ClusterWrite).recent(),
         (Named<NodeId>) -> 204 "The node was removed";
+
+    /// Sends a test alert from this node to each of its destinations.
+    ///
+    /// It needs no quorum. A destination that fails is a finding until something reaches it.
+    SendTestAlert: POST "/admin/v1/cluster/alerts/test", Policy::only(ClusterWrite).stateless(),
+        () -> 200 "Whether each destination accepted the alert, or why not": TestAlertResult;
 
     /// Compares every row of this node's read model with the state.
     ///

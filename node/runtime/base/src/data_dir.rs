@@ -17,7 +17,7 @@ const LOG_MARK: &str = "LOG";
 /// Records the node's id and its cluster.
 const IDENTITY_FILE: &str = "identity.toml";
 /// Files that an interrupted `join` may have left in the directory.
-const JOIN_LEAVES: [&str; 3] = [JOINING_FILE, IDENTITY_FILE, "peers.toml"];
+const JOIN_LEAVES: [&str; 4] = [JOINING_FILE, IDENTITY_FILE, "peers.toml", "acme-ca.pem"];
 /// The directory of the read model. The node rebuilds it when it is missing.
 pub const READ_MODEL: &str = "sql";
 /// The directory of a second copy of the state, while a restore or a test restore needs one.

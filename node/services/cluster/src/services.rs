@@ -17,7 +17,7 @@ use shopnode_telemetry::traffic::TrafficRequest;
 use storage::{BlobHash, BlobStore, Fault, Store, View};
 
 use crate::peers::membership::{ChangeRejected, MembershipChange};
-use crate::peers::{SearchResult, TrafficResult};
+use crate::peers::{ConfigRequest, ConfigResponse, SearchResult, TrafficResult};
 use crate::replica::changes::Changes;
 use crate::replica::images::Image;
 
@@ -138,6 +138,13 @@ pub trait Cluster: Send + Sync + 'static {
 
     /// Sends a request to the traffic counters of another node.
     fn traffic<'a>(&'a self, node: u64, request: &'a TrafficRequest) -> BoxFuture<'a, TrafficResult>;
+
+    /// Asks a node about its configuration. The error says why it gave no answer.
+    fn config<'a>(
+        &'a self,
+        node: u64,
+        request: &'a ConfigRequest,
+    ) -> BoxFuture<'a, Result<ConfigResponse, String>>;
 
     /// Returns the clock of every node.
     fn clocks(&self) -> BoxFuture<'_, ClocksView>;

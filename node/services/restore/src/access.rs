@@ -1,6 +1,7 @@
 //! Finds what was taken away after the restored point by comparing two states. That covers side effects, such as the sessions
 //! that a new password ends, and the most important revocations in a stretch whose log has expired.
 
+use shop::cluster::{ChangeSharedConfig, shared_config};
 use shop::oauth::Grant;
 use shop::payment::gift_card::{GiftCard, GiftCards};
 use shop::payment::{DisableGiftCard, RenewGiftCard};
@@ -9,6 +10,7 @@ use shop::pricing::promotion::Promotions;
 use shop::staff::Member;
 use shop::user::{self, AccountMails, ApiKey, Client, Customer};
 use shop::{Command, Timestamp, oauth, staff, webhook};
+use shopnode_base::config::shared::withdrawn;
 use storage::{Fault, Read, Span, Table, View};
 
 use super::later::Later;
@@ -44,6 +46,7 @@ impl Later {
         if lineage == Lineage::Parallel {
             return Ok(());
         }
+        self.compare_config(then, end)?;
         self.account_mails.extend(gone::<AccountMails>(then, end)?);
         self.sign_in_codes.extend(gone::<user::SignInCodes>(then, end)?);
         self.compare_gift_cards(then, end)?;
@@ -52,6 +55,17 @@ impl Later {
 
     pub fn add(&mut self, command: impl Into<Command>) {
         self.repeat.push((command.into(), Timestamp::default()));
+    }
+
+    fn compare_config(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        let changes = withdrawn(&shared_config(then)?, &shared_config(end)?);
+        for (key, _) in changes.iter().filter(|(_, value)| value.is_none()) {
+            self.report.add(Section::Config, "removed", key);
+        }
+        if !changes.is_empty() {
+            self.add(ChangeSharedConfig { if_revision: None, changes });
+        }
+        Ok(())
     }
 
     fn compare_promotions(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {

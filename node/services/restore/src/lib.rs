@@ -33,7 +33,8 @@ use shopnode_backup::open::OpenBackup;
 use shopnode_backup::passphrase::Passphrase;
 use shopnode_backup::store::Source;
 use shopnode_base::clock::{SystemClock, fresh_request_id};
-use shopnode_base::config::Config;
+use shopnode_base::config::shared::SharedConfigCopy;
+use shopnode_base::config::{Config, ConfigFile};
 use shopnode_base::data_dir::{DataDir, READ_MODEL, REHEARSAL, SCRATCH, write_private};
 use shopnode_base::identity::Identity;
 use shopnode_base::node_info::node_info;
@@ -103,7 +104,8 @@ struct Prepared {
 impl Restoring {
     /// Creates the directory. Only the last step turns it into a node's. After a failure, it can be used again.
     pub async fn run(self) -> Result<Summary> {
-        let config = Config::parse(&self.text, &self.root.join("config.toml"), std::env::vars())?;
+        let config =
+            ConfigFile::parse(&self.text, &self.root.join("config.toml"), std::env::vars())?.local()?;
         if let Some(file) = config.node.seal_key_file.as_ref().filter(|_| self.is_rehearsal) {
             bail!("a rehearsal gets a new seal key, but node.seal_key_file names {file}: unset it");
         }
@@ -135,6 +137,14 @@ impl Restoring {
             if let Origin::Archive { plan, .. } = &self.from {
                 let prefix = resume::new_series(replica, &later, plan.others.len() + 1).await?;
                 lines.extend(prefix.map(|prefix| format!("invoices continue in the new series {prefix}")));
+            }
+            let shared = shop::cluster::shared_config(&replica.store.view().in_scope(STORE))?;
+            SharedConfigCopy::within(&self.root).update(&shared)?;
+            if !shared.settings.is_empty() && !self.is_rehearsal {
+                lines.push(format!(
+                    "the cluster's configuration sets {}",
+                    Vec::from_iter(shared.settings.into_keys()).join(", ")
+                ));
             }
             let mut report = format!("{}\n{}", lines.join("\n"), later.report.text(report::STORED_LINES));
             report.truncate(report.floor_char_boundary(report::MAX_STORED_BYTES));

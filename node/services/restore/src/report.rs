@@ -38,6 +38,7 @@ pub enum Section {
     Emptied,
     Gaps,
     NotRepeated,
+    Config,
     GuardRules,
     Republished,
     Settings,
@@ -162,6 +163,9 @@ pub(crate) fn in_words(name: &str) -> String {
 
 fn title(section: Section) -> &'static str {
     match section {
+        Section::Config => {
+            "Configured secrets and servers that were replaced later; set them again with `shopctl config set`"
+        }
         Section::Emptied => {
             "Settings that are now empty, because their old values were revoked; set them first"
         }

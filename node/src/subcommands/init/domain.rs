@@ -40,9 +40,11 @@ pub(super) fn check(http: &Http) -> Result<()> {
 
 /// Returns a warning unless the domain resolves to this machine. It is no error, because the record may follow, and a
 /// cloud's public address is often not on the machine.
-pub(super) fn dns_warning(http: &Http) -> Option<String> {
+pub(super) fn dns_warning(http: &Http, floating: &[IpAddr]) -> Option<String> {
     let name = name(http)?;
-    warning(name, &resolve(name), |address| UdpSocket::bind((address, 0)).is_ok())
+    warning(name, &resolve(name), |address| {
+        floating.contains(&address) || UdpSocket::bind((address, 0)).is_ok()
+    })
 }
 
 fn name(http: &Http) -> Option<&str> {

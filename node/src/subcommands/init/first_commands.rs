@@ -4,7 +4,7 @@ use anyhow::{Context, Result};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use shop::broker::{CreateTopic, DEFAULT_PARTITIONS, STANDARD_TOPICS};
 use shop::catalog::{Sku, UpsertProducts};
-use shop::cluster::RaiseActiveVersion;
+use shop::cluster::{ChangeSharedConfig, RaiseActiveVersion};
 use shop::inventory::{CreateLocation, SetStock};
 use shop::private::Private;
 use shop::settings::{Settings, UpdateSettings};
@@ -44,6 +44,9 @@ pub(super) async fn submit(
         run(proposer, RaiseActiveVersion { to, program: env!("CARGO_PKG_VERSION").to_owned() }).await?;
     }
     run(proposer, UpdateSettings { if_revision: None, settings: settings(founding).0 }).await?;
+    if !founding.shared.is_empty() {
+        run(proposer, ChangeSharedConfig { if_revision: None, changes: founding.shared.clone() }).await?;
+    }
     run(proposer, CreateLocation { name: FIRST_LOCATION.to_owned() }).await?;
     run_all(proposer, topics()).await?;
     run(proposer, signing_key(seal)?).await?;

@@ -1,10 +1,12 @@
 //! Turns the options of `init` and `join` into keys of the configuration.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
-use shopnode_base::config::{SHIPPED, text_with};
+use shop::cluster::{ConfigChanges, SharedValue};
+use shopnode_base::config::shared::is_shareable;
+use shopnode_base::config::{Cluster, Http, SHIPPED, text_of, text_with};
 use toml::{Table, Value};
 
 use crate::subcommands::arguments::InitArguments;
@@ -23,10 +25,12 @@ pub fn settings(arguments: &InitArguments) -> Result<Vec<Setting>> {
     let (https, mut settings) = (&arguments.https, Vec::new());
     let mut add = |key, value: Option<String>| settings.extend(value.map(|value| (key, Value::from(value))));
     let (mut listen, mut redirect) = (arguments.http, None);
+    let everywhere = |port| SocketAddr::new(all_interfaces(), port);
     if let Some(url) = &https.domain {
-        let everywhere = |port| SocketAddr::new(all_interfaces(), port);
         listen = listen.or(url.port_or_known_default().map(everywhere));
         redirect = https.redirect.or(Some(everywhere(80)));
+    } else if !arguments.floating_addresses.is_empty() {
+        listen = listen.or(Some(everywhere(Http::default().listen.port())));
     }
     add("http.listen", listen.map(|address| address.to_string()));
     add("http.public_url", https.domain.as_ref().map(|url| url.origin().ascii_serialization()));
@@ -40,7 +44,47 @@ pub fn settings(arguments: &InitArguments) -> Result<Vec<Setting>> {
     add("node.zone", arguments.zone.clone());
     add("cluster.name", arguments.name.clone());
     settings.extend(https.domain.is_some().then_some(("http.tls.acme.enabled", Value::from(true))));
+    if !arguments.floating_addresses.is_empty() {
+        let addresses = Vec::from_iter(arguments.floating_addresses.iter().map(IpAddr::to_string));
+        settings.push(("floating.addresses", addresses.into()));
+    }
     Ok(settings)
+}
+
+/// Returns what a new shop stores in its cluster. If more machines are to follow, that includes the settings which they
+/// share. Those are taken out of `settings`, because the file would win over each later change.
+pub fn take_shared(arguments: &InitArguments, settings: &mut Vec<Setting>) -> ConfigChanges {
+    let is_cluster = arguments.cluster.is_some() || !arguments.floating_addresses.is_empty();
+    let shared = settings.extract_if(.., |(key, _)| is_cluster && is_shareable(key));
+    // Defaults would also reach existing shops.
+    let alerts = [
+        ("alerts.owners", Value::from(true)),
+        ("alerts.urgent_only", Value::from(true)),
+        ("telemetry.notify_after_s", Value::from(40)),
+    ];
+    shared
+        .chain(alerts)
+        .map(|(key, value)| (key.to_owned(), Some(SharedValue::Text(text_of(&value)))))
+        .collect()
+}
+
+/// Returns `cluster.listen` with this machine's address on the way to `neighbour`, unless the node has an address.
+pub fn cluster_address(cluster: &Cluster, neighbour: &str) -> Option<Setting> {
+    if cluster.listen != Cluster::default().listen || cluster.advertise.is_some() {
+        return None;
+    }
+    let own = neighbour.to_socket_addrs().ok()?.find_map(|neighbour| {
+        let any = if neighbour.is_ipv4() {
+            IpAddr::from(Ipv4Addr::UNSPECIFIED)
+        } else {
+            Ipv6Addr::UNSPECIFIED.into()
+        };
+        // This only chooses a route: no packet is sent (udp(7)).
+        let socket = UdpSocket::bind((any, 0)).ok()?;
+        socket.connect(neighbour).ok()?;
+        Some(socket.local_addr().ok()?.ip()).filter(|own| !own.is_loopback())
+    })?;
+    Some(("cluster.listen", SocketAddr::new(own, cluster.listen.port()).to_string().into()))
 }
 
 /// Returns the path of the node's copy of `--acme-ca`. The service cannot read the original in `/root` or `/tmp`.
@@ -49,7 +93,7 @@ pub fn acme_ca_copy(root: &Path) -> PathBuf {
 }
 
 /// A CA connects over IPv6 if the domain has such an address.
-fn all_interfaces() -> IpAddr {
+pub fn all_interfaces() -> IpAddr {
     match std::fs::read_to_string(BIND_V6_ONLY).is_ok_and(|value| value.trim() == "0") {
         true => Ipv6Addr::UNSPECIFIED.into(),
         false => Ipv4Addr::UNSPECIFIED.into(),

@@ -2,15 +2,18 @@
 
 use std::fs::File;
 use std::io::{self, Read};
+use std::net::SocketAddr;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use shop::cluster::{ConfigChanges, SharedConfig};
 use shop::input::saved_text;
-use shopnode_base::config::{Config, SHIPPED, SecretFile, read_text, text_with};
+use shopnode_base::config::{Config, ConfigFile, SHIPPED, SecretFile, read_text};
 use shopnode_base::data_dir::write_private;
 
-use super::{domain, options};
+use super::domain;
+use super::options::{self, Setting};
 use crate::node::external_services::roots;
 use crate::subcommands::arguments::InitArguments;
 use crate::subcommands::directory_owner::become_owner;
@@ -18,10 +21,19 @@ use crate::subcommands::directory_owner::become_owner;
 /// A configuration that has been checked, and not written yet.
 pub struct Setup {
     pub text: String,
-    /// The text, with the environment's overrides.
+    /// The text, with the environment's overrides and with `shared`.
     pub config: Config,
+    /// What a new cluster stores.
+    pub shared: ConfigChanges,
+    path: PathBuf,
     edit: Option<Edit>,
     acme_ca: Option<(PathBuf, Vec<u8>)>,
+}
+
+#[derive(Clone, Copy)]
+pub enum Purpose<'a> {
+    Init,
+    Join { peer: &'a str },
 }
 
 /// An existing config.toml that the options change. It is written in place, because the package's is a link to a file
@@ -36,25 +48,67 @@ impl Setup {
     ///
     /// # Errors
     /// When an option conflicts with the configuration, a file cannot be used, or a port of the domain is in use.
-    pub fn prepare(arguments: &InitArguments) -> Result<Setup> {
-        let (root, https, settings) = (&arguments.data, &arguments.https, options::settings(arguments)?);
+    pub fn prepare(arguments: &InitArguments, purpose: Purpose<'_>) -> Result<Setup> {
+        let (root, https, mut settings) = (&arguments.data, &arguments.https, options::settings(arguments)?);
         let path = root.join("config.toml");
         let existing = path.exists().then(|| read_text(&path)).transpose();
         let existing = existing.with_context(|| format!("cannot read {}", path.display()))?;
-        let text = match &existing {
-            Some(existing) => options::merge(&path, existing, &settings)?,
-            None => text_with(SHIPPED, &settings).map_err(anyhow::Error::msg)?,
+        let merged =
+            |settings: &[Setting]| options::merge(&path, existing.as_deref().unwrap_or(SHIPPED), settings);
+        let parse = |text: &str| ConfigFile::parse(text, &path, std::env::vars());
+        let asked = parse(&merged(&settings)?)?.unchecked()?;
+        let (neighbour, shared) = match purpose {
+            Purpose::Init => {
+                let floating = arguments
+                    .floating_addresses
+                    .first()
+                    .map(|address| SocketAddr::new(*address, 1).to_string());
+                (floating, options::take_shared(arguments, &mut settings))
+            }
+            Purpose::Join { peer } => (Some(peer.to_owned()), ConfigChanges::new()),
         };
-        let config = Config::parse(&text, &path, std::env::vars())?;
+        if arguments.cluster.is_none() {
+            settings
+                .extend(neighbour.and_then(|neighbour| options::cluster_address(&asked.cluster, &neighbour)));
+        }
+        let text = merged(&settings)?;
+        let config = match purpose {
+            Purpose::Init => parse(&text)?.over(&SharedConfig::default().with(&shared), None)?,
+            Purpose::Join { .. } => parse(&text)?.local()?,
+        };
         let acme_ca = https.acme_ca.as_ref().map(|file| roots(&SecretFile::new(file.to_string_lossy())));
         let acme_ca = acme_ca.transpose().context("--acme-ca")?.map(|pem| (options::acme_ca_copy(root), pem));
         if https.domain.is_some() {
             domain::check(&config.http)?;
         }
-        let edit = existing.filter(|existing| *existing != text).map(|existing| Edit::open(&path, &existing));
-        let edit = edit.transpose()?;
+        let edit = match (existing, purpose) {
+            (Some(existing), _) if existing != text => Some(Edit::open(&path, &existing)?),
+            // The cluster may send further settings, when this process is no longer root.
+            (Some(existing), Purpose::Join { .. }) => Edit::open(&path, &existing).ok(),
+            _ => None,
+        };
         become_owner(root)?;
-        Ok(Setup { text, config, edit, acme_ca })
+        Ok(Setup { text, config, shared, path, edit, acme_ca })
+    }
+
+    /// Adds settings during [`Setup::apply`], and returns the new text. It names those that the file cannot take.
+    ///
+    /// # Errors
+    /// When writing fails.
+    pub fn extend(&self, settings: &[Setting]) -> Result<String> {
+        let (mut text, is_writable) = (self.text.clone(), self.edit.is_some() || !self.path.exists());
+        for setting @ (key, value) in settings {
+            match options::merge(&self.path, &text, std::slice::from_ref(setting)) {
+                Ok(merged) if is_writable => text = merged,
+                _ => {
+                    eprintln!("warning: cannot add {key} = {value} to {}: set it there", self.path.display())
+                }
+            }
+        }
+        if let Some(edit) = self.edit.as_ref().filter(|_| text != self.text) {
+            edit.write(text.as_bytes()).context("cannot write config.toml")?;
+        }
+        Ok(text)
     }
 
     /// Changes an existing configuration, and calls `create`. If that fails, the change is undone, so that the command can
@@ -63,7 +117,9 @@ impl Setup {
     /// # Errors
     /// As `create`, and when a file cannot be written.
     pub fn apply<T>(&self, create: impl FnOnce() -> Result<T>) -> Result<T> {
-        let written = self.edit.as_ref().map_or(Ok(()), |edit| edit.write(self.text.as_bytes()));
+        let changed =
+            self.edit.as_ref().filter(|edit| saved_text(&edit.before).is_ok_and(|text| text != self.text));
+        let written = changed.map_or(Ok(()), |edit| edit.write(self.text.as_bytes()));
         let created = written.context("cannot write config.toml").and_then(|()| create());
         if let (Err(error), Some(edit)) = (&created, &self.edit) {
             edit.write(&edit.before).with_context(|| format!("{error:#}; config.toml cannot be restored"))?;

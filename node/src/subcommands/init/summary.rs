@@ -6,15 +6,15 @@ use shopnode_app::staff::localhost;
 use shopnode_base::config::{Config, is_loopback};
 
 use super::Founded;
-use crate::subcommands::arguments::InitArguments;
+use crate::subcommands::arguments::{InitArguments, SERVICE_DATA};
 
-/// The package's service, and its data directory.
+/// The package's service.
 const UNIT: &str = "/usr/lib/systemd/system/shopnode.service";
-const SERVICE_DATA: &str = "/var/lib/shopnode";
 
 pub(super) fn text(arguments: &InitArguments, founded: &Founded) -> String {
     let (root, config) = (&arguments.data, &founded.config);
-    let mut parts = vec![format!("created {}; start the node with: {}", root.display(), start_command(root))];
+    let mut parts =
+        vec![format!("created {}; start the node with: {}", root.display(), start_command(root, config))];
     if let Some(country) = arguments.country {
         let (code, currency, zone) = (country.code, country.currency, country.time_zone);
         parts.insert(
@@ -43,9 +43,10 @@ pub(super) fn text(arguments: &InitArguments, founded: &Founded) -> String {
 }
 
 /// Returns the command that starts the node in `root`.
-pub fn start_command(root: &Path) -> String {
+pub fn start_command(root: &Path, config: &Config) -> String {
+    let address_unit = if config.floating.addresses.is_empty() { "" } else { " shopnode-address" };
     match root == Path::new(SERVICE_DATA) && Path::new(UNIT).exists() {
-        true => "systemctl enable --now shopnode".to_owned(),
+        true => format!("systemctl enable --now shopnode{address_unit}"),
         false => format!("shopnode run --data {}", root.display()),
     }
 }
@@ -93,8 +94,11 @@ pub fn advice(config: &Config) -> Option<String> {
 }
 
 fn other_nodes(arguments: &InitArguments, founded: &Founded) -> String {
-    let Founded { address, join_token, .. } = founded;
-    let mut join = format!("shopnode join {address} --data DIR --token {join_token}");
+    let Founded { address, join_tokens, .. } = founded;
+    let data =
+        if arguments.data == Path::new(SERVICE_DATA) && !is_loopback(address) { "" } else { " --data DIR" };
+    let join = join_tokens.iter().map(|token| format!("shopnode join {address}{data} --token {token}"));
+    let join = Vec::from_iter(join).join("\n    ");
     let https = &arguments.https;
     if is_loopback(address) {
         let file = arguments.data.join("config.toml");
@@ -107,14 +111,8 @@ fn other_nodes(arguments: &InitArguments, founded: &Founded) -> String {
             None => format!("to add a node on this machine, within an hour: {join}\n{others}"),
         };
     }
-    let options = [
-        ("--domain", https.domain.as_ref().map(|url| url.authority())),
-        ("--acme-directory", https.acme_directory.as_ref().map(|url| url.as_str())),
-        ("--acme-ca", https.acme_ca.as_ref().map(|_| "FILE")),
-    ];
-    join.extend(options.into_iter().filter_map(|(option, value)| Some(format!(" {option} {}", value?))));
     format!(
-        "to add another machine, within an hour: {join} --cluster ITS_ADDRESS:7080\n\
+        "to add two machines, run one of these on each, within an hour:\n\n    {join}\n\n\
          each token is valid for one node; create more with `shopctl token create`"
     )
 }

@@ -121,6 +121,7 @@ impl Platform for Simulated {
             owner,
             country: None,
             protects_storefront: false,
+            shared: Default::default(),
         };
         let found = move |data: PathBuf| {
             block_on(init::found(&data, &std::fs::read_to_string(data.join("config.toml"))?, &founding))

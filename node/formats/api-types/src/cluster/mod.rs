@@ -1,6 +1,9 @@
 //! The cluster in the HTTP API: its status, upgrades, join tokens and certificate authorities.
 
+mod alerts;
 mod condition;
+mod config;
+mod floating;
 mod health;
 mod leader;
 mod upgrade;
@@ -17,7 +20,10 @@ use shop::time::Timestamp;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{Checks, Cursor, Limit};
+pub use alerts::*;
 pub use condition::*;
+pub use config::*;
+pub use floating::*;
 pub use health::*;
 pub use leader::*;
 pub use upgrade::*;

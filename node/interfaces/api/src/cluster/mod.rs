@@ -4,6 +4,7 @@ mod authorities;
 mod autopilot;
 mod cache;
 mod clocks;
+mod config;
 mod findings;
 mod leader;
 mod nodes;
@@ -25,6 +26,7 @@ pub fn routes(api: &mut Api) {
     clocks::routes(api);
     authorities::routes(api);
     cache::routes(api);
+    config::routes(api);
     findings::routes(api);
     read_model::routes(api);
     upgrade::routes(api);

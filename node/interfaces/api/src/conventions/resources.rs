@@ -13,10 +13,11 @@ use shopnode_operations::Route;
 
 /// Returns whether this is the read of a resource, and its handler does not set the `ETag`.
 pub fn needs_tag(route: Route) -> bool {
-    const PATHS: [&str; 13] = [
+    const PATHS: [&str; 14] = [
         "/admin/v1/audit/retention",
         "/admin/v1/clients/{id}",
         "/admin/v1/cluster/autopilot",
+        "/admin/v1/cluster/config",
         "/admin/v1/cluster/leader/preferred-zones",
         "/admin/v1/files/{key}",
         "/admin/v1/gift-cards/{id}",
@@ -67,6 +68,7 @@ async fn for_staff(call: &Call, path: &[&str], id: Option<&str>) -> Result<Optio
         ["email", ..] => Resource::EmailSettings,
         ["audit", "retention"] => Resource::AuditRetention,
         ["cluster", "autopilot"] | ["cluster", "leader", "preferred-zones"] => Resource::ClusterSettings,
+        ["cluster", "config", ..] | ["cluster", "nodes", "{id}", "adopt-config"] => Resource::SharedConfig,
         ["staff", "settings"] => Resource::StaffSettings,
         _ => return Ok(None),
     }))

@@ -151,7 +151,10 @@ impl Backup {
             (_, Some(_)) => "backup.s3.url",
             (_, None) => "backup.directory",
         };
-        if (self.directory.is_some() || self.s3.url.is_some()) != self.passphrase_file.is_some() {
+        // The cluster's passphrase may be for the directories of other nodes.
+        let is_shared = self.passphrase_file.as_ref().is_some_and(SecretFile::is_shared);
+        if !is_shared && (self.directory.is_some() || self.s3.url.is_some()) != self.passphrase_file.is_some()
+        {
             problems.value(place, "and backup.passphrase_file must be set together: set both or neither");
         }
     }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 
-use reqwest::Url;
 use serde::de::DeserializeOwned;
 use shop::input::meant;
 use toml::de::{DeTable, DeValue};
@@ -16,39 +15,15 @@ use super::{Config, nearest_key};
 
 /// Returns every valid key with its default. The type of the default decides how an environment variable is parsed.
 pub(super) fn known_keys() -> Result<BTreeMap<String, Value>, ConfigError> {
-    let defaults = Table::try_from(Config::default())?;
-    let mut keys = BTreeMap::new();
-    flatten("", &defaults, &mut keys);
-    Ok(keys)
+    Config::default().values()
 }
 
 impl Config {
-    /// Returns the settings that differ from their defaults, as TOML. Secrets are in files of their own, and URLs are masked.
-    ///
-    /// # Errors
-    /// When a value cannot be written as TOML.
-    pub fn changed_settings(&self) -> Result<String, ConfigError> {
-        let (defaults, mut keys) = (known_keys()?, BTreeMap::new());
+    /// Returns every value by its dotted key.
+    pub(super) fn values(&self) -> Result<BTreeMap<String, Value>, ConfigError> {
+        let mut keys = BTreeMap::new();
         flatten("", &Table::try_from(self)?, &mut keys);
-        keys.retain(|key, value| defaults.get(key) != Some(value));
-        keys.values_mut().for_each(mask_url);
-        Ok(keys.iter().map(|(key, value)| format!("{key} = {value}\n")).collect())
-    }
-}
-
-/// Replaces the user info and the query, where services expect tokens. The mask shows what must be supplied again.
-fn mask_url(value: &mut Value) {
-    const MASK: &str = "REDACTED";
-    let Some(url) = value.as_str().and_then(|text| Url::parse(text).ok()) else { return };
-    let mut masked = url.clone();
-    if !url.username().is_empty() || url.password().is_some() {
-        // These fail only for a URL that cannot have user info.
-        let _ = masked.set_password(None);
-        let _ = masked.set_username(MASK);
-    }
-    masked.set_query(url.query().map(|_| MASK));
-    if masked != url {
-        *value = Value::String(masked.into());
+        Ok(keys)
     }
 }
 
@@ -69,6 +44,7 @@ fn join(prefix: &str, name: &str) -> String {
 }
 
 /// The file as a tree of values, with the line of each key.
+#[derive(Clone, Default)]
 pub(super) struct Document {
     values: Table,
     origins: Origins,
@@ -173,20 +149,5 @@ impl Lines {
 
     fn line_of(&self, offset: usize) -> usize {
         self.0.partition_point(|start| *start <= offset) + 1
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Config;
-
-    #[test]
-    fn changed_settings_mask_user_info_and_queries() {
-        let mut config = Config::default();
-        config.mail.smtp_url = "smtps://SECRET:SECRET@h".parse().ok();
-        config.telemetry.otlp_logs_endpoint = "http://h/v1/logs?token=SECRET".parse().ok();
-        let text = config.changed_settings().unwrap();
-        assert!(text.contains("smtps://REDACTED@h") && text.contains("http://h/v1/logs?REDACTED"), "{text}");
-        assert!(!text.contains("SECRET"), "{text}");
     }
 }

@@ -45,7 +45,7 @@ fn variable(key: &str) -> String {
 }
 
 /// Parses a variable's text as the type of the key's default. Commas separate the items of a list.
-fn parse_like(default: &Value, text: &str) -> Result<Value, &'static str> {
+pub(super) fn parse_like(default: &Value, text: &str) -> Result<Value, &'static str> {
     match default {
         Value::Integer(_) => text.parse().map(Value::Integer).map_err(|_| "an integer"),
         Value::Float(_) => text.parse().map(Value::Float).map_err(|_| "a number"),

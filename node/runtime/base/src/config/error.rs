@@ -18,6 +18,18 @@ pub enum ConfigError {
 }
 
 impl ConfigError {
+    pub(super) fn one(problem: impl ToString) -> ConfigError {
+        ConfigError::Refused { problems: vec![problem.to_string()] }
+    }
+
+    /// Returns the problems on one line.
+    pub fn problems(&self) -> String {
+        match self {
+            ConfigError::Refused { problems } => problems.join("; "),
+            other => other.to_string(),
+        }
+    }
+
     /// The stable code of this error.
     pub fn code(&self) -> &'static str {
         match self {

@@ -3,10 +3,10 @@
 //! The defaults in this module are the only source. From them follow the keys, types and values of
 //! `packaging/shopnode.toml`, the set of known keys, and how an environment variable is parsed.
 //!
-//! Settings that all nodes must share are not here but in the shop's replicated settings: retention, hold times,
-//! currency. Files could differ between nodes, and the state machine reads no files.
+//! The cluster can supply the keys that must be equal on all nodes: see [`shared`].
 
 mod acme;
+mod alerts;
 mod backup;
 mod balance;
 mod bucket_url;
@@ -17,7 +17,10 @@ mod document;
 mod engine;
 mod environment;
 mod error;
+mod file;
+mod floating;
 mod kafka;
+mod listing;
 mod marketing;
 mod mirror;
 pub mod nearest;
@@ -26,6 +29,7 @@ mod problems;
 mod rate_limit;
 mod secret_file;
 mod server;
+pub mod shared;
 mod shipped;
 mod shipping;
 mod sign_in;
@@ -44,6 +48,7 @@ use serde::{Deserialize, Serialize};
 use shop::input::saved_text;
 
 pub use acme::{Acme, ChallengeKind};
+pub use alerts::{AlertFormat, Alerts};
 pub use backup::{Backup, S3};
 pub use balance::Balance;
 pub use bucket_url::BucketUrl;
@@ -52,7 +57,10 @@ pub use cidr::Cidr;
 pub use commerce::{Mail, MailOAuth, Payments, ProviderAccount, Sandbox, Sms, SmtpTls};
 pub use engine::{Raft, RaftProfile, Storage, Workers};
 pub use error::ConfigError;
+pub use file::ConfigFile;
+pub use floating::Floating;
 pub use kafka::Kafka;
+pub use listing::{Listed, Listing, Source, Sources, default_texts, text_of};
 pub use marketing::Marketing;
 pub use mirror::Mirror;
 pub use outbound::Outbound;
@@ -68,7 +76,6 @@ pub use tls::Tls;
 pub use upstream::{Edge, Upstream, upstream_authority};
 pub use webhooks::Webhooks;
 
-use document::Document;
 use problems::Problems;
 
 /// All settings of one node. The last word of a key is its unit.
@@ -84,6 +91,7 @@ pub struct Config {
     pub storage: Storage,
     pub backup: Backup,
     pub balance: Balance,
+    pub floating: Floating,
     pub raft: Raft,
     pub rate_limit: RateLimit,
     pub payments: Payments,
@@ -95,6 +103,7 @@ pub struct Config {
     pub sign_in: SignIn,
     pub staff_sign_in: StaffSignIn,
     pub telemetry: Telemetry,
+    pub alerts: Alerts,
     pub workers: Workers,
     pub cache: Cache,
     pub outbound: Outbound,
@@ -102,6 +111,8 @@ pub struct Config {
     pub kafka: Kafka,
     pub mirror: Mirror,
     pub edge: Edge,
+    #[serde(skip)]
+    pub sources: Sources,
 }
 
 impl Config {
@@ -115,9 +126,7 @@ impl Config {
         file: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Config, ConfigError> {
-        let text =
-            read_text(file).map_err(|source| ConfigError::Unreadable { file: file.to_path_buf(), source })?;
-        Config::parse(&text, file, environment)
+        ConfigFile::load(file, environment)?.alone()
     }
 
     /// Does the same as [`Config::load`] with a text. `file` is only its name in errors.
@@ -129,18 +138,7 @@ impl Config {
         file: &Path,
         environment: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Config, ConfigError> {
-        let known = document::known_keys()?;
-        let mut document = Document::parse(text, file)?;
-        let mut problems = Problems::new(file);
-        document.refuse_unknown(&known, &mut problems);
-        environment::overlay(&mut document, &known, environment, &mut problems);
-        problems.refuse()?;
-
-        let config: Config = document.read(file)?;
-        let mut problems = Problems::with_origins(file, document.origins());
-        config.check(&mut problems);
-        problems.refuse()?;
-        Ok(config)
+        ConfigFile::parse(text, file, environment)?.alone()
     }
 
     /// Returns whether staff can sign in, and customers too if the shop sends email. Browsers keep the session cookie only
@@ -156,6 +154,7 @@ impl Config {
         self.storage.check(problems);
         self.backup.check(problems);
         self.balance.check(problems);
+        self.floating.check(problems);
         self.rate_limit.check(problems);
         self.payments.check(problems);
         self.mail.check(problems);

@@ -12,6 +12,7 @@ use super::error::ConfigError;
 pub(super) enum Origin {
     Line(usize),
     Variable(String),
+    Cluster,
 }
 
 /// The origin of each dotted key. A key without an origin has its default.
@@ -20,16 +21,17 @@ pub(super) type Origins = BTreeMap<String, Origin>;
 pub(super) struct Problems<'a> {
     file: &'a Path,
     origins: Option<&'a Origins>,
+    is_skipped: fn(&str) -> bool,
     found: Vec<String>,
 }
 
 impl<'a> Problems<'a> {
     pub(super) fn new(file: &'a Path) -> Self {
-        Problems { file, origins: None, found: Vec::new() }
+        Problems { file, origins: None, is_skipped: |_| false, found: Vec::new() }
     }
 
-    pub(super) fn with_origins(file: &'a Path, origins: &'a Origins) -> Self {
-        Problems { file, origins: Some(origins), found: Vec::new() }
+    pub(super) fn with_origins(file: &'a Path, origins: &'a Origins, is_skipped: fn(&str) -> bool) -> Self {
+        Problems { file, origins: Some(origins), is_skipped, found: Vec::new() }
     }
 
     /// Notes an error at a known place.
@@ -39,6 +41,9 @@ impl<'a> Problems<'a> {
 
     /// Notes why the value of `key` is invalid.
     pub(super) fn value(&mut self, key: &str, problem: impl Display) {
+        if (self.is_skipped)(key) {
+            return;
+        }
         let origin = self.origins.and_then(|origins| origins.get(key));
         self.found.push(format!("{}: `{key}` {problem}", place(self.file, origin)));
     }
@@ -61,6 +66,7 @@ pub(super) fn place(file: &Path, origin: Option<&Origin>) -> String {
     match origin {
         Some(Origin::Line(line)) => format!("{}:{line}", file.display()),
         Some(Origin::Variable(name)) => format!("environment variable {name}"),
-        None => file.display().to_string(),
+        None if !file.as_os_str().is_empty() => file.display().to_string(),
+        Some(Origin::Cluster) | None => "the cluster's configuration".to_owned(),
     }
 }

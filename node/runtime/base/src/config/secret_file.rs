@@ -17,8 +17,12 @@ const CREDENTIAL: &str = "credential:";
 
 /// The path of a secret file, or `credential:NAME` for a file in `$CREDENTIALS_DIRECTORY` (systemd.exec(5),
 /// `LoadCredential=`).
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SecretFile(String);
+#[derive(Clone, PartialEq, Eq)]
+pub struct SecretFile {
+    name: String,
+    /// The content, if the cluster stores it instead of a file.
+    shared: Option<Zeroizing<Vec<u8>>>,
+}
 
 /// The reason why a secret cannot be read. The text never contains the content of the file.
 #[derive(Debug, thiserror::Error)]
@@ -40,7 +44,15 @@ impl SecretFileError {
 
 impl SecretFile {
     pub fn new(path: impl Into<String>) -> SecretFile {
-        SecretFile(path.into())
+        SecretFile { name: path.into(), shared: None }
+    }
+
+    pub(super) fn of_cluster(key: &str, content: Zeroizing<Vec<u8>>) -> SecretFile {
+        SecretFile { name: format!("{key} in the cluster's configuration"), shared: Some(content) }
+    }
+
+    pub(super) fn is_shared(&self) -> bool {
+        self.shared.is_some()
     }
 
     /// Returns the path of the file.
@@ -48,11 +60,11 @@ impl SecretFile {
     /// # Errors
     /// [`SecretFileError::NoCredentials`] when the name is a credential and the service has none.
     pub fn path(&self) -> Result<PathBuf, SecretFileError> {
-        match self.0.strip_prefix(CREDENTIAL) {
+        match self.name.strip_prefix(CREDENTIAL) {
             Some(name) => std::env::var_os("CREDENTIALS_DIRECTORY")
                 .map(|directory| PathBuf::from(directory).join(name))
-                .ok_or_else(|| SecretFileError::NoCredentials { named: self.0.clone() }),
-            None => Ok(PathBuf::from(&self.0)),
+                .ok_or_else(|| SecretFileError::NoCredentials { named: self.name.clone() }),
+            None => Ok(PathBuf::from(&self.name)),
         }
     }
 
@@ -61,9 +73,12 @@ impl SecretFile {
     /// # Errors
     /// When the file cannot be read, is accessible to every user, is not a regular file, or is larger than 64 KiB.
     pub fn read(&self) -> Result<Zeroizing<Vec<u8>>, SecretFileError> {
-        let named = self.0.clone();
+        if let Some(content) = &self.shared {
+            return Ok(content.clone());
+        }
+        let named = self.name.clone();
         let path = self.path()?;
-        let unreadable = |source| SecretFileError::Unreadable { named: self.0.clone(), source };
+        let unreadable = |source| SecretFileError::Unreadable { named: self.name.clone(), source };
         let metadata = std::fs::metadata(&path).map_err(unreadable)?;
         if !metadata.is_file() {
             return Err(SecretFileError::Shape { named, found: "not a file" });
@@ -83,7 +98,7 @@ impl SecretFile {
     /// As [`SecretFile::read`], and when the content is empty, has several lines or is not UTF-8.
     pub fn read_line(&self) -> Result<Zeroizing<String>, SecretFileError> {
         let bytes = self.read()?;
-        let shape = |found| SecretFileError::Shape { named: self.0.clone(), found };
+        let shape = |found| SecretFileError::Shape { named: self.name.clone(), found };
         let text = Zeroizing::new(saved_text(&bytes).map_err(|_| shape("not text"))?.into_owned());
         let text = text.trim_end();
         match text.lines().count() {
@@ -102,9 +117,15 @@ impl FromStr for SecretFile {
     }
 }
 
+impl fmt::Debug for SecretFile {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("SecretFile").field(&self.name).finish()
+    }
+}
+
 impl Display for SecretFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        f.write_str(&self.name)
     }
 }
 

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::cidr::Cidr;
 use super::problems::Problems;
 use super::secret_file::SecretFile;
+use super::shared::has_shareable;
 use super::tls::Tls;
 use super::unset;
 
@@ -210,11 +211,19 @@ pub struct Cluster {
     pub advertise: Option<String>,
     /// Addresses to try for nodes that do not answer at their known addresses.
     pub seeds: Vec<String>,
+    /// The keys and sections of the cluster's configuration that this node does not use.
+    pub ignore_config: Vec<String>,
 }
 
 impl Default for Cluster {
     fn default() -> Cluster {
-        Cluster { name: "shop".to_owned(), listen: loopback(7080), advertise: None, seeds: Vec::new() }
+        Cluster {
+            name: "shop".to_owned(),
+            listen: loopback(7080),
+            advertise: None,
+            seeds: Vec::new(),
+            ignore_config: Vec::new(),
+        }
     }
 }
 
@@ -227,6 +236,11 @@ impl Cluster {
         for (key, address) in self.advertise.iter().map(|address| ("cluster.advertise", address)).chain(seeds)
         {
             check_address(key, address, problems);
+        }
+        for section in self.ignore_config.iter().filter(|section| !has_shareable(section)) {
+            let problem =
+                format!("contains {section:?}, which is not a key or section that the cluster can store");
+            problems.value("cluster.ignore_config", problem);
         }
         if self.seeds.len() > MAX_SEEDS {
             problems.value(

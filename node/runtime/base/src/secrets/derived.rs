@@ -46,6 +46,8 @@ pub enum Purpose {
     Archive,
     /// The fingerprint by which nodes compare their passphrases for backups.
     Passphrase,
+    /// The fingerprints by which nodes compare the secrets of their configurations.
+    Setting,
 }
 
 impl Purpose {
@@ -68,6 +70,7 @@ impl Purpose {
             Purpose::Storefront => "storefront",
             Purpose::Archive => "archive",
             Purpose::Passphrase => "passphrase",
+            Purpose::Setting => "setting",
         }
     }
 }

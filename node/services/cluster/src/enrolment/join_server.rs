@@ -12,6 +12,7 @@ use raft::{Consistency, Host};
 use sha2::{Digest, Sha256};
 use shop::cluster::{self, NodeRecord, RedeemJoinToken, TokenState};
 use shop::codes::Code;
+use shop::version::SHARED_CONFIG_SINCE;
 use shop::{Actor, Outcome, Rejection, VersionRange};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::secrets::SealKey;
@@ -20,7 +21,7 @@ use storage::Store;
 
 use super::address_check::{ADDRESS_UNREACHABLE, dial};
 use super::authorities::{node_validity, signing_authority};
-use super::message::{Answer, BAD_REQUEST, Enrolled, Request, encode};
+use super::message::{Answer, BAD_REQUEST, Enrolled, Inheritance, ModelNode, Request, encode};
 use crate::replica::proposer::Proposer;
 
 /// How long a removal may take to reach this node after it was acknowledged.
@@ -36,6 +37,7 @@ pub struct JoinServer {
     pub clock: SystemClock,
     pub cluster: ClusterId,
     pub cluster_name: String,
+    pub model: ModelNode,
 }
 
 impl Registrar for JoinServer {
@@ -46,7 +48,9 @@ impl Registrar for JoinServer {
                 Answer::Unavailable { detail: "internal error on this node; see its log".into() }
             });
             match &answer {
-                Answer::Enrolled(enrolled) => tracing::info!(%from, node = enrolled.node, "node enrolled"),
+                Answer::Enrolled(enrolled) | Answer::Configured(enrolled, _) => {
+                    tracing::info!(%from, node = enrolled.node, "node enrolled")
+                }
                 Answer::Refused { code, detail } => tracing::warn!(%from, code, detail, "join rejected"),
                 Answer::Unavailable { detail } => tracing::info!(%from, detail, "join postponed"),
             }
@@ -111,7 +115,21 @@ impl JoinServer {
             Err(error) => return Ok(Answer::Unavailable { detail: error.to_string() }),
         };
         match reply.result {
-            Ok(Outcome::Cluster(cluster::Outcome::Node { id })) => self.enrol(id, &key).map(Answer::Enrolled),
+            Ok(Outcome::Cluster(cluster::Outcome::Node { id })) => {
+                let enrolled = self.enrol(id, &key)?;
+                if request.levels.most < SHARED_CONFIG_SINCE {
+                    return Ok(Answer::Enrolled(enrolled));
+                }
+                // The configuration may just have been changed on another node.
+                let deadline = Instant::now() + READ_TIMEOUT;
+                if let Err(error) =
+                    self.host.read(Consistency::Local, Some(reply.index), deadline.into()).await
+                {
+                    return Ok(Answer::Unavailable { detail: error.to_string() });
+                }
+                let shared = cluster::shared_config(&self.store.view().in_scope(STORE))?;
+                Ok(Answer::Configured(enrolled, Inheritance { shared, model: self.model.clone() }))
+            }
             Ok(other) => anyhow::bail!("unexpected outcome: {other:?}"),
             Err(Rejection { code, detail, .. }) => Ok(refused(code.as_str(), detail.into())),
         }

@@ -6,9 +6,11 @@
 //! answer   version u8 = 1 | the answer
 //! ```
 
+use std::net::SocketAddr;
+
 use net::ClusterId;
 use serde::{Deserialize, Serialize};
-use shop::cluster::NodeInfo;
+use shop::cluster::{NodeInfo, SharedConfig};
 use shop::ids::JoinTokenId;
 use shop::{VERSIONS, VersionRange};
 use zeroize::Zeroize;
@@ -61,6 +63,28 @@ pub enum Answer {
     Unavailable {
         detail: String,
     },
+    /// Instead of `Enrolled`, for a program that supports active version 11.
+    Configured(Enrolled, Inheritance),
+}
+
+/// What a new node needs to serve as the others do.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Inheritance {
+    pub shared: SharedConfig,
+    pub model: ModelNode,
+}
+
+/// The local settings of the node that responds.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ModelNode {
+    pub id: u64,
+    pub listen: Option<SocketAddr>,
+    pub redirect_listen: Option<SocketAddr>,
+    pub floating_addresses: Vec<String>,
+    /// The roots that verify its ACME directory (PEM).
+    pub acme_roots: Option<Vec<u8>>,
+    /// The keys that it sets itself although the cluster could store them.
+    pub own_keys: Vec<String>,
 }
 
 /// All data that turns a machine into a node.
@@ -157,7 +181,7 @@ mod tests {
     use shop::cluster::NodeInfo;
     use shop::ids::JoinTokenId;
 
-    use super::{Answer, Enrolled, MessageError, Request, decode, encode};
+    use super::{Answer, Enrolled, Inheritance, MessageError, ModelNode, Request, decode, encode};
 
     fn info() -> NodeInfo {
         NodeInfo {
@@ -202,7 +226,20 @@ mod tests {
         });
         let expect = [&[1, 0, 7][..], b"\x01s", &[1, 1, 1, 1, 2], &[3; 32], &[1, 1, 1, b'a']].concat();
         assert_eq!(encode(&enrolled).unwrap(), expect);
-        assert_eq!(decode::<Answer>(&expect), Ok(enrolled));
+        assert_eq!(decode::<Answer>(&expect), Ok(enrolled.clone()));
+
+        let Answer::Enrolled(enrolled) = enrolled else { unreachable!() };
+        let model = ModelNode {
+            id: 5,
+            listen: "1.2.3.4:80".parse().ok(),
+            own_keys: vec!["k".into()],
+            ..ModelNode::default()
+        };
+        let configured = Answer::Configured(enrolled, Inheritance { model, ..Inheritance::default() });
+        let expect =
+            [&[1, 3][..], &expect[2..], &[0, 0, 5, 1, 0, 1, 2, 3, 4, 80, 0, 0, 0, 1, 1, b'k']].concat();
+        assert_eq!(encode(&configured).unwrap(), expect);
+        assert_eq!(decode::<Answer>(&expect), Ok(configured));
 
         let refused = Answer::Refused { code: "c".into(), detail: "d".into() };
         assert_eq!(encode(&refused).unwrap(), b"\x01\x01\x01c\x01d");

@@ -24,6 +24,8 @@ pub struct ShopMachine {
     metrics: Metrics,
     /// Whether a command of this run has changed the keys that sign tokens.
     signing_changed: bool,
+    /// A change of the cluster's configuration has no event.
+    config_changed: bool,
 }
 
 impl ShopMachine {
@@ -40,6 +42,7 @@ impl ShopMachine {
             changes,
             metrics,
             signing_changed: false,
+            config_changed: false,
         }
     }
 }
@@ -64,6 +67,8 @@ impl Machine for ShopMachine {
         self.changes.record(entry.index, emitted);
         self.changes.record_command(entry.index, &envelope.command);
         self.signing_changed |= changes_signing(&envelope.command);
+        self.config_changed |=
+            matches!(envelope.command, Command::Cluster(shop::cluster::Command::ChangeSharedConfig(_)));
         let outcome = if entry.is_awaited { reply.encode(emitted.first())? } else { Vec::new() };
         self.metrics.commands.applied(command, started.elapsed());
         Ok(outcome)
@@ -80,7 +85,9 @@ impl Machine for ShopMachine {
         if std::mem::take(&mut self.signing_changed) {
             self.credentials.signing_changed();
         }
-        if batches.iter().flat_map(|batch| &batch.events).any(|event| matches!(event, Event::Cluster(_))) {
+        let mut events = batches.iter().flat_map(|batch| &batch.events);
+        if std::mem::take(&mut self.config_changed) || events.any(|event| matches!(event, Event::Cluster(_)))
+        {
             self.cluster_changed.send_replace(());
         }
     }
