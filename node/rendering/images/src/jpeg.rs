@@ -4,14 +4,14 @@ use image::metadata::Orientation;
 
 use super::uploaded::{Header, exif_with};
 
-const SOI: [u8; 2] = [0xff, 0xd8];
-const EOI: u8 = 0xd9;
-const SOS: u8 = 0xda;
-const SOF2: u8 = 0xc2;
+pub(super) const SOI: [u8; 2] = [0xff, 0xd8];
+pub(super) const EOI: u8 = 0xd9;
+pub(super) const SOS: u8 = 0xda;
+pub(super) const SOF2: u8 = 0xc2;
 const APP0: u8 = 0xe0;
 const APP1: u8 = 0xe1;
 const APP2: u8 = 0xe2;
-const APP14: u8 = 0xee;
+pub(super) const APP14: u8 = 0xee;
 const APP15: u8 = 0xef;
 const COM: u8 = 0xfe;
 const EXIF: &[u8] = b"Exif\0\0";
@@ -20,12 +20,14 @@ const PROFILE: &[u8] = b"ICC_PROFILE\0";
 /// The most scans of an image that is scaled. Progressive images have about ten, and each takes time for all pixels.
 const MAX_SCANS: u32 = 64;
 
-struct Segment<'a> {
-    marker: u8,
+pub(super) struct Segment<'a> {
+    pub marker: u8,
     /// All bytes from the marker to the next one.
     whole: &'a [u8],
     /// The bytes after the length.
-    data: &'a [u8],
+    pub data: &'a [u8],
+    /// The compressed pixels after the header of a scan.
+    pub coded: &'a [u8],
 }
 
 impl Segment<'_> {
@@ -41,7 +43,7 @@ impl Segment<'_> {
 }
 
 /// Returns the first segment and the bytes after it; `None` if no marker is there, or the segment is cut off.
-fn first(file: &[u8]) -> Option<(Segment<'_>, &[u8])> {
+pub(super) fn first(file: &[u8]) -> Option<(Segment<'_>, &[u8])> {
     // Any number of fill bytes may precede a marker.
     let fill = file.iter().take_while(|byte| **byte == 0xff).count();
     let marker = *file.get(fill).filter(|_| fill > 0)?;
@@ -52,11 +54,12 @@ fn first(file: &[u8]) -> Option<(Segment<'_>, &[u8])> {
         data = file.get(end + 2..end + length)?;
         end += length;
     }
+    let header_end = end;
     if marker == SOS {
         end += scan_length(&file[end..]);
     }
     let (whole, rest) = file.split_at(end);
-    Some((Segment { marker, whole, data }, rest))
+    Some((Segment { marker, whole, data, coded: &whole[header_end..] }, rest))
 }
 
 /// Returns the length of the compressed pixels, which end at the next marker. A restart marker and a zero after 0xff belong

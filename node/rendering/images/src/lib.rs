@@ -4,6 +4,7 @@ mod jpeg;
 mod memory;
 mod png;
 mod prepare;
+mod rows;
 mod scale;
 mod scaled;
 mod size;

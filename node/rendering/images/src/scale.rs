@@ -1,6 +1,7 @@
 //! Makes a smaller copy of a JPEG, PNG or WebP file: upright, without metadata, and in the same colours.
 
 use std::io::Cursor;
+use std::sync::{Mutex, PoisonError};
 
 use image::codecs::jpeg::{JpegDecoder, JpegEncoder};
 use image::codecs::png::{CompressionType, FilterType, PngDecoder, PngEncoder};
@@ -11,14 +12,22 @@ use shop::catalog::ImageType;
 use shopnode_resize::{ResizeError, resize};
 use webp::{Encoder, WebPConfig};
 
+use super::rows;
 use super::uploaded::Header;
 use super::webp::{is_lossless, with_profile, without_metadata};
 
-/// The most memory that decoding one image may need for a shopper, and for an upload.
+/// Held while a large image is decoded, for an upload, a shopper or in the background.
+static DECODING_LARGE: Mutex<()> = Mutex::new(());
+
+/// An image is large if decoding it as a whole, which is faster, needs more memory. A photo of 12 megapixels is not.
+const MAX_WHOLE_BYTES: u64 = 36 << 20;
+/// The largest image by that measure that is scaled for a shopper, and for an upload.
 const MAX_BYTES: u64 = 256 << 20;
 const MAX_UPLOAD_BYTES: u64 = 448 << 20;
-/// The most pixels of a WebP copy, and of an upload that was scaled down. This bounds the memory for very tall images.
+/// The most pixels of a copy. This bounds the memory for very tall images.
 const MAX_COPY_PIXELS: u64 = 16_000_000;
+/// The filter needs about 60 bytes for each pixel of a side.
+const MAX_SIDE: u32 = 1 << 20;
 const MAX_WEBP_HEIGHT: u32 = 16_383;
 /// The quality of scaled JPEG files, out of 100. A stored one is compressed a second time, so it needs more.
 const QUALITY: u8 = 80;
@@ -62,14 +71,13 @@ pub enum Unscaled {
 /// The reason why there is none.
 pub fn shrink(file: &[u8], max_bytes: usize) -> Result<Vec<u8>, Unscaled> {
     let (source, decoder) = Source::open(file, MAX_UPLOAD_BYTES)?;
-    let pixels = decode(decoder)?;
-    for width in [2_560, 1_920, 1_280, 960] {
-        let size = source.size_within(width);
-        if area(size) <= MAX_COPY_PIXELS {
-            let bytes = source.write_basic(source.resize(&pixels, size)?, STORED_QUALITY)?;
-            if bytes.len() <= max_bytes {
-                return Ok(bytes);
-            }
+    let mut sizes = Vec::from([2_560, 1_920, 1_280, 960].map(|width| source.size_within(width)));
+    sizes.retain(|size| area(*size) <= MAX_COPY_PIXELS);
+    let largest = source.resize(file, decoder, *sizes.first().ok_or(Unscaled::Large)?)?;
+    for size in sizes {
+        let bytes = source.write_basic(resize(&largest, size)?, STORED_QUALITY)?;
+        if bytes.len() <= max_bytes {
+            return Ok(bytes);
         }
     }
     Err(Unscaled::Large)
@@ -88,7 +96,10 @@ pub fn scale(file: &[u8], width: u32, encoding: Encoding) -> Result<Vec<u8>, Uns
     if size == source.size && as_webp == (source.format == ImageType::Webp) && !compresses {
         return Err(Unscaled::Small);
     }
-    let scaled = source.resize(&decode(decoder)?, size)?;
+    if area(size) > MAX_COPY_PIXELS {
+        return Err(Unscaled::Memory);
+    }
+    let scaled = source.resize(file, decoder, size)?;
     if as_webp { source.write_webp(scaled) } else { source.write_basic(scaled, QUALITY) }
 }
 
@@ -100,12 +111,14 @@ struct Source {
     orientation: Orientation,
     profile: Option<Vec<u8>>,
     is_grey: bool,
+    is_large: bool,
 }
 
 impl Source {
     fn open(file: &[u8], max_bytes: u64) -> Result<(Source, Box<dyn ImageDecoder + '_>), Unscaled> {
         let header = Header::of(file).filter(|header| header.can_scale).ok_or(Unscaled::Kind)?;
-        if header.pixels().saturating_mul(header.pixel_bytes) > max_bytes {
+        let whole_bytes = header.pixels().saturating_mul(header.pixel_bytes);
+        if whole_bytes > max_bytes || header.width.max(header.height) > MAX_SIDE {
             return Err(Unscaled::Memory);
         }
         let format = ImageType::of(file).ok_or(Unscaled::Kind)?;
@@ -129,7 +142,10 @@ impl Source {
         }
         let (orientation, profile) = (decoder.orientation()?, decoder.icc_profile()?);
         let (size, is_grey) = (turned(decoder.dimensions(), orientation), !decoder.color_type().has_color());
-        Ok((Source { format, size, orientation, profile, is_grey }, decoder))
+        Ok((
+            Source { format, size, orientation, profile, is_grey, is_large: whole_bytes > MAX_WHOLE_BYTES },
+            decoder,
+        ))
     }
 
     fn size_within(&self, width: u32) -> (u32, u32) {
@@ -145,13 +161,29 @@ impl Source {
         let is_drawing = self.format == ImageType::Png && area(self.size) / 8 > file_bytes as u64;
         // WebP has no grey pixels, to which such a profile would apply.
         let has_grey_profile = self.is_grey && self.profile.is_some();
-        !is_drawing && !has_grey_profile && size.1 <= MAX_WEBP_HEIGHT && area(size) <= MAX_COPY_PIXELS
+        !is_drawing && !has_grey_profile && size.1 <= MAX_WEBP_HEIGHT
     }
 
     /// Returns the upright image in another size.
-    fn resize(&self, pixels: &DynamicImage, size: (u32, u32)) -> Result<DynamicImage, ResizeError> {
+    fn resize(
+        &self,
+        file: &[u8],
+        decoder: Box<dyn ImageDecoder + '_>,
+        size: (u32, u32),
+    ) -> Result<DynamicImage, Unscaled> {
         let size = turned(size, self.orientation);
-        let mut scaled = resize(pixels, size)?;
+        let mut scaled = if self.is_large {
+            let has_alpha = decoder.color_type().has_alpha();
+            // It has a copy of the file.
+            drop(decoder);
+            let _turn = DECODING_LARGE.lock().unwrap_or_else(PoisonError::into_inner);
+            match rows::resized(file, size, has_alpha)? {
+                Some(scaled) => scaled,
+                None => resize(&decode(Box::new(JpegDecoder::new(Cursor::new(file))?))?, size)?,
+            }
+        } else {
+            resize(&decode(decoder)?, size)?
+        };
         scaled.apply_orientation(self.orientation);
         Ok(scaled)
     }

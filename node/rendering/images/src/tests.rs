@@ -404,3 +404,12 @@ async fn a_popular_image_needs_no_file_until_it_is_evicted() {
     }
     assert_eq!(images.find(key(10)).await, None);
 }
+
+#[test]
+fn a_large_photo_keeps_its_orientation_and_profile() {
+    // The header claims more pixels than the file has, as in one that is cut off.
+    let mut photo = jpeg(noise(16, 16), &exif_with(Orientation::Rotate90), b"colours");
+    let frame = photo.windows(2).position(|marker| marker == b"\xff\xc0").unwrap();
+    photo[frame + 5..][..4].copy_from_slice([3_200_u16, 4_000].map(u16::to_be_bytes).as_flattened());
+    assert_eq!(properties(&scale(&photo, 160).unwrap()), (ImageType::Jpeg, [160, 200], b"colours".to_vec()));
+}

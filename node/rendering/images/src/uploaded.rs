@@ -23,7 +23,7 @@ static SHRINKING: Mutex<()> = Mutex::const_new(());
 pub struct Header {
     pub width: u32,
     pub height: u32,
-    /// The memory that scaling needs for each pixel.
+    /// The memory for each pixel, if the image is decoded as a whole.
     pub pixel_bytes: u64,
     /// Whether the scaled image would look the same.
     pub can_scale: bool,

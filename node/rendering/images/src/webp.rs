@@ -17,7 +17,7 @@ const XMP: u8 = 0x04;
 type Chunk<'a> = (&'a [u8; 4], &'a [u8]);
 
 /// Returns the chunks before the first that is cut off.
-fn chunks(file: &[u8]) -> impl Iterator<Item = Chunk<'_>> {
+pub(super) fn chunks(file: &[u8]) -> impl Iterator<Item = Chunk<'_>> {
     let mut rest = file.get(12..).unwrap_or_default();
     std::iter::from_fn(move || {
         let (kind, length) = (rest.first_chunk::<4>()?, little(rest, 4, 4)? as usize);
@@ -98,7 +98,7 @@ pub fn with_profile(file: &[u8], (width, height): (u32, u32), profile: &[u8]) ->
     whole
 }
 
-fn start() -> Vec<u8> {
+pub(super) fn start() -> Vec<u8> {
     b"RIFF\x04\0\0\0WEBP".to_vec()
 }
 
