@@ -160,6 +160,16 @@ async fn get(harness: &Harness, path: &str) -> (StatusCode, HeaderMap, Bytes) {
 }
 
 #[tokio::test]
+async fn large_uploads_all_get_their_turn() {
+    let harness = Harness::new();
+    let files = [0, 200].map(|green| [photo(green), vec![0; 5 << 20]].concat());
+    let (first, second) = tokio::join!(upload(&harness, &files[0]), upload(&harness, &files[1]));
+    for (view, green) in [(first, 0), (second, 200)] {
+        assert_eq!(get(&harness, view["url"].as_str().unwrap()).await.2, photo(green));
+    }
+}
+
+#[tokio::test]
 async fn a_client_finds_its_file_by_its_own_hash() {
     let harness = Harness::new();
     let photo = photo(0);

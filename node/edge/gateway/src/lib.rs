@@ -30,6 +30,7 @@ pub use handler::conditional::{expected_revision, optional_revision, tagged};
 pub use handler::cookies;
 pub use handler::document::Document;
 pub use handler::erased::{Methods, get, post};
+pub use handler::file_body::{FileBody, UploadTurn};
 pub use handler::pieces::{read_pieces, send_private_file};
 pub use handler::problem::{OwnErrorBody, PROBLEM_JSON, Problem};
 pub use handler::query::{PathId, PathIds, Query, form_pairs, form_text, parse_id};

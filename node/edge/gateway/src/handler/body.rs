@@ -194,13 +194,15 @@ impl Failure {
                 Problem::new(Code::BodyTooLarge, format!("this route accepts at most {limit} bytes"))
             }
             Self::Broken => Problem::new(Code::BadRequest, "the body is incomplete or malformed"),
-            Self::Disk(error) => {
-                tracing::error!(%error, "an uploaded file could not be stored");
-                let detail = format!("this node cannot store the file ({error}): send it to another node");
-                Problem::new(Code::NotReady, detail).retry_after(5)
-            }
+            Self::Disk(error) => unstored(error),
         }
     }
+}
+
+pub(super) fn unstored(error: std::io::Error) -> Problem {
+    tracing::error!(%error, "an uploaded file could not be stored");
+    let detail = format!("this node cannot store the file ({error}): send it to another node");
+    Problem::new(Code::NotReady, detail).retry_after(5)
 }
 
 /// Reads a body piece by piece while it arrives.

@@ -6,6 +6,7 @@ pub(crate) mod conditional;
 pub mod cookies;
 pub mod document;
 pub mod erased;
+pub(crate) mod file_body;
 pub(crate) mod host;
 pub mod json;
 pub(crate) mod own_writes;

@@ -15,7 +15,7 @@ use shopnode_api_types::catalog::{ImageQuery, ImageWidth, upload_format};
 use shopnode_app::catalog::images::{store_image, upload_permit};
 use shopnode_app::media::StoredMedia;
 use shopnode_cluster::replica::images::Image;
-use shopnode_gateway::{Call, ClientAddress, Problem, Raw, json, media_type, ranged};
+use shopnode_gateway::{Call, ClientAddress, FileBody, Problem, json, media_type, ranged};
 use shopnode_images::{Encoding, Rendition};
 use shopnode_operations as op;
 use storage::{BlobHash, Fault};
@@ -39,7 +39,7 @@ pub fn routes(api: &mut Api) {
 async fn create(call: Call, request: Request) -> Result<Response, Problem> {
     let _permit = upload_permit(&call).await?;
     let said = ImageType::parse(&media_type(request.headers()));
-    let Raw(uploaded) = Raw::from_request(request, &call.app).await?;
+    let FileBody(uploaded, _turn) = FileBody::from_request(request, &call.app).await?;
     let format =
         upload_format("the request body", &uploaded).map_err(|why| Problem::new(Code::InvalidValue, why))?;
     if said != Some(format) {

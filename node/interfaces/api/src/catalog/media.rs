@@ -7,7 +7,7 @@ use shop::Code;
 use shopnode_api_types::media::{MediaName, media_format};
 use shopnode_app::catalog::images::upload_permit;
 use shopnode_app::media::{StoredMedia, store_media};
-use shopnode_gateway::{Call, Problem, Raw, json};
+use shopnode_gateway::{Call, FileBody, Problem, json};
 use shopnode_operations as op;
 
 use super::images::{FOR_EVER, Source, send};
@@ -20,7 +20,7 @@ pub fn routes(api: &mut Api) {
 
 async fn create(call: Call, request: Request) -> Result<Response, Problem> {
     let _permit = upload_permit(&call).await?;
-    let Raw(file) = Raw::from_request(request, &call.app).await?;
+    let FileBody(file, _turn) = FileBody::from_request(request, &call.app).await?;
     let format =
         media_format("the request body", &file, None).map_err(|why| Problem::new(Code::InvalidValue, why))?;
     json(StatusCode::CREATED, &store_media(&call.app, file, format).await?, None)

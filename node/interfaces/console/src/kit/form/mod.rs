@@ -28,7 +28,7 @@ use shop::Code;
 use shop::audit::UndoChange;
 use shopnode_api_types::{Checks, etag, from_value};
 use shopnode_gateway::cookies::refuse_cross_site;
-use shopnode_gateway::{App, Call, Problem, Raw, form_pairs};
+use shopnode_gateway::{App, Call, FileBody, Problem, UploadTurn, form_pairs};
 use shopnode_pages::see_other;
 
 pub(super) use self::fields::Fields;
@@ -51,6 +51,7 @@ pub struct Sent {
     pub fingerprint: [u8; 32],
     typed: Typed,
     files: Vec<File>,
+    _turn: UploadTurn,
     /// The JSON pointer of each field in the last document that was made.
     pointers: Mutex<Vec<(String, String)>>,
     is_partly_saved: AtomicBool,
@@ -92,7 +93,7 @@ impl FromRequest<App> for Form {
         refuse_cross_site(&app.http, request.headers())?;
         let (mut parts, body) = request.into_parts();
         let page = Page::from_request_parts(&mut parts, app).await?;
-        let Raw(body) = Raw::from_request(Request::from_parts(parts, body), app).await?;
+        let FileBody(body, turn) = FileBody::from_request(Request::from_parts(parts, body), app).await?;
         let media = page.call.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let (pairs, files) = match multer::parse_boundary(media.unwrap_or_default()) {
             Ok(boundary) => parts_of(body, boundary).await.map_err(|_| malformed())?,
@@ -118,6 +119,7 @@ impl FromRequest<App> for Form {
             fingerprint: hash.finalize().into(),
             typed,
             files,
+            _turn: turn,
             pointers: Mutex::default(),
             is_partly_saved: AtomicBool::new(false),
             was_paid_before: AtomicBool::new(false),
