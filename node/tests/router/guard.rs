@@ -95,7 +95,7 @@ async fn a_rule_is_tried_without_a_request() {
 async fn a_limit_is_for_each_address() {
     let harness = harness(false);
     let limit = |action: &str| {
-        json!({"rules": [{"name": "slow", "action": action, "path": "/store", "per_minute": 6}]}).to_string()
+        json!({"rules": [{"name": "slow", "action": action, "path": "/store", "per_minute": 1}]}).to_string()
     };
     for action in ["log", "limit"] {
         harness.admin(RULES, &[], &limit(action)).await.expect(204);
@@ -105,6 +105,71 @@ async fn a_limit_is_for_each_address() {
     assert_eq!(second.verdict(), (429, "rate_limited".into()));
     assert!(!second.header("retry-after").is_empty());
     assert_eq!(from(&harness, "203.0.113.10", LIST).await.status, 200);
+}
+
+async fn with_rule(action: &str, mut rule: serde_json::Value) -> Harness {
+    let harness = harness(false);
+    rule["name"] = "rule".into();
+    for action in ["log", action] {
+        rule["action"] = action.into();
+        harness.admin(RULES, &[], &json!({"rules": [rule]}).to_string()).await.expect(204);
+    }
+    harness
+}
+
+/// Sends a request several times, and returns how many were over a limit.
+async fn limited(harness: &Harness, line: &str, times: usize) -> usize {
+    let mut count = 0;
+    for _ in 0..times {
+        count += usize::from(from(harness, "203.0.113.9", line).await.status == 429);
+    }
+    count
+}
+
+#[tokio::test]
+async fn a_limit_counts_pages_unless_it_names_their_assets() {
+    let harness = with_rule("limit", json!({"path": "/", "per_minute": 2})).await;
+    for asset in ["GET /store/v1/images/1", "GET /assets/theme/1/a", "GET /_next/a.js"] {
+        assert_eq!(limited(&harness, asset, 3).await, 0, "{asset}");
+    }
+    assert_eq!(limited(&harness, LIST, 3).await, 1);
+    assert_eq!(limited(&harness, "GET /store/v1/products/a.js", 1).await, 1);
+
+    let harness = with_rule("limit", json!({"path": "/store/v1/images", "per_minute": 1})).await;
+    assert_eq!(limited(&harness, "GET /store/v1/images/1", 2).await, 1);
+}
+
+#[tokio::test]
+async fn the_built_in_limits_allow_a_page_with_many_missing_images() {
+    let harness = Harness::with(|config| {
+        config.rate_limit.enabled = true;
+        config.rate_limit.read = shopnode_base::config::RateLimitClass { per_minute: 1, burst: 4 };
+    });
+    assert_eq!(limited(&harness, "GET /store/v1/images/1", 40).await, 0);
+    assert_eq!(limited(&harness, LIST, 5).await, 1);
+}
+
+#[tokio::test]
+async fn a_blocked_visitor_gets_a_page_that_says_so_with_its_styles() {
+    let harness = with_rule("block", json!({"path": "/"})).await;
+    let page = harness.call("GET /login", &["accept: text/html"], "").await;
+    assert!(page.status == 403 && page.text.contains("Access is blocked"), "{}", page.text);
+    assert_eq!(harness.call("GET /assets/none.css", &[], "").await.status, 404);
+    assert_eq!(harness.call("GET /assets/theme/1/none.css", &[], "").await.status, 403);
+}
+
+#[tokio::test]
+async fn a_rule_covers_each_spelling_of_its_page() {
+    let harness = with_rule("block", json!({"method": "GET", "path": "/products/tea"})).await;
+    for (line, is_blocked) in [
+        ("GET /de/products/tea", true),
+        ("GET /de/products/%74e%61", true),
+        ("HEAD /products/tea", true),
+        ("GET /de/products/cup", false),
+        ("GET /my/products/tea", false),
+    ] {
+        assert_eq!(from(&harness, "203.0.113.9", line).await.status == 403, is_blocked, "{line}");
+    }
 }
 
 #[tokio::test]

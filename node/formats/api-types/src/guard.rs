@@ -37,6 +37,15 @@ impl GuardInput {
             if self.rules[..place].iter().any(|other| other.name == rule.name) {
                 checks.fail(member(&pointer, "name"), "another rule has this name");
             }
+            // An earlier release may have stored such a rule. Every change sends all rules, so it has to pass.
+            if let Some(fault) = unmet_condition(rule)
+                && !current
+                    .rules
+                    .iter()
+                    .any(|known| known.name == rule.name && unmet_condition(known).as_ref() == Some(&fault))
+            {
+                checks.fail(member(&pointer, fault.field), fault.cause);
+            }
             let is_tried = current.rules.iter().any(|known| known.differs_in_action_only(rule));
             if rule.action != GuardAction::Log && !is_tried {
                 let detail =
@@ -52,6 +61,37 @@ impl GuardInput {
         checks.finish()?;
         Ok(SetGuardRules { if_revision: self.revision.unwrap_or(current.revision), rules: self.rules })
     }
+}
+
+/// A condition that is well-formed, but that the requests for which it was meant do not meet.
+#[derive(Debug, PartialEq, Eq)]
+pub struct UnmetCondition {
+    pub field: &'static str,
+    pub cause: String,
+}
+
+pub fn unmet_condition(rule: &GuardRule) -> Option<UnmetCondition> {
+    let path = rule.path.as_deref().unwrap_or_default();
+    let header = rule.header.as_ref().map(|header| header.name.to_ascii_lowercase()).unwrap_or_default();
+    let network = rule.network.as_deref().unwrap_or_default();
+    let address = network.split('/').next().and_then(|address| address.parse::<IpAddr>().ok());
+    let (field, cause) = if path.contains(['*', '{']) {
+        ("path", format!("`{path}` is a pattern, but a path is a plain prefix, like `/products/`"))
+    } else if path.contains(['#', '\\']) || path.contains("//") {
+        ("path", format!("no page's path starts with `{path}`: remove each `#`, backslash and double slash"))
+    } else if header.starts_with("x-forwarded-") || matches!(header.as_str(), "forwarded" | "x-real-ip") {
+        (
+            "header",
+            format!(
+                "nodes remove `{header}` before they evaluate rules: use a network to match an IP address"
+            ),
+        )
+    } else if address.is_some_and(|address| address != address.to_canonical()) {
+        ("network", format!("IPv4 clients do not match `{network}`: write it like 203.0.113.0/24"))
+    } else {
+        return None;
+    };
+    Some(UnmetCondition { field, cause })
 }
 
 fn check(checks: &mut Checks, pointer: &str, rule: &GuardRule) {
@@ -273,6 +313,17 @@ mod tests {
     }
 
     #[test]
+    fn a_stored_pattern_prevents_no_change() {
+        let rule = |action: &str, path: &str| json!({"name": "bots", "action": action, "path": path});
+        let stored =
+            Guard { rules: vec![from_value(rule("log", "/products/*")).unwrap()], ..Guard::default() };
+        for sent in [rule("log", "/products/*"), rule("block", "/products/*"), rule("log", "/products/")] {
+            assert!(wrong(&stored, sent, false).is_empty());
+        }
+        assert_eq!(wrong(&stored, rule("log", "/pages/*"), false), ["/rules/0/path"]);
+    }
+
+    #[test]
     fn staff_are_not_locked_out_by_accident() {
         let rule = |action: &str| json!({"name": "office", "action": action, "path": "/admin"});
         let tried = with(rule("log"));
@@ -292,6 +343,10 @@ mod tests {
         check("path", json!("store"));
         check("header", json!({"name": "Cookie", "value": "a=b"}));
         check("network", json!("203.0.113.0/33"));
+        check("path", json!("/products/*"));
+        check("path", json!("//shop.example/cart"));
+        check("header", json!({"name": "X-Forwarded-For", "value": "203.0.113.9"}));
+        check("network", json!("::ffff:203.0.113.9"));
         check("country", json!("de"));
         check("per_minute", json!(0));
     }

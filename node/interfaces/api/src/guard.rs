@@ -7,7 +7,7 @@ use http::{HeaderMap, HeaderName, HeaderValue, Method};
 use shop::Code;
 use shop::guard::guard;
 use shopnode_api_types::guard::{GuardRuleView, GuardTestQuery, GuardTestView, GuardView};
-use shopnode_gateway::{Call, ClientAddress, Problem};
+use shopnode_gateway::{Call, ClientAddress, Problem, ReadResult};
 use shopnode_operations as op;
 
 use crate::adapter::Api;
@@ -85,12 +85,10 @@ async fn test(call: Call, query: GuardTestQuery) -> Result<Response, Problem> {
             named.ok_or_else(|| invalid("header: expected a name and a value, such as `User-Agent: bot`"))?;
         headers.insert(name, value);
     }
-    let app = call.app.clone();
-    let seen = call.read_records(|view| {
-        app.guard.replace(&guard(view)?);
-        let (country, rules) =
-            app.guard.test(&method, &query.path, &headers, ClientAddress(address.to_canonical()));
-        Ok(GuardTestView { country: country.map(str::to_owned), rules })
-    });
-    seen.await?.answer()
+    let app = &call.app;
+    let ReadResult { value: stored, index } = call.read_records(|view| Ok(guard(view)?)).await?;
+    app.guard.replace(&stored);
+    let (country, rules) =
+        app.guard.test(app, &method, &query.path, &headers, ClientAddress(address.to_canonical()));
+    ReadResult { value: GuardTestView { country: country.map(str::to_owned), rules }, index }.answer()
 }

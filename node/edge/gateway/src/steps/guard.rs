@@ -26,10 +26,11 @@ use shopnode_auth::Principal;
 use super::authenticate::authenticate;
 use super::hygiene::ClientAddress;
 use super::observe::Arrival;
-use super::rate_limit;
+use super::rate_limit::{self, RouteClass};
+use super::translated::without_language;
 use crate::handler::problem::Problem;
 use crate::state::app::App;
-use rule::{Asked, Rule};
+use rule::{Asked, Rule, decoded};
 use score::Score;
 
 /// How often a node compares its rules with the state.
@@ -108,13 +109,15 @@ impl Guard {
     /// Returns the country of an address, and the rules that are for a request. It counts nothing.
     pub fn test(
         &self,
+        app: &App,
         method: &Method,
         path: &str,
         headers: &HeaderMap,
         address: ClientAddress,
     ) -> (Option<&str>, Vec<GuardRule>) {
         let country = self.countries.find(address.0);
-        let asked = Asked { method, path, headers, address: address.0, country };
+        let page = decoded(without_language(app, path).unwrap_or(path));
+        let asked = Asked { method, path, page, authority: None, headers, address: address.0, country };
         let rules = self.rules.load();
         let found = rules.rules.iter().filter(|rule| rule.is_for(&asked));
         let found = found.map(|rule| rule.rule.clone()).collect();
@@ -149,10 +152,13 @@ impl Guard {
 }
 
 /// Returns the address of a request if its refusals count. Callers with credentials have limits of their own. A proxy on
-/// this machine that is not in `http.trusted_proxies` speaks for all customers.
+/// this machine that is not in `http.trusted_proxies` speaks for all customers. A page's missing images are not its visitor's fault.
 pub fn scored(request: &Request) -> Option<ClientAddress> {
     let address = request.extensions().get::<ClientAddress>().copied();
-    let is_scored = !request.headers().contains_key(AUTHORIZATION) && !is_reserved(request.uri().path());
+    let path = request.uri().path();
+    let is_scored = !request.headers().contains_key(AUTHORIZATION)
+        && !is_reserved(path)
+        && RouteClass::of(request.method(), path) != RouteClass::Asset;
     address.filter(|address| is_scored && !address.0.is_loopback())
 }
 
@@ -205,9 +211,11 @@ pub fn admit(app: &App, request: &Request) -> Result<(), Problem> {
     }
     let (method, path, headers) = (request.method(), request.uri().path(), request.headers());
     let country = guard.countries.find(address.0);
-    let asked = Asked { method, path, headers, address: address.0, country };
+    let page = decoded(without_language(app, path).unwrap_or(path));
+    let authority = request.uri().authority().map(|authority| authority.as_str());
+    let asked = Asked { method, path, page, authority, headers, address: address.0, country };
     for rule in rules.rules.iter().filter(|rule| rule.is_for(&asked)) {
-        let over = rule.charge(address.into());
+        let over = rule.charge(address.into(), &asked);
         if over.is_ok() {
             continue;
         }

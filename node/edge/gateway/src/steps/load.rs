@@ -81,7 +81,9 @@ impl Importance {
         match RouteClass::of(request.method(), path) {
             RouteClass::Order | RouteClass::Hook => Self::Paying,
             RouteClass::Write if is_order_form() => Self::Paying,
-            RouteClass::Read if is_guest && !is_at_checkout && !is_buyers_page() => Self::Browsing,
+            RouteClass::Read | RouteClass::Asset if is_guest && !is_at_checkout && !is_buyers_page() => {
+                Self::Browsing
+            }
             RouteClass::Admin if path == "/admin/v1/sql" => Self::Browsing,
             _ => Self::Shopping,
         }

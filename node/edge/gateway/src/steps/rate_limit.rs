@@ -20,6 +20,7 @@ use shop::Code;
 use shop::ids::{ClientId, CustomerId, StaffId};
 
 pub use class::RouteClass;
+pub(super) use class::is_asset;
 pub use exchange::exchange;
 pub(super) use keyed::Keyed;
 pub use keyed::LimitStatus;
@@ -55,6 +56,7 @@ impl From<ClientAddress> for Caller {
 /// The limits of this node.
 pub struct RateLimits {
     read: Option<Keyed>,
+    asset: Option<Keyed>,
     write: Option<Keyed>,
     order: Option<Keyed>,
     auth: Option<Keyed>,
@@ -83,6 +85,8 @@ pub struct RateLimits {
     download: Option<Keyed>,
 }
 
+/// How many assets an address may load for each read that it may send.
+const ASSETS_PER_READ: u32 = 10;
 /// Failed sign-ins of one account, or orders claimed by their postal code: ten, and then one a minute.
 const ACCOUNT: RateLimitClass = RateLimitClass { per_minute: 1, burst: 10 };
 /// Requests of one staff member with a token: 500 a second. A script that sends one request after the other stays below it.
@@ -114,6 +118,7 @@ impl RateLimits {
         let keyed = |name, class: RateLimitClass| config.enabled.then(|| Keyed::new(name, class)).flatten();
         Self {
             read: keyed("read", config.read),
+            asset: keyed("asset", multiplied(config.read, ASSETS_PER_READ)),
             write: keyed("write", config.write),
             order: keyed("order", config.order),
             auth: keyed("auth", config.auth),
@@ -147,6 +152,7 @@ impl RateLimits {
     fn of(&self, class: RouteClass) -> Option<&Keyed> {
         match class {
             RouteClass::Read => self.read.as_ref(),
+            RouteClass::Asset => self.asset.as_ref(),
             RouteClass::Write => self.write.as_ref(),
             RouteClass::Order => self.order.as_ref(),
             RouteClass::Auth => self.auth.as_ref(),
@@ -159,7 +165,7 @@ impl RateLimits {
     /// Returns the limit of a client for one class. It applies in addition to the client's limit for all classes.
     fn of_client(&self, class: RouteClass) -> Option<&Keyed> {
         match class {
-            RouteClass::Read => self.client_read.as_ref(),
+            RouteClass::Read | RouteClass::Asset => self.client_read.as_ref(),
             RouteClass::Write => self.client_write.as_ref(),
             RouteClass::Order => self.client_order.as_ref(),
             RouteClass::Admin => self.client_admin.as_ref(),
@@ -168,7 +174,7 @@ impl RateLimits {
     }
 
     /// Returns the limits by the numbers that nodes use for them in messages. Append only; never reorder.
-    fn numbered(&self) -> [Option<&Keyed>; 27] {
+    fn numbered(&self) -> [Option<&Keyed>; 28] {
         [
             &self.read,
             &self.write,
@@ -197,6 +203,7 @@ impl RateLimits {
             &self.point_lookup,
             &self.point_search,
             &self.point_check,
+            &self.asset,
         ]
         .map(Option::as_ref)
     }
@@ -375,6 +382,13 @@ impl RateLimits {
         let of_class = charge(self.of_client(class)).map_err(refused)?;
         let of_all = charge(self.client.as_ref()).map_err(refused)?;
         Ok(of_class.or(of_all))
+    }
+}
+
+pub(super) fn multiplied(class: RateLimitClass, factor: u32) -> RateLimitClass {
+    RateLimitClass {
+        per_minute: class.per_minute.saturating_mul(factor),
+        burst: class.burst.saturating_mul(factor),
     }
 }
 

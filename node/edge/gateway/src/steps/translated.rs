@@ -39,7 +39,8 @@ pub(super) fn handler(
                 Problem::new(Code::NotFound, "no route matches this path").into_response()
             });
         }
-        if let Some(target) = without_language(&app, request.uri()) {
+        if let Some(target) = without_language(&app, request.uri().path()).and_then(|path| path.parse().ok())
+        {
             let sent = std::mem::replace(request.uri_mut(), target);
             request.extensions_mut().insert(Sent(sent));
         }
@@ -48,10 +49,11 @@ pub(super) fn handler(
     }
 }
 
-fn without_language(app: &App, uri: &Uri) -> Option<Uri> {
+/// Returns the rest of a path that starts with one of the shop's languages.
+pub(super) fn without_language<'a>(app: &App, path: &'a str) -> Option<&'a str> {
     // `/de/` is not the home page, but leads to it.
-    let (language, rest) = split_language(uri.path());
-    let language = language.filter(|_| !uri.path().ends_with('/'))?;
+    let (language, rest) = split_language(path);
+    let language = language.filter(|_| !path.ends_with('/'))?;
     let seen = app.read_now(|view| Ok(offered(&storefront(view)?.settings))).ok()?;
-    is_prefix(language, &seen.value).then(|| rest.parse().ok())?
+    is_prefix(language, &seen.value).then_some(rest)
 }

@@ -1,25 +1,44 @@
 //! One rule as a node evaluates it, and its counters.
 
+use std::borrow::Cow;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use http::header::HOST;
 use http::{HeaderMap, HeaderName, Method};
-use shop::guard::GuardRule;
+use percent_encoding::percent_decode_str;
+use shop::guard::{GuardRule, is_reserved};
 use shopnode_base::config::{Cidr, RateLimitClass};
 
-use crate::steps::rate_limit::{Caller, Keyed, LimitStatus};
+use crate::steps::rate_limit::{Caller, Keyed, LimitStatus, RouteClass, is_asset, multiplied};
+
+/// How many assets an address may load for each request that a rule allows.
+const ASSETS_PER_PAGE: u32 = 50;
+/// So many requests may always come together, if the rule allows them in a minute. A click can cause a form, a redirect and a page.
+const MIN_BURST: u32 = 20;
 
 /// The parts of a request that rules judge.
 pub struct Asked<'a> {
     pub method: &'a Method,
     pub path: &'a str,
+    /// The path without its language, and [`decoded`].
+    pub page: Cow<'a, str>,
+    /// HTTP/2 has this in place of `Host`.
+    pub authority: Option<&'a str>,
     pub headers: &'a HeaderMap,
     pub address: IpAddr,
     pub country: Option<&'a str>,
 }
 
+/// Routes decode their parameters, so `/products/%74ea` is the page `/products/tea`.
+pub fn decoded(path: &str) -> Cow<'_, str> {
+    percent_decode_str(path).decode_utf8_lossy()
+}
+
 pub struct Rule {
     pub rule: GuardRule,
+    /// The rule's path, [`decoded`].
+    prefix: String,
     network: Option<Cidr>,
     header: Option<(HeaderName, String)>,
     seen: Arc<Seen>,
@@ -28,6 +47,8 @@ pub struct Rule {
 /// What stays when only the action of a rule changes.
 struct Seen {
     limit: Option<Keyed>,
+    /// `None` if the rule names assets. They then count towards `limit`.
+    asset_limit: Option<Keyed>,
     refused: Mutex<LastHour>,
 }
 
@@ -42,27 +63,45 @@ impl Rule {
             tracing::warn!(rule = rule.name, "a guard rule cannot be parsed and is skipped");
             return None;
         };
-        let seen = known.map_or_else(|| Arc::new(Seen::new(rule.per_minute)), |known| known.seen.clone());
-        Some(Self { rule: rule.clone(), network, header, seen })
+        let seen = known.map_or_else(|| Arc::new(Seen::new(rule)), |known| known.seen.clone());
+        let prefix = decoded(rule.path.as_deref().unwrap_or("/")).into_owned();
+        Some(Self { rule: rule.clone(), prefix, network, header, seen })
     }
 
     /// Returns whether a request meets all conditions.
     pub fn is_for(&self, asked: &Asked<'_>) -> bool {
-        self.rule.reaches(asked.path)
-            && self.rule.method.as_deref().is_none_or(|method| method == asked.method.as_str())
+        // HEAD runs the handler of GET.
+        let is_method = |method: &str| {
+            method == asked.method.as_str() || (method == "GET" && asked.method == Method::HEAD)
+        };
+        self.is_for_path(asked)
+            && self.rule.method.as_deref().is_none_or(is_method)
             && self.network.is_none_or(|network| network.contains(asked.address))
             && self.rule.country.as_deref().is_none_or(|country| asked.country == Some(country))
             && self.header.as_ref().is_none_or(|(name, value)| {
                 asked.headers.get_all(name).iter().any(|found| found.as_bytes() == value.as_bytes())
+                    || (name == HOST && asked.authority == Some(value))
             })
+    }
+
+    fn is_for_path(&self, asked: &Asked<'_>) -> bool {
+        // The error page and the staff's sign-in need these styles and scripts.
+        let is_shared = asked.method.is_safe()
+            && asked.path.strip_prefix("/assets/").is_some_and(|name| !name.contains('/'));
+        let may_apply = match is_shared {
+            true => self.prefix.starts_with("/assets"),
+            false => !is_reserved(asked.path) || self.rule.path.as_deref().is_some_and(is_reserved),
+        };
+        may_apply && (asked.page.starts_with(&self.prefix) || decoded(asked.path).starts_with(&self.prefix))
     }
 
     /// Counts a request of the rule against the limit of its caller.
     ///
     /// # Errors
     /// The status of the limit if the request is over it, or nothing if the rule has no limit.
-    pub fn charge(&self, caller: Caller) -> Result<(), Option<LimitStatus>> {
-        match &self.seen.limit {
+    pub fn charge(&self, caller: Caller, asked: &Asked<'_>) -> Result<(), Option<LimitStatus>> {
+        let is_asset = RouteClass::of(asked.method, asked.path) == RouteClass::Asset;
+        match self.seen.asset_limit.as_ref().filter(|_| is_asset).or(self.seen.limit.as_ref()) {
             Some(limit) => limit.charge(caller).map(drop).map_err(Some),
             None => Err(None),
         }
@@ -79,12 +118,16 @@ impl Rule {
 }
 
 impl Seen {
-    fn new(per_minute: Option<u32>) -> Self {
-        // A page sends several requests at once, so ten seconds' worth may come together.
-        let limit = per_minute.and_then(|per_minute| {
-            Keyed::new("guard", RateLimitClass { per_minute, burst: per_minute.div_ceil(6) })
+    fn new(rule: &GuardRule) -> Self {
+        let class = rule.per_minute.map(|per_minute| {
+            let in_ten_seconds = per_minute.div_ceil(6);
+            RateLimitClass { per_minute, burst: in_ten_seconds.max(MIN_BURST).min(per_minute) }
         });
-        Self { limit, refused: Mutex::new(LastHour { minutes: [0; 60], newest: 0 }) }
+        let limit = class.and_then(|class| Keyed::new("guard", class));
+        let asset_limit = class
+            .filter(|_| !rule.path.as_deref().is_some_and(is_asset))
+            .and_then(|class| Keyed::new("guard", multiplied(class, ASSETS_PER_PAGE)));
+        Self { limit, asset_limit, refused: Mutex::new(LastHour { minutes: [0; 60], newest: 0 }) }
     }
 }
 

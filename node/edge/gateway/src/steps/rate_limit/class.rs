@@ -2,10 +2,15 @@
 
 use http::Method;
 
+const ASSET_EXTENSIONS: [&str; 13] =
+    ["avif", "css", "gif", "ico", "jpeg", "jpg", "js", "mjs", "png", "svg", "webp", "woff", "woff2"];
+
 /// A class of routes with a limit of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RouteClass {
     Read,
+    /// The images, styles, scripts and fonts that a page loads.
+    Asset,
     Write,
     /// Routes that place orders or pay for them.
     Order,
@@ -35,6 +40,8 @@ impl RouteClass {
             Self::Hook
         } else if matches!(path, "/livez" | "/readyz" | "/metrics" | "/openapi.json") {
             Self::Unlimited
+        } else if reads && is_asset(path) {
+            Self::Asset
         } else if reads {
             Self::Read
         } else if path == "/store/v1/orders"
@@ -46,6 +53,19 @@ impl RouteClass {
             Self::Write
         }
     }
+}
+
+/// Returns whether a path is that of an asset, or of a directory of them. Header fields cannot tell, because a bot chooses them.
+pub fn is_asset(path: &str) -> bool {
+    let is_within = |directory: &str| {
+        path.strip_prefix(directory).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    };
+    if is_within("/store") {
+        return is_within("/store/v1/images") || is_within("/store/v1/media");
+    }
+    // A merchant's own storefront has directories of its own.
+    let extension = path.rsplit_once('.').map_or("", |(_, extension)| extension);
+    is_within("/assets") || ASSET_EXTENSIONS.contains(&extension)
 }
 
 #[cfg(test)]
