@@ -6,6 +6,7 @@ import json
 import re
 import uuid
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from jsonschema_rs import Draft202012Validator
 
@@ -31,10 +32,15 @@ class Client:
     def paths(self) -> dict[str, Object]:
         return {path: as_object(methods) for path, methods in as_object(self.document.root["paths"]).items()}
 
+    @cached_property
+    def routes(self) -> list[tuple[re.Pattern[str], Object]]:
+        """The paths with the fewest parameters come first."""
+        paths = sorted(self.paths().items(), key=lambda each: each[0].count("{"))
+        return [(re.compile(re.sub(r"\{\w+\}", "[^/]+", path)), methods) for path, methods in paths]
+
     def operation(self, method: str, target: str) -> Object:
         path = target.partition("?")[0]
-        matches = [each for each in self.paths() if re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", each), path)]
-        return as_object(self.paths()[min(matches, key=lambda each: each.count("{"))][method.lower()])
+        return next(as_object(methods[method.lower()]) for pattern, methods in self.routes if pattern.fullmatch(path))
 
     def call(self, method: str, target: str, body: Json = None, etag: str | None = None) -> Response:
         """Sends a request, and reports what the document forbids in a JSON response."""
@@ -64,8 +70,19 @@ class Client:
     def validator(self, schema: Object) -> Draft202012Validator:
         key = json.dumps(schema)
         if key not in self.validators:
-            self.validators[key] = Draft202012Validator(schema | {"components": self.document.root["components"]})
+            self.validators[key] = Draft202012Validator(schema | {"components": {"schemas": self.referenced(schema)}})
         return self.validators[key]
+
+    def referenced(self, schema: Json) -> Object:
+        """Returns the named schemas that one needs. A validator takes long to load all of them."""
+        found: Object = {}
+        pending = [schema]
+        while pending:
+            for reference, name in re.findall(r'"(#/components/schemas/([^"]+))"', json.dumps(pending.pop())):
+                if name not in found:
+                    found[name] = self.document.resolve({"$ref": reference})
+                    pending.append(found[name])
+        return found
 
     def writable(self, schema: Json, value: Json) -> Json:
         """Returns the part of a value that a request's schema has fields for."""
