@@ -23,7 +23,7 @@ sys.path.insert(0, str(HERE))
 
 from client import Client
 from earlier_shopctl import run_reading_commands
-from features import add_features
+from features import PRICE, add_features
 from openapi import Document, Object, Say, as_list, as_object
 from round_trips import write_back_all
 from stored_shop import Node, serving
@@ -124,6 +124,30 @@ def use_as_each_client(shop: Shop, say: Say) -> None:
     for client in (v0_3, v0_4, today):
         shop.read_all(client)
         write_back_all(client, today, shop.target_of)
+    check_what_0_3_cannot_show(v0_3, today, shop.ids)
+
+
+def check_what_0_3_cannot_show(v0_3: Client, today: Client, ids: dict[str, str]) -> None:
+    order = f"/admin/v1/orders/{ids['orders']}"
+    for street in ("", "Lindenweg 4"):
+        today.ok("PATCH", f"{order}/contact", {"shipping_address": {"line1": street}}, "*")
+        v0_3.ok("PATCH", f"{order}/contact", {"shipping_address": {"line1": "-", "name": "Ada King"}}, "*")
+        stored = as_object(today.ok("GET", order)["shipping_address"])["line1"]
+        if stored != ("-" if street else ""):
+            v0_3.say(f"writing `-` over the street `{street}` stores `{stored}`")
+
+    long: Object = {"currency": "EUR", "lines": [{"title": f"Part {number}", "quantity": 1, "unit_price": PRICE} for number in range(101)]}
+    draft = f"/admin/v1/drafts/{today.ok('POST', '/admin/v1/drafts', long)['id']}"
+    v0_3.ok("GET", "/admin/v1/drafts")
+    if v0_3.call("PUT", draft, v0_3.ok("GET", draft)["content"], "*").status != 409:
+        v0_3.say("a draft can be replaced although some of its lines are not shown")
+
+    guest = replace(v0_3, headers=v0_3.headers | {"Authorization": ""})
+    for hidden, paths in (("prices", "products?sort=price"), ("products", "products products/ring categories availability?sku=RING")):
+        today.ok("PATCH", "/admin/v1/settings", {"wholesale_groups": ["trade"], "hidden_from_public": hidden}, "*")
+        for path in paths.split():
+            if "business customers" not in str(guest.call("GET", f"/store/v1/{path}").body.get("detail")):
+                v0_3.say(f"{path} does not say that {hidden} are hidden")
 
 
 def main() -> int:

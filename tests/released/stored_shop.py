@@ -33,7 +33,7 @@ class Node:
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=15)
         try:
             usual = {"Authorization": f"Bearer {self.token}", "Consistency": "linearizable"}
-            connection.request(method, path, body, usual | headers)
+            connection.request(method, path, body, {name: value for name, value in (usual | headers).items() if value})
             response = connection.getresponse()
             return response, response.read()
         finally:

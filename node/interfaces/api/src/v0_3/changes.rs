@@ -7,6 +7,10 @@ use shopnode_operations::schema::{AddSchema, Schemas};
 use utoipa::openapi::schema::{AdditionalProperties, ArrayItems};
 use utoipa::openapi::{self, RefOr};
 
+/// 0.3.0 requires a street, which a buyer who collects the order need not give.
+pub(super) const NO_STREET: &str = "-";
+const MAX_DRAFT_LINES: usize = 100;
+
 fn later_fields(schema: &str) -> &'static [&'static str] {
     match schema {
         "BankAccount" => &["account_number", "bank_code", "country"],
@@ -64,9 +68,13 @@ impl Schema {
             }
             let Some(fields) = value.as_object_mut() else { return };
             fields.retain(|name, _| !later_fields(schema).contains(&name.as_str()));
-            // 0.3.0 requires a street, which a buyer who collects the order need not give.
+            if schema == "DraftInput"
+                && let Some(Value::Array(lines)) = fields.get_mut("lines")
+            {
+                lines.truncate(MAX_DRAFT_LINES);
+            }
             if schema == "Address" && fields.get("line1").is_some_and(|street| street == "") {
-                fields.insert("line1".into(), "-".into());
+                fields.insert("line1".into(), NO_STREET.into());
             }
         });
     }

@@ -47,6 +47,11 @@ pub(super) fn restore(at: &str, request: &mut Value, stored: &Value, known: &Val
         {
             restore_entries(at, request, stored, known)
         }
+        // The client writes a placeholder back.
+        (request, Value::String(_), _) if request == known => {
+            request.clone_from(stored);
+            Ok(())
+        }
         _ => Ok(()),
     }
 }
@@ -56,6 +61,9 @@ fn restore_fields(at: &str, request: &mut Fields, stored: &Fields, known: &Field
         let is_pickup = request.get("pickup_at").is_some_and(|area| !area.is_null());
         let has_other_iban = request.get("iban") != stored.get("iban");
         match (request.get_mut(name), known.get(name)) {
+            (_, Some(Value::Array(shown))) if shown.len() < items(value).count() => {
+                return Err(refusal(member(at, name), "the stored list has further entries"));
+            }
             (None, None) if name == "pickup_address" && !is_pickup => {}
             // Buyers would see the numbers of two accounts.
             (None, None) if name == "account_number" && has_other_iban => {
@@ -196,6 +204,13 @@ mod tests {
             let request = quantities.iter().map(|quantity| json!({"sku": "A", "quantity": quantity}));
             assert_eq!(kept(&lines, request.collect()), expected, "{quantities:?}");
         }
+    }
+
+    #[test]
+    fn a_placeholder_is_not_stored() {
+        let mut address = json!({"line1": "-"});
+        restore("", &mut address, &json!({"line1": ""}), &json!({"line1": "-"})).unwrap();
+        assert_eq!(address, json!({"line1": ""}));
     }
 
     #[test]

@@ -12,11 +12,16 @@ use http::header::{CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_MATCH, IF_NONE_MATCH};
 use http::{Method, StatusCode};
 use serde_json::Value;
 use shop::Code;
-use shopnode_gateway::{Json, Problem, forbid_caching};
+use shop::ids::OrderId;
+use shop::order::queries;
+use shopnode_api_types::Reference;
+use shopnode_app::names::{Place, resolve};
+use shopnode_gateway::{Call, Json, Problem, forbid_caching};
 use shopnode_operations::input::InputKind;
 use shopnode_operations::schema::{AddSchema, JSON};
+use shopnode_operations::{self as op, Operation};
 
-use self::changes::Schema;
+use self::changes::{NO_STREET, Schema};
 use crate::adapter::{Endpoint, Received};
 
 /// How often a write without `If-Match` starts again because somebody else wrote in between.
@@ -65,6 +70,14 @@ async fn write(endpoint: &Endpoint, received: Received, schema: Schema) -> Resul
     if call.method == Method::PATCH {
         schema.narrow_nulls(&mut body.value);
     }
+    if endpoint.description.name == op::CorrectOrderContact::DESCRIPTION.name
+        && let Some(street) =
+            body.value.pointer_mut("/shipping_address/line1").filter(|street| **street == NO_STREET)
+        && let Some(order) = ids.as_slice().first().and_then(|name| name.parse().ok())
+        && lacks_street(&call, order).await?
+    {
+        *street = "".into();
+    }
     let Some((read, stored_form)) = endpoint.read.as_ref().zip(keep::stored_form(endpoint.description.name))
     else {
         return (endpoint.handler)(Received::with_body(call, ids, &body)).await;
@@ -91,6 +104,13 @@ async fn write(endpoint: &Endpoint, received: Received, schema: Schema) -> Resul
             result => return result,
         }
     }
+}
+
+async fn lacks_street(call: &Call, order: Reference<OrderId>) -> Result<bool, Problem> {
+    let id = resolve(call, order, Place::Path).await?;
+    let order = call.read_records(|view| Ok(queries::get(view, id)?)).await?.value;
+    let address = order.and_then(|order| order.personal?.into_inner().shipping_address);
+    Ok(address.is_some_and(|address| address.line1.is_empty()))
 }
 
 /// Parses a handler's response, which is in memory already.
