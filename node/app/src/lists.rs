@@ -138,7 +138,9 @@ pub async fn list_stock(call: &Call, query: StockQuery) -> Listed<StockView> {
         let page = match &query.sku {
             // A SKU has at most one row for each location, and a shop has few locations.
             Some(sku) => {
-                Page { data: stock_of(view, sku)?.iter().map(StockView::from).collect(), next_cursor: None }
+                let levels = stock_of(view, sku)?.iter().map(StockView::from).collect();
+                let key = |level: &StockView| (level.sku.clone(), level.location_id);
+                Page::cut(levels, key, |_| true, after, query.limit)
             }
             None => Page::of(inventory::queries::list(view, after, limit)?, |level| StockView::from(&level)),
         };

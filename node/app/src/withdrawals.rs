@@ -131,9 +131,15 @@ pub async fn list_withdrawals(
     call.read(move |view| {
         let found = match query.order_id {
             Some(order) => {
-                let mut data = of_order(view, order, now)?;
-                data.retain(|found| !only_open || found.status != WithdrawalStatus::Resolved);
-                return Ok(Page { data, next_cursor: None });
+                let matches =
+                    |found: &WithdrawalView| !only_open || found.status != WithdrawalStatus::Resolved;
+                return Ok(Page::cut(
+                    of_order(view, order, now)?,
+                    |found| found.id,
+                    matches,
+                    after,
+                    query.limit,
+                ));
             }
             None if only_open => queries::open(view, after, limit)?,
             None => queries::list(view, after, limit)?,

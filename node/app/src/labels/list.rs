@@ -51,30 +51,36 @@ pub async fn list_labels(call: &Call, query: LabelsQuery) -> Result<ReadResult<P
             query.state.is_none_or(|state| state == label.state)
                 && (batch.is_none() || query.batch == label.batch)
         };
-        let mut page = Page { data: Vec::new(), next_cursor: None };
+        let cut = |all: Vec<LabelView>| {
+            Page::cut(all, |label| (label.created_at, label.id), matches, after, query.limit)
+        };
         if let Some(id) = order {
-            page.data
-                .extend(queries::get(view, id)?.iter().flat_map(|it| LabelView::all(id, it)).filter(matches));
-        } else if let Some(batch) = batch {
+            return Ok(cut(queries::get(view, id)?
+                .map(|order| LabelView::all(id, &order))
+                .unwrap_or_default()));
+        }
+        if let Some(batch) = batch {
             let first = (batch.created_at(), LabelId([0; 16]));
+            let mut labels = Vec::new();
             for entry in view.scan::<LabelsByTime>(Span::from(&first)).take(MAX_READ) {
-                page.data.extend(Some(view_of(view, entry?.0.1)?).filter(matches));
+                labels.push(view_of(view, entry?.0.1)?);
             }
-            page.data.sort_by_key(|label| label.order_number);
-        } else {
-            let (mut span, mut last) = (Span::<LabelsByTime>::all().reversed(), None);
-            if let Some(after) = &after {
-                span = span.resume_after(after);
+            labels.sort_by_key(|label| label.order_number);
+            return Ok(cut(labels));
+        }
+        let mut page = Page { data: Vec::new(), next_cursor: None };
+        let (mut span, mut last) = (Span::<LabelsByTime>::all().reversed(), None);
+        if let Some(after) = &after {
+            span = span.resume_after(after);
+        }
+        for (read, entry) in view.scan(span).enumerate() {
+            if read == MAX_READ || page.data.len() == query.limit.unwrap_or_default().get() {
+                page.next_cursor = last;
+                break;
             }
-            for (read, entry) in view.scan(span).enumerate() {
-                if read == MAX_READ || page.data.len() == query.limit.unwrap_or_default().get() {
-                    page.next_cursor = last;
-                    break;
-                }
-                let (key, _) = entry?;
-                page.data.extend(Some(view_of(view, key.1)?).filter(matches));
-                last = Some(Cursor::at(&key));
-            }
+            let (key, _) = entry?;
+            page.data.extend(Some(view_of(view, key.1)?).filter(matches));
+            last = Some(Cursor::at(&key));
         }
         Ok(page)
     })

@@ -28,6 +28,22 @@ impl<T> Page<T> {
         let next_cursor = found.next.as_ref().map(Cursor::at);
         Self { data: found.items.into_iter().map(view).collect(), next_cursor }
     }
+
+    /// Makes a page of a short list that was read whole. Without a limit, it has all that `matches`. The item at the cursor
+    /// need not match any more.
+    pub fn cut<K: Key + PartialEq>(
+        all: Vec<T>,
+        key: impl Fn(&T) -> K,
+        matches: impl Fn(&T) -> bool,
+        after: Option<K>,
+        limit: Option<Limit>,
+    ) -> Self {
+        let start = all.iter().position(|item| Some(key(item)) == after).map_or(0, |at| at + 1);
+        let mut rest = all.into_iter().skip(start).filter(matches);
+        let data = Vec::from_iter(rest.by_ref().take(limit.map_or(usize::MAX, Limit::get)));
+        let next_cursor = rest.next().and(data.last()).map(|last| Cursor::at(&key(last)));
+        Self { data, next_cursor }
+    }
 }
 
 /// The most matches that a filtered list counts.
@@ -183,7 +199,18 @@ pub struct PageQuery {
 mod tests {
     use proptest::prelude::{any, proptest};
 
-    use super::{Cursor, Limit};
+    use super::{Cursor, Limit, Page};
+
+    #[test]
+    fn a_short_list_is_cut_only_on_request() {
+        let cut = |after, limit| Page::cut(vec![5_u64, 4, 3, 1, 2], |it| *it, |it| it % 2 == 1, after, limit);
+        assert_eq!(cut(None, None), Page { data: vec![5, 3, 1], next_cursor: None });
+        assert_eq!(
+            cut(None, Limit::new(2)),
+            Page { data: vec![5, 3], next_cursor: Some(Cursor::at(&3_u64)) }
+        );
+        assert_eq!(cut(Some(4), Limit::new(2)), Page { data: vec![3, 1], next_cursor: None });
+    }
 
     #[test]
     fn a_cursor_leads_back_to_its_key() {
