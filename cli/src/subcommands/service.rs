@@ -5,7 +5,6 @@ use shop::storefront::{Purpose, ServiceKind};
 use shopnode_api_types::storefront::{ServiceInput, ServicesBlocker, ServicesView};
 use shopnode_operations::{self as op, Operation};
 
-use super::input::items;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::edit::keep_unknown;
@@ -22,7 +21,7 @@ pub enum Service {
     Get(Lookup),
     /// Add a service. Visitors are asked again
     Create(Set),
-    /// Add or change a service. Visitors are asked again
+    /// Add or replace a service. Visitors are asked again
     Set(Set),
     /// Remove a service
     Remove {
@@ -44,16 +43,16 @@ pub struct Set {
     /// What visitors agree to
     #[arg(long, value_parser = Purpose::ALL.map(Purpose::as_str))]
     purpose: Option<String>,
-    /// Further hosts that the script may reach, e.g. '*.chat.example'. An empty value removes them. Requires the scope *
+    /// Further hosts that the script may reach, e.g. '*.chat.example'. Requires the scope *
     #[arg(long, value_name = "LIST", value_delimiter = ',')]
-    hosts: Option<Vec<String>>,
+    hosts: Vec<String>,
 }
 
 impl Service {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let answer = context.client.get(&op::GetServices.at([]), &()).await?;
-        let current: ServicesView = output::read(&answer.body)?;
-        if let Some(blocker) = current.blocked_by {
+        let received: Value = output::read(&answer.body)?;
+        if let Ok(blocker) = serde_json::from_value(received["blocked_by"].clone()) {
             context.output.say(match blocker {
                 ServicesBlocker::NoConsoleHost => {
                     "warning: this node loads no services: set http.console_url on every node"
@@ -61,9 +60,11 @@ impl Service {
                 ServicesBlocker::CustomStorefront => "warning: only the built-in storefront loads services",
             });
         }
-        let place = |name: &str| current.services.iter().position(|service| key(&service.name) == key(name));
-        let received: Value = output::read(&answer.body)?;
-        let mut services = received["services"].as_array().cloned().unwrap_or_default();
+        let stored = received["services"].as_array().cloned().unwrap_or_default();
+        let place = |name: &str| {
+            stored.iter().position(|service| service["name"].as_str().map(key) == Some(key(name)))
+        };
+        let mut services = stored.clone();
         let sentence = match self {
             Self::Get(lookup) => return lookup.run(context, &op::GetServices.at([])).await,
             Self::List => return context.output.answer(&answer.body, tables),
@@ -82,9 +83,17 @@ impl Service {
                     Purpose::ALL.into_iter().find(|known| Some(known.as_str()) == purpose.as_deref());
                 let own_name = (kind == ServiceKind::Custom).then(|| name.clone());
                 let at = place(&name);
-                let old = at.map(|at| ServiceInput::from(current.services[at].clone())).unwrap_or_default();
-                let purpose = purpose.or(old.purpose);
-                let hosts = items(hosts).unwrap_or(old.hosts);
+                if let Some(old) = at.map(|at| &stored[at]) {
+                    let usual = if kind == ServiceKind::GoogleAnalytics {
+                        Purpose::Analytics
+                    } else {
+                        Purpose::Marketing
+                    };
+                    context.warn_of_dropped(&[
+                        ("--purpose", purpose.is_none() && old["purpose"] != usual.as_str()),
+                        ("--hosts", hosts.is_empty() && old["hosts"].get(0).is_some()),
+                    ]);
+                }
                 let input = ServiceInput { kind, id, name: own_name, purpose, script, hosts };
                 match at {
                     Some(at) => services[at] = keep_unknown::<ServiceInput>(&services[at], &input)?,
@@ -102,7 +111,7 @@ impl Service {
         };
         let payload = Payload::json(&json!({"services": services}))?;
         let answer =
-            context.client.change_if(&op::PutServices.at([]), payload, Some(current.revision)).await?;
+            context.client.change_if(&op::PutServices.at([]), payload, received["revision"].as_u64()).await?;
         context.changed(&answer, |view: &ServicesView| (sentence, tables(view)))
     }
 }

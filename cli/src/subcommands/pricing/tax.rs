@@ -50,7 +50,7 @@ pub enum Tax {
         #[command(flatten)]
         settings: Settings,
     },
-    /// Charge tax in another country or state, or change a registration. An empty value removes a part
+    /// Charge tax in another country or state, or replace a registration
     Register {
         /// Country or state, e.g. GB or US-TX
         area: Area,
@@ -153,12 +153,13 @@ impl Tax {
                 table
             }
             (Self::Register { area, number, from }, Some(mut table)) => {
-                let old = table.registrations.iter().find(|known| known.area == area);
-                let number = number.or_else(|| old?.number.clone()).filter(|number| !number.is_empty());
-                let from = match from {
-                    None => old.and_then(|old| old.from),
-                    given => time(context, "--from", given.filter(|text| !text.is_empty()))?,
-                };
+                let from = time(context, "--from", from)?;
+                if let Some(old) = table.registrations.iter().find(|known| known.area == area) {
+                    context.warn_of_dropped(&[
+                        ("--number", number.is_none() && old.number.is_some()),
+                        ("--from", from.is_none() && old.from.is_some()),
+                    ]);
+                }
                 table.registrations.retain(|known| known.area != area);
                 table.registrations.push(Registration { area, number, from });
                 table

@@ -17,7 +17,9 @@ use crate::output;
 use crate::subcommands::words::word;
 use crate::table::{Cell, Table, format_money};
 
-/// Add, change or remove a field that buyers fill in, such as an engraving. A change keeps what it does not name
+/// Add, change or remove a field that buyers fill in, such as an engraving
+///
+/// --label together with other options defines the field anew. Any other change keeps what it does not name.
 #[derive(Debug, clap::Args)]
 pub struct SetLineField {
     /// Product slug, SKU or id
@@ -42,7 +44,7 @@ pub struct SetLineField {
     /// One of the choices. Can be repeated
     #[arg(long, value_name = "TEXT")]
     choice: Vec<String>,
-    /// What each unit costs more, e.g. '5.00 EUR'. Repeat it for each currency; other currencies stay
+    /// What each unit costs more, e.g. '5.00 EUR'. Repeat it for each currency
     #[arg(long, value_name = "AMOUNT", value_parser = money)]
     surcharge: Vec<Money>,
     /// Remove the stored surcharge in all currencies
@@ -61,23 +63,25 @@ impl SetLineField {
         let mut fields = product.details.line_fields;
         match fields.iter().position(|field| field.key == self.key) {
             Some(at) if self.remove => _ = fields.remove(at),
+            Some(at) if self.defines_field() => {
+                let new = self.new_field();
+                let old = &fields[at];
+                let is_charged = |old: &Money| new.surcharge.iter().any(|new| new.currency == old.currency);
+                context.warn_of_dropped(&[
+                    ("--type", self.kind.is_none() && old.kind != new.kind),
+                    ("--required", old.required && !new.required),
+                    ("--max-length", old.max_length.is_some() && new.max_length.is_none()),
+                    ("--choice", !old.choices.is_empty() && new.choices.is_empty()),
+                    ("--surcharge", !old.surcharge.iter().all(is_charged)),
+                ]);
+                fields[at] = new;
+            }
             Some(at) => fields[at] = self.change(fields[at].clone()),
             None if self.label.is_none() => {
                 let advice = if self.remove { "" } else { ": add it with --label" };
                 return Err(Failure::Usage(format!("the product has no line field {}{advice}", self.key)));
             }
-            None => {
-                let blank = LineField {
-                    key: self.key.clone(),
-                    label: String::new(),
-                    kind: LineFieldType::Text,
-                    required: false,
-                    max_length: None,
-                    choices: Vec::new(),
-                    surcharge: Vec::new(),
-                };
-                fields.push(self.change(blank));
-            }
+            None => fields.push(self.new_field()),
         }
         let fields = keep_unknown::<Vec<LineField>>(&received["details"]["line_fields"], &fields)?;
         let body = Payload::json(&json!({"details": {"line_fields": fields}}))?;
@@ -88,6 +92,28 @@ impl SetLineField {
         context.changed(&answer, |product: &ProductView| {
             (format!("updated the product {}", product.slug), Vec::from_iter(table(product)))
         })
+    }
+
+    /// Scripts for 0.4.0 always give the label, and remove a value by leaving it out.
+    fn defines_field(&self) -> bool {
+        let has_more = self.kind.is_some()
+            || self.required
+            || self.max_length.is_some()
+            || !self.choice.is_empty()
+            || !self.surcharge.is_empty();
+        self.label.is_some() && has_more && !self.optional && !self.no_surcharge
+    }
+
+    fn new_field(&self) -> LineField {
+        LineField {
+            key: self.key.clone(),
+            label: self.label.clone().unwrap_or_default(),
+            kind: self.kind.unwrap_or(LineFieldType::Text),
+            required: self.required,
+            max_length: self.max_length,
+            choices: self.choice.clone(),
+            surcharge: self.surcharge.clone(),
+        }
     }
 
     fn change(self, mut field: LineField) -> LineField {
