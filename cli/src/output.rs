@@ -137,6 +137,12 @@ impl Output {
     }
 }
 
+/// A record of which only the id matters, so that an unknown value in another field does no harm.
+#[derive(Deserialize)]
+pub struct Identified<T = String> {
+    pub id: T,
+}
+
 /// Reads a response of the API as the type that the server and shopctl share. It ignores unknown fields.
 pub fn read<T: DeserializeOwned>(body: &str) -> Result<T, Failure> {
     parse(body).map_err(unreadable)

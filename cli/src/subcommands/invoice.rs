@@ -273,10 +273,10 @@ async fn in_path(context: &Context, given: &Reference<InvoiceId>) -> Result<Stri
         return Ok(given);
     }
     let query = InvoicesQuery { q: Some(given), ..InvoicesQuery::default() };
-    let found: Page<InvoiceView> =
+    let found: Page<output::Identified> =
         output::read(&context.client.get(&op::ListInvoices.at([]), &query).await?.body)?;
     let missing = || Failure::Failed("no invoice or credit note has this number".into());
-    found.data.first().map(|view| view.id.to_string()).ok_or_else(missing)
+    found.data.into_iter().next().map(|view| view.id).ok_or_else(missing)
 }
 
 pub(super) async fn save(

@@ -85,9 +85,15 @@ async fn find(context: &Context, name: &str) -> Result<SubscriberId, Failure> {
     };
     let query = SubscribersQuery { q: Some(email.clone()), ..SubscribersQuery::default() };
     let answer = context.client.get(&op::ListSubscribers.at([]), &query).await?;
-    let page: Page<SubscriberView> = read(&answer.body)?;
-    let found = page.data.iter().find(|found| is_same_email(found.email.reveal(), &email));
+    let page: Page<Match> = read(&answer.body)?;
+    let found = page.data.iter().find(|found| is_same_email(&found.email, &email));
     found.map(|found| found.id).ok_or_else(|| Failure::Failed(format!("there is no subscriber {email}")))
+}
+
+#[derive(serde::Deserialize)]
+struct Match {
+    id: SubscriberId,
+    email: String,
 }
 
 fn list(subscribers: &[SubscriberView]) -> Table {

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 use shop::ids::ProductId;
-use shopnode_api_types::catalog::ProductView;
 use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
@@ -103,7 +102,7 @@ pub async fn product_ids(context: &Context, names: &[String]) -> Result<Vec<Prod
                     "no product has the slug or SKU {name}; nothing was changed"
                 )));
             }
-            answer => ids.push(output::read::<ProductView>(&answer?.body)?.id),
+            answer => ids.push(output::read::<output::Identified<_>>(&answer?.body)?.id),
         }
     }
     Ok(ids)

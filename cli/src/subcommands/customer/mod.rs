@@ -222,7 +222,7 @@ async fn erase(context: &Context, given: Reference<CustomerId>, yes: bool) -> Re
     // The erasure removes the email address, so only the id can repeat a request whose response was lost.
     if matches!(given, Reference::Name(_)) {
         match context.client.get(&op::GetAnyCustomer.at([&id]), &()).await {
-            Ok(answer) => id = output::read::<CustomerView>(&answer.body)?.id.to_string(),
+            Ok(answer) => id = output::read::<output::Identified>(&answer.body)?.id,
             // Some keys may only change customers.
             Err(Failure::Refused(refusal)) if refusal.status == 403 => {}
             Err(failure) => return Err(failure),

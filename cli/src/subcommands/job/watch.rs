@@ -4,8 +4,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 use shop::ids::JobId;
-use shop::job::JobStatus;
-use shopnode_api_types::job::JobView;
+use shop::job::Progress;
 use shopnode_operations::{self as op, Operation};
 
 use crate::client::Answer;
@@ -16,6 +15,12 @@ use crate::output;
 /// The first and the longest pause between two requests for the job.
 const FIRST_LOOK: Duration = Duration::from_millis(100);
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+
+#[derive(serde::Deserialize)]
+struct Watched {
+    status: String,
+    progress: Progress,
+}
 
 /// Follows a job until it ends; `None` if it does not end within `limit`. `what` names the items that its
 /// progress counts.
@@ -33,11 +38,11 @@ pub async fn watch(
     let mut pause = FIRST_LOOK;
     let seen = loop {
         let answer = context.client.watch(&op::GetJob.at([&id]), &()).await?;
-        let job: JobView = output::read(&answer.body)?;
+        let job: Watched = output::read(&answer.body)?;
         bar.set_length(job.progress.total.into());
         bar.set_position(job.progress.done.into());
         bar.set_message(format!("{what}, {} errors", job.progress.failed));
-        if job.status != JobStatus::Running {
+        if job.status != "running" {
             break Some(answer);
         }
         if Instant::now() + pause >= end {

@@ -104,9 +104,9 @@ impl Named {
         };
         let query = StaffQuery { email: Some(Private(email.clone())), ..StaffQuery::default() };
         let answer = context.client.get(&op::ListStaff.at([]), &query).await?;
-        let found = output::read::<Page<StaffView>>(&answer.body)?.data.into_iter().next();
+        let found = output::read::<Page<output::Identified>>(&answer.body)?.data.into_iter().next();
         let nobody = || Failure::Failed(format!("no staff member has the email address {email}"));
-        found.map(|member| member.id.to_string()).ok_or_else(nobody)
+        found.map(|member| member.id).ok_or_else(nobody)
     }
 }
 
