@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use shop::catalog::Slug;
 use shop::ids::{DraftId, OrderId};
 use shopnode_api_types::Reference;
+use shopnode_api_types::merge_patch;
 use shopnode_api_types::order::{
     DraftPayment, DraftView, DraftsQuery, PaymentLink, PaymentLinkInput, PlaceDraftInput, PlacedDraft,
     SavedDraft,
@@ -18,6 +19,7 @@ use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::output;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
 
@@ -39,6 +41,13 @@ pub enum Draft {
     /// Create a draft
     Create {
         /// JSON file with the draft's content (`-` for stdin)
+        file: PathBuf,
+    },
+    /// Change parts of a draft
+    Set {
+        /// Draft id
+        id: DraftId,
+        /// JSON merge patch of the draft's content (`-` for stdin)
         file: PathBuf,
     },
     /// Replace the content of a draft
@@ -105,6 +114,14 @@ impl Draft {
                 &client.change(&op::CreateDraft.at([]), Payload::json(&input::json(&file)?)?).await?,
                 saved,
             ),
+            Self::Set { id, file } => {
+                let patch = input::json(&file)?;
+                let stored = client.get(&op::GetDraft.at([&id]), &()).await?;
+                let content = output::read::<serde_json::Value>(&stored.body)?["content"].clone();
+                let content = Payload::json(&merge_patch(content, patch))?;
+                context
+                    .changed(&client.write_back(&op::ReplaceDraft.at([&id]), content, &stored).await?, saved)
+            }
             Self::Replace { id, file } => {
                 let content = Payload::json(&input::json(&file)?)?;
                 context.changed(&client.change_if(&op::ReplaceDraft.at([&id]), content, None).await?, saved)

@@ -1,6 +1,6 @@
 //! `shopctl language`: adds languages, and corrects the texts that shoppers see.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use shopnode_api_types::Page;
 use shopnode_api_types::language::{LanguageFileInput, LanguageSummary, LanguageTextsInput, LanguageView};
@@ -30,6 +30,13 @@ pub enum Language {
     ///
     /// Start from `shopctl language get en --file`. Offer a new language with `shopctl storefront set --languages`.
     Push {
+        /// Language tag, e.g. sv
+        tag: String,
+        /// The language's .toml file (`-` for stdin)
+        file: PathBuf,
+    },
+    /// Add a language from a file, unless the shop has it
+    Create {
         /// Language tag, e.g. sv
         tag: String,
         /// The language's .toml file (`-` for stdin)
@@ -66,10 +73,12 @@ impl Language {
                 }
                 context.output.answer(&answer.body, one)
             }
-            Self::Push { tag, file } => {
-                let body = Payload::json(&LanguageFileInput { file: input::text(&file)? })?;
-                saved(context, &client.change(&op::PutLanguage.at([&tag]), body).await?)
-            }
+            Self::Create { tag, file } => match client.get(&op::GetLanguage.at([&tag]), &()).await {
+                Err(Failure::Refused(problem)) if problem.status == 404 => push(context, &tag, &file).await,
+                Err(failure) => Err(failure),
+                Ok(_) => Err(Failure::exists("language", tag)),
+            },
+            Self::Push { tag, file } => push(context, &tag, &file).await,
             Self::Set { tag, texts } => {
                 let texts =
                     texts.into_iter().map(|(key, text)| (key, Some(text).filter(|text| !text.is_empty())));
@@ -82,6 +91,11 @@ impl Language {
             }
         }
     }
+}
+
+async fn push(context: &Context, tag: &str, file: &Path) -> Result<(), Failure> {
+    let body = Payload::json(&LanguageFileInput { file: input::text(file)? })?;
+    saved(context, &context.client.change(&op::PutLanguage.at([&tag]), body).await?)
 }
 
 fn saved(context: &Context, answer: &Answer) -> Result<(), Failure> {

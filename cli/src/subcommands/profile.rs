@@ -21,16 +21,9 @@ pub enum Profile {
     /// Specify the server with --server. Profiles are stored in ~/.config/shopctl/config.toml, which must be
     /// readable only by its owner. Set SHOPCTL_CONFIG to use another file.
     #[command(after_help = "Example: shopctl profile set prod --server https://shop.example < token.txt")]
-    Set {
-        #[arg(value_parser = parse_name)]
-        name: String,
-        /// Use this profile when no shop is specified. The first profile is the default automatically
-        #[arg(long)]
-        default: bool,
-        /// Store no token. Pass it each time with SHOPCTL_TOKEN or --token-file
-        #[arg(long)]
-        no_token: bool,
-    },
+    Set(New),
+    /// Create a profile, unless one has this name
+    Create(New),
     /// List the profiles, without their tokens
     List,
     /// Remove a profile and its token
@@ -44,18 +37,25 @@ impl Profile {
     pub fn run(self, target: &TargetArgs, environment: &Environment, output: &Output) -> Result<(), Failure> {
         let path = environment.config_path()?;
         match self {
-            Self::Set { name, default, no_token } => {
-                set(path, target, output, New { name, default, no_token })
+            Self::Create(new) if Profiles::load(path)?.profiles.contains_key(&new.name) => {
+                Err(Failure::exists("profile", new.name))
             }
+            Self::Create(new) | Self::Set(new) => set(path, target, output, new),
             Self::List => list(path, environment, output),
             Self::Remove { name } => remove(path, &name, output),
         }
     }
 }
 
-struct New {
+#[derive(Debug, clap::Args)]
+pub struct New {
+    #[arg(value_parser = parse_name)]
     name: String,
+    /// Use this profile when no shop is specified. The first profile is the default automatically
+    #[arg(long)]
     default: bool,
+    /// Store no token. Pass it each time with SHOPCTL_TOKEN or --token-file
+    #[arg(long)]
     no_token: bool,
 }
 

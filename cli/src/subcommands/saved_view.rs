@@ -2,8 +2,9 @@
 
 use shopnode_api_types::Page;
 use shopnode_api_types::views::{SavedView, SavedViewInput};
-use shopnode_operations::{self as op, Operation};
+use shopnode_operations::{self as op, Operation, Target};
 
+use super::lookup::Lookup;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -17,6 +18,17 @@ pub enum List {
     Sql,
 }
 
+impl List {
+    fn views(self) -> Target {
+        match self {
+            Self::Orders => op::ListOrdersViews.at([]),
+            Self::Products => op::ListProductsViews.at([]),
+            Self::Customers => op::ListCustomersViews.at([]),
+            Self::Sql => op::ListSqlViews.at([]),
+        }
+    }
+}
+
 /// Manage the saved filters and SQL queries of the console
 #[derive(Debug, clap::Subcommand)]
 pub enum View {
@@ -25,6 +37,14 @@ pub enum View {
         /// The list
         #[arg(value_enum)]
         list: List,
+    },
+    /// Show one view
+    Get {
+        /// The list
+        #[arg(value_enum)]
+        list: List,
+        #[command(flatten)]
+        view: Lookup,
     },
     /// Create or replace a view
     Save {
@@ -49,14 +69,9 @@ pub enum View {
 impl View {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
+            Self::Get { list, view } => view.run(context, &list.views()).await,
             Self::List { list } => {
-                let target = match list {
-                    List::Orders => op::ListOrdersViews.at([]),
-                    List::Products => op::ListProductsViews.at([]),
-                    List::Customers => op::ListCustomersViews.at([]),
-                    List::Sql => op::ListSqlViews.at([]),
-                };
-                let answer = context.client.get(&target, &()).await?;
+                let answer = context.client.get(&list.views(), &()).await?;
                 context.output.answer(&answer.body, |page: &Page<SavedView>| {
                     let mut table = Table::new(&["NAME", "QUERY"]);
                     for view in &page.data {

@@ -125,10 +125,47 @@ fn edits_keep_what_they_do_not_name() {
     assert_eq!(sent["details"]["line_fields"][1], fields[1]);
     let sent = edit("product line-field ring name --no-surcharge", "", &product());
     assert_eq!(sent["details"]["line_fields"][1]["surcharge"], json!([]));
+}
 
+#[test]
+fn verbs_that_were_released_as_replacing_name_what_they_drop() {
     let mut tax = stored("tax");
     tax["registrations"] = json!([{"area": "GB", "number": "GB1"}]);
-    assert_eq!(edit("tax register GB --from 2027-01-01", "", &tax)["registrations"][0]["number"], "GB1");
+    let service =
+        json!({"kind": "meta", "id": "1", "name": "Meta", "purpose": "marketing", "hosts": ["a.example"]});
+    for (command, response, option, value) in [
+        ("tax register GB --from 2027-01-01", tax, "--number", "GB1"),
+        ("service set meta --id 2", json!({"services": [service], "revision": 1}), "--hosts", "a.example"),
+        ("product line-field ring name --label Name --required", product(), "--surcharge", "500"),
+    ] {
+        let (ran, sent) = run(command, "", &response);
+        assert!(
+            ran.code == 0 && ran.stderr.contains(option) && !sent.unwrap().body.contains(value),
+            "{ran:?}"
+        );
+    }
+}
+
+#[test]
+fn verbs_that_look_at_a_response_first_show_unknown_values_too() {
+    let mut level = stored("stock")[0].take();
+    level["location_id"] = json!("later");
+    let services = json!({"services": [{"kind": "later"}], "revision": 1});
+    for (command, response) in [("stock get TEA-1", page(level)), ("service list", services)] {
+        let (ran, _) = run(command, "", &response);
+        assert!(ran.code == 0 && ran.stdout.contains("later"), "{ran:?}");
+    }
+}
+
+#[test]
+fn prices_drafts_and_views_have_the_standard_verbs() {
+    let mut product = product();
+    product["variants"][0]["sku"] = json!("RING");
+    assert_eq!(edit("price set RING 12.50EUR", "", &product)["prices"][0], euros(1250));
+    let command = format!("draft set {} -", shop::ids::DraftId([1; 16]));
+    assert_eq!(edit(&command, r#"{"a": 3}"#, &json!({"content": {"a": 1, "b": 2}})), json!({"a": 3, "b": 2}));
+    let (ran, _) = run("view get orders German", "", &page(json!({"name": "German", "query": "country=DE"})));
+    assert!(ran.stdout.contains("country=DE"), "{ran:?}");
 }
 
 #[test]
@@ -138,6 +175,7 @@ fn a_guessed_verb_destroys_nothing_that_it_does_not_name() {
     for (command, response, words) in [
         ("page add about --title New", json!({}), "already exists"),
         ("redirect add /Old/ /b", page(json!({"from": "/old", "to": "/a"})), "already exists"),
+        ("language add de -", json!({}), "already exists"),
         ("product remove RING-S", product, "several variants"),
     ] {
         let (ran, sent) = run(command, "", &response);

@@ -13,6 +13,8 @@ fn a_profile_is_made_from_stdin_used_listed_and_removed() {
     let made = user.run_with_input(&["profile", "set", "prod", "--server", &shop.url()], "sk_secret\n");
     assert_eq!((made.code, made.stdout.as_str()), (0, ""), "{made:?}");
     assert!(!made.stderr.contains("sk_secret"), "{made:?}");
+    let again = user.run(&["profile", "add", "prod", "--no-token", "--server", &shop.url()]);
+    assert!(again.code == 1 && again.stderr.contains("already exists"), "{again:?}");
 
     let listed = user.run(&["profile", "list"]);
     assert!(

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use shop::Currency;
 use shop::catalog::{Sku, Slug};
 use shop::pricing::{Area, PriceRule};
+use shop::{Currency, Money};
 use shopnode_api_types::pricing::{QuoteView, RulesQuery, VariantPrices};
 use shopnode_files::rule_sheet::PriceRow;
 use shopnode_operations::{self as op, Operation};
@@ -19,6 +19,8 @@ use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::paging::{self, Paging};
+use crate::subcommands::payment::amount;
+use crate::subcommands::product::Variant;
 use crate::table::{Cell, Table};
 
 /// So many variants fit into one command, also with all the rules that they may have.
@@ -29,6 +31,13 @@ const VARIANTS_PER_COMMAND: usize = 25;
 pub enum Price {
     /// List the price rules
     List(Paging),
+    /// Set the regular price of a variant. Its price rules stay
+    Set {
+        sku: Sku,
+        /// Such as 12.50EUR. Prices in other currencies stay
+        #[arg(required = true, value_parser = amount::parse)]
+        price: Vec<Money>,
+    },
     /// Import price rules. Replaces the rules of the file's variants in the file's price lists, and keeps all
     /// others
     Import(Sheet),
@@ -116,6 +125,7 @@ impl Price {
                 }
                 replace(context, &list, found.into_iter().map(|row| (row.sku, json!([]))).collect()).await
             }
+            Self::Set { sku, price } => Variant::with_prices(sku, price).run(context).await,
             Self::Quote(quote) => quote.run(context).await,
             Self::Missing(missing) => missing.run(context).await,
             Self::Convert(convert) => convert.run(context).await,

@@ -147,6 +147,20 @@ pub fn weight(typed: &str) -> Result<u32, String> {
 }
 
 impl Variant {
+    pub fn with_prices(sku: Sku, price: Vec<Money>) -> Self {
+        Self {
+            sku,
+            price,
+            rename: None,
+            barcode: None,
+            downloads: None,
+            needs_shipping: None,
+            tracks_stock: None,
+            weight: None,
+            file: None,
+        }
+    }
+
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let mut patch = Patch::of(self.file.as_deref())?;
         let answer = context.client.get(&op::GetProduct.at([&self.sku]), &()).await?;

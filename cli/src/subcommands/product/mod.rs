@@ -16,7 +16,7 @@ use shopnode_api_types::Reference;
 use shopnode_api_types::catalog::{ProductView, ProductsQuery};
 use shopnode_operations::{self as op, Operation};
 
-pub use self::create::weight;
+pub use self::create::{Variant, weight};
 pub use self::filters::ProductFilters;
 pub use self::image::image_url;
 pub use self::import::ImportContent;
