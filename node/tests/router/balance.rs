@@ -8,7 +8,8 @@ use futures::future::BoxFuture;
 use net::NodeId;
 use shopnode_base::config;
 use shopnode_cluster::peers::{NotRead, PeerLoad, ReadRequest, ReadResponse};
-use shopnode_gateway::steps::balance::{CHECK_EVERY, FRESH, ForPeers, Others};
+use shopnode_cluster::testing::Cluster;
+use shopnode_gateway::steps::balance::{CHECK_EVERY, FRESH, ForPeers, Others, serve_relayed};
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -261,4 +262,36 @@ async fn an_idle_node_and_one_that_shall_not_give_nothing_away() {
     pair.until_it_spills(false).await;
     let pair = Pair::new(|balance| balance.spill_reads = false).await;
     assert!(!pair.here.app.balancer.spills());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_relayed_write_reaches_at_most_one_node() {
+    let cluster = Cluster::over_quic(3).await;
+    let Pair { here, there, .. } = Pair::new(|balance| balance.spill_reads = false).await;
+    let peers = |node| &cluster.replica(node).peers;
+    let write = || here.call("POST /store/v1/carts", &[], r#"{"currency": "EUR"}"#);
+    here.app.balancer.relay.set_targets(peers(1), vec![2, 3]);
+
+    // Like an earlier release, neither peer accepts requests yet.
+    here.call(PRODUCT, &[], "").await.expect(404);
+    write().await.expect(201);
+
+    let serving = AbortOnDropHandle::new(tokio::spawn(serve_relayed(there.app.clone(), peers(3))));
+    let before = (here.core.applied_now(), there.core.applied_now());
+    assert_eq!(here.call(PRODUCT, &[], "").await.expect(200)["title"], "Tea");
+    write().await.expect(201);
+
+    // Node 2 takes requests, and loses their responses.
+    let mut channels = peers(2).accept_relays();
+    let losing = AbortOnDropHandle::new(tokio::spawn(async move {
+        while let Some(mut channel) = channels.recv().await {
+            channel.sender.send(vec![1].into()).await.unwrap();
+            channel.receiver.receive().await.unwrap();
+        }
+    }));
+    assert_eq!(write().await.verdict(), (503, "outcome_unknown".to_owned()));
+    here.call(PRODUCT, &[], "").await.expect(404);
+    assert_eq!((here.core.applied_now(), there.core.applied_now()), (before.0, before.1 + 1));
+    drop((here, serving, losing));
+    cluster.close().await;
 }

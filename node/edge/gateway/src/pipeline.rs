@@ -43,6 +43,11 @@ impl Pipeline {
 
     /// Passes a request through all steps.
     pub async fn answer(&self, mut request: Request) -> Response {
+        if let Some(targets) = self.app.balancer.relay.targets_for(&request)
+            && let Some(response) = Box::pin(targets.relay(&self.app, &mut request)).await
+        {
+            return response;
+        }
         let has_two_hosts = self.app.http.console_url.is_some();
         // A write's `Origin` may be compared with its `Host`.
         if has_two_hosts || !request.method().is_safe() {

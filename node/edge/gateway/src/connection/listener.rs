@@ -1,5 +1,6 @@
 //! The sockets for clients, and the protocol of each.
 
+use serde::{Deserialize, Serialize};
 use tokio::io;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::server::TlsStream;
@@ -25,8 +26,8 @@ pub(super) enum Protocol {
     Redirect,
 }
 
-/// The way by which a request reached this node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// The way by which a request reached this node. Peers send it by position.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Channel {
     Http,
     Https,

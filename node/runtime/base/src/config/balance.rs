@@ -1,4 +1,4 @@
-//! `[balance]`: when a busy node passes a read on to another node.
+//! `[balance]`: when a busy node passes a read on to another node, and what a cut-off node does.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +20,8 @@ pub struct Balance {
     pub outlier_failures: u32,
     /// For how long a node is set aside at first. Each further time is twice as long, up to 32 times this value.
     pub set_aside_ms: u64,
+    /// Whether a cut-off node that reaches no ready peer refuses connections. Otherwise it serves the catalogue.
+    pub refuse_when_cut_off: bool,
 }
 
 impl Default for Balance {
@@ -31,6 +33,7 @@ impl Default for Balance {
             timeout_ms: 500,
             outlier_failures: 5,
             set_aside_ms: 5_000,
+            refuse_when_cut_off: false,
         }
     }
 }

@@ -4,11 +4,14 @@
 //! This step decides whether the node is busy, which node gets a read, and which nodes are set aside after failures.
 //! It never passes on a read twice, and never returns an older state than this node has. No request fails because of
 //! it: if the other node does not answer, this node does.
+//!
+//! A node that is cut off passes on all requests instead: see `relay.rs`.
 
 mod busy;
 mod choose;
 mod outliers;
 mod pass_on;
+mod relay;
 mod serve;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -27,6 +30,7 @@ use self::choose::{Candidate, choose};
 use self::outliers::Outliers;
 
 pub use self::pass_on::NODE;
+pub use self::relay::{Relay, serve_relayed};
 pub use self::serve::{ForPeers, PassedOn, serve_peers};
 
 /// The greatest age of a load report. A node whose report is older has left three requests in a row unanswered.
@@ -65,6 +69,7 @@ impl Others for Peers {
 
 /// Decides which reads another node answers, and which node.
 pub struct Balance {
+    pub relay: Relay,
     settings: config::Balance,
     metrics: Metrics,
     /// Whether reads are passed on at the moment. As long as they are not, a request checks nothing else.
@@ -80,6 +85,7 @@ impl Balance {
         // Without a random seed all nodes choose alike. This makes the load less even and has no other effect.
         let seed = clock::random().map_or(0, u64::from_le_bytes);
         Balance {
+            relay: Relay::new(),
             outliers: Mutex::new(Outliers::new(
                 settings.outlier_failures,
                 Duration::from_millis(settings.set_aside_ms),
