@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use shopnode_api_types::cluster::{FailureTolerance, NodeHealth};
+use shopnode_api_types::cluster::{FailureTolerance, FloatingCondition, NodeHealth};
 use shopnode_operations::{self as op, Operation};
 
 use super::leader::zones_row;
@@ -32,6 +32,8 @@ struct Cluster {
     failure_tolerance: Option<FailureTolerance>,
     #[serde(default)]
     preferred_zones: Vec<String>,
+    #[serde(default)]
+    floating: Vec<FloatingCondition>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -97,7 +99,7 @@ fn summary(cluster: &Cluster) -> Table {
         Some(leader) => Cell::text(format!("node {leader}")),
         None => Cell::text("none").tone(Tone::Bad),
     };
-    Table::details([
+    let rows = [
         (
             "name",
             Cell::text(format!(
@@ -116,7 +118,17 @@ fn summary(cluster: &Cluster) -> Table {
         ),
         ("zones that may fail", Cell::maybe(cluster.failure_tolerance.map(|tolerance| tolerance.zones))),
         zones_row(&cluster.preferred_zones),
-    ])
+    ];
+    Table::details(rows.into_iter().chain(floating(&cluster.floating).map(|cell| ("floating address", cell))))
+}
+
+fn floating(nodes: &[FloatingCondition]) -> Option<Cell> {
+    let Some(holder) = nodes.iter().find(|node| node.is_holder) else {
+        return nodes.first().map(|_| Cell::text("no holder: see `shopctl doctor`").tone(Tone::Bad));
+    };
+    let standby = nodes.iter().filter(|node| node.is_eligible && !node.is_holder).count();
+    let text = format!("{} on node {} ({standby} on standby)", holder.addresses.join(", "), holder.node);
+    Some(Cell::text(text.trim_start()))
 }
 
 fn nodes(cluster: &Cluster) -> Table {

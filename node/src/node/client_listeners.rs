@@ -1,24 +1,33 @@
 //! Opens the ports for clients, and serves on them.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use futures::future::{BoxFuture, join_all};
 use net::explain_bind_error;
 use shopnode_base::exit_error::ExitError;
+use shopnode_gateway::steps::balance::serve_relayed;
 use shopnode_gateway::{App, CertificateWatch, IssuedCertificate, Listener, Tls};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::Node;
 use super::shutdown::Shutdown;
+use super::{Node, failover};
+
+/// The pause before another attempt to reopen a port.
+const REOPEN_AFTER: Duration = Duration::from_secs(1);
 
 /// All ports for clients, with their certificate.
 pub struct ClientListeners {
     /// The address of `http.listen`, with the port that the system has assigned.
     pub address: SocketAddr,
-    listeners: Vec<Listener>,
+    node: Arc<Node>,
+    ports: Vec<Port>,
     kafka: Option<shopnode_kafka::Port>,
     /// Keeps the certificate up to date.
     watch: Option<BoxFuture<'static, ()>>,
@@ -29,7 +38,7 @@ impl ClientListeners {
     ///
     /// # Errors
     /// When a port cannot be opened, or the certificate cannot be used.
-    pub fn open(node: &Node) -> Result<ClientListeners> {
+    pub fn open(node: &Arc<Node>) -> Result<ClientListeners> {
         let http = &node.config.http;
         let begun = begin_tls(node).context("http.tls")?;
         let socket = listen(http.listen, "http.listen")?;
@@ -40,23 +49,87 @@ impl ClientListeners {
             tls: begun.as_ref().map(|(tls, _)| tls.clone()),
             replica: node.replica.clone(),
         });
-        let (first, watch) = match begun {
-            Some((tls, watch)) => (Listener::https(socket, tls), Some(watch)),
-            None => (Listener::http(socket), None),
-        };
-        let mut listeners = vec![first];
+        let (tls, watch) = begun.unzip();
+        let protocol = Box::new(move |socket| match &tls {
+            Some(tls) => Listener::https(socket, tls.clone()),
+            None => Listener::http(socket),
+        });
+        let mut ports = vec![Port { address, socket: Some(socket), protocol }];
         if let Some(redirect) = http.tls.redirect_listen {
-            listeners.push(Listener::redirect(listen(redirect, "http.tls.redirect_listen")?));
+            let socket = listen(redirect, "http.tls.redirect_listen")?;
+            let protocol = Box::new(Listener::redirect);
+            ports.push(Port { address: socket.local_addr()?, socket: Some(socket), protocol });
         }
-        Ok(ClientListeners { address, listeners, kafka, watch })
+        Ok(ClientListeners { address, node: node.clone(), ports, kafka, watch })
     }
 
     /// Serves until a shutdown starts. Then requests in flight finish.
     pub async fn serve(self, app: App, shutdown: Shutdown) {
         let _watch = self.watch.map(|watch| AbortOnDropHandle::new(tokio::spawn(watch)));
         let _kafka = self.kafka.map(|port| AbortOnDropHandle::new(tokio::spawn(port.serve(app.clone()))));
-        let serve = |listener| shopnode_gateway::serve(listener, app.clone(), shutdown.begun());
-        join_all(self.listeners.into_iter().map(serve)).await;
+        let relayed = serve_relayed(app.clone(), &self.node.replica.peers);
+        let _relayed = AbortOnDropHandle::new(tokio::spawn(relayed));
+        let (refuse, refuses) = watch::channel(false);
+        let contact = failover::watch_contact(self.node.clone(), app.clone(), refuse);
+        let _contact = AbortOnDropHandle::new(tokio::spawn(contact));
+        let holder = AbortOnDropHandle::new(tokio::spawn(failover::hold_address(self.node)));
+        let close = CancellationToken::new();
+        let closing = async {
+            shutdown.begun().await;
+            // The ports stay open for as long as the floating address leads here. A panic has been logged.
+            let _ = holder.await;
+            close.cancel();
+        };
+        let serving = self.ports.into_iter().map(|port| port.serve(&app, refuses.clone(), &close));
+        tokio::join!(closing, join_all(serving));
+    }
+}
+
+/// A port for HTTP. It closes while the node refuses clients, because only a failed connection makes a browser try the
+/// shop's next address.
+struct Port {
+    address: SocketAddr,
+    /// The socket from the node's start, until it is served.
+    socket: Option<TcpListener>,
+    protocol: Box<dyn Fn(TcpListener) -> Listener + Send + Sync>,
+}
+
+impl Port {
+    async fn serve(mut self, app: &App, mut refuses: watch::Receiver<bool>, close: &CancellationToken) {
+        let mut is_refusing = false;
+        while !close.is_cancelled() {
+            let changed = async {
+                tokio::select! {
+                    () = close.cancelled() => {}
+                    Ok(()) = refuses.changed() => {}
+                }
+            };
+            match self.open(is_refusing) {
+                Ok(Some(socket)) => {
+                    shopnode_gateway::serve((self.protocol)(socket), app.clone(), changed).await
+                }
+                Ok(None) => changed.await,
+                Err(error) => {
+                    tracing::error!(%error, address = %self.address, "cannot reopen a port");
+                    let _ = tokio::time::timeout(REOPEN_AFTER, changed).await;
+                }
+            }
+            let was_refusing = std::mem::replace(&mut is_refusing, *refuses.borrow_and_update());
+            match (was_refusing, is_refusing) {
+                (false, true) => tracing::warn!(address = %self.address, "cut off: refusing connections"),
+                (true, false) => tracing::info!(address = %self.address, "accepting connections again"),
+                _ => {}
+            }
+        }
+    }
+
+    fn open(&mut self, is_refusing: bool) -> std::io::Result<Option<TcpListener>> {
+        if !is_refusing {
+            return self.socket.take().map_or_else(|| bind(self.address), Ok).map(Some);
+        }
+        // An operator on this machine can still examine the node.
+        let loopback = SocketAddr::from((Ipv4Addr::LOCALHOST, self.address.port()));
+        self.address.ip().is_unspecified().then(|| bind(loopback)).transpose()
     }
 }
 

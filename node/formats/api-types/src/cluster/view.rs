@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 
 use super::{
     ArchiveCondition, BackupCondition, CertificateExpiry, DestinationCondition, FailureTolerance,
-    MirrorCondition, NodeHealth, ReadModelCondition,
+    FloatingCondition, MirrorCondition, NodeHealth, ReadModelCondition,
 };
 
 /// The cluster, as this node sees it.
@@ -31,6 +31,9 @@ pub struct ClusterView {
     /// The zones in which the leader should be, the best first.
     #[serde(default)]
     pub preferred_zones: Vec<String>,
+    /// The nodes that respond and are configured for a floating address.
+    #[serde(default)]
+    pub floating: Vec<FloatingCondition>,
 }
 
 impl ClusterView {

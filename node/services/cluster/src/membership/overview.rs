@@ -34,7 +34,9 @@ impl Membership {
             status.members.iter().map(|member| (member.id, member)).collect();
         let belong = nodes.iter().filter(|(_, node)| node.is_member()).map(|(id, _)| *id);
         let ids: BTreeSet<NodeId> = belong.chain(members.keys().copied()).collect();
-        let reports = self.replica.peers.statuses(ids.iter().copied()).await;
+        let peers = &self.replica.peers;
+        let (reports, floating) =
+            tokio::join!(peers.statuses(ids.iter().copied()), peers.floating_conditions());
         let common = common_index(&reports);
         let view = |id: NodeId| {
             let report = reports.get(&id).and_then(|report| report.as_ref().ok());
@@ -53,6 +55,7 @@ impl Membership {
             active_version: status.active_version,
             failure_tolerance: failure_tolerance(&views),
             preferred_zones,
+            floating,
             nodes: views,
         }
     }

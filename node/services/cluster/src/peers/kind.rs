@@ -41,3 +41,11 @@ pub const TAKE_PIECE: Kind = Kind(22);
 /// Compares the blobs of two nodes: see [`super::inventory`].
 pub const COMPARE_BLOBS: Kind = Kind(23);
 pub const COMPARE_PIECES: Kind = Kind(24);
+/// Asks for a node's configuration: see [`super::config`].
+pub const CONFIG: Kind = Kind(25);
+/// Claims or releases the floating address: see [`super::floating`].
+pub const FLOATING: Kind = Kind(26);
+/// Opens a channel for a client's request: see [`super::relay`].
+pub const RELAY: Kind = Kind(27);
+/// Exchanges the ledger of alerts: see [`super::alerts`].
+pub const ALERTS: Kind = Kind(28);

@@ -4,10 +4,13 @@
 //! This module stores nothing and decides nothing about membership. It never forwards a request twice: a command makes
 //! one hop.
 
+mod alerts;
 mod authority;
 mod blobs;
 mod clock;
 mod compact;
+mod config;
+mod floating;
 mod forward_batcher;
 mod heartbeat;
 mod inventory;
@@ -15,6 +18,7 @@ mod kind;
 mod load_cache;
 pub mod membership;
 mod read;
+mod relay;
 mod search;
 mod service;
 mod status;
@@ -35,6 +39,7 @@ use tokio::time::Instant;
 
 pub(crate) use blobs::BlobServer;
 pub use blobs::{BlobClass, MAX_HASHES, named_pieces};
+pub use config::{ConfigReport, ConfigRequest, ConfigResponse};
 use forward_batcher::ForwardBatchers;
 pub(crate) use forward_batcher::LARGE_COMMAND_BYTES;
 pub(crate) use inventory::{Inventory, Urgency};
@@ -82,12 +87,16 @@ struct Shared {
     on_usage: OnceLock<OnUsage>,
     answer_reads: OnceLock<ServeReads>,
     on_compact: OnceLock<OnCompact>,
+    on_config: OnceLock<config::OnConfig>,
     on_heartbeat: OnceLock<OnHeartbeat>,
     own_authority: OnceLock<OwnAuthority>,
     blob_servers: [OnceLock<Arc<BlobServer>>; 2],
     telemetry: OnceLock<Arc<shopnode_telemetry::store::Store>>,
     traffic: OnceLock<Arc<shopnode_telemetry::traffic::Traffic>>,
     forward_batchers: ForwardBatchers,
+    alerts: OnceLock<Arc<crate::alerts::AlertState>>,
+    relays: OnceLock<tokio::sync::mpsc::Sender<net::Channel>>,
+    floating: floating::FloatingState,
     cache: Cache,
     loads: LoadCache,
     watching: Watching,
@@ -113,12 +122,16 @@ impl Peers {
             on_usage: OnceLock::new(),
             answer_reads: OnceLock::new(),
             on_compact: OnceLock::new(),
+            on_config: OnceLock::new(),
             on_heartbeat: OnceLock::new(),
             own_authority: OnceLock::new(),
             blob_servers: Default::default(),
             telemetry: OnceLock::new(),
             traffic: OnceLock::new(),
             forward_batchers: ForwardBatchers::default(),
+            alerts: OnceLock::new(),
+            relays: OnceLock::new(),
+            floating: floating::FloatingState::default(),
             cache: Cache::default(),
             loads: LoadCache::default(),
             watching: Watching::default(),

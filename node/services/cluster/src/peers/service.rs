@@ -221,6 +221,9 @@ impl Service for NodeService {
                 }
                 kind::SEARCH => search::answer(&shared, &body).await,
                 kind::TRAFFIC => super::traffic::answer(&shared, &body).await,
+                kind::CONFIG => super::config::answer(&shared, &body).await,
+                kind::FLOATING => super::floating::answer(&shared, &body),
+                kind::ALERTS => super::alerts::answer(&shared, &body),
                 Kind(other) => Err(format!("this node does not support requests of kind {other}")),
             }
         })
@@ -232,6 +235,11 @@ impl Service for NodeService {
                 kind::SUBMIT_MANY => self.submit_many(from, channel).await,
                 kind::GIVE_BLOB | kind::TAKE_BLOB | kind::GIVE_PIECE | kind::TAKE_PIECE => {
                     self.carry_blob(from, kind, channel).await
+                }
+                kind::RELAY => {
+                    if let Some(shared) = self.shared.upgrade() {
+                        super::relay::accept(&shared, channel);
+                    }
                 }
                 // The peer sees that the channel was dropped.
                 _ => tracing::debug!(from, kind = kind.0, "channel of an unknown kind"),
