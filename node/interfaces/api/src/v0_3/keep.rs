@@ -45,7 +45,10 @@ pub(super) fn restore(at: &str, request: &mut Value, stored: &Value, known: &Val
         (Value::Array(request), Value::Array(stored), Value::Array(known))
             if request.len() <= MAX_ENTRIES =>
         {
-            restore_entries(at, request, stored, known)
+            match known.iter().any(|entry| entry.get("quantity").is_some()) {
+                true => restore_lines(at, request, stored, known),
+                false => restore_entries(at, request, stored, known),
+            }
         }
         // The client writes a placeholder back.
         (request, Value::String(_), _) if request == known => {
@@ -59,12 +62,17 @@ pub(super) fn restore(at: &str, request: &mut Value, stored: &Value, known: &Val
 fn restore_fields(at: &str, request: &mut Fields, stored: &Fields, known: &Fields) -> Result<(), Rejection> {
     for (name, value) in stored {
         let is_pickup = request.get("pickup_at").is_some_and(|area| !area.is_null());
-        let has_other_iban = request.get("iban") != stored.get("iban");
+        let has_other_iban = iban(request) != iban(stored);
+        let has_moved = request.get("pickup_at") != stored.get("pickup_at");
         match (request.get_mut(name), known.get(name)) {
             (_, Some(Value::Array(shown))) if shown.len() < items(value).count() => {
                 return Err(refusal(member(at, name), "the stored list has further entries"));
             }
             (None, None) if name == "pickup_address" && !is_pickup => {}
+            (None, None) if name == "service" && is_pickup => {}
+            (None, None) if name == "pickup_address" && has_moved && !is_empty(value) => {
+                return Err(refusal(member(at, "pickup_at"), "the pickup also has an address"));
+            }
             // Buyers would see the numbers of two accounts.
             (None, None) if name == "account_number" && has_other_iban => {
                 return Err(refusal(member(at, "iban"), "the account also has a national number"));
@@ -79,6 +87,57 @@ fn restore_fields(at: &str, request: &mut Fields, stored: &Fields, known: &Field
         }
     }
     Ok(())
+}
+
+fn iban(account: &Fields) -> Option<String> {
+    Some(account.get("iban")?.as_str()?.replace(' ', "").to_ascii_uppercase())
+}
+
+/// Lines have no ids, so those of one SKU are matched in their order. If they have later fields, that is safe only for a
+/// request that appends to them, or changes one of them in place.
+fn restore_lines(
+    at: &str,
+    request: &mut [Value],
+    stored: &[Value],
+    known: &[Value],
+) -> Result<(), Rejection> {
+    let mut rest = Vec::from_iter(stored.iter().zip(known));
+    while let Some((_, first)) = rest.first().copied() {
+        let group =
+            Vec::from_iter(rest.extract_if(.., |(_, line)| *line == first || has_same_name(line, first)));
+        let sent =
+            Vec::from_iter(request.iter_mut().enumerate().filter(|(_, line)| has_same_name(line, first)));
+        let changed = sent.iter().zip(&group).filter(|((_, line), (_, known))| !is_unchanged(line, known));
+        let is_safe = match Vec::from_iter(changed).as_slice() {
+            [] => sent.len() >= group.len(),
+            [((_, line), _)] => {
+                sent.len() == group.len() && !group.iter().any(|(_, other)| is_unchanged(line, other))
+            }
+            _ => false,
+        };
+        let is_guess = !is_safe && group.iter().any(|(stored, known)| has_later_value(stored, known));
+        for ((position, line), (stored, known)) in sent.into_iter().zip(group) {
+            if is_guess {
+                return Err(refusal(
+                    item(at, position),
+                    "the lines of this SKU can be told apart only by a field",
+                ));
+            }
+            restore(&item(at, position), line, stored, known)?;
+        }
+    }
+    Ok(())
+}
+
+fn has_later_value(stored: &Value, known: &Value) -> bool {
+    match stored.as_object() {
+        Some(fields) => fields.iter().any(|(name, value)| has_later_value(value, &known[name])),
+        None => stored != known && !is_empty(stored),
+    }
+}
+
+fn is_empty(value: &Value) -> bool {
+    value.is_null() || value == "" || *value == false || value.as_array().is_some_and(Vec::is_empty)
 }
 
 fn restore_entries(
@@ -123,7 +182,12 @@ fn restore_entries(
             *entry = completed;
         }
     }
-    Ok(())
+    match others.pop().filter(|_| unclaimed.iter().any(|(stored, known)| has_later_value(stored, known))) {
+        Some((at, _)) => {
+            Err(refusal(at, "this may be the new name of an entry that is now missing, and has a field"))
+        }
+        None => Ok(()),
+    }
 }
 
 fn refusal(at: String, cause: &str) -> Rejection {
@@ -183,7 +247,8 @@ mod tests {
             json!([{"name": "new", "price": 1}, {"name": "b", "price": 9}, {"name": "a", "price": 2}]);
         assert_eq!(kept(&methods, moved), json!([null, "B", "A"]));
         let renamed_and_replaced = json!([{"name": "c", "price": 1}, {"name": "d", "price": 5}]);
-        assert_eq!(kept(&methods, renamed_and_replaced), json!(["A", null]));
+        assert_eq!(kept(&methods, renamed_and_replaced), json!("/1"));
+        assert_eq!(kept(&methods, json!([{"name": "c", "price": 1}])), json!(["A"]));
         assert_eq!(kept(&methods, json!([{"name": "a", "later": null}])), json!([null]));
 
         let zones =
@@ -196,10 +261,14 @@ mod tests {
         let lines =
             json!([{"sku": "A", "quantity": 1, "later": "Ada"}, {"sku": "A", "quantity": 2, "later": "Bob"}]);
         for (quantities, expected) in [
-            (vec![2, 3], json!(["Ada", "Bob"])),
-            (vec![2], json!(["Bob"])),
-            (vec![5, 1, 2], json!([null, "Ada", "Bob"])),
-            (vec![3], json!("/0")),
+            (vec![1, 5], json!(["Ada", "Bob"])),
+            (vec![1, 2, 5], json!(["Ada", "Bob", null])),
+            (vec![], json!([])),
+            (vec![2], json!("/0")),
+            (vec![2, 1], json!("/0")),
+            (vec![2, 2], json!("/0")),
+            (vec![2, 9], json!("/0")),
+            (vec![5, 2, 1], json!("/0")),
         ] {
             let request = quantities.iter().map(|quantity| json!({"sku": "A", "quantity": quantity}));
             assert_eq!(kept(&lines, request.collect()), expected, "{quantities:?}");
@@ -219,6 +288,10 @@ mod tests {
         let pickup = json!({"pickup_at": "DE", "pickup_address": "Mill Lane 1"});
         restore("", &mut delivery, &pickup, &json!({"pickup_at": "DE"})).unwrap();
         assert_eq!(delivery, json!({"pickup_at": null}));
+
+        let mut collected = json!({"pickup_at": "DE"});
+        restore("", &mut collected, &json!({"service": "dhl"}), &json!({})).unwrap();
+        assert_eq!(collected, json!({"pickup_at": "DE"}));
 
         let account = json!({"iban": "", "account_number": "00012345"});
         let refused =
