@@ -56,7 +56,7 @@ impl Directory {
     pub fn text(&self, file: &str) -> Result<String, String> {
         let bytes = self.bytes(file)?;
         let text = saved_text(&bytes).map_err(|error| format!("{file}: {error}"))?.replace("\r\n", "\n");
-        match text.lines().position(|line| line.starts_with("<<<<<<< ")) {
+        match text.lines().position(|line| line.starts_with("<<<<<<< ") || line.starts_with(">>>>>>> ")) {
             Some(line) => Err(format!("{file}: line {} has a merge conflict: resolve it", line + 1)),
             None => Ok(text),
         }
