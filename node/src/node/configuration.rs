@@ -16,6 +16,18 @@ use super::{Node, external_services, open_files};
 /// The roots of a private CA must fit into the response to a machine that joins.
 const MAX_ROOTS_BYTES: usize = net::MAX_ANSWER_BYTES / 2;
 
+/// Local keys that a new node probably needs if another has them.
+const USUALLY_EQUAL: [&str; 8] = [
+    "backup.directory",
+    "backup.s3.ca_file",
+    "edge.upstream.addresses",
+    "floating.command",
+    "http.tls.certificate_file",
+    "http.trusted_proxies",
+    "outbound.allowed_networks",
+    "webhooks.allow_networks",
+];
+
 impl Node {
     /// Saves the cluster's configuration for the next start. It blocks.
     pub(crate) fn copy_shared_config(&self) {
@@ -86,8 +98,9 @@ impl Node {
 /// Returns what a machine that joins through this node learns of its local settings.
 pub(super) fn model_node(id: u64, config: &Config) -> ModelNode {
     let roots = config.http.tls.acme.root_file.as_ref().and_then(|file| external_services::roots(file).ok());
-    let own =
-        config.sources.keys.iter().filter(|(key, source)| **source != Source::Cluster && is_shareable(key));
+    let own = config.sources.keys.iter().filter(|(key, source)| {
+        **source != Source::Cluster && (is_shareable(key) || USUALLY_EQUAL.contains(&key.as_str()))
+    });
     ModelNode {
         id,
         listen: Some(config.http.listen),

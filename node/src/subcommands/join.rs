@@ -65,7 +65,7 @@ pub fn join(arguments: &JoinArguments) -> Result<()> {
     let joined = enrol_here(arguments)?;
     let data = arguments.data.display();
     eprintln!("this machine is node {} of {}; its data is in {data}", joined.node, joined.cluster_name);
-    if let Some(warning) = &joined.warning {
+    for warning in &joined.warnings {
         eprintln!("warning: {warning}");
     }
     eprintln!("start the node with: {}", start_command(&arguments.data, &joined.config));
@@ -79,7 +79,7 @@ pub struct Joined {
     pub cluster_name: String,
     pub config: Config,
     /// What the node lacks in order to work as the others do.
-    pub warning: Option<String>,
+    pub warnings: Vec<String>,
 }
 
 /// Does the same as [`join`], but prints no summary.
@@ -128,8 +128,8 @@ pub fn enrol_here(arguments: &JoinArguments) -> Result<Joined> {
             file.over(&inheritance.shared, None).context("correct this, and retry with the same token")?;
         inherit::save(root, &inheritance)?;
         settle(&directory, &credentials, &key, &token, &enrolled, &config, &text)?;
-        let warning = inherit::warning(&config, &inheritance.model);
-        Ok(Joined { node: enrolled.node, cluster_name: enrolled.cluster_name.clone(), config, warning })
+        let warnings = inherit::warnings(&config, &inheritance.model);
+        Ok(Joined { node: enrolled.node, cluster_name: enrolled.cluster_name.clone(), config, warnings })
     })
 }
 

@@ -1,8 +1,10 @@
 //! Finds nodes whose configuration differs, is outdated, or would not start.
 
+use std::collections::BTreeSet;
+
 use shop::cluster::shared_config;
 use shop::detail;
-use shopnode_api_types::cluster::FindingView;
+use shopnode_api_types::cluster::{ConfigNodeView, ConfigSettingView, ConfigView, FindingView};
 use shopnode_base::config::shared::is_shareable;
 use shopnode_cluster::peers::ConfigRequest;
 use shopnode_gateway::{App, Problem};
@@ -15,21 +17,7 @@ const SHOW: &str = "shopctl config list";
 pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let shared = app.read_now(|view| Ok(shared_config(view)?))?.value;
     let (config, mut findings) = (survey(app, &shared, ConfigRequest::Report).await?, Vec::new());
-    let has_backups = |node: &u64| {
-        let places =
-            config.settings.iter().filter(|it| it.key == "backup.directory" || it.key == "backup.s3.url");
-        places
-            .flat_map(|setting| &setting.values)
-            .any(|place| !place.value.is_empty() && place.nodes.contains(node))
-    };
-    let differing =
-        config.settings.iter().filter(|setting| setting.shareable && setting.differs).filter(|setting| {
-            // Some nodes may go without backups, and the secrets of backups have findings of their own.
-            let mut used = setting.values.iter().filter(|value| value.nodes.iter().any(has_backups));
-            !setting.key.starts_with("backup.")
-                || used.next().is_some_and(|first| used.any(|other| other.value != first.value))
-        });
-    let keys = Vec::from_iter(differing.map(|setting| setting.key.as_str())).join(", ");
+    let keys = differing(&config).join(", ");
     if !keys.is_empty() {
         findings.push(finding(
             "config_differs",
@@ -52,4 +40,31 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
         }
     }
     Ok(findings)
+}
+
+fn differing(config: &ConfigView) -> Vec<&str> {
+    let with_backups = nodes_with(config, ["backup.directory", "backup.s3.url"]);
+    // Some nodes may go without backups, and their passphrases have a finding of their own.
+    let matters = |setting: &ConfigSettingView| {
+        let used =
+            setting.values.iter().filter(|value| value.nodes.iter().any(|node| with_backups.contains(node)));
+        !setting.key.starts_with("backup.") || BTreeSet::from_iter(used.map(|value| &value.value)).len() > 1
+    };
+    let settings =
+        config.settings.iter().filter(|setting| setting.shareable && setting.differs && matters(setting));
+    let mut keys = Vec::from_iter(settings.map(|setting| setting.key.as_str()));
+    let with_tls = nodes_with(config, ["http.tls.certificate_file", "http.tls.acme.enabled"]);
+    let is_plain = |node: &ConfigNodeView| node.unanswered.is_none() && !with_tls.contains(&node.id);
+    if !with_tls.is_empty() && config.nodes.iter().any(is_plain) {
+        keys.push("http.tls");
+    }
+    keys
+}
+
+/// Returns the nodes that set one of these keys.
+fn nodes_with(config: &ConfigView, keys: [&str; 2]) -> BTreeSet<u64> {
+    let settings = config.settings.iter().filter(|setting| keys.contains(&setting.key.as_str()));
+    let values =
+        settings.flat_map(|setting| &setting.values).filter(|it| !matches!(it.value.as_str(), "" | "false"));
+    values.flat_map(|value| value.nodes.iter().copied()).collect()
 }

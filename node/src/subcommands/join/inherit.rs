@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use shop::cluster::SharedValue;
-use shopnode_base::config::shared::SharedConfigCopy;
+use shopnode_base::config::shared::{SharedConfigCopy, is_shareable};
 use shopnode_base::config::{Config, Http};
 use shopnode_base::data_dir::write_private;
 use shopnode_cluster::enrolment::message::{Inheritance, ModelNode};
@@ -22,7 +22,10 @@ pub(super) fn settings(
     let (Inheritance { shared, model }, mut settings) = (inheritance, Vec::new());
     let has_acme = shared.get("http.tls.acme.enabled") == Some(&SharedValue::Text(true.to_string()));
     let is_public = shared.get("http.public_url").is_some() || !model.floating_addresses.is_empty();
-    if is_public && arguments.http.is_none() && own.http.listen == Http::default().listen {
+    // Otherwise this node would serve plain HTTP on the port for HTTPS.
+    let has_own_tls = |key: &String| key == "http.tls.certificate_file" || key == "http.tls.acme.enabled";
+    let lacks_tls = model.own_keys.iter().any(has_own_tls) && !has_acme && !own.http.is_tls();
+    if is_public && !lacks_tls && arguments.http.is_none() && own.http.listen == Http::default().listen {
         let redirect = model.redirect_listen.filter(|_| has_acme && own.http.tls.redirect_listen.is_none());
         for (key, address) in [("http.listen", model.listen), ("http.tls.redirect_listen", redirect)] {
             settings.extend(address.map(|address| (key, on_this_machine(address, own).to_string().into())));
@@ -56,13 +59,38 @@ pub(super) fn save(root: &Path, inheritance: &Inheritance) -> Result<()> {
 }
 
 /// Names the settings that only the other node has.
-pub(super) fn warning(config: &Config, model: &ModelNode) -> Option<String> {
-    let missing = model.own_keys.iter().filter(|key| !config.sources.keys.contains_key(*key));
-    let (missing, id) = (Vec::from_iter(missing.map(String::as_str)).join(", "), model.id);
-    (!missing.is_empty()).then(|| {
-        format!(
-            "node {id} sets {missing} only for itself. To share these settings, run `shopctl config adopt {id}`, \
-             and restart this node once it is ready"
-        )
-    })
+pub(super) fn warnings(config: &Config, model: &ModelNode) -> Vec<String> {
+    let (id, keys) = (model.id, model.own_keys.iter().map(String::as_str));
+    let missing = keys.filter(|key| !config.sources.keys.contains_key(*key));
+    let (shareable, local): (Vec<_>, Vec<_>) = missing.partition(|key| is_shareable(key));
+    let adopt = format!("run `shopctl config adopt {id}`, and restart this node once it is ready");
+    [(shareable, adopt.as_str()), (local, "complete this node's file before you start it")]
+        .into_iter()
+        .filter(|(keys, _)| !keys.is_empty())
+        .map(|(keys, advice)| format!("node {id} sets {} only for itself: {advice}", keys.join(", ")))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Args, Command, FromArgMatches};
+
+    use super::{Config, Inheritance, JoinArguments, settings, warnings};
+
+    #[test]
+    fn the_port_for_https_is_not_inherited_without_a_certificate() {
+        let matches = JoinArguments::augment_args(Command::new("join"))
+            .get_matches_from(["join", "a:1", "--token", "t"]);
+        let (arguments, own) = (JoinArguments::from_arg_matches(&matches).unwrap(), Config::default());
+        let keys = |inheritance: &Inheritance| {
+            Vec::from_iter(settings(&arguments, &own, inheritance).unwrap().into_iter().map(|(key, _)| key))
+        };
+        let mut inheritance = Inheritance::default();
+        inheritance.model.listen = "0.0.0.0:443".parse().ok();
+        inheritance.model.floating_addresses.push("192.0.2.1".into());
+        assert_eq!(keys(&inheritance), ["http.listen", "floating.addresses"]);
+        inheritance.model.own_keys.push("http.tls.certificate_file".into());
+        assert_eq!(keys(&inheritance), ["floating.addresses"]);
+        assert!(warnings(&own, &inheritance.model)[0].contains("http.tls.certificate_file"));
+    }
 }

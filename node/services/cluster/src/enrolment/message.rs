@@ -83,7 +83,7 @@ pub struct ModelNode {
     pub floating_addresses: Vec<String>,
     /// The roots that verify its ACME directory (PEM).
     pub acme_roots: Option<Vec<u8>>,
-    /// The keys that it sets itself although the cluster could store them.
+    /// The keys that it sets itself and that a new node probably needs too.
     pub own_keys: Vec<String>,
 }
 
