@@ -103,7 +103,7 @@ pub fn all_interfaces() -> IpAddr {
 /// Returns the text of an existing file with the settings. They replace only defaults, never the operator's values.
 ///
 /// # Errors
-/// When the file has another value for a key, or no line for it.
+/// When the file has another value for a key, or its section is written in an unusual form.
 pub fn merge(file: &Path, existing: &str, settings: &[Setting]) -> Result<String> {
     // The caller reports a syntax error, with its line.
     let Ok(present) = existing.parse::<Table>() else { return Ok(existing.to_owned()) };
@@ -113,9 +113,15 @@ pub fn merge(file: &Path, existing: &str, settings: &[Setting]) -> Result<String
         if found == Some(value) {
             continue;
         }
-        match text_with(&text, std::slice::from_ref(setting)) {
-            Ok(changed) if found == value_at(&defaults, key) => text = changed,
-            _ => left.push(format!("{key} = {value}")),
+        let changed = match found {
+            None => with_new_line(&text, key, value),
+            _ => text_with(&text, std::slice::from_ref(setting))
+                .ok()
+                .filter(|_| found == value_at(&defaults, key)),
+        };
+        match changed {
+            Some(changed) => text = changed,
+            None => left.push(format!("{key} = {value}")),
         }
     }
     if !left.is_empty() {
@@ -127,6 +133,19 @@ pub fn merge(file: &Path, existing: &str, settings: &[Setting]) -> Result<String
         );
     }
     Ok(text)
+}
+
+/// Adds a key that the file lacks, as that of an earlier release does.
+fn with_new_line(text: &str, key: &str, value: &Value) -> Option<String> {
+    let (section, name) = key.rsplit_once('.')?;
+    let (heading, setting) = (format!("[{section}]"), format!("{name} = {value}"));
+    let mut lines = Vec::from_iter(text.lines());
+    match lines.iter().position(|line| *line == heading) {
+        Some(at) => lines.insert(at + 1, &setting),
+        None => lines.extend(["", &heading, &setting]),
+    }
+    let text = lines.join("\n") + "\n";
+    (value_at(&text.parse().ok()?, key) == Some(value)).then_some(text)
 }
 
 fn value_at<'a>(table: &'a Table, key: &str) -> Option<&'a Value> {
@@ -164,7 +183,10 @@ mod tests {
         let merged = |text| merge(Path::new("FILE"), text, &[("node.zone", Value::from("a"))]);
         assert_eq!(merged("# ours\n[node]\nzone = \"default\"\n").unwrap(), "# ours\n[node]\nzone = \"a\"\n");
         assert_eq!(merged("node.zone='a'").unwrap(), "node.zone='a'");
-        for text in ["[node]\nzone = \"b\"\n", "[node]\n", ""] {
+        for text in ["[node]\n", ""] {
+            assert_eq!(merged(text).unwrap().trim(), "[node]\nzone = \"a\"");
+        }
+        for text in ["[node]\nzone = \"b\"\n", "node = {}"] {
             assert!(merged(text).unwrap_err().to_string().contains("set node.zone = \"a\""), "{text}");
         }
     }
