@@ -9,6 +9,7 @@ use tokio::task::block_in_place;
 use crate::subcommands::archive::{self, Place};
 use crate::subcommands::arguments::RestoreArguments;
 use crate::subcommands::init;
+use crate::subcommands::load_config::load_config;
 
 /// Creates the data directory of the new cluster's first node.
 ///
@@ -37,6 +38,9 @@ pub fn restore(arguments: &RestoreArguments) -> Result<()> {
     if let Some(key) = &summary.admin_key {
         eprintln!("a new admin key follows; it is shown only once");
         println!("{key}");
+    }
+    if let Err(error) = load_config(Some(&arguments.data), None) {
+        eprintln!("warning: the node cannot start yet, because {error}");
     }
     eprintln!("start the node with: shopnode run --data {}", arguments.data.display());
     Ok(())

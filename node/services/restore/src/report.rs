@@ -164,7 +164,8 @@ pub(crate) fn in_words(name: &str) -> String {
 fn title(section: Section) -> &'static str {
     match section {
         Section::Config => {
-            "Configured secrets and servers that were replaced later; set them again with `shopctl config set`"
+            "Configured secrets and servers that were replaced later; until you set them again with \
+             `shopctl config set`, the shop makes no payments, reconciliations, emails or backups through them"
         }
         Section::Emptied => {
             "Settings that are now empty, because their old values were revoked; set them first"

@@ -101,7 +101,10 @@ impl History {
     }
 
     pub(super) fn has_no_backup(&self) -> BackupError {
-        BackupError::NoSuchPoint(format!("timeline {} has no backup", self.timeline.name))
+        BackupError::NoSuchPoint(format!(
+            "timeline {} has no backup: see `shopnode archive list`, and choose another with --timeline",
+            self.timeline.name
+        ))
     }
 
     /// Returns the position of the key that opens its pieces.
