@@ -1,7 +1,5 @@
 //! `shopctl config`: the configuration of all nodes, and the part of it that the cluster stores.
 
-use std::path::Path;
-
 use shop::Private;
 use shopnode_api_types::Reference;
 use shopnode_api_types::cluster::{AdoptConfigInput, ConfigChangeInput, ConfigSettingView, ConfigView};
@@ -71,9 +69,11 @@ struct Trial {
 impl Config {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self.verb.unwrap_or(Verb::List { all: false }) {
-            Verb::List { all } => show(context, &|setting| all || is_set(setting)).await,
-            Verb::Get { key: None } => show(context, &is_set).await,
-            Verb::Get { key: Some(key) } => show(context, &|setting| is_below(setting, &key)).await,
+            Verb::List { all } => show(context, None, &|setting| all || is_set(setting)).await,
+            Verb::Get { key: None } => show(context, None, &is_set).await,
+            Verb::Get { key: Some(key) } => {
+                show(context, Some(&key), &|setting| is_below(setting, &key)).await
+            }
             Verb::Set { values, trial } => set(context, &values, trial).await,
             Verb::Unset { keys, trial } => {
                 set(context, &Vec::from_iter(keys.into_iter().map(|key| (key, String::new()))), trial).await
@@ -97,11 +97,13 @@ fn is_below(setting: &ConfigSettingView, section: &str) -> bool {
     setting.key == section || setting.key.starts_with(&format!("{section}."))
 }
 
-async fn show(context: &Context, filter: Filter<'_>) -> Result<(), Failure> {
+async fn show(context: &Context, key: Option<&str>, filter: Filter<'_>) -> Result<(), Failure> {
     let answer = context.client.get(&op::GetConfig.at([]), &()).await?;
     let view: ConfigView = output::read(&answer.body)?;
-    if !view.settings.iter().any(filter) {
-        return Err(Failure::Failed("no setting matches: `shopctl config list --all` shows them all".into()));
+    if let Some(key) = key.filter(|_| !view.settings.iter().any(filter)) {
+        return Err(Failure::Failed(format!(
+            "{key} is not a setting: `shopctl config list --all` shows them"
+        )));
     }
     context.output.answer(&answer.body, |view: &ConfigView| vec![table(view, filter)])?;
     say_notes(context, &view, filter, "awaits");
@@ -112,13 +114,16 @@ async fn set(context: &Context, values: &[(String, String)], trial: Trial) -> Re
     let mut input = ConfigChangeInput { dry_run: trial.dry_run, ..ConfigChangeInput::default() };
     for (key, value) in values {
         let is_repeated = if key.ends_with("_file") && !value.is_empty() {
-            if value != "-" && !Path::new(value).exists() {
+            // Shells do not expand a tilde after such a key.
+            let at_home = value.strip_prefix("~/").and_then(|rest| Some(std::env::home_dir()?.join(rest)));
+            let path = at_home.unwrap_or_else(|| value.into());
+            if value != "-" && !path.exists() {
                 // The value is not shown, because it may be the secret itself.
                 return Err(Failure::Usage(format!(
                     "{key}: no such file on this computer; pass a file with the secret, or `-`"
                 )));
             }
-            input.secrets.insert(key.clone(), Private(secret(context, Path::new(value), key)?)).is_some()
+            input.secrets.insert(key.clone(), Private(secret(context, &path, key)?)).is_some()
         } else if value.starts_with(['"', '[']) {
             return Err(Failure::Usage(format!(
                 "{key}: omit the quotes and brackets; commas separate the items of a list"

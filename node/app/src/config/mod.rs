@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use shop::Code;
 use shop::cluster::{ChangeSharedConfig, ConfigChanges, SharedConfig, shared_config};
+use shop::version::SHARED_CONFIG_SINCE;
 use shopnode_api_types::cluster::{ConfigChangeInput, ConfigView};
 use shopnode_base::config::ConfigFile;
 use shopnode_base::config::shared::{self, Edit};
@@ -17,6 +18,9 @@ use self::survey::survey;
 use crate::providers::{keyed, require_every_scope, stripe};
 
 const STRIPE_KEY: &str = "payments.stripe.key_file";
+/// Stripe's three keys are easily confused.
+const STRIPE_PREFIXES: [(&str, &[&str]); 2] =
+    [(STRIPE_KEY, &["sk_", "rk_"]), ("payments.stripe.webhook_secret_file", &["whsec_"])];
 
 pub struct ConfigChanged {
     /// `None` in a dry run.
@@ -48,6 +52,15 @@ pub async fn change(
         edits.insert(key.as_str(), text.map_or(Edit::Remove, Edit::Text));
     }
     for (key, secret) in &input.secrets {
+        if let Some((_, prefixes)) = STRIPE_PREFIXES.iter().find(|(stripe, _)| stripe == key)
+            && !prefixes.iter().any(|prefix| secret.reveal().starts_with(prefix))
+        {
+            return Err(at_key(
+                input,
+                key,
+                format!("the content of `{key}` must start with {}", prefixes.join(" or ")),
+            ));
+        }
         if edits.insert(key.as_str(), Edit::Secret(secret.reveal().as_bytes())).is_some() {
             return Err(at_key(input, key, format!("`{key}` is both in `values` and in `secrets`")));
         }
@@ -90,7 +103,14 @@ async fn stored(call: &Call) -> Result<SharedConfig, Problem> {
     if call.app.connections.config.backup.is_rehearsal {
         return Err(Problem::new(Code::Conflict, "a rehearsal uses only its configuration file"));
     }
-    Ok(call.linearizable().read_records(|view| Ok(shared_config(view)?)).await?.value)
+    let stored = call.linearizable().read_records(|view| Ok(shared_config(view)?)).await?.value;
+    if call.app.health.active_version() < SHARED_CONFIG_SINCE {
+        let detail = format!(
+            "this needs active version {SHARED_CONFIG_SINCE}: upgrade all nodes, and run `shopctl upgrade finalize`"
+        );
+        return Err(Problem::new(Code::LevelTooLow, detail));
+    }
+    Ok(stored)
 }
 
 async fn store(

@@ -30,7 +30,8 @@ impl SharedConfigCopy {
             Ok(text) => toml::from_str(&text).map_err(|error| error.message().to_owned()),
         };
         read.map_err(|cause| {
-            let advice = "copy it from another node, or delete it and restart the node once it is ready";
+            let advice = "copy it from another node, or delete it, and the node writes it again when it runs. \
+                          For that one start, unset keys that need it, such as http.tls.redirect_listen";
             ConfigError::one(format!("{} cannot be read ({cause}): {advice}", self.0.display()))
         })
     }
