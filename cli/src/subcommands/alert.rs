@@ -22,7 +22,8 @@ impl Alert {
         let TestAlertResult { deliveries } = output::read(&answer.body)?;
         if deliveries.is_empty() {
             return Err(Failure::Failed(
-                "alerts have no destination: set alerts.owners and a mail server, or alerts.chat_url_file"
+                "this node has no destination for alerts: set alerts.owners and a mail server, or \
+                 alerts.chat_url_file. A changed setting takes effect when the node restarts"
                     .to_owned(),
             ));
         }

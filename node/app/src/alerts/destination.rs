@@ -97,7 +97,8 @@ impl Destination {
 
 async fn email(app: &App, address: &str, message: &Message) -> Result<(), Failure> {
     let plain = Rendered { subject: message.title.clone(), text: message.text.clone(), html: String::new() };
-    let read = app.read_now(|view| Ok((app.mailer(view)?, with_letterhead(view, plain)?)));
+    let reader = app.clone();
+    let read = app.read_local(move |view| Ok((reader.mailer(view)?, with_letterhead(view, plain)?))).await;
     let (mailer, content) = read.map_err(|problem| problem.detail().to_string())?.value;
     let mailer = mailer.ok_or_else(|| "there is no mail server".to_owned())?;
     let mail = Mail {
