@@ -76,6 +76,7 @@ class Trade:
         variant = {"sku": "TEA", "prices": [{"amount": 999, "currency": "EUR"}]}
         self.product = shop.call("POST", "/admin/v1/products", {"title": "Sencha", "slug": "tea", "status": "published", "variants": [variant]})["id"]
         shop.call("POST", "/admin/v1/stock/set", {"sku": "TEA", "on_hand": STOCK})
+        shopctl(shop, "storefront", "open", at=shop.hosts[0].address)
         self.token = shop.token()
 
     def buy(self, address: str) -> None:
@@ -86,12 +87,12 @@ class Trade:
         self.orders.append(json.loads(retry(201, address, "/store/v1/orders", ORDER, headers).text)["id"])
 
     def verify(self, address: str) -> None:
-        assert "Sencha" not in retry(200, address, "/cart").text
+        assert "/checkout" not in retry(200, address, "/cart").text
         for cookies in self.carts:
-            assert "Sencha" in retry(200, address, "/cart", headers={"Cookie": cookies}).text
+            assert "/checkout" in retry(200, address, "/cart", headers={"Cookie": cookies}).text
         for order in self.orders:
             self.shop.call("GET", f"/admin/v1/orders/{order}")
-        assert self.shop.call("GET", "/admin/v1/stock/TEA")["available"] == STOCK - len(self.orders)
+        assert self.shop.call("GET", "/admin/v1/stock?sku=TEA")["data"][0]["available"] == STOCK - len(self.orders)
         print(f"all {len(self.carts)} carts and {len(self.orders)} orders are there")
 
 
@@ -171,15 +172,17 @@ def upgrade(shop: FloatingShop) -> None:
     """Restarts each machine's programs when `shopctl upgrade` asks for it, as the package does."""
     asked = shop.directory / "upgrade"
     asked.mkdir()
-
-    def restart() -> None:
-        for file in asked.iterdir():
-            file.unlink()
-            shop.stop(int(file.name))
-            processes.stop(shop.services[int(file.name)])
-            shop.run(int(file.name))
-    with repeating(restart, 0.1):
-        shopctl(shop, "upgrade", "all", "--after-drain", f": >{asked}/$SHOPNODE_NODE")
+    # Servers end with the thread that started them, so this one must do it.
+    with ThreadPoolExecutor() as pool:
+        upgrading = pool.submit(shopctl, shop, "upgrade", "all", "--after-drain", f": >{asked}/$SHOPNODE_NODE")
+        while not upgrading.done():
+            for file in asked.iterdir():
+                file.unlink()
+                shop.stop(int(file.name))
+                processes.stop(shop.services[int(file.name)])
+                shop.run(int(file.name))
+            time.sleep(0.1)
+        upgrading.result()
 
 
 def moves(bench: Bench, switch: Switch) -> None:

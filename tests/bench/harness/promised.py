@@ -29,6 +29,8 @@ LEAST = {
     f"catalogue reads / {ONE}, all products / 64": 0.3,
     f"catalogue reads / {THREE}, all products / 64": 0.3,
     GROWN: 0.85,
+    # At most 1.5 times as long as keepalived.
+    f"floating address / {THREE} / 1": 1 / 1.5,
     "overload / 768 buyers, 768 guests / 0": 0.9,
     "overload / 384 buyers, 1152 guests / 0": 0.9,
     # At most twice the usual p99.
