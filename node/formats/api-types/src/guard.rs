@@ -75,7 +75,7 @@ pub fn unmet_condition(rule: &GuardRule) -> Option<UnmetCondition> {
     let header = rule.header.as_ref().map(|header| header.name.to_ascii_lowercase()).unwrap_or_default();
     let network = rule.network.as_deref().unwrap_or_default();
     let address = network.split('/').next().and_then(|address| address.parse::<IpAddr>().ok());
-    let (field, cause) = if path.contains(['*', '{']) {
+    let (field, cause) = if path.contains(['*', '{']) || path.contains("/:") || path.ends_with('$') {
         ("path", format!("`{path}` is a pattern, but a path is a plain prefix, like `/products/`"))
     } else if path.contains(['#', '\\']) || path.contains("//") {
         ("path", format!("no page's path starts with `{path}`: remove each `#`, backslash and double slash"))
@@ -85,6 +85,11 @@ pub fn unmet_condition(rule: &GuardRule) -> Option<UnmetCondition> {
             format!(
                 "nodes remove `{header}` before they evaluate rules: use a network to match an IP address"
             ),
+        )
+    } else if header == "user-agent" && rule.header.as_ref().is_some_and(|it| it.value.contains('*')) {
+        (
+            "header",
+            "a header's value is compared exactly: write the whole `User-Agent`, without `*`".to_owned(),
         )
     } else if address.is_some_and(|address| address != address.to_canonical()) {
         ("network", format!("IPv4 clients do not match `{network}`: write it like 203.0.113.0/24"))
@@ -117,7 +122,7 @@ fn check(checks: &mut Checks, pointer: &str, rule: &GuardRule) {
         demand(
             "path",
             is_path && is_plain,
-            "expected a path that starts with `/`, with up to 200 characters and no query string",
+            "expected a path that starts with `/`, with up to 200 ASCII characters (percent-encode others) and no query string",
         );
     }
     if let Some(header) = &rule.header {
@@ -347,6 +352,9 @@ mod tests {
         check("path", json!("//shop.example/cart"));
         check("header", json!({"name": "X-Forwarded-For", "value": "203.0.113.9"}));
         check("network", json!("::ffff:203.0.113.9"));
+        check("path", json!("/products/:slug"));
+        check("path", json!("/cart$"));
+        check("header", json!({"name": "User-Agent", "value": "*bot*"}));
         check("country", json!("de"));
         check("per_minute", json!(0));
     }
