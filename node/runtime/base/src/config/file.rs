@@ -77,6 +77,15 @@ impl ConfigFile {
     /// # Errors
     /// As [`ConfigFile::alone`], and when a secret does not open.
     pub fn over(&self, shared: &SharedConfig, seal: Option<&SealKey>) -> Result<Config, ConfigError> {
+        let (merged, mut config) = self.merge(shared, seal)?;
+        // Ignoring the cluster's certificate must be enough to start the node.
+        if !config.cluster.ignore_config.is_empty() && !config.http.is_tls() {
+            config.http.tls.redirect_listen = None;
+        }
+        merged.checked(config, |_| false)
+    }
+
+    fn merge(&self, shared: &SharedConfig, seal: Option<&SealKey>) -> Result<(Self, Config), ConfigError> {
         let local = self.unchecked()?;
         let own = local.changed_texts()?;
         let applies = |key: &str| {
@@ -114,7 +123,7 @@ impl ConfigFile {
             Origin::Line(_) => own.contains_key(key).then(|| (key.clone(), Source::File)),
         });
         config.sources = Sources { file: Some(self.path.clone()), keys: sources.collect() };
-        merged.checked(config, |_| false)
+        Ok((merged, config))
     }
 
     /// Returns the configuration of a copy from `restore --rehearse`, which takes nothing from its cluster.
@@ -122,7 +131,12 @@ impl ConfigFile {
     /// # Errors
     /// As [`ConfigFile::alone`].
     pub fn for_rehearsal(&self) -> Result<Config, ConfigError> {
-        Ok(self.over(&SharedConfig::default(), None)?.for_rehearsal())
+        let (_, mut config) = self.merge(&SharedConfig::default(), None)?;
+        // The real shop may have had these from its cluster.
+        if !config.http.is_tls() || config.http.public_url.is_none() {
+            config.http.tls.redirect_listen = None;
+        }
+        Ok(self.checked(config, |key| key == "backup.directory")?.for_rehearsal())
     }
 
     fn checked(&self, config: Config, is_skipped: fn(&str) -> bool) -> Result<Config, ConfigError> {

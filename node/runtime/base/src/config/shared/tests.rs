@@ -58,6 +58,19 @@ fn a_local_value_wins_unless_it_is_the_default() {
 }
 
 #[test]
+fn a_file_that_relies_on_the_cluster_also_works_without_it() {
+    let shared =
+        stored("http.public_url=https://a.example http.tls.acme.enabled=true backup.passphrase_file=x");
+    let file = "http.tls.redirect_listen = '0.0.0.0:80'\nbackup.directory = '/b'";
+    assert!(node(file, &shared).http.tls.redirect_listen.is_some());
+    let undone = node(&format!("{file}\ncluster.ignore_config = ['http']"), &shared);
+    let rehearsal = ConfigFile::parse(file, Path::new("FILE"), []).unwrap().for_rehearsal().unwrap();
+    for config in [undone, rehearsal] {
+        assert_eq!(config.http, Config::default().http);
+    }
+}
+
+#[test]
 fn nothing_of_the_machine_can_be_stored() {
     let local = "backup.directory http.listen http.tls.key_file node.seal_key_file outbound.allowed_networks \
                  webhooks.allow_networks http.trusted_proxies payments.stripe.base_url floating.addresses";
