@@ -60,7 +60,7 @@ pub fn take_shared(arguments: &InitArguments, settings: &mut Vec<Setting>) -> Co
     let alerts = [
         ("alerts.owners", Value::from(true)),
         ("alerts.urgent_only", Value::from(true)),
-        ("telemetry.notify_after_s", Value::from(40)),
+        ("telemetry.notify_after_s", Value::from(30)),
     ];
     shared
         .chain(alerts)
