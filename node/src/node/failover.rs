@@ -23,10 +23,12 @@ pub(super) async fn hold_address(node: Arc<Node>) {
 }
 
 fn readiness(node: &Node) -> Readiness {
+    let lacks_certificate = node.config.http.is_tls() && node.metrics.tls.certificate_expiry_ms().is_none();
     match node.why_unready().len() {
         _ if node.shutdown.is_announced() => Readiness::Stopping,
+        0 if lacks_certificate => Readiness::LastResort,
         0 => Readiness::Ready,
-        1 if node.membership.is_draining() => Readiness::Draining,
+        1 if node.membership.is_draining() => Readiness::LastResort,
         _ => Readiness::Unready,
     }
 }

@@ -26,8 +26,8 @@ const LULL_LIMIT: Duration = Duration::from_secs(1);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Readiness {
     Ready,
-    /// The node would be ready if it were not draining.
-    Draining,
+    /// The node works, but is draining or has no certificate yet.
+    LastResort,
     Unready,
     Stopping,
 }
@@ -102,9 +102,9 @@ impl Holder {
         if self.is_eligible(readiness) {
             return true;
         }
-        // A holder that is draining, or whose command fails, is better than none.
+        // Such a holder is better than none: the first certificate and an undrain both need the address.
         let is_other = |other: &FloatingCondition| other.is_eligible && other.node != self.peers.node();
-        matches!(readiness, Readiness::Ready | Readiness::Draining)
+        matches!(readiness, Readiness::Ready | Readiness::LastResort)
             && self.problem().is_none()
             && !self.peers.floating_conditions().await.iter().any(is_other)
     }
