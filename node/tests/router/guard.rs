@@ -218,6 +218,26 @@ async fn visitors_begin_to_buy_in_turn() {
 }
 
 #[tokio::test]
+async fn the_holder_of_a_floating_address_admits_the_whole_rate() {
+    for (address, apart_ms) in [("", 120_000), ("192.0.2.1", 60_000)] {
+        let harness =
+            Harness::with(|config| config.floating.addresses = Vec::from_iter(address.parse().ok()));
+        harness.core.active_version.store(8, Ordering::Relaxed);
+        crate::imports::add_two_nodes(&harness);
+        harness
+            .admin("PUT /admin/v1/guard/waiting-room", &[], r#"{"admitted_per_minute": 1}"#)
+            .await
+            .expect(204);
+        let turn = async || -> shop::Timestamp {
+            let ticket = harness.call("GET /store/v1/waiting-room", &[], "").await.expect(200);
+            serde_json::from_value(ticket["admitted_at"].clone()).unwrap()
+        };
+        let first = turn().await;
+        assert_eq!(turn().await.since(first), apart_ms);
+    }
+}
+
+#[tokio::test]
 async fn with_a_waiting_room_pages_wait_for_a_busy_node() {
     let harness = harness(false);
     harness.admin("PUT /admin/v1/guard/waiting-room", &[], r#"{"admitted_per_minute": 1}"#).await.expect(204);

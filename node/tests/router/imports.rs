@@ -208,12 +208,9 @@ async fn a_job_that_nobody_works_on_is_ended() {
     assert_eq!(status().await, "failed");
 }
 
-#[tokio::test]
-async fn the_job_of_a_removed_node_is_ended() {
-    use shop::cluster::{
-        self, CreateJoinToken, NodeInfo, RedeemJoinToken, RegisterNode, SetNodeStanding, Standing,
-    };
-    let (harness, mut abandoned, secret_sha256) = (selling().await, AbandonedJobs::default(), [9; 32]);
+pub fn add_two_nodes(harness: &Harness) {
+    use shop::cluster::{self, CreateJoinToken, NodeInfo, RedeemJoinToken, RegisterNode};
+    let secret_sha256 = [9; 32];
     let info = NodeInfo {
         cluster: "127.0.0.1:7080".into(),
         http: "127.0.0.1:8080".into(),
@@ -226,6 +223,13 @@ async fn the_job_of_a_removed_node_is_ended() {
         panic!("{created:?}")
     };
     harness.run(RedeemJoinToken { token, secret_sha256, info, key_sha256: [2; 32] });
+}
+
+#[tokio::test]
+async fn the_job_of_a_removed_node_is_ended() {
+    use shop::cluster::{SetNodeStanding, Standing};
+    let (harness, mut abandoned) = (selling().await, AbandonedJobs::default());
+    add_two_nodes(&harness);
     harness.run(CreateJob { kind: JobKind::Backup, node: 2, dry_run: false, total: 0 });
     let mut status = async || {
         abandoned.end(&harness.app).await.unwrap();

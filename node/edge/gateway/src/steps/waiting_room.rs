@@ -121,7 +121,11 @@ impl Room {
 
     fn take_turn(&self, app: &App) -> Result<u64, Problem> {
         let members = app.read_now(|view| Ok(nodes(view)?))?.value;
-        let serving = members.iter().filter(|(_, node)| node.standing == Standing::Active).count();
+        let serving = match app.connections.config.floating.is_on() {
+            // The holder of the address gets all visitors.
+            true => 1,
+            false => members.iter().filter(|(_, node)| node.standing == Standing::Active).count(),
+        };
         let elapsed = app.clock.now().minus_millis(self.first_turn().millis());
         Ok(app.queue.take(self.queue, serving as u64, elapsed).millis())
     }
