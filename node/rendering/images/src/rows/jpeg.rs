@@ -1,4 +1,4 @@
-//! Decodes grey and YCbCr JPEG files (ITU-T T.81), one row of coding units at a time.
+//! Decodes JPEG files (ITU-T T.81), one row of coding units at a time.
 //!
 //! Other decoders read a progressive file scan after scan, and so hold all its coefficients. Here the file is in memory, and
 //! all scans advance together.
@@ -47,6 +47,8 @@ pub(super) struct Decoder<'a> {
     components: Vec<Component>,
     quantization: [Vec<f32>; 4],
     scans: Vec<Scan<'a>>,
+    /// Whether the first three components are YCbCr instead of the colours themselves (ITU-T T.872, section 6.5.3).
+    is_ycc: bool,
 }
 
 impl<'a> Decoder<'a> {
@@ -54,7 +56,7 @@ impl<'a> Decoder<'a> {
     pub fn open(file: &'a [u8]) -> Option<Self> {
         let mut decoder = Self::default();
         let mut coding = Coding::default();
-        let mut is_rgb = false;
+        let mut transform = None;
         let mut rest = file.strip_prefix(&SOI)?;
         while !rest.is_empty() {
             let (segment, after) = first(rest)?;
@@ -67,19 +69,20 @@ impl<'a> Decoder<'a> {
                 DHT => read_huffman_tables(segment.data, &mut coding)?,
                 DQT => decoder.read_quantization(segment.data)?,
                 DRI => coding.restart_interval = u16::from_be_bytes(*segment.data.first_chunk()?).into(),
-                APP14 => is_rgb |= segment.data.starts_with(b"Adobe") && segment.data.get(11) == Some(&0),
+                APP14 if segment.data.starts_with(b"Adobe") => transform = segment.data.get(11).copied(),
                 SOS => decoder.scans.push(Scan::open(&segment, &coding, &decoder.components)?),
                 _ => {}
             }
             rest = after;
         }
-        let is_known = match &decoder.components[..] {
-            [_] => true,
-            [luma, _, _] => !is_rgb && luma.id != b'R',
-            _ => false,
+        decoder.is_ycc = match &decoder.components[..] {
+            [_] => false,
+            [luma, _, _] => transform != Some(0) && luma.id != b'R',
+            [_, _, _, _] => transform == Some(2),
+            _ => return None,
         };
         let has_steps = decoder.components.iter().all(|it| !decoder.quantization[it.quantization].is_empty());
-        (is_known && has_steps).then_some(decoder)
+        has_steps.then_some(decoder)
     }
 
     pub fn resized(mut self, to: (u32, u32)) -> Result<DynamicImage, ResizeError> {
@@ -99,8 +102,9 @@ impl<'a> Decoder<'a> {
                 vertical: cosines(side * down / component.down),
             });
         }
-        let mut resizer = RowResizer::new(planes.len(), (width as u32, height as u32), to);
-        let mut row = vec![0; width * planes.len()];
+        let channels = planes.len().min(3);
+        let mut resizer = RowResizer::new(channels, (width as u32, height as u32), to);
+        let mut row = vec![0; width * channels];
         for y in (0..down * side).cycle().take(height) {
             if y == 0 {
                 self.scans.iter_mut().for_each(|scan| scan.read_row(&mut self.components, units));
@@ -108,7 +112,7 @@ impl<'a> Decoder<'a> {
                     plane.fill(&mut component.blocks, &self.quantization[component.quantization]);
                 }
             }
-            convert(&planes, y, &mut row);
+            convert(&planes, self.is_ycc, y, &mut row);
             resizer.push(&row)?;
         }
         resizer.finish()
@@ -208,14 +212,23 @@ fn dot(values: &[f32; 8], weights: &[f32; 8]) -> f32 {
     (pair(0) + pair(2)) + (pair(1) + pair(3))
 }
 
-fn convert(planes: &[Plane], y: usize, row: &mut [u8]) {
-    let luma = &planes[0].rows[y];
-    if let [_, blue, red] = planes {
-        let (blue, red) = (&blue.rows[y], &red.rows[y]);
-        for (x, pixel) in row.as_chunks_mut().0.iter_mut().enumerate() {
-            *pixel = rgb(luma[x] + 128.0, blue[x], red[x]);
+fn convert(planes: &[Plane], is_ycc: bool, y: usize, row: &mut [u8]) {
+    let (first, level) = (&planes[0].rows[y], |sample: f32| (sample + 128.5) as u8);
+    let [_, second, third, ..] = planes else {
+        return row.iter_mut().zip(first).for_each(|(pixel, grey)| *pixel = level(*grey));
+    };
+    let (second, third, pixels) = (&second.rows[y], &third.rows[y], row.as_chunks_mut::<3>().0);
+    for (x, pixel) in pixels.iter_mut().enumerate() {
+        *pixel = match is_ycc {
+            true => rgb(first[x] + 128.0, second[x], third[x]),
+            false => [first[x], second[x], third[x]].map(level),
+        };
+    }
+    // Adobe's files store the absence of each ink, but derive YCbCr from its presence.
+    for (pixel, black) in pixels.iter_mut().zip(planes.get(3).into_iter().flat_map(|plane| &plane.rows[y])) {
+        for colour in pixel {
+            let light = if is_ycc { u8::MAX - *colour } else { *colour };
+            *colour = (f32::from(light) * (black + 128.0) / 255.0 + 0.5) as u8;
         }
-    } else {
-        row.iter_mut().zip(luma).for_each(|(pixel, luma)| *pixel = (luma + 128.5) as u8);
     }
 }

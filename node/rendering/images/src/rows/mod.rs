@@ -13,7 +13,7 @@ use shop::catalog::ImageType;
 
 use crate::scale::Unscaled;
 
-/// Returns the pixels in a size that is not larger, without turning them. `None` for a rare kind of JPEG, such as CMYK.
+/// Returns the pixels in a size that is not larger, without turning them. `None` for a JPEG file with irregular headers.
 pub(super) fn resized(
     file: &[u8],
     size: (u32, u32),
