@@ -53,7 +53,7 @@ impl Api {
     }
 
     pub async fn post(&self, path: &str, body: &Value) -> Result<Value> {
-        let key = format!("dev-{:032x}", u128::from_be_bytes(random()?));
+        let key = idempotency_key()?;
         self.send(Method::POST, path, |request| request.header("Idempotency-Key", &key).json(body)).await
     }
 
@@ -66,7 +66,11 @@ impl Api {
     }
 
     pub async fn patch(&self, path: &str, body: &Value) -> Result<Value> {
-        self.send(Method::PATCH, path, |request| request.header(IF_MATCH, "*").json(body)).await
+        let key = idempotency_key()?;
+        self.send(Method::PATCH, path, |request| {
+            request.header(IF_MATCH, "*").header("Idempotency-Key", &key).json(body)
+        })
+        .await
     }
 
     /// Uploads a JPEG file, and returns its URL.
@@ -123,6 +127,10 @@ impl Api {
         }
         Err(failure)
     }
+}
+
+fn idempotency_key() -> Result<String> {
+    Ok(format!("dev-{:032x}", u128::from_be_bytes(random()?)))
 }
 
 /// Returns the string at a JSON Pointer in a response.
