@@ -50,8 +50,10 @@ fn differing(config: &ConfigView) -> Vec<&str> {
             setting.values.iter().filter(|value| value.nodes.iter().any(|node| with_backups.contains(node)));
         !setting.key.starts_with("backup.") || BTreeSet::from_iter(used.map(|value| &value.value)).len() > 1
     };
-    let settings =
-        config.settings.iter().filter(|setting| setting.shareable && setting.differs && matters(setting));
+    let settings = config
+        .settings
+        .iter()
+        .filter(|setting| must_be_equal(setting) && setting.differs && matters(setting));
     let mut keys = Vec::from_iter(settings.map(|setting| setting.key.as_str()));
     let with_tls = nodes_with(config, ["http.tls.certificate_file", "http.tls.acme.enabled"]);
     let is_plain = |node: &ConfigNodeView| node.unanswered.is_none() && !with_tls.contains(&node.id);
@@ -59,6 +61,12 @@ fn differing(config: &ConfigView) -> Vec<&str> {
         keys.push("http.tls");
     }
     keys
+}
+
+fn must_be_equal(setting: &ConfigSettingView) -> bool {
+    // The nodes that have a floating address compare it themselves.
+    let is_missing = setting.values.iter().any(|value| value.value.is_empty());
+    setting.shareable || (setting.key == "floating.addresses" && is_missing)
 }
 
 /// Returns the nodes that set one of these keys.

@@ -80,6 +80,12 @@ impl Config {
                 listing.insert(key, Listed { text: text_of(&masked(value)), source });
             }
         }
+        if let (Some(listed), [program, _, ..]) =
+            (listing.get_mut("floating.command"), &self.floating.command[..])
+        {
+            // Its arguments may have a token.
+            listed.text = format!("{program},…");
+        }
         for (key, file) in self.secrets() {
             let content = file.read().unwrap_or_default();
             // Editors and `shopctl` end the same secret differently.
