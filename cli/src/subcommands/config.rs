@@ -5,7 +5,7 @@ use shopnode_api_types::Reference;
 use shopnode_api_types::cluster::{AdoptConfigInput, ConfigChangeInput, ConfigSettingView, ConfigView};
 use shopnode_operations::{self as op, Operation};
 
-use super::input::{pair, secret};
+use super::input::{exact_secret, pair};
 use crate::client::{Answer, Payload};
 use crate::context::Context;
 use crate::failure::Failure;
@@ -123,7 +123,7 @@ async fn set(context: &Context, values: &[(String, String)], trial: Trial) -> Re
                     "{key}: no such file on this computer; pass a file with the secret, or `-`"
                 )));
             }
-            input.secrets.insert(key.clone(), Private(secret(context, &path, key)?)).is_some()
+            input.secrets.insert(key.clone(), Private(exact_secret(context, &path, key)?)).is_some()
         } else if value.starts_with(['"', '[']) {
             return Err(Failure::Usage(format!(
                 "{key}: omit the quotes and brackets; commas separate the items of a list"

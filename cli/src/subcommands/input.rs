@@ -31,13 +31,23 @@ pub fn text(path: &Path) -> Result<String, Failure> {
 
 /// Reads a secret from a file. `-` is the terminal, without echo, or else stdin.
 pub fn secret(context: &Context, path: &Path, prompt: &str) -> Result<String, Failure> {
-    if path.as_os_str() != "-" || !io::stdin().is_terminal() {
-        return Ok(text(path)?.trim().to_owned());
+    let secret = exact_secret(context, path, prompt)?;
+    Ok(if is_typed(path) { secret } else { secret.trim().to_owned() })
+}
+
+/// As [`secret`], but with the spaces around it: a backup's passphrase may start with one.
+pub fn exact_secret(context: &Context, path: &Path, prompt: &str) -> Result<String, Failure> {
+    if !is_typed(path) {
+        return text(path);
     }
     context.output.say(&format!("{prompt}:"));
     console::Term::stderr()
         .read_secure_line()
         .map_err(|error| Failure::Usage(format!("cannot read from the terminal: {error}")))
+}
+
+fn is_typed(path: &Path) -> bool {
+    path.as_os_str() == "-" && io::stdin().is_terminal()
 }
 
 /// Reads a page's body or a description. In a `.txt` file, even tags are text.

@@ -158,6 +158,14 @@ fn verbs_that_look_at_a_response_first_show_unknown_values_too() {
 }
 
 #[test]
+fn a_configured_passphrase_stays_as_a_restore_reads_it() {
+    let config = json!({"revision": 1, "settings": [], "nodes": []});
+    let (_, sent) = run("config set backup.passphrase_file=-", " open sesame\n", &config);
+    let sent: Value = serde_json::from_str(&sent.unwrap().body).unwrap();
+    assert_eq!(sent["secrets"]["backup.passphrase_file"], " open sesame\n");
+}
+
+#[test]
 fn prices_drafts_and_views_have_the_standard_verbs() {
     let mut product = product();
     product["variants"][0]["sku"] = json!("RING");
