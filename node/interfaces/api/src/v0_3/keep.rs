@@ -94,7 +94,7 @@ fn iban(account: &Fields) -> Option<String> {
 }
 
 /// Lines have no ids, so those of one SKU are matched in their order. If they have later fields, that is safe only for a
-/// request that appends to them, or changes one of them in place.
+/// request that appends to them, or changes the only one in place.
 fn restore_lines(
     at: &str,
     request: &mut [Value],
@@ -107,20 +107,19 @@ fn restore_lines(
             Vec::from_iter(rest.extract_if(.., |(_, line)| *line == first || has_same_name(line, first)));
         let sent =
             Vec::from_iter(request.iter_mut().enumerate().filter(|(_, line)| has_same_name(line, first)));
-        let changed = sent.iter().zip(&group).filter(|((_, line), (_, known))| !is_unchanged(line, known));
-        let is_safe = match Vec::from_iter(changed).as_slice() {
-            [] => sent.len() >= group.len(),
-            [((_, line), _)] => {
-                sent.len() == group.len() && !group.iter().any(|(_, other)| is_unchanged(line, other))
+        let is_safe = match (sent.as_slice(), group.len()) {
+            ([(position, _)], 1) if known.get(*position) == Some(first) => true,
+            (_, count) => {
+                sent.len() >= count
+                    && sent.iter().zip(&group).all(|((_, line), (_, known))| is_unchanged(line, known))
             }
-            _ => false,
         };
         let is_guess = !is_safe && group.iter().any(|(stored, known)| has_later_value(stored, known));
         for ((position, line), (stored, known)) in sent.into_iter().zip(group) {
             if is_guess {
                 return Err(refusal(
                     item(at, position),
-                    "the lines of this SKU can be told apart only by a field",
+                    "this may or may not be the stored line with a field",
                 ));
             }
             restore(&item(at, position), line, stored, known)?;
@@ -261,7 +260,7 @@ mod tests {
         let lines =
             json!([{"sku": "A", "quantity": 1, "later": "Ada"}, {"sku": "A", "quantity": 2, "later": "Bob"}]);
         for (quantities, expected) in [
-            (vec![1, 5], json!(["Ada", "Bob"])),
+            (vec![1, 5], json!("/0")),
             (vec![1, 2, 5], json!(["Ada", "Bob", null])),
             (vec![], json!([])),
             (vec![2], json!("/0")),
@@ -273,6 +272,15 @@ mod tests {
             let request = quantities.iter().map(|quantity| json!({"sku": "A", "quantity": quantity}));
             assert_eq!(kept(&lines, request.collect()), expected, "{quantities:?}");
         }
+    }
+
+    #[test]
+    fn a_line_keeps_its_fields_if_it_changes_or_moves_but_not_both() {
+        let line = |sku: &str, quantity: u32| json!({"sku": sku, "quantity": quantity});
+        let lines = json!([{"sku": "A", "quantity": 1, "later": "Ada"}, line("B", 1)]);
+        assert_eq!(kept(&lines, json!([line("A", 9)])), json!(["Ada"]));
+        assert_eq!(kept(&lines, json!([line("B", 2), line("A", 1)])), json!([null, "Ada"]));
+        assert_eq!(kept(&lines, json!([line("B", 1), line("A", 9)])), json!("/1"));
     }
 
     #[test]
