@@ -188,12 +188,36 @@ impl Holder {
 
 /// Returns why connections to a floating address would be refused. A proxy on this machine may accept them instead.
 fn listen_problem(settings: &Floating, http: &Http) -> Option<String> {
+    if !http.trusted_proxies.is_empty() {
+        return None;
+    }
+    if http.public_base().starts_with("https:") && !http.is_tls() {
+        let advice =
+            "set http.listen and [http.tls] as on the other nodes, or list a proxy in http.trusted_proxies";
+        return Some(format!("http.public_url needs HTTPS, which this node does not serve: {advice}"));
+    }
     let listen = http.listen;
     let mut addresses = settings.addresses.iter();
     let missed =
         addresses.find(|address| !listen.ip().is_unspecified() || listen.is_ipv4() && address.is_ipv6())?;
     let any = if missed.is_ipv4() { "0.0.0.0" } else { "[::]" };
-    http.trusted_proxies.is_empty().then(|| {
-        format!("http.listen is {listen}, which does not include {missed}: set it to {any}:{}", listen.port())
-    })
+    Some(format!(
+        "http.listen is {listen}, which does not include {missed}: use {any}, with the same port and certificate on all nodes"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Floating, Http, listen_problem};
+
+    #[test]
+    fn only_a_node_that_serves_the_public_url_can_hold_the_address() {
+        let settings = Floating { addresses: vec![[192, 0, 2, 1].into()], ..Floating::default() };
+        let mut http = Http::default();
+        assert!(listen_problem(&settings, &http).unwrap().contains("does not include"));
+        (http.listen, http.public_url) = (([0; 4], 443).into(), "https://shop.example".parse().ok());
+        assert!(listen_problem(&settings, &http).unwrap().contains("needs HTTPS"));
+        http.tls.acme.enabled = true;
+        assert_eq!(listen_problem(&settings, &http), None);
+    }
 }
