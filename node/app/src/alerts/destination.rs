@@ -10,6 +10,8 @@ use shopnode_integrations::email::{Mail, MailError, message_id};
 use shopnode_workers::email::with_letterhead;
 use storage::{Read, Span};
 
+use crate::providers::email::advice;
+
 #[derive(Clone)]
 pub struct Destination {
     /// Its key in the ledger, the same on every node. It has no secret, and no address of a staff member.
@@ -110,7 +112,7 @@ async fn email(app: &App, address: &str, message: &Message) -> Result<(), Failur
         headers: Default::default(),
     };
     mailer.send(&mail).await.map_err(|error| Failure {
-        cause: error.to_string(),
+        cause: advice(error.code()).to_owned(),
         is_final: matches!(error, MailError::Permanent { .. } | MailError::Unanswered { .. }),
     })
 }

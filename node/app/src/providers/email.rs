@@ -103,7 +103,7 @@ pub async fn send_test_email(call: &Call, mut input: TestEmailInput) -> Result<T
     })
 }
 
-fn advice(code: &str) -> &'static str {
+pub(crate) fn advice(code: &str) -> &'static str {
     match code {
         "mail_connection" | "mail_timeout" => {
             detail!("the mail server cannot be reached: check its name, port and encryption")
