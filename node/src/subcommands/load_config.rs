@@ -41,10 +41,11 @@ pub fn load_config(data: Option<&Path>, file: Option<&Path>) -> Result<(PathBuf,
     let seal = SealKey::load(node.seal_key_file.as_ref(), &data.join("secrets")).ok();
     let config = own.over(&shared, seal.as_ref()).map_err(|mut error| {
         if let ConfigError::Refused { problems } = &mut error
-            && own.alone().is_ok()
+            && !shared.settings.is_empty()
+            && own.local().is_ok()
         {
             problems.push(
-                "to start without a key of the cluster's configuration, list it in cluster.ignore_config"
+                "if the cluster's configuration is the cause, list the whole section in cluster.ignore_config"
                     .to_owned(),
             );
         }

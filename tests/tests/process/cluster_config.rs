@@ -82,7 +82,7 @@ async fn refuses_wrong_changes(cluster: &Cluster) -> Result<()> {
         (json!({"values": {"backup.directory": "/tmp"}}), "belongs to one machine"),
         (json!({"values": {"staff_sign_in.only": "true"}}), "requires staff_sign_in.issuer"),
         (json!({"values": {"tax.vies_url": cluster.members[0].url()}}), "no public address"),
-        (json!({"secrets": {"payments.stripe.key_file": "pk_test_1"}}), "must start with sk_"),
+        (json!({"secrets": {"payments.stripe.key_file": "pk_test_1"}}), "starts with sk_"),
         (json!({"secrets": {"backup.passphrase_file": "short"}}), "could not start with this change"),
     ];
     for (change, cause) in wrong {

@@ -5,10 +5,11 @@ pub(crate) mod survey;
 
 use std::collections::BTreeMap;
 
-use shop::Code;
 use shop::cluster::{ChangeSharedConfig, ConfigChanges, SharedConfig, shared_config};
 use shop::version::SHARED_CONFIG_SINCE;
+use shop::{Code, Private};
 use shopnode_api_types::cluster::{ConfigChangeInput, ConfigView};
+use shopnode_api_types::providers::StripeInput;
 use shopnode_base::config::ConfigFile;
 use shopnode_base::config::shared::{self, Edit};
 use shopnode_cluster::peers::{ConfigRequest, ConfigResponse};
@@ -18,9 +19,6 @@ use self::survey::survey;
 use crate::providers::{keyed, require_every_scope, stripe};
 
 const STRIPE_KEY: &str = "payments.stripe.key_file";
-/// Stripe's three keys are easily confused.
-const STRIPE_PREFIXES: [(&str, &[&str]); 2] =
-    [(STRIPE_KEY, &["sk_", "rk_"]), ("payments.stripe.webhook_secret_file", &["whsec_"])];
 
 pub struct ConfigChanged {
     /// `None` in a dry run.
@@ -52,15 +50,7 @@ pub async fn change(
         edits.insert(key.as_str(), text.map_or(Edit::Remove, Edit::Text));
     }
     for (key, secret) in &input.secrets {
-        if let Some((_, prefixes)) = STRIPE_PREFIXES.iter().find(|(stripe, _)| stripe == key)
-            && !prefixes.iter().any(|prefix| secret.reveal().starts_with(prefix))
-        {
-            return Err(at_key(
-                input,
-                key,
-                format!("the content of `{key}` must start with {}", prefixes.join(" or ")),
-            ));
-        }
+        check_stripe_form(key, secret).map_err(|cause| at_key(input, key, format!("`{key}`: {cause}")))?;
         if edits.insert(key.as_str(), Edit::Secret(secret.reveal().as_bytes())).is_some() {
             return Err(at_key(input, key, format!("`{key}` is both in `values` and in `secrets`")));
         }
@@ -136,6 +126,22 @@ async fn store(
     }
     let done = if dry_run { None } else { Some(call.execute(command, fingerprint).await?) };
     Ok(ConfigChanged { done, view })
+}
+
+/// Stripe's three keys are easily confused.
+fn check_stripe_form(key: &str, secret: &Private<String>) -> Result<(), String> {
+    let given = |name| (key == name).then(|| secret.clone());
+    let keys = StripeInput {
+        secret_key: given(STRIPE_KEY),
+        webhook_secret: given("payments.stripe.webhook_secret_file"),
+        publishable_key: None,
+    };
+    if keys != StripeInput::default() && secret.reveal().starts_with(char::is_whitespace) {
+        return Err("remove the space before the key".to_owned());
+    }
+    keys.read()
+        .map(drop)
+        .map_err(|rejection| rejection.errors.iter().map(|error| error.detail.to_string()).collect())
 }
 
 fn at_key(input: &ConfigChangeInput, key: &str, detail: String) -> Problem {

@@ -29,13 +29,13 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     for report in config.nodes {
         let node = report.id;
         if let Some(problem) = report.problem {
-            let cause = detail!("node {node} could not start again: {problem}", node, problem);
+            let cause = detail!("the node could not start again: {problem}", problem);
             findings.push(finding("config_invalid", Some(node), cause, SHOW));
         }
         let keys =
             Vec::from_iter(report.pending_restart.into_keys().filter(|key| is_shareable(key))).join(", ");
         if !keys.is_empty() {
-            let cause = detail!("node {node} still runs with earlier values for {keys}", node, keys);
+            let cause = detail!("the node has earlier values for {keys}: restart one node at a time", keys);
             findings.push(finding("restart_pending", Some(node), cause, "systemctl restart shopnode"));
         }
     }

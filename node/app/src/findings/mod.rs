@@ -58,7 +58,8 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     processors.retain(|processor| app.payment_provider(processor.as_str()).is_some());
     findings.extend(app.read_local(move |view| Ok(unmatched::find(view, &processors, now)?)).await?.value);
     if app.providers().has_test_key {
-        findings.extend(app.read_local(|view| Ok(test_key::find(view)?)).await?.value);
+        let is_configured = app.connections.configured_stripe.is_some();
+        findings.extend(app.read_local(move |view| Ok(test_key::find(view, is_configured)?)).await?.value);
     }
     let active_version = cluster.active_version;
     findings.extend(app.read_local(move |view| Ok(pricing::find(view, now, active_version)?)).await?.value);

@@ -7,10 +7,12 @@ use storage::{Fault, View};
 use super::rules::finding;
 
 /// The caller has checked that the shop has a test key.
-pub fn find(view: &View<'_>) -> Result<Option<FindingView>, Fault> {
+pub fn find(view: &View<'_>, is_configured: bool) -> Result<Option<FindingView>, Fault> {
     Ok((storefront(view)?.settings.access == Access::Open).then(|| {
         let cause =
             "the storefront is open, but Stripe has a test key: test cards pay, and real cards do not";
-        finding("stripe_test_key", None, cause.to_owned(), "shopctl stripe connect")
+        let command =
+            if is_configured { "shopctl config get payments.stripe" } else { "shopctl stripe connect" };
+        finding("stripe_test_key", None, cause.to_owned(), command)
     }))
 }

@@ -87,7 +87,9 @@ async fn with_key(
     // All keys in the cluster must be of one account, because another node may repeat a call.
     if let Some(configured) = &app.connections.configured_stripe {
         if !ask(call, configured.account(), at_key).await?.0.is_same(&account) {
-            return Err(at_key(detail!("the key in the configuration file belongs to another account")));
+            return Err(at_key(detail!(
+                "the configured key belongs to another account: `shopctl config get payments.stripe` shows where it is set"
+            )));
         }
     } else if let Some(node) = app.cluster.others_with_cards().await.first()
         && !app.configured_providers.sandbox
@@ -111,20 +113,18 @@ async fn with_key(
 /// call of another, and a second account would charge the card again.
 pub(crate) async fn require_same_account(call: &Call, key: &str) -> Result<(), Problem> {
     let Some(present) = call.app.stripe().filter(|client| client.is_live()) else { return Ok(()) };
-    let in_use = match ask(call, present.account(), conflict).await {
-        // A revoked key charges nobody, and must be replaceable.
-        Err(problem) if problem.code() == Code::Conflict => return Ok(()),
-        asked => asked?.0,
-    };
     let client = configured::stripe(&call.app.connections.config, key.into(), None);
     let client = client.map_err(|error| conflict(format!("{error:#}")))?;
-    if ask(call, client.account(), conflict).await?.0.is_same(&in_use) {
-        return Ok(());
-    }
-    Err(conflict(
-        "`payments.stripe.key_file` belongs to another account than the key in use: let its payments finish, remove that \
-         key, and restart the nodes first",
-    ))
+    let cause =
+        match tokio::try_join!(ask(call, present.account(), conflict), ask(call, client.account(), conflict))
+        {
+            Ok(((old, _), (new, _))) if old.is_same(&new) => return Ok(()),
+            Ok(_) => "belongs to another account than the key in use".to_owned(),
+            Err(problem) => format!("cannot be compared with the key in use ({})", problem.detail()),
+        };
+    let advice =
+        "to use it anyway, let open payments finish, remove the old key, and restart the nodes first";
+    Err(Problem::new(Code::InvalidValue, format!("`payments.stripe.key_file` {cause}: {advice}")))
 }
 
 /// Forgets the account and its keys. The request must have `If-Match`.
