@@ -192,7 +192,7 @@ fn an_operators_configuration_is_kept_by_init() {
     let home = tempfile::tempdir().unwrap();
     let file = home.path().join("config.toml");
     let path = home.path().to_str().unwrap();
-    let own = "# ours\n[http]\nlisten = \"127.0.0.1:0\"\n[cluster]\nlisten = \"127.0.0.1:0\"\n";
+    let own = "# ours\n[node]\nzone = \"b\"\n[http]\nlisten = \"127.0.0.1:0\"\n[cluster]\nlisten = \"127.0.0.1:0\"\n";
     std::fs::write(&file, own).unwrap();
     refused(&["init", "--data", path, "--zone", "a"], 1, &["node.zone"]);
     assert_eq!(output(command(&["init", "--data", path])).code, Some(0));
