@@ -94,7 +94,7 @@ fn iban(account: &Fields) -> Option<String> {
 }
 
 /// Lines have no ids, so those of one SKU are matched in their order. If they have later fields, that is safe only for a
-/// request that appends to them, or changes the only one in place.
+/// request that appends to them, or changes one of them in place.
 fn restore_lines(
     at: &str,
     request: &mut [Value],
@@ -107,12 +107,15 @@ fn restore_lines(
             Vec::from_iter(rest.extract_if(.., |(_, line)| *line == first || has_same_name(line, first)));
         let sent =
             Vec::from_iter(request.iter_mut().enumerate().filter(|(_, line)| has_same_name(line, first)));
-        let is_safe = match (sent.as_slice(), group.len()) {
-            ([(position, _)], 1) if known.get(*position) == Some(first) => true,
-            (_, count) => {
-                sent.len() >= count
-                    && sent.iter().zip(&group).all(|((_, line), (_, known))| is_unchanged(line, known))
-            }
+        let is_in_place = sent.len() == group.len()
+            && sent
+                .iter()
+                .all(|(position, line)| known.get(*position).is_some_and(|known| has_same_name(line, known)));
+        let changed = sent.iter().zip(&group).filter(|((_, line), (_, known))| !is_unchanged(line, known));
+        let is_safe = match Vec::from_iter(changed).as_slice() {
+            [] => sent.len() >= group.len(),
+            [((_, line), _)] => is_in_place && !group.iter().any(|(_, other)| is_unchanged(line, other)),
+            _ => false,
         };
         let is_guess = !is_safe && group.iter().any(|(stored, known)| has_later_value(stored, known));
         for ((position, line), (stored, known)) in sent.into_iter().zip(group) {
@@ -260,7 +263,7 @@ mod tests {
         let lines =
             json!([{"sku": "A", "quantity": 1, "later": "Ada"}, {"sku": "A", "quantity": 2, "later": "Bob"}]);
         for (quantities, expected) in [
-            (vec![1, 5], json!("/0")),
+            (vec![1, 5], json!(["Ada", "Bob"])),
             (vec![1, 2, 5], json!(["Ada", "Bob", null])),
             (vec![], json!([])),
             (vec![2], json!("/0")),
