@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use shopnode_tests::backups::{Destination, files_in};
 use shopnode_tests::network::with_network;
@@ -58,7 +58,11 @@ fn a_node_s_secrets_reach_all_nodes_and_no_caller() -> Result<()> {
         findings_become(&cluster, &[]).await?;
 
         refuses_wrong_changes(&cluster).await?;
-        for path in ["/admin/v1/cluster/config", "/admin/v1/audit"] {
+        let audit = cluster.admin(0).served("/admin/v1/audit", None).await?.expect(200)?;
+        let mut entries = audit["data"].as_array().into_iter().flatten();
+        let entry =
+            entries.find(|entry| entry["command"] == "cluster.change_config").context("no audit entry")?;
+        for path in ["/admin/v1/cluster/config", &format!("/admin/v1/audit/{}", entry["index"])] {
             let shown = cluster.admin(0).served(path, None).await?.text;
             ensure!(shown.contains("payments.stripe.key_file") && !shown.contains(SECRET), "{shown}");
         }
