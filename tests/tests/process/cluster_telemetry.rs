@@ -170,15 +170,17 @@ async fn a_finding_is_mailed_once_and_its_end_too_whichever_node_sends() -> Resu
 }
 
 async fn a_survivor_reports_the_lost_quorum(dev: &mut Dev) -> Result<()> {
-    let count = |mails: &Value, words: &str| {
-        items(&mails["data"]).filter(|mail| mail.to_string().contains(words)).count()
+    let count = |mails: &Value, word: &str| {
+        let parts =
+            items(&mails["data"]).filter_map(|mail| mail["subject"].as_str()).flat_map(|it| it.split(';'));
+        parts.filter(|part| part.contains(word) && part.contains("quorum_lost")).count()
     };
     dev.kill(0).await?;
     dev.kill(1).await?;
-    until(&dev.mail(), "/mail", |mails| count(mails, "attention: quorum_lost") > 0).await?;
+    until(&dev.mail(), "/mail", |mails| count(mails, "attention") > 0).await?;
     dev.run(0).await?;
-    let mails = until(&dev.mail(), "/mail", |mails| count(mails, "Resolved: quorum_lost") > 0).await?;
-    ensure!(count(&mails, "attention: quorum_lost") == 1, "{mails:#}");
+    let mails = until(&dev.mail(), "/mail", |mails| count(mails, "resolved") > 0).await?;
+    ensure!(count(&mails, "attention") == 1, "{mails:#}");
     Ok(())
 }
 

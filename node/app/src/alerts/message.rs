@@ -12,9 +12,10 @@ pub fn about(app: &App, destination: &str, incidents: &BTreeMap<String, Incident
         let wanted = incidents.iter().filter(|(_, incident)| incident.is_open() == is_open);
         Vec::from_iter(wanted.map(|(name, _)| name.as_str())).join(", ")
     };
-    let title = match incidents.values().any(Incident::is_open) {
-        true => format!("{} needs attention: {}", shop_name(app), names(true)),
-        false => format!("{}, resolved: {}", shop_name(app), names(false)),
+    let title = match (shop_name(app), names(true).as_str(), names(false).as_str()) {
+        (shop, open, "") => format!("{shop} needs attention: {open}"),
+        (shop, "", ended) => format!("{shop}, resolved: {ended}"),
+        (shop, open, ended) => format!("{shop} needs attention: {open}; resolved: {ended}"),
     };
     let mut text = String::from_iter(incidents.iter().map(|(name, incident)| paragraph(name, incident)));
     text += &format!(
