@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use shopnode_tests::buyers::{Buyers, Shopping};
-use shopnode_tests::{Api, Dev, api, orders, soak, wait};
+use shopnode_tests::{Api, Dev, api, orders, soak, turn, wait};
 
 const BUYERS: usize = 100;
 const WITHIN: Duration = Duration::from_secs(30);
@@ -35,6 +35,8 @@ async fn leader(dev: &Dev) -> Result<usize> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_node_dies_and_the_shop_goes_on() -> Result<()> {
+    // The election must fit into one request's deadline.
+    turn::busy()?;
     let mut dev = Dev::cluster(3, &[]).await?;
     orders::sell(&dev.admin(), "TEA-1", 10).await?;
     let first = leader(&dev).await?;

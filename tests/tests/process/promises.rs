@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use futures::future::join_all;
-use shopnode_tests::{Dev, api, orders};
+use shopnode_tests::{Dev, api, orders, turn};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stock_is_never_oversold() -> Result<()> {
+    turn::busy()?;
     let dev = Dev::empty().await?;
     let admin = dev.admin();
     orders::sell(&admin, "RARE-1", 100).await?;
