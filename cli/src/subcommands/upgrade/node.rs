@@ -113,21 +113,23 @@ impl Step<'_> {
         let view = others_serve(context, id).await?;
         let before = view.node(id).cloned().ok_or_else(|| missing(id))?;
 
-        match context.client.change(&op::DrainNode.at([&id]), Payload::Nothing).await {
+        let state = match context.client.change(&op::DrainNode.at([&id]), Payload::Nothing).await {
             Ok(_) => {
                 say(format!(
                     "node {id} is draining; if interrupted, retry or run `shopctl node undrain {id}`"
                 ));
                 let handed_over = |node: &NodeView| !node.leads && node.state == "draining";
                 self.until(context, "another node to become leader", handed_over).await?;
+                "is out of service"
             }
             Err(failure) => {
                 if !is_only_voter(context, id, &failure).await? {
                     return Err(failure);
                 }
                 say(format!("node {id} is the only voter: the shop accepts no orders while it restarts"));
+                "is next"
             }
-        }
+        };
         // An earlier run may have stopped after the installation. Then no newer release will come, and
         // waiting for one would not end.
         let has_it = to.map_or_else(|| view.is_upgraded(&before), |to| to == before.version);
@@ -136,7 +138,7 @@ impl Step<'_> {
             _ if is_new => say(format!("node {id} already runs the new release")),
             Some(command) => install(command, &before)?,
             None => say(format!(
-                "install the new release on the machine of node {id}, and restart it there \
+                "node {id} {state}: install the new release on its machine and restart it there \
                  (`systemctl restart shopnode`)"
             )),
         }
