@@ -18,7 +18,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::Node;
 
 const FILE: &str = "alerts.json";
-/// How long a node that stops waits for alerts that are under way.
+/// How long a node that stops waits for alerts that are in flight.
 const STOP_LIMIT: Duration = Duration::from_secs(3);
 /// The time to connect to the peers, whose ledgers may be newer.
 const FIRST_PASS_AFTER: Duration = Duration::from_secs(3);

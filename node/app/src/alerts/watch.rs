@@ -33,7 +33,7 @@ pub struct Watch {
     working_since: Timestamp,
     side: Side,
     deliveries: JoinSet<()>,
-    /// The destinations with a delivery under way.
+    /// The destinations with a delivery in flight.
     busy: BTreeMap<String, AbortHandle>,
 }
 
@@ -105,7 +105,7 @@ impl Watch {
         }
     }
 
-    /// Waits for a delivery to end. Returns false if none is under way.
+    /// Waits for a delivery to end. Returns false if none is in flight.
     pub async fn next_delivery(&mut self) -> bool {
         self.deliveries.join_next().await.is_some()
     }
