@@ -247,7 +247,7 @@ async fn the_order_page_explains_the_refund_of_a_second_payment() {
     assert!(!it.shop.browser().page(&sale.path).await.contains(explanation));
     assert!(it.fake.act(&sale.id, Action::Approve));
     it.record(&it.capture(&sale).await.unwrap());
-    has(&it.shop.browser().page(&sale.path).await, &["Refunded", explanation]);
+    has(&it.shop.browser().page(&sale.path).await, &["To be refunded", explanation]);
 }
 
 #[tokio::test]
