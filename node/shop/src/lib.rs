@@ -11,6 +11,7 @@ pub mod actor;
 pub mod advice;
 pub mod apply;
 pub mod audit;
+pub mod bill;
 pub mod broker;
 pub mod calendar;
 pub mod cart;

@@ -2,8 +2,10 @@
 
 use storage::{Fault, ReadBytes};
 
+use crate::bill::converted_discount;
 use crate::calendar::{Date, UtcOffsets};
 use crate::catalog::LineFieldType;
+use crate::ctx::Ctx;
 use crate::invoice::{Buyer, Kind, Line, LineKind, Note, PaymentMeans, Seller, Tax, TaxGroup};
 use crate::ledger::{Posting, Subject};
 use crate::order::{Deliveries, Delivery, Order, Personal};
@@ -14,6 +16,7 @@ use crate::private::Private;
 use crate::settings::settings;
 use crate::time::Timestamp;
 use crate::user::Address;
+use crate::version::BILL_SINCE;
 
 /// Returns the buyer, and the country of the delivery.
 pub(super) fn buyer(personal: &Personal) -> (Option<Private<Buyer>>, Option<String>) {
@@ -77,8 +80,9 @@ pub(super) fn supply(read: &dyn ReadBytes, order: &Order, postings: &[Posting]) 
 ///
 /// `invoiced` is what the order's earlier documents add up to.
 pub(super) fn lines(
+    ctx: &Ctx<'_, '_>,
     order: &Order,
-    (kind, now): (Kind, Timestamp),
+    kind: Kind,
     posting: &Posting,
     invoiced: &[Posting],
     groups: &[Posting],
@@ -90,15 +94,23 @@ pub(super) fn lines(
     let other_units =
         before.map_or(0, |known| known.units) - if kind == Kind::CreditNote { posting.units } else { 0 };
     let Some(units) = at_full_price(order, position, posting, other_units) else { return vec![whole] };
+    let converted =
+        order.pricing.as_deref().filter(|_| ctx.active_version >= BILL_SINCE).and_then(|pricing| {
+            converted_discount(pricing, pricing.lines.get(usize::from(position))?, whole.quantity)
+        });
+    let as_billed = |line: Line| match converted {
+        Some(discount) => Line { unit_price: None, discount, ..line },
+        None => line,
+    };
     let rest = posting.total() - units.total();
     // The units of a line differ by one minor unit if its total is not divisible.
     if rest.abs() <= 1 {
-        return vec![whole];
+        return vec![as_billed(whole)];
     }
     // A return deducts from its own credit note. What the shop kept shows again when the invoice is replaced.
     let is_deducted = |at: Timestamp| match kind {
         Kind::Invoice => rest > 0,
-        Kind::CreditNote if rest < 0 => at == now,
+        Kind::CreditNote if rest < 0 => at == ctx.now,
         Kind::CreditNote => before == Some(posting),
     };
     let returns = order.returns.iter().filter(|one| one.lines.iter().any(|line| line.line == position));
@@ -113,7 +125,11 @@ pub(super) fn lines(
         tax: posting.tax() - units.tax(),
         ..whole
     };
-    if posting.units == 0 { vec![difference] } else { vec![line(order, &units, groups), difference] }
+    if posting.units == 0 {
+        vec![difference]
+    } else {
+        vec![as_billed(line(order, &units, groups)), difference]
+    }
 }
 
 /// Returns what the units of a posting cost when they were ordered, after discounts. `other_units` of the line come

@@ -225,7 +225,8 @@ pub struct Line {
     /// The price of a unit as it was ordered, before discounts. `None` if the line has no quantity, or if the price
     /// contained another tax than the buyer pays.
     pub unit_price: Option<i64>,
-    /// What `quantity × unit_price` is above the line's amount. It is 0 without a unit price.
+    /// What `quantity × unit_price` is above the line's amount. Without a unit price, it is the discount on the order's
+    /// bill, or 0 below active version 11.
     pub discount: i64,
     /// The amount after discounts, without tax.
     pub net: i64,

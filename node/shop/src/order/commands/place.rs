@@ -3,7 +3,7 @@
 mod quote;
 
 use serde::{Deserialize, Serialize};
-use storage::Since;
+use storage::{Fault, Read, Since};
 
 pub(super) use self::quote::line;
 use self::quote::{FinalPrice, Ordered, occasion};
@@ -31,6 +31,8 @@ use crate::pricing::{Checkout, Proof, Shopper};
 use crate::private::Private;
 use crate::rejection::{At, Halt, Rejection};
 use crate::settings::{Hidden, Settings, SettingsTable};
+use crate::user::Customers;
+use crate::version::BILL_SINCE;
 use crate::{advice, detail, guard};
 
 /// Places an order: prices it, reserves its stock and its promotions, gives it a number, opens its payment,
@@ -91,8 +93,9 @@ impl Execute for PlaceOrder {
         replace_unpaid_order(ctx, &ordered)?;
         let shopper = self.admit_shopper(ctx, &settings)?;
         let offline_method = self.offline_method(ctx, &settings)?;
-        let (records, line_fields) = self.records(&*ctx.tx, &ordered)?;
-        let personal = self.personal_data(&settings, &ordered, line_fields)?;
+        let (records, line_fields) = self.records(&*ctx.tx, &ordered, ctx.active_version)?;
+        let mut personal = self.personal_data(&settings, &ordered, line_fields)?;
+        self.name_company(ctx, &mut personal)?;
         let price = self.final_price(ctx, &shopper, &ordered, &records)?;
         let lacks_tax_response = price.lacks_tax_response;
 
@@ -140,6 +143,22 @@ impl PlaceOrder {
         line_fields.store(&mut personal, 0)?;
         personal.fill_checkout(&settings.checkout_fields, &self.wanted)?;
         Ok(personal)
+    }
+
+    /// An invoice has to name the business whose VAT ID it shows (Directive 2006/112/EC, Article 226, points 4 and 5).
+    fn name_company(&self, ctx: &Ctx<'_, '_>, personal: &mut Personal) -> Result<(), Fault> {
+        let address = personal.billing_address.as_ref().or(personal.shipping_address.as_ref());
+        let is_named = personal.details.company.is_some() || address.is_some_and(|it| it.company.is_some());
+        if ctx.active_version < BILL_SINCE || is_named || personal.details.vat_id.is_none() {
+            return Ok(());
+        }
+        let Some(customer) = self.customer else { return Ok(()) };
+        if let Some(Private(account)) = ctx.tx.get::<Customers>(&customer)?.and_then(|found| found.personal)
+            && account.details.vat_id == personal.details.vat_id
+        {
+            personal.details.company = account.details.company;
+        }
+        Ok(())
     }
 
     fn new_order(
