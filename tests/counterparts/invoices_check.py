@@ -126,6 +126,8 @@ for refund, total in refunds:
     assert "<ram:InvoiceReferencedDocument>" in check(mixed, "381", total, "S", "Corrects invoice INV-")
 
 check(place({"COURSE": 1}, **BUSINESS), "380", "100.00", "AE", "Reverse charge", "EL094259216", ATHENS["name"])
+net = check(place({"MUG": 100}, codes=["TEN"], **BUSINESS), "380", "1131.01", "K", "€12.5210", "€125.21", "€1,126.89")
+assert "<ram:ChargeAmount>12.5210<" in net and "<ram:ActualAmount>125.21<" in net, net
 check(place({"MUG": 1, "GIFT": 1}), "380", "69.80", "S E", "multi-purpose voucher")
 check(place({"GIFT": 1}), "380", "50.00", "O")
 card = admin("POST", "gift-cards", {"amount": eur(5000)})

@@ -6,6 +6,7 @@ mod advice;
 mod aliases;
 mod amounts;
 mod applications;
+mod bill;
 mod blog;
 mod browsers;
 mod budgets;

@@ -4,12 +4,13 @@ mod members;
 mod walk;
 
 use serde_json::{Value, json};
+use shop::ids::CustomerId;
 use shopnode_gateway::testing::TestResponse;
 
 use super::{Browser, Shop, euros};
 use crate::pages::mailed_code;
 
-async fn open() -> Shop {
+pub(super) async fn open() -> Shop {
     Shop::with(|config| config.mail.smtp_url = "smtp://127.0.0.1:1".parse().ok()).await
 }
 
@@ -60,9 +61,11 @@ pub(super) async fn customer_in<'a>(shop: &'a Shop, group: &str) -> Browser<'a> 
     browser
 }
 
-async fn change(customer: &Browser<'_>, patch: Value) {
+pub(super) async fn change(customer: &Browser<'_>, patch: Value) -> CustomerId {
     let me = ask(customer, "GET /store/v1/me", &[], "").await.expect(200);
-    customer.shop.admin(&format!("PATCH /admin/v1/customers/{}", me["id"].as_str().unwrap()), patch).await;
+    let id = me["id"].as_str().unwrap();
+    customer.shop.admin(&format!("PATCH /admin/v1/customers/{id}"), patch).await;
+    id.parse().unwrap()
 }
 
 /// Unlike [`Browser::send`], it names no index, so the cache can answer before the caller is authenticated.
