@@ -191,6 +191,14 @@ pub const PRECONDITIONS_SINCE: u32 = 11;
 pub const SHARED_CONFIG_SINCE: u32 = 11;
 /// An order's `updated_at` also moves with a change that has no event.
 pub const QUIET_UPDATES_SINCE: u32 = 11;
+/// A net buyer's documents show their discounts, and an order gets the company of its customer's account.
+pub const BILL_SINCE: u32 = 11;
+/// Staff can reverse a manual payment, and say what a refund at the provider was for.
+pub const PAYMENT_CORRECTIONS_SINCE: u32 = 11;
+/// Swapped items are invoiced at once, and so are downloads and gift cards that wait for a manual payment.
+pub const PROMPT_INVOICES_SINCE: u32 = 11;
+/// Staff review the withdrawals of businesses and of personalized goods, and declining one ends its return.
+pub const WITHDRAWAL_REVIEW_SINCE: u32 = 11;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

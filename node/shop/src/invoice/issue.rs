@@ -17,7 +17,7 @@ use crate::order::{Order, Status};
 use crate::payment::receivable::invoice_due_at;
 use crate::storefront::{invoice_language, invoice_texts};
 use crate::time::Timestamp;
-use crate::version::{INVOICE_DETAILS_SINCE, INVOICES_SINCE, LEDGER_SINCE};
+use crate::version::{INVOICE_DETAILS_SINCE, INVOICES_SINCE, LEDGER_SINCE, PROMPT_INVOICES_SINCE};
 
 /// Issues what a change of an order calls for. It never rejects, because the change may be a fact, such as a payment.
 pub(crate) fn reconcile(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<(), Fault> {
@@ -33,10 +33,29 @@ pub(crate) fn reconcile(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Re
     };
     let is_confirmed = matches!(order.status, Status::Open | Status::Completed);
     let has_shipped = order.lines.iter().skip(invoiced.whole_lines.into()).any(|line| line.shipped() > 0);
-    if is_confirmed && !invoiced.by_shipment && (order.is_paid() || has_shipped) {
+    let is_due = !invoiced.by_shipment && (order.is_paid() || has_shipped);
+    let cannot_wait = ctx.active_version >= PROMPT_INVOICES_SINCE
+        && (order.awaits_payment_to_deliver() || has_swapped(order, &invoiced));
+    if is_confirmed && (is_due || cannot_wait) {
         invoiced.whole_lines = order.lines.len() as u16;
     }
     Issuer { id, order, settings }.catch_up(ctx, &mut invoiced)
+}
+
+/// Returns whether invoiced items were removed while added ones have no invoice. Their money has paid for those, so a credit
+/// note alone would say that it goes back.
+fn has_swapped(order: &Order, invoiced: &Invoiced) -> bool {
+    let mut later = order.edits.iter().filter(|edit| edit.added.end > invoiced.whole_lines);
+    later.any(|edit| edit.removed.iter().any(|removed| removed.line < invoiced.whole_lines))
+}
+
+/// Returns whether the postings are only for downloads that the buyer has.
+fn are_delivered_downloads(order: &Order, postings: &[Posting]) -> bool {
+    postings.iter().all(|posting| {
+        let Subject::Item(position) = posting.subject else { return false };
+        let line = order.lines.get(usize::from(position));
+        line.is_some_and(|line| line.is_download() && line.shipped() > 0 && line.ships_from.is_none())
+    })
 }
 
 pub(super) struct Issuer<'a> {
@@ -156,7 +175,7 @@ impl Issuer<'_> {
                 line_fields.insert(lines.len() as u16, order.line_fields(position).to_vec());
             }
             lines.extend(match has_details {
-                true => content::lines(order, (kind, ctx.now), posting, &invoiced.postings, &groups),
+                true => content::lines(ctx, order, kind, posting, &invoiced.postings, &groups),
                 false => vec![content::line(order, posting, &groups)],
             });
         }
@@ -227,6 +246,12 @@ impl Issuer<'_> {
             let first_date = original.map_or(date, |original| original.date);
             invoice.supplied_on =
                 match original.and_then(|original| original.supplied_on).or(invoice.supplied_on) {
+                    None if ctx.active_version >= PROMPT_INVOICES_SINCE
+                        && !order.all_goods_shipped()
+                        && are_delivered_downloads(order, changes) =>
+                    {
+                        Some(first_date)
+                    }
                     None => content::supplied_without_shipment(&*ctx.tx, order, &offsets, first_date)?,
                     known => known,
                 };

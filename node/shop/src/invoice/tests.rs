@@ -11,12 +11,13 @@ use crate::calendar::UtcOffsets;
 use crate::catalog::CreateProduct;
 use crate::catalog::commands::fixtures::tea;
 use crate::codes::Code;
-use crate::ids::{OrderId, RefundId};
+use crate::ids::{OrderId, PaymentId, RefundId};
 use crate::inventory::SetStock;
 use crate::money::{Currency, Money};
+use crate::order::downloads::Access;
 use crate::order::testing::{Desk, edit, lines, refund, refund_report, sku};
 use crate::order::{CancelOrder, EraseOrders, FulfilOrder, PlaceOrder};
-use crate::payment::{Choice, MarkPaid, Provider, RefundOrder, RefundStatus, Source};
+use crate::payment::{Choice, MarkPaid, Provider, RefundOrder, RefundStatus, ReversePayment, Source};
 use crate::pricing::tax::{ExternalTax, TaxReason};
 use crate::pricing::{Occasion, PutPromotion, RulesCache, SetShipping, SetTax};
 use crate::storefront::UpdateStorefront;
@@ -301,4 +302,67 @@ fn an_erased_buyer_stays_on_invoices_until_their_period_ends() {
     };
     assert_eq!([buyers(&mut desk, 730), buyers(&mut desk, 1)], [[2, 1], [0, 1]]);
     assert_eq!(desk.harness.view().scan(storage::Span::<InvoicesToErase>::all()).count(), 0);
+}
+
+fn totals(desk: &Desk, order: OrderId) -> Vec<i64> {
+    desk.documents(order).iter().map(|document| document.kind.sign() * document.total().amount).collect()
+}
+
+#[test]
+fn a_swap_issues_both_documents_together() {
+    for is_one_edit in [true, false] {
+        let mut desk = shop(IssueOn::Payment, german_tax(true));
+        desk.harness.active_version = crate::VERSIONS.most;
+        let order = buy(&mut desk, to_berlin(&[("MUG", 1)]));
+        if !is_one_edit {
+            desk.harness.ok(edit(order, &[("COFFEE", 1)], &[]));
+        }
+        desk.harness.ok(edit(order, if is_one_edit { &[("COFFEE", 1)] } else { &[] }, &[(0, 1)]));
+        assert_eq!(totals(&desk, order), [1_980, 1_780, -1_490]);
+        assert_eq!(desk.documents(order)[1].open_amount(), 290);
+    }
+}
+
+/// Adds `EBOOK` at 6.00 to the shop.
+fn with_ebook(issue_on: IssueOn) -> Desk {
+    let mut desk = shop(issue_on, german_tax(true));
+    desk.harness.active_version = crate::VERSIONS.most;
+    for command in crate::catalog::fixtures::upload_file("guide") {
+        desk.harness.ok(command);
+    }
+    let mut content = tea("ebook", "EBOOK");
+    content.variants[0].prices = vec![Money::new(600, Currency::EUR)];
+    let details = &mut content.variants[0].details;
+    (details.needs_shipping, details.tracks_stock) = (false, false);
+    details.downloads = vec!["guide".parse().unwrap()];
+    desk.harness.ok(CreateProduct { content });
+    desk
+}
+
+#[test]
+fn a_download_on_invoice_is_invoiced_and_falls_due() {
+    for issue_on in [IssueOn::Payment, IssueOn::Shipment, IssueOn::Never] {
+        let mut desk = with_ebook(issue_on);
+        let alone = desk.place(PlaceOrder { payment: by_hand(), ..to_berlin(&[("EBOOK", 1)]) });
+        let mixed = desk.place(PlaceOrder { payment: by_hand(), ..to_berlin(&[("EBOOK", 1), ("MUG", 1)]) });
+        assert_eq!((totals(&desk, mixed), desk.order(mixed).payment_due_at()), (vec![], None));
+        ship(&mut desk, mixed, &[]);
+        for (order, total) in [(alone, 600), (mixed, 2_580)] {
+            let expected = Vec::from_iter((issue_on != IssueOn::Never).then_some(total));
+            assert_eq!(totals(&desk, order), expected);
+            assert!(desk.order(order).payment_due_at().is_some());
+            desk.harness.ok(MarkPaid { order });
+            assert_eq!(totals(&desk, order), expected);
+        }
+        desk.harness.ok(ReversePayment { payment: PaymentId::of(alone, 1), received: 0 });
+        assert_eq!(desk.order(alone).download_access(0), Access::Unpaid);
+    }
+}
+
+#[test]
+fn a_download_is_supplied_before_its_parcel() {
+    let mut desk = with_ebook(IssueOn::Shipment);
+    let order = buy(&mut desk, to_berlin(&[("EBOOK", 1), ("MUG", 1)]));
+    let invoice = &desk.documents(order)[0];
+    assert_eq!((invoice.total().amount, invoice.supplied_on), (600, Some(invoice.date)));
 }

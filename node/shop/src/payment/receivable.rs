@@ -15,7 +15,7 @@ use crate::payment::offline::OfflineKind;
 use crate::payment::queries::MAX_LOOKED_AT;
 use crate::payment::{Attempt, Provider, is_wanted, reminders};
 use crate::time::Timestamp;
-use crate::version::RECEIVABLES_SINCE;
+use crate::version::{PROMPT_INVOICES_SINCE, RECEIVABLES_SINCE};
 
 /// The days to pay an invoice, unless its method says otherwise.
 const DEFAULT_DAYS: u32 = 30;
@@ -54,6 +54,15 @@ pub struct Unpaid {
 }
 
 impl Order {
+    /// Returns whether the buyer pays later, and all that is left are downloads and gift cards. These wait for the payment, so
+    /// no shipment will ever call for it.
+    pub(crate) fn awaits_payment_to_deliver(&self) -> bool {
+        self.all_goods_shipped()
+            && !self.all_shipped()
+            && self.manual_payment_due().is_some()
+            && !self.awaits_prepayment()
+    }
+
     /// Returns when the latest invoice is due. Without an invoice, the days count from the first shipment. `None` if they have
     /// not begun, if no manual payment is due, and for cash on delivery.
     pub fn payment_due_at(&self) -> Option<Timestamp> {
@@ -118,15 +127,19 @@ pub(crate) fn invoice_due_at(
     Ok(Some(due_at(attempt, term_start(read, invoice)?)))
 }
 
-/// Counts the days from the latest invoice, and plans the next reminder.
+/// Counts the days from the latest invoice, or from the order if nothing ships, and plans the next reminder.
 pub(crate) fn after_invoicing(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Fault> {
     if ctx.active_version >= RECEIVABLES_SINCE
         && let Some((position, _)) = awaited(order)
     {
         let documents = invoice::queries::of_order(&*ctx.tx, id)?;
         let latest = documents.iter().rfind(|(_, document)| document.kind == Kind::Invoice);
+        let ships_nothing = ctx.active_version >= PROMPT_INVOICES_SINCE
+            && order.awaits_payment_to_deliver()
+            && !order.any_goods_shipped();
+        let invoiced_at = latest.map(|(_, invoice)| term_start(&*ctx.tx, invoice)).transpose()?;
         order.attempts[position].receivable.invoiced_at =
-            latest.map(|(_, invoice)| term_start(&*ctx.tx, invoice)).transpose()?;
+            invoiced_at.or(ships_nothing.then_some(order.created_at));
         reminders::plan(ctx, id, order, order.payment_due_at())?;
     }
     Ok(())
