@@ -156,6 +156,8 @@ fn one(found: &WithdrawalView) -> Vec<Table> {
     rows.push(("order", Cell::maybe(found.order_number)));
     rows.extend(found.proof.map(|proof| ("proof", Cell::word(&proof))));
     rows.extend(found.seems_late.then(|| ("period", Cell::text("seems over"))));
+    rows.extend(found.seems_business.then(|| ("buyer", Cell::text("may be a business"))));
+    rows.extend(found.seems_personalized.then(|| ("goods", Cell::text("may be personalized"))));
     rows.extend(lines(&found.to_cancel).map(|lines| ("to cancel", Cell::text(&lines))));
     rows.extend(found.cancel_refund.map(|amount| ("would refund", Cell::money(amount))));
     rows.extend(found.return_ids.iter().map(|id| ("return", Cell::of(*id))));

@@ -71,6 +71,9 @@ pub fn view_of(view: &View<'_>, (id, found): Entry, now: Timestamp) -> Result<Wi
             (true, true) => WithdrawalStatus::Accepted,
             (true, false) => WithdrawalStatus::NeedsReview,
         },
+        seems_business: order.as_ref().is_some_and(withdrawal::seems_business),
+        seems_personalized: (order.as_ref().zip(found.declaration.as_ref()))
+            .is_some_and(|(order, declared)| withdrawal::seems_personalized(order, &declared.reveal().lines)),
         declaration: found.declaration.map(|declared| declared.into_inner().into()),
         is_acknowledged: found.is_acknowledged,
         order_id,

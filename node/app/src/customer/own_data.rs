@@ -52,6 +52,8 @@ pub(super) fn without_order(view: WithdrawalView) -> WithdrawalView {
         order_number: None,
         proof: None,
         seems_late: false,
+        seems_business: false,
+        seems_personalized: false,
         to_cancel: Vec::new(),
         cancel_refund: None,
         return_ids: Vec::new(),

@@ -116,6 +116,12 @@ pub struct WithdrawalView {
     pub proof: Option<Proof>,
     /// Whether it was declared more than 14 days after the order seems to have arrived.
     pub seems_late: bool,
+    /// Whether the order has a company, a VAT id or a customer group.
+    #[serde(default)]
+    pub seems_business: bool,
+    /// Whether the buyer has typed a text, such as an engraving, for a withdrawn item.
+    #[serde(default)]
+    pub seems_personalized: bool,
     /// The withdrawn units that have neither shipped nor been canceled. They cannot ship while it is open.
     pub to_cancel: Vec<WithdrawnLine>,
     /// What canceling these units would refund.

@@ -49,7 +49,8 @@ operations! { "orders":
 
     /// Ends a withdrawal by hand.
     ///
-    /// Its order can ship again, its returns stay as they are, and no email is sent.
+    /// Its order can ship again. Declining it rejects the return that it has opened, which emails the customer. Otherwise no
+    /// email is sent.
     ResolveWithdrawal: POST "/admin/v1/withdrawals/{id}/resolve", Policy::only(OrdersWrite),
         (Id<WithdrawalId>, Json<ResolveWithdrawalInput>) -> 204 "The withdrawal is resolved";
 }

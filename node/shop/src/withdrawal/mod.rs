@@ -6,6 +6,7 @@
 mod commands;
 mod delivery;
 mod event;
+mod exceptions;
 mod exchange;
 mod goods;
 mod model;
@@ -16,6 +17,7 @@ mod tests;
 
 pub use commands::*;
 pub use event::{Changed, Event, Outcome};
+pub use exceptions::{seems_business, seems_personalized};
 pub(crate) use exchange::refund_earlier_deliveries;
 pub(crate) use goods::{any_upheld, check_shipping, settle};
 pub use goods::{may_ship, period_seems_over, unshipped, withdrawable};

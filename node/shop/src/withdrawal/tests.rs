@@ -161,3 +161,23 @@ fn strangers_get_few_emails_and_their_records_are_deleted_only_once_resolved() {
         assert_eq!(theirs.count(), left);
     }
 }
+
+#[test]
+fn a_business_waits_for_review_and_declining_ends_its_return() {
+    let (mut desk, _, email) = shop();
+    let mut place = lines(&[("TEA-1", 2)]);
+    place.personal.0.details.company = Some("Tea Rooms Ltd".into());
+    let order = desk.place(place);
+    desk.pay(order);
+    desk.harness.ok(ship(order, &[]));
+    let id = declare(&mut desk, Contract::Number(Some(1002)), &email, &[]);
+    assert_eq!(
+        (get(&desk, id).is_accepted, desk.order(order).returns.len(), acknowledgements(&desk)),
+        (false, 0, 1)
+    );
+
+    desk.harness.ok(AcceptWithdrawal { id, order, lines: Vec::new() });
+    desk.harness.ok(ResolveWithdrawal { id, resolution: Resolution::Declined, note: None });
+    let found = desk.order(order);
+    assert_eq!((found.returns[0].status, found.has_withdrawal), (returns::Status::Rejected, false));
+}

@@ -9,7 +9,7 @@ use crate::order::record::{Draft, erased};
 use crate::order::{Line, Order, by_number};
 use crate::private::Private;
 use crate::user::{has_email, is_same_email_at, spellings_at};
-use crate::version::TRUSTED_ADDRESSES_SINCE;
+use crate::version::{TRUSTED_ADDRESSES_SINCE, WITHDRAWAL_REVIEW_SINCE};
 use crate::withdrawal::{self, Declaration, Event, Proof, Withdrawal, Withdrawals, goods, queries, record};
 use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
@@ -79,7 +79,11 @@ impl Execute for DeclareWithdrawal {
             let has_gift_cards = order.lines.iter().any(Line::is_gift_card);
             let may_be_waived = order.withdrawal_waived_at.is_some()
                 && order.lines.iter().any(|line| line.is_download() && line.ships_from.is_some());
+            let may_be_excluded = ctx.active_version >= WITHDRAWAL_REVIEW_SINCE
+                && (withdrawal::seems_business(&order)
+                    || withdrawal::seems_personalized(&order, &declared.lines));
             let is_plain = declared.items.is_none()
+                && !may_be_excluded
                 && !has_gift_cards
                 && !may_be_waived
                 && !goods::period_seems_over(&order, ctx.now);

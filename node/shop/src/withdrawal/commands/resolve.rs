@@ -1,13 +1,15 @@
 use serde::{Deserialize, Serialize};
 
 use crate::command::Execute;
-use crate::ids::WithdrawalId;
+use crate::ids::{ReturnId, WithdrawalId};
 use crate::order::record::Draft;
 use crate::private::Private;
+use crate::returns::{self, Origin};
+use crate::version::WITHDRAWAL_REVIEW_SINCE;
 use crate::withdrawal::{Event, Resolution, Resolved, record};
 use crate::{Code, Ctx, Halt, Outcome, Rejection, detail};
 
-/// Ends a withdrawal by hand, so that its order can ship again. Its returns stay as they are, and no email is sent.
+/// Ends a withdrawal by hand, so that its order can ship again. Only declining it changes its returns.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResolveWithdrawal {
     pub id: WithdrawalId,
@@ -26,8 +28,24 @@ impl Execute for ResolveWithdrawal {
         record::emit(ctx, Event::Resolved, self.id, &found);
         record::store(ctx, self.id, Some(&found))?;
         if let Some(order) = found.matched() {
-            Draft::load(ctx, order)?.save(ctx)?;
+            let mut draft = Draft::load(ctx, order)?;
+            if self.resolution == Resolution::Declined && ctx.active_version >= WITHDRAWAL_REVIEW_SINCE {
+                found.returns.iter().try_for_each(|id| release(ctx, &mut draft, *id))?;
+            }
+            draft.save(ctx)?;
         }
         Ok(Outcome::Done)
     }
+}
+
+/// Rejects a return that the withdrawal has opened. One that was there before, or has arrived, goes on as an ordinary return.
+fn release(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, id: ReturnId) -> Result<(), Halt> {
+    let Some(one) = draft.order.returns.get_mut(id.position()).filter(|one| one.status.is_open()) else {
+        return Ok(());
+    };
+    one.withdrawn_at = None;
+    if one.origin == Origin::Withdrawal && one.status.is_awaited() {
+        returns::advance(ctx, draft, id, returns::Status::Rejected, false)?;
+    }
+    Ok(())
 }

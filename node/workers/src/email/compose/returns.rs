@@ -1,7 +1,7 @@
 //! What the emails about a return say.
 
 use shop::ids::{RefundId, ReturnId};
-use shop::order::Orders;
+use shop::order::{Line, Orders};
 use shop::payment::{Destination, queries};
 use shop::returns::{self, Return, Status, texts};
 use shopnode_integrations::email::templates::one_line;
@@ -38,7 +38,11 @@ impl Facts<'_> {
                 &units(|line| line.quantity.saturating_sub(line.received)),
             )?;
         } else {
-            self.add_list(&mut page, "list_returned", &units(|line| line.quantity))?;
+            // Nobody can send a download back.
+            let listed = |position, line: &Line| {
+                if status == Status::Approved && line.is_download() { 0 } else { announced(one, position) }
+            };
+            self.add_list(&mut page, "list_returned", &self.units(listed))?;
         }
         Ok(Some(page))
     }
@@ -57,9 +61,7 @@ impl Facts<'_> {
         page.paragraphs.extend(notes.iter().map(|note| self.say("notice_note", &[("note", note)])));
         page.button =
             self.site.console.map(|base| self.row("open_console", format!("{base}/console/returns/{id}")));
-        let announced =
-            |position| one.lines.iter().filter(|line| line.line == position).map(|line| line.quantity).sum();
-        self.add_list(&mut page, "list_returned", &self.units(|position, _| announced(position)))?;
+        self.add_list(&mut page, "list_returned", &self.units(|position, _| announced(one, position)))?;
         Ok(Some(page))
     }
 
@@ -83,6 +85,7 @@ impl Facts<'_> {
             let Some(refund) = queries::refund(self.order, id) else { continue };
             shipping += refund.purpose.as_ref().map_or(0, |purpose| purpose.shipping);
             match refund.destination.filter(|_| !self.order.has_passed_back(refund)) {
+                None if refund.amount == 0 => {}
                 None | Some(Destination::Transfer) => sentences.push(self.refund(id, refund)?.1),
                 Some(Destination::GiftCard(_)) => on_card += refund.amount,
                 Some(Destination::Order(_)) => exchanged += refund.amount,
@@ -101,6 +104,10 @@ impl Facts<'_> {
         sentences.extend(amounts.into_iter().filter_map(|(name, amount)| about(name, amount)));
         Ok(sentences)
     }
+}
+
+fn announced(one: &Return, position: u16) -> u32 {
+    one.lines.iter().filter(|line| line.line == position).map(|line| line.quantity).sum()
 }
 
 fn paragraphs(text: &str) -> Vec<String> {
