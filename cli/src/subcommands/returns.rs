@@ -77,7 +77,7 @@ pub enum Return {
         /// Units that have arrived (default: all)
         #[arg(long = "line", value_name = "LINE=UNITS", value_parser = parse_line)]
         lines: Vec<FulfilmentLineInput>,
-        /// How many units of a --line are for sale again (default: all)
+        /// How many units of a --line are for sale again (default: all, unless personalized)
         #[arg(long, value_name = "LINE=UNITS", value_parser = parse_restock, requires = "lines")]
         restock: Vec<(u16, u32)>,
         #[command(flatten)]
@@ -201,7 +201,7 @@ impl Return {
                     receive || stock.no_restock || stock.location.is_some() || refund.input().is_some();
                 let receipt = ReceiptInput {
                     lines: None,
-                    restock: Some(!stock.no_restock),
+                    restock: stock.no_restock.then_some(false),
                     location_id: stock.location,
                 };
                 let body = CreateReturnInput {
@@ -234,7 +234,7 @@ impl Return {
                 };
                 let body = ReceiveReturnInput {
                     lines: (!lines.is_empty()).then(|| lines.into_iter().map(line).collect()),
-                    restock: Some(!stock.no_restock),
+                    restock: stock.no_restock.then_some(false),
                     location_id: stock.location,
                     refund: refund.input(),
                     message: refund.message.clone().map(Private),

@@ -266,6 +266,21 @@ async fn no_response_and_no_stored_byte_has_an_erased_value() {
 }
 
 #[tokio::test]
+async fn an_engraved_ring_is_neither_withdrawn_nor_restocked_without_staff() {
+    let shop = with_ring(Shop::with(&[]).await).await;
+    let order = shop.placed(json!({"lines": [engraved("Ada"), ring(1, json!({"wrap": true}))]})).await;
+    shop.act(&order, "fulfilments", json!({})).await;
+    let declaration = json!({"name": "Ada", "email": shop.get(&order).await["email"], "contract": "1001"});
+    shop.change("POST /store/v1/withdrawals", declaration).await;
+    let found = shop.get("/admin/v1/withdrawals").await["data"][0].take();
+    assert_eq!((&found["status"], &found["seems_personalized"]), (&json!("needs_review"), &json!(true)));
+
+    shop.change(&format!("POST /admin/v1/withdrawals/{}/accept", id(&found)), json!({})).await;
+    let received = shop.send("POST /admin/v1/returns/1001/receive", json!({})).await.expect(200);
+    assert_eq!(each(&received["lines"], "/restocked"), json!([0, 1]));
+}
+
+#[tokio::test]
 async fn staff_define_enter_and_correct_fields_in_the_console() {
     let shop = with_ring(Shop::with(&[]).await).await;
     let harness = &shop.harness;

@@ -87,7 +87,7 @@ pub struct RequestReturnInput {
 pub struct CreateReturnInput {
     #[schema(min_items = 1, max_items = 500)]
     pub lines: Vec<ReturnLineInput>,
-    /// Receives the units at once. Send `{}` to restock all of them.
+    /// Receives the units at once. Send `{}` for all of them.
     pub receive: Option<ReceiptInput>,
     /// Also refunds and closes the return. Requires `receive`.
     pub refund: Option<ReturnRefundInput>,
@@ -103,7 +103,7 @@ pub struct ReceiptInput {
     /// Defaults to all units of the return. Of a line that the list leaves out, nothing has arrived.
     #[schema(min_items = 1, max_items = 500)]
     pub lines: Option<Vec<ReceivedLineInput>>,
-    /// Whether the units are for sale again, unless their line says otherwise. Defaults to true.
+    /// Whether the units are for sale again, unless their line says otherwise. By default all are, except personalized ones.
     pub restock: Option<bool>,
     /// Where they are stocked. Defaults to the location that shipped them.
     pub location_id: Option<LocationId>,
@@ -120,14 +120,14 @@ pub struct ReceivedLineInput {
     pub restock: Option<u32>,
 }
 
-/// The body of `POST /admin/v1/returns/{id}/receive`. An empty body restocks all units, and refunds nothing yet.
+/// The body of `POST /admin/v1/returns/{id}/receive`. An empty body receives all units, and refunds nothing yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReceiveReturnInput {
     /// Defaults to all units of the return. Of a line that the list leaves out, nothing has arrived.
     #[schema(min_items = 1, max_items = 500)]
     pub lines: Option<Vec<ReceivedLineInput>>,
-    /// Whether the units are for sale again, unless their line says otherwise. Defaults to true.
+    /// Whether the units are for sale again, unless their line says otherwise. By default all are, except personalized ones.
     pub restock: Option<bool>,
     /// Where they are stocked. Defaults to the location that shipped them.
     pub location_id: Option<LocationId>,

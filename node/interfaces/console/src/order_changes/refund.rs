@@ -51,6 +51,7 @@ async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen,
     let [shipped, unshipped] = refundable_units(page, &order);
     let content = json!({
         "images": images.await?.value,
+        "has_personalized": shipped.iter().any(|(line, _)| order.is_personalized(*line)),
         "shipped": shipped,
         "unshipped": unshipped,
         "shipping": order.refundable_shipping(),
