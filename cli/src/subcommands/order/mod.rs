@@ -187,7 +187,15 @@ impl Order {
                 Ok(())
             }
             Self::MarkPaid { id, amount, reference, received_on } => {
-                let input = MarkPaidInput { amount, reference: reference.map(Private), received_on };
+                if let Some(amount) = amount {
+                    warnings::confirm_excess(context, &id.to_string(), amount).await?;
+                }
+                let input = MarkPaidInput {
+                    amount,
+                    allow_excess: None,
+                    reference: reference.map(Private),
+                    received_on,
+                };
                 let body =
                     if input == MarkPaidInput::default() { Payload::Nothing } else { Payload::json(&input)? };
                 let answer = context.client.change(&op::MarkOrderPaid.at([&id]), body).await?;
@@ -323,8 +331,9 @@ fn partly_canceled(order: &OrderView) -> String {
 fn with_open_refunds(mut sentence: String, order: &OrderView) -> String {
     for refund in &order.refunds {
         if refund.origin == RefundOrigin::Assigned && refund.created_at == order.updated_at {
-            sentence +=
-                &format!("; {} had been refunded before, and is not sent again", format_money(refund.amount));
+            let amount =
+                if refund.amount.amount > 0 { format_money(refund.amount) } else { "money".to_owned() };
+            sentence += &format!("; {amount} had been refunded before, and is not sent again");
         }
     }
     [vec![sentence], open_refunds(order)].concat().join("\n")

@@ -1,13 +1,17 @@
 //! Warns before a change of an order whose money the shop may not get or keep.
 
 use serde::Deserialize;
+use shop::Money;
+use shop::order::Status;
 use shop::payment::Warning;
+use shopnode_api_types::order::OrderView;
 use shopnode_api_types::payment::{RefundView, WarningView};
 use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
+use crate::table::format_money;
 
 /// The part of an order that has its warnings.
 #[derive(Deserialize)]
@@ -28,6 +32,25 @@ pub fn sentences(order: &str, counts: impl Fn(&WarningView) -> bool) -> Vec<Stri
         .filter(|warning| counts(warning))
         .map(|warning| format!("order {number}: {}", warning.detail))
         .collect()
+}
+
+/// Asks at a terminal, and warns a script, if a payment is more than the order asks for.
+pub async fn confirm_excess(context: &Context, id: &str, amount: Money) -> Result<(), Failure> {
+    let answer = context.client.get(&op::GetOrder.at([&id]), &()).await;
+    let Ok(order) = answer.and_then(|answer| output::read::<OrderView>(&answer.body)) else { return Ok(()) };
+    let awaited = order
+        .payment_attempts
+        .iter()
+        .find(|attempt| !attempt.status.is_final())
+        .map(|attempt| attempt.amount);
+    let unconfirmed = matches!(order.status, Status::PendingPayment | Status::Expired).then_some(order.total);
+    let due = awaited.or(order.balance_due).or(order.written_off).or(unconfirmed);
+    let due = due.unwrap_or(Money::new(0, order.total.currency));
+    if amount.currency != due.currency || amount.amount <= due.amount {
+        return Ok(());
+    }
+    let (due, amount) = (format_money(due), format_money(amount));
+    context.doubt(&format!("order {} asks for {due}, not {amount}", order.number), "Record it anyway?").await
 }
 
 /// The flag of verbs that refund.

@@ -8,9 +8,11 @@ use serde::Serialize;
 use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::money::Money;
 use shop::order::{FulfilmentStatus, Status};
-use shop::payment::State;
+use shop::payment::{RefundClass, State};
 use shopnode_api_types::cluster::FindingsView;
-use shopnode_api_types::payment::{AttemptView, CaptureInput, RefundInput, RefundView};
+use shopnode_api_types::payment::{
+    AttemptView, CaptureInput, ClassifyRefundInput, RefundInput, RefundView, ReversalInput,
+};
 use shopnode_api_types::{Cursor, Limit, Reference};
 use shopnode_operations::{self as op, Operation, Target};
 
@@ -79,6 +81,24 @@ pub enum Payment {
     MarkRefunded {
         /// Refund id or order number
         id: Reference<RefundId>,
+    },
+    /// Take back a manual payment that you have recorded by mistake
+    ///
+    /// Unsent refunds of the missing money end, and the rest is due again.
+    Reverse {
+        /// Payment id or order number
+        id: Reference<PaymentId>,
+        /// The amount that did arrive, e.g. 12.50EUR (default: nothing)
+        #[arg(long, value_name = "MONEY", value_parser = amount::parse)]
+        received: Option<Money>,
+    },
+    /// Say what a refund in the provider's dashboard was for
+    ClassifyRefund {
+        /// Refund id or order number
+        id: Reference<RefundId>,
+        /// `items` deducts it from the next return, cancellation or price reduction; `goodwill` does not
+        #[arg(value_parser = word::<RefundClass>)]
+        class: RefundClass,
     },
     /// List the orders whose manual payment is overdue, oldest first
     Overdue {
@@ -170,6 +190,24 @@ impl Payment {
                     say_what_is_held(context, refund.order_id).await;
                 }
                 Ok(())
+            }
+            Self::Reverse { id, received } => {
+                let body = Payload::json(&ReversalInput { received })?;
+                let answer = context.client.change(&op::ReversePayment.at([&id]), body).await?;
+                context.changed(&answer, |attempt: &AttemptView| {
+                    let sentence =
+                        format!("payment {} now counts as {}", attempt.id, format_money(attempt.captured));
+                    (sentence, vec![view::attempts(std::slice::from_ref(attempt))])
+                })
+            }
+            Self::ClassifyRefund { id, class } => {
+                let body = Payload::json(&ClassifyRefundInput { class })?;
+                let answer = context.client.change(&op::ClassifyRefund.at([&id]), body).await?;
+                context.changed(&answer, |refund: &RefundView| {
+                    let sentence =
+                        format!("refund of {} is for {}", format_money(refund.amount), word_of(&class));
+                    (sentence, vec![view::refunds(std::slice::from_ref(refund))])
+                })
             }
             Self::MarkRefunded { id } => {
                 let answer = context.client.change(&op::MarkRefundSent.at([&id]), Payload::Nothing).await?;

@@ -1,18 +1,18 @@
 //! Money that buyers pay outside the shop.
 
-use shop::ids::OrderId;
+use shop::ids::{OrderId, PaymentId};
 use shop::order::{SendReminder, queries as orders};
 use shop::payment::{LimitedCommand, MarkPaid, receivable};
 use shop::settings::settings;
 use shop::version::RECEIVABLES_SINCE;
 use shop::{Code, detail};
 use shopnode_api_types::order::MarkPaidInput;
-use shopnode_api_types::payment::OverdueView;
+use shopnode_api_types::payment::{OverdueView, ReversalInput};
 use shopnode_api_types::settings::time_zone;
 use shopnode_api_types::{Cursor, Page, PageQuery};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
 
-use super::execute_refund;
+use super::{execute_refund, order_of_payment};
 use crate::orders::order_not_found;
 
 /// How long before its order a payment may arrive. A mistyped year would change the books of a closed period.
@@ -49,6 +49,20 @@ pub async fn record_payment(
     } else {
         call.execute(command, fingerprint).await
     }
+}
+
+/// Takes back a payment that was recorded by mistake.
+///
+/// # Errors
+/// `not_found`, `invalid_value`, and as [`Call::execute`].
+pub async fn reverse_payment(
+    call: &Call,
+    id: PaymentId,
+    input: ReversalInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let order = order_of_payment(call, id).await?;
+    call.execute(input.command(id, order.currency)?, fingerprint).await
 }
 
 /// Lists the orders whose payment is overdue.

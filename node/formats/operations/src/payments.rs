@@ -4,13 +4,13 @@ use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use shop::user::Scope::{OrdersRead, OrdersWrite, PaymentsRead, PaymentsWrite};
 use shopnode_api_types::order::{MarkPaidInput, OrderView};
 use shopnode_api_types::payment::{
-    AttemptView, CaptureInput, OnlineMethodView, OnlineMethodsQuery, OrderRefundInput, OverdueView,
-    PaymentsQuery, Received, RefundInput, RefundView, UnmatchedView,
+    AttemptView, CaptureInput, ClassifyRefundInput, OnlineMethodView, OnlineMethodsQuery, OrderRefundInput,
+    OverdueView, PaymentsQuery, Received, RefundInput, RefundView, ReversalInput, UnmatchedView,
 };
 use shopnode_api_types::{Empty, PageQuery};
 
 use crate::declare::operations;
-use crate::input::{Id, MaybeJson, Named, Query, Raw};
+use crate::input::{Id, Json, MaybeJson, Named, Query, Raw};
 use crate::policy::WEBHOOK_BYTES;
 use crate::schema::List;
 use crate::{Field, Media, Policy};
@@ -53,6 +53,18 @@ operations! { "payments":
     /// Marks an order as paid outside the shop, for example by invoice or in cash.
     MarkOrderPaid: POST "/admin/v1/orders/{id}/mark-paid", Policy::only(PaymentsWrite).key_required(),
         (Named<OrderId>, MaybeJson<MarkPaidInput>) -> 200 "The updated order": OrderView;
+
+    /// Reverses all or part of a manual payment that was recorded by mistake.
+    ///
+    /// Unsent refunds of the missing money end, and the rest is due again. No email is sent. Requires active version 11.
+    ReversePayment: POST "/admin/v1/payments/{id}/reverse", Policy::only(PaymentsWrite).key_required(),
+        (Named<PaymentId>, MaybeJson<ReversalInput>) -> 200 "The attempt": AttemptView;
+
+    /// Records what a refund at the payment provider was for.
+    ///
+    /// Until then, it counts only toward items of exactly its value. Requires active version 11.
+    ClassifyRefund: POST "/admin/v1/refunds/{id}/classify", Policy::only(PaymentsWrite).key_required(),
+        (Named<RefundId>, Json<ClassifyRefundInput>) -> 200 "The refund": RefundView;
 
     /// Lists the orders whose manual payment is overdue, oldest first.
     ///

@@ -16,6 +16,8 @@ pub(super) fn unrecorded(order: &Order, now: Timestamp) -> Vec<Entry> {
         let recorded: i64 =
             movements.filter(|money| money.ordinal == ordinal).map(|money| money.amount).sum();
         if amount != recorded {
+            // A reversal leaves the day of the payment as it was.
+            let at = if amount < recorded { now } else { at };
             entries.push(Entry::of_money(at, reason, ordinal, amount - recorded));
         }
     };

@@ -58,7 +58,9 @@ fn reason<'a>(order: &Order, mut events: impl Iterator<Item = &'a Event>) -> Rea
         Event::Order(order::Event::UnitsCanceled(_) | order::Event::Edited(_)) => Some(Reason::Cancellation),
         Event::Order(order::Event::Adjusted(adjusted)) => Some(adjusted.reason),
         Event::Return(_) => Some(Reason::Return),
-        Event::Payment(payment::Event::Captured { .. }) => Some(Reason::Payment),
+        Event::Payment(payment::Event::Captured { .. } | payment::Event::Reversed { .. }) => {
+            Some(Reason::Payment)
+        }
         Event::Payment(payment::Event::RefundCreated { .. } | payment::Event::RefundFailed { .. }) => {
             Some(Reason::Refund)
         }

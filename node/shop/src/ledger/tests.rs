@@ -393,6 +393,7 @@ fn transfer(desk: &mut Desk, order: OrderId, amount: i64) {
         received_on: None,
         received_at: None,
         amount: Some(amount),
+        rejects_excess: false,
     });
 }
 

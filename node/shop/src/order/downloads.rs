@@ -156,6 +156,13 @@ impl Order {
         }
     }
 
+    /// Ends the access to lines for which a reversed payment had paid.
+    pub(crate) fn end_unpaid_access(&mut self) {
+        let paid = 1..=self.captured();
+        let covered = self.edits.iter().rfind(|edit| paid.contains(&edit.paid));
+        self.paid_lines = self.paid_lines.min(covered.map_or(0, |edit| edit.added.start));
+    }
+
     fn has_lost_dispute(&self) -> bool {
         self.disputes().any(|dispute| dispute.status.is_lost())
     }

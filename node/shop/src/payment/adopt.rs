@@ -15,11 +15,11 @@ use crate::payment::repetition::{self, Repeat};
 use crate::payment::settle::{append, check_room, give_back, refundable, refundable_of_all};
 use crate::payment::{
     self, MAX_REFUNDS, Operation, Refund, RefundCause, RefundOrigin, RefundReason, RefundReport, RefundState,
-    Refundable, queries,
+    Refundable, classification, queries,
 };
 use crate::rejection::Halt;
 
-/// The failure code of a refund whose place later ones have taken. Nothing is owed for it.
+/// The failure code of a refund whose place later ones or a reversal have taken. Nothing is owed for it.
 pub const REPLACED: &str = "replaced";
 
 impl Refund {
@@ -32,10 +32,11 @@ impl Refund {
         self.state == RefundState::Failed && !self.is_replaced()
     }
 
-    /// Returns whether it was adopted, and names no items yet.
+    /// Returns whether it was adopted, and has neither items nor a class yet.
     pub fn is_unassigned(&self) -> bool {
         self.origin == RefundOrigin::Provider
             && self.state != RefundState::Failed
+            && self.classification.is_none()
             && self
                 .purpose
                 .as_ref()
@@ -118,9 +119,25 @@ pub(super) fn adopt(
     Ok(Some(first))
 }
 
-/// Assigns an adopted refund to items for which `owed` minor units go back, if one matches. Takes its part out of the
-/// purpose, and returns its amount or 0.
+/// Assigns adopted refunds to items for which `owed` minor units go back. Takes their part out of the purpose, and returns
+/// its amount or 0.
 pub(crate) fn assign(
+    ctx: &mut Ctx<'_, '_>,
+    draft: &mut Draft,
+    owed: i64,
+    cause: RefundCause,
+    purpose: &mut Purpose,
+) -> Result<i64, Halt> {
+    let amount = Refundable::of(&draft.order, ctx.active_version).deduct(owed);
+    if amount == 0 {
+        return assign_matching(ctx, draft, owed, cause, purpose);
+    }
+    classification::deduct(ctx, draft, cause, purpose.take(amount))?;
+    Ok(amount)
+}
+
+/// As [`assign`], with one unclassified refund whose amount matches.
+pub(super) fn assign_matching(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
     owed: i64,
@@ -146,7 +163,7 @@ pub(crate) fn assign(
 }
 
 /// Ends a refund, and returns it as it was. Reports and documents of past days keep it.
-fn replace(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, at: usize) -> Refund {
+pub(super) fn replace(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, at: usize) -> Refund {
     let refund = &mut draft.order.refunds[at];
     let before = refund.clone();
     (refund.state, refund.failure) = (RefundState::Failed, Some(REPLACED.to_owned()));

@@ -98,6 +98,12 @@ pub enum Event {
         order_id: OrderId,
         payment_id: PaymentId,
     },
+    /// `amount` of a manual payment was recorded by mistake.
+    Reversed {
+        order_id: OrderId,
+        payment_id: PaymentId,
+        amount: Money,
+    },
 }
 
 /// The new state of a dispute.
@@ -124,6 +130,7 @@ impl Event {
             | Self::Clearing { order_id, .. }
             | Self::CheckoutRequested { order_id, .. }
             | Self::CancelRequested { order_id, .. }
+            | Self::Reversed { order_id, .. }
             | Self::RefundCreated { order_id, .. }
             | Self::RefundSucceeded { order_id, .. }
             | Self::RefundFailed { order_id, .. } => Some(*order_id),
@@ -156,6 +163,7 @@ impl Describe for Event {
             Self::Clearing { .. } => "shopnode.payment.clearing.v1",
             Self::CheckoutRequested { .. } => "shopnode.payment.checkout_requested.v1",
             Self::CancelRequested { .. } => "shopnode.payment.cancel_requested.v1",
+            Self::Reversed { .. } => "shopnode.payment.reversed.v1",
         };
         kind.to_owned()
     }

@@ -3,16 +3,18 @@
 use serde::{Deserialize, Serialize};
 use storage::Since;
 
+use crate::ctx::Ctx;
 use crate::ids::{GiftCardId, OrderId, PaymentId, UnmatchedId};
 use crate::money::Money;
 use crate::order::Order;
 use crate::payment::offline::OfflineTerms;
 use crate::payment::receivable::Receivable;
-use crate::payment::{Connected, Dispute, Hosted, Operation, Purpose, queries};
+use crate::payment::{Classification, Connected, Dispute, Hosted, Operation, Purpose, queries};
 use crate::private::Private;
 use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
+use crate::version::REPEATED_REFUNDS_SINCE;
 
 /// The maximum number of attempts to pay one order.
 pub const MAX_ATTEMPTS: usize = 20;
@@ -260,7 +262,7 @@ pub struct Attempt {
     /// A time within the day on which a manual payment arrived, if staff have named that day.
     #[serde(with = "Since::<10>")]
     pub received_at: Option<Timestamp>,
-    /// Whether it asks for what a part payment has left. Its deadline then cancels nothing.
+    /// Whether it asks for what a part payment or a reversal has left. Its deadline then cancels nothing.
     #[serde(with = "Since::<10>")]
     pub is_rest: bool,
     #[serde(with = "Since::<10>")]
@@ -379,6 +381,8 @@ pub struct Refund {
     /// The position of each failed refund that it repeats, and the part that it covers. `None` before active version 10.
     #[serde(with = "Since::<10>")]
     pub repeats: Option<Vec<(u8, Purpose)>>,
+    #[serde(with = "Since::<11>")]
+    pub classification: Option<Classification>,
 }
 
 /// Who made a refund. New releases may add values.
@@ -389,7 +393,7 @@ pub enum RefundOrigin {
     Shop,
     /// It was made in the provider's dashboard, or a restore had lost it.
     Provider,
-    /// It replaces a refund from the provider, and names its items. No further money was sent.
+    /// It names the items of refunds from the provider. No further money was sent.
     Assigned,
     /// Its amount had paid for an exchange, whose new order was refunded.
     Exchange,
@@ -407,6 +411,31 @@ pub enum Destination {
 }
 
 impl Refund {
+    pub(super) fn new(
+        ctx: &Ctx<'_, '_>,
+        payment: PaymentId,
+        amount: i64,
+        cause: RefundCause,
+        state: RefundState,
+    ) -> Self {
+        Self {
+            payment,
+            amount,
+            cause,
+            state,
+            object: None,
+            failure: None,
+            sent: None,
+            created_at: ctx.now,
+            updated_at: ctx.now,
+            purpose: None,
+            destination: None,
+            origin: RefundOrigin::Shop,
+            repeats: (ctx.active_version >= REPEATED_REFUNDS_SINCE).then(Vec::new),
+            classification: None,
+        }
+    }
+
     /// Returns whether the value stayed in the shop, on a gift card or in an exchange, so that no money moved.
     pub fn is_store_credit(&self, order: &Order) -> bool {
         match self.destination {

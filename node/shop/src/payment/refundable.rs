@@ -2,13 +2,15 @@
 
 use crate::order::Order;
 use crate::payment::settle::{refund_sequence, refundable_of};
-use crate::payment::{CurrencyRule, Provider};
+use crate::payment::{CurrencyRule, Provider, classification};
 
 /// What each payment of an order has left, and the refunds that were planned so far.
 pub(crate) struct Refundable {
     payments: Vec<(Provider, Option<CurrencyRule>, i64)>,
     /// Of each adopted refund without items: its position, its amount, and the index of its payment in `payments`.
     unassigned: Vec<(usize, i64, usize)>,
+    /// What is left of the adopted refunds that staff have classified as for items.
+    deductible: i64,
     /// The minor units of the adopted refunds that were assigned. `planned` leaves them out.
     pub assigned: i64,
     /// The provider and the minor units of each refund.
@@ -38,6 +40,7 @@ impl Refundable {
         Self {
             payments: sequence.into_iter().map(payment).collect(),
             unassigned,
+            deductible: classification::deductible(order),
             assigned: 0,
             planned: Vec::new(),
         }
@@ -66,8 +69,24 @@ impl Refundable {
         Some((at, amount))
     }
 
+    /// Returns the part of `owed` minor units that classified refunds have paid.
+    pub(super) fn deduct(&mut self, owed: i64) -> i64 {
+        let amount = if storage::planted!("refund-paid-twice") { 0 } else { owed.clamp(0, self.deductible) };
+        self.deductible -= amount;
+        self.assigned += amount;
+        amount
+    }
+
     /// Returns what is still to be sent for items that are worth `owed` minor units.
     pub fn after_assigning(&mut self, owed: i64) -> i64 {
+        match self.deduct(owed) {
+            0 => self.after_matching(owed),
+            deducted => owed - deducted,
+        }
+    }
+
+    /// As [`Refundable::after_assigning`], without the classified refunds.
+    pub(super) fn after_matching(&mut self, owed: i64) -> i64 {
         self.assign(owed).map_or(owed, |(_, amount)| (owed - amount).max(0))
     }
 

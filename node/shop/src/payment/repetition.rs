@@ -125,7 +125,7 @@ pub(super) fn payment_of(refund: &Refund) -> usize {
 }
 
 fn whole(refund: &Refund) -> Purpose {
-    refund.purpose.clone().unwrap_or_default().take(refund.amount)
+    refund.purpose.clone().unwrap_or_default().take(refund.amount + refund.deducted())
 }
 
 fn is_same(one: &RefundedLine, other: &RefundedLine) -> bool {

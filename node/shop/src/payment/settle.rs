@@ -20,12 +20,12 @@ use crate::payment::purpose::{self, Purpose};
 use crate::payment::repetition::{self, Repeat};
 use crate::payment::step::is_wanted;
 use crate::payment::{
-    self, Attempt, CaptureMode, Destination, MAX_REFUNDS, Provider, Refund, RefundCause, RefundOrigin,
-    RefundState, State, assign,
+    self, Attempt, CaptureMode, Destination, MAX_REFUNDS, Provider, Refund, RefundCause, RefundState, State,
+    assign,
 };
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
-use crate::version::{HOSTED_PAGE_SINCE, MANUAL_REFUNDS_SINCE, REFUND_PURPOSE_SINCE, REPEATED_REFUNDS_SINCE};
+use crate::version::{HOSTED_PAGE_SINCE, MANUAL_REFUNDS_SINCE, REFUND_PURPOSE_SINCE};
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
@@ -290,21 +290,7 @@ pub(super) fn open_refund(
         Provider::Manual | Provider::GiftCard => RefundState::Succeeded,
         Provider::Sandbox | Provider::Stripe | Provider::Connected => RefundState::Created,
     };
-    let refund = Refund {
-        payment,
-        amount,
-        cause,
-        state,
-        object: None,
-        failure: None,
-        sent: None,
-        created_at: ctx.now,
-        updated_at: ctx.now,
-        purpose: None,
-        destination,
-        origin: RefundOrigin::Shop,
-        repeats: (ctx.active_version >= REPEATED_REFUNDS_SINCE).then(Vec::new),
-    };
+    let refund = Refund { destination, ..Refund::new(ctx, payment, amount, cause, state) };
     Ok(Some(append(ctx, draft, refund)))
 }
 

@@ -52,6 +52,7 @@ fn ledger() {
         received_on: Some("2026-11-22".into()),
         received_at: Some(AT),
         amount: Some(500),
+        rejects_excess: false,
     };
     let valid = VatCheck {
         country: "FR".into(),

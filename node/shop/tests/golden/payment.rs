@@ -8,13 +8,14 @@ use shop::payment::gift_card_history::Validity;
 use shop::payment::gift_card_limit::Issued;
 use shop::payment::offline::{BankAccount, OfflineKind, OfflineMethod};
 use shop::payment::{
-    Answer, Attempt, Call, CaptureMode, Choice, DisableGiftCard, Dispute, DisputeChanged, DisputeStatus,
-    Event, GiveBackWithinLimit, IndexFailedRefunds, IndexProgress, IndexStates, Intent, IssueGiftCard,
-    LimitedCommand, ManualPayers, MarkPaid, MarkSending, Mismatch, NextAction, Observe, ObserveDispute,
-    OpenAttempt, Operation, Outcome, PaymentReport, PaymentStatus, Provider, Purpose, Refund, RefundCause,
-    RefundItems, RefundOrder, RefundOrigin, RefundReport, RefundState, RefundStatus, RefundedLine,
-    RenewGiftCard, Report, ReportAbsent, ReportKeptError, ReportNoAnswer, ReportRefused, RequestCapture,
-    RequestRefund, RequestVoid, ResolveUnmatched, Sent, Source, State, Unmatched,
+    Answer, Attempt, Call, CaptureMode, Choice, Classification, DisableGiftCard, Dispute, DisputeChanged,
+    DisputeStatus, Event, GiveBackWithinLimit, IndexFailedRefunds, IndexProgress, IndexStates, Intent,
+    IssueGiftCard, LimitedCommand, ManualPayers, MarkPaid, MarkSending, Mismatch, NextAction, Observe,
+    ObserveDispute, OpenAttempt, Operation, Outcome, PaymentReport, PaymentStatus, Provider, Purpose, Refund,
+    RefundCause, RefundClass, RefundItems, RefundOrder, RefundOrigin, RefundReport, RefundState,
+    RefundStatus, RefundedLine, RenewGiftCard, Report, ReportAbsent, ReportKeptError, ReportNoAnswer,
+    ReportRefused, RequestCapture, RequestRefund, RequestVoid, ResolveUnmatched, Sent, Source, State,
+    Unmatched,
 };
 use shop::payment::{GiveGiftCard, GivenCard, Loss, Losses, SetGiftCardDetails};
 use shop::{Currency, Money, Private, Timestamp};
@@ -97,6 +98,7 @@ pub fn refund() -> Refund {
         destination: None,
         origin: Default::default(),
         repeats: None,
+        classification: None,
     }
 }
 
@@ -268,6 +270,11 @@ fn payments() {
             "refund that repeats",
             &Refund { repeats: Some(vec![(1, Purpose { goodwill: 5, ..Purpose::default() })]), ..refund() },
         ),
+        part(
+            "classified refunds",
+            &[RefundClass::Items, RefundClass::Goodwill]
+                .map(|class| Refund { classification: Some(Classification { class, used: 5 }), ..refund() }),
+        ),
         value("Unmatched", &unmatched),
         value("Restore", &shop::restore::Restore { at: AT.plus_millis(1), moment: AT, report: "r".into() }),
         part("refund origins", &[RefundOrigin::Shop, RefundOrigin::Provider, RefundOrigin::Assigned]),
@@ -412,6 +419,11 @@ fn hosted() -> Vec<crate::Golden> {
             report,
         }),
         command(CancelAttempt { order: ORDER, caller: Caller::Shopper(None) }),
+        event(shop::Event::Payment(Event::Reversed {
+            order_id,
+            payment_id,
+            amount: shop::Money::new(5, shop::Currency::EUR),
+        })),
         event(shop::Event::Payment(Event::Clearing { order_id, payment_id })),
         event(shop::Event::Payment(Event::CheckoutRequested { order_id, payment_id })),
         event(shop::Event::Payment(Event::CancelRequested { order_id, payment_id })),

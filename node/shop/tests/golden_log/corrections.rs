@@ -44,6 +44,7 @@ pub fn play() -> Vec<Entry> {
             received_on: Some("2027-01-31".into()),
             received_at: None,
             amount: None,
+            rejects_excess: false,
         });
     }
     player.ok(DeleteNote { order, note: 1 });

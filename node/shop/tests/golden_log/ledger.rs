@@ -42,6 +42,7 @@ pub fn play() -> Vec<Entry> {
         received_on: None,
         received_at: None,
         amount: Some(1000),
+        rejects_excess: false,
     });
     lose_dispute(&mut player, paid);
     player.into_entries()

@@ -44,6 +44,7 @@ pub fn play() -> Vec<Entry> {
             received_on: None,
             received_at,
             amount,
+            rejects_excess: false,
         });
     }
     player.refused(SendReminder { order }, "conflict");

@@ -4,6 +4,7 @@ mod awaited_transfer;
 mod books;
 mod collections;
 mod confirmation;
+mod corrections;
 mod discounts;
 mod downloads;
 mod email_spellings;

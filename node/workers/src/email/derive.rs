@@ -134,7 +134,8 @@ fn is_said_elsewhere(view: &View<'_>, kind: Kind, id: OrderId) -> Result<bool, F
     let goes_elsewhere =
         |at: u8| found.refunds.get(usize::from(at)).is_some_and(|refund| refund.destination.is_some());
     let is_by_provider = |at: u8| {
-        let refund = found.refunds.get(usize::from(at)).filter(|_| !goes_elsewhere(at));
+        let refund =
+            found.refunds.get(usize::from(at)).filter(|refund| !goes_elsewhere(at) && refund.amount > 0);
         let attempt = refund.and_then(|refund| payment::queries::attempt(&found, refund.payment));
         attempt.is_some_and(|attempt| attempt.provider != payment::Provider::Manual)
     };

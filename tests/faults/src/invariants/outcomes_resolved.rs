@@ -53,10 +53,15 @@ pub fn check(evidence: &Evidence, history: &History) -> Result<()> {
             let is_known = each(order, "refunds").any(|refund| refund["provider_object"] == entry["refund"]);
             ensure!(is_known, "outcomes_resolved: {entry} is missing from {order}");
         }
+        let is_manual = |refund: &Value| {
+            each(order, "payment_attempts")
+                .any(|it| it["id"] == refund["payment_id"] && it["provider"] == "manual")
+        };
         for refund in each(order, "refunds") {
-            // A refund may fail only because of what was done at the processor.
+            // A refund may fail only because of what was done at the processor, or because a payment was reversed.
             let is_done = match (text(refund, "status"), text(refund, "failure")) {
                 ("succeeded", _) => true,
+                ("failed", "replaced") if is_manual(refund) => true,
                 ("failed", "charge_disputed") => is_disputed,
                 ("failed", "replaced" | "amount_too_large" | "charge_already_refunded") => {
                     !in_dashboard.is_empty()

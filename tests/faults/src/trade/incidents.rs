@@ -80,6 +80,10 @@ impl Trade {
         if self.chance(40) {
             self.change("part payment", id, "mark-paid", part()).await?;
         }
+        if self.chance(30) {
+            let path = format!("/admin/v1/payments/{}/reverse", text(&order["payment_attempt"], "id"));
+            self.post("reversal", &path, json!({"received": euros(self.between(0, 1))})).await?;
+        }
         Ok(())
     }
 
@@ -160,7 +164,13 @@ impl Trade {
         if !is_unassigned || !before["balance_due"].is_null() {
             return Ok(());
         }
-        let body = json!({"reason": "price_reduction", "amount": refund["amount"], "line": 0, "if_revision": before["revision"]});
+        let mut revision = before["revision"].as_u64().unwrap_or_default();
+        if self.chance(50) {
+            let path = format!("/admin/v1/refunds/{}/classify", text(refund, "id"));
+            revision +=
+                u64::from(self.post("classification", &path, json!({"class": "items"})).await?.is_some());
+        }
+        let body = json!({"reason": "price_reduction", "amount": refund["amount"], "line": 0, "if_revision": revision});
         let after = self.change("refund entered again", &id, "adjustments", body).await?;
         after.map_or(Ok(()), |after| one_charge::check_entered_again(&before, &after))
     }

@@ -70,6 +70,9 @@ pub struct MarkPaidInput {
     /// send. With an amount, the order can also be paid or canceled already. Requires active version 10.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub amount: Option<Money>,
+    /// With `false`, an amount above what is due is rejected with `amount_exceeded`. That requires active version 11.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allow_excess: Option<bool>,
     /// The reference on the bank statement or the receipt.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, max_length = 200)]
@@ -115,6 +118,7 @@ impl MarkPaidInput {
             received_on: self.received_on,
             received_at,
             amount,
+            rejects_excess: self.allow_excess == Some(false),
         })
     }
 }

@@ -1,6 +1,7 @@
 //! Payments and refunds in the HTTP API.
 
 mod bank_account;
+mod corrections;
 pub mod gift_card;
 mod input;
 mod list;
@@ -10,6 +11,7 @@ mod overdue;
 mod preview;
 mod view;
 
+pub use corrections::{ClassifyRefundInput, ReversalInput};
 pub(crate) use input::minor;
 pub use input::*;
 pub use list::*;

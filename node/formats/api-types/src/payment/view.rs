@@ -220,6 +220,10 @@ pub struct RefundView {
     /// True if it was made at the payment provider, and staff have yet to say what it is for. Omitted otherwise.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub unassigned: bool,
+    /// What the next returns, cancellations and price reductions refund less because of it: 0 for goodwill. Omitted unless
+    /// staff have classified it, and once all of it is deducted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deductible: Option<Money>,
     pub failure: Option<String>,
     pub provider_object: Option<String>,
     pub created_at: Timestamp,
@@ -247,7 +251,7 @@ pub struct RefundView {
 pub struct PurposeView {
     pub lines: Vec<RefundedLineView>,
     pub shipping: Money,
-    /// The part that is not attributed to lines or shipping.
+    /// The part that is not attributed to lines or shipping. Negative if earlier refunds have paid for them.
     pub goodwill: Money,
     /// The reason that staff gave.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -308,6 +312,7 @@ impl RefundView {
             owed: (owed > 0).then(|| Money::new(owed, order.currency)),
             by_transfer: refund.is_by_transfer(),
             unassigned: refund.is_unassigned(),
+            deductible: (refund.unused() > 0).then(|| Money::new(refund.deductible(), order.currency)),
             failure: refund.failure.clone(),
             provider_object: refund.object.clone(),
             created_at: refund.created_at,

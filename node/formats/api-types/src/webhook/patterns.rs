@@ -19,7 +19,7 @@ pub const EVENT_TYPES: &[(&str, &str)] = &[
     (
         "payment",
         "sending checkout_requested action_required clearing authorized captured failed voided cancel_requested canceled \
-         unknown unmatched",
+         reversed unknown unmatched",
     ),
     ("refund", "created succeeded failed"),
     ("dispute", "opened updated closed"),

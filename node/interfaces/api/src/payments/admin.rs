@@ -79,15 +79,27 @@ pub fn routes(api: &mut Api) {
     });
     api.add(op::MarkRefundSent, async |call, (refund, body)| {
         let done = call.execute(payment::MarkRefundSent { refund }, body.fingerprint).await?;
-        let view = match &done.outcome {
-            Outcome::Payment(payment::Outcome::Refund(id, order)) => RefundView::of(*id, order),
-            _ => None,
-        };
-        done.answer(StatusCode::OK, &view.ok_or_else(|| unexpected(&done.outcome))?)
+        changed_refund(&done)
+    });
+    api.add(op::ClassifyRefund, async |call, (refund, body)| {
+        let command = payment::ClassifyRefund { refund, class: body.value.class };
+        changed_refund(&call.execute(command, body.fingerprint).await?)
+    });
+    api.add(op::ReversePayment, async |call, (id, body)| {
+        let input = body.value.unwrap_or_default();
+        attempt(&receivables::reverse_payment(&call, id, input, body.fingerprint).await?, StatusCode::OK)
     });
     api.add(op::ResolveUnmatchedPayment, async |call, (unmatched, body)| {
         Ok(call.execute(ResolveUnmatched { unmatched }, body.fingerprint).await?.no_content())
     });
+}
+
+fn changed_refund(done: &CommandResult) -> Result<Response, Problem> {
+    let view = match &done.outcome {
+        Outcome::Payment(payment::Outcome::Refund(id, order)) => RefundView::of(*id, order),
+        _ => None,
+    };
+    done.answer(StatusCode::OK, &view.ok_or_else(|| unexpected(&done.outcome))?)
 }
 
 async fn list(call: Call, query: PaymentsQuery) -> Result<Response, Problem> {

@@ -229,6 +229,7 @@ impl Screen {
                 weight_unit => Value::from(Serde(page.settings.weight_unit.unwrap_or_default())),
                 member => name,
                 sends_email => app.sends_email(),
+                can_correct_payments => app.health.active_version() >= shop::version::PAYMENT_CORRECTIONS_SINCE,
                 has_carrier => app.connected().iter().any(|it| it.is_offered && it.shipping.is_some()),
                 is_rehearsal => app.backups.settings.is_rehearsal,
                 version => files.version.as_str(),

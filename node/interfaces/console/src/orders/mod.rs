@@ -39,4 +39,6 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/console/orders/{id}/capture", payments::capture, op::CapturePayment)
         .post("/console/orders/{id}/mark-paid", payments::mark_paid, op::MarkOrderPaid)
         .post("/console/orders/{id}/refund-sent", payments::mark_refund_sent, op::MarkRefundSent)
+        .post("/console/orders/{id}/reverse-payment", payments::reverse, op::ReversePayment)
+        .post("/console/orders/{id}/classify-refund", payments::classify_refund, op::ClassifyRefund)
 }

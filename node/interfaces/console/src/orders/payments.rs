@@ -6,10 +6,12 @@ use axum::response::Response;
 use serde_json::json;
 use shop::ids::OrderId;
 use shop::order::Order;
-use shop::payment::{MarkRefundSent, RefundState};
+use shop::payment::{ClassifyRefund, MarkRefundSent, RefundState};
+use shop::version::PAYMENT_CORRECTIONS_SINCE;
 use shop::{Code, detail};
+use shopnode_api_types::from_value;
 use shopnode_api_types::order::{CancelInput, MarkPaidInput};
-use shopnode_api_types::payment::CaptureInput;
+use shopnode_api_types::payment::{CaptureInput, ClassifyRefundInput, ReversalInput};
 use shopnode_app::payments::{capture_payment, execute_refund, receivables};
 use shopnode_gateway::{Call, PathId, Problem};
 use tokio::time::{sleep, timeout};
@@ -73,13 +75,16 @@ pub async fn capture(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Res
 
 pub async fn mark_paid(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
     let marked = async {
-        let input: MarkPaidInput = form.read()?;
+        let mut input: MarkPaidInput = form.read()?;
         let is_typed = input.amount.is_some();
         if !is_typed && !form.text("_needs_amount").is_empty() {
             return Err(Problem::at(Code::InvalidValue, "/amount", detail!("fill in this field")));
         }
         if !is_typed && let Some(amount) = payable(&current(&form.call, id).await?) {
             check_amount(&form, amount)?;
+        }
+        if is_typed && form.call.app.health.active_version() >= PAYMENT_CORRECTIONS_SINCE {
+            input.allow_excess = input.allow_excess.or(Some(false));
         }
         receivables::record_payment(&form.call, id, input, form.fingerprint).await?;
         Ok(if is_typed { "received" } else { "paid" })
@@ -93,4 +98,28 @@ pub async fn mark_refund_sent(page: Page, PathId(id): PathId<OrderId>, form: For
         Ok("saved")
     };
     submit(page, id, &form, marked).await
+}
+
+pub async fn reverse(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let reversed = async {
+        let input: ReversalInput = from_value(json!({"received": form.json()?["received"]}))?;
+        if input.received.is_none() {
+            return Err(Problem::at(Code::InvalidValue, "/received", detail!("fill in this field")));
+        }
+        receivables::reverse_payment(&form.call, form.parse("payment")?, input, form.fingerprint).await?;
+        Ok("reversed")
+    };
+    submit(page, id, &form, reversed).await
+}
+
+/// Returns to the page that has asked the question.
+pub async fn classify_refund(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let classified = async {
+        let ClassifyRefundInput { class } = from_value(json!({"class": form.text("class")}))?;
+        form.call.execute(ClassifyRefund { refund: form.parse("refund")?, class }, form.fingerprint).await?;
+        let back = form.text("_back");
+        let is_own = back.starts_with("/console/") && back.bytes().all(|byte| byte.is_ascii_graphic());
+        Ok(done(if is_own { back.to_owned() } else { format!("/console/orders/{id}") }, "saved"))
+    };
+    form.submit(classified, order_screen(page, id)).await
 }

@@ -13,9 +13,9 @@ use shop::order::{
     RecordPayment, Settlement,
 };
 use shop::payment::{
-    Call, CaptureMode, Dispute, DisputeStatus, MarkPaid, MarkRefundSent, MarkSending, Observe,
-    ObserveDispute, OpenAttempt, Operation, PaymentStatus, Provider, RefundItems, RefundOrder, RefundOrigin,
-    RefundStatus, Report, RequestCapture, Source, queries,
+    Call, CaptureMode, ClassifyRefund, Dispute, DisputeStatus, MarkPaid, MarkRefundSent, MarkSending,
+    Observe, ObserveDispute, OpenAttempt, Operation, PaymentStatus, Provider, RefundClass, RefundItems,
+    RefundOrder, RefundOrigin, RefundStatus, Report, RequestCapture, ReversePayment, Source, queries,
 };
 use shop::returns::{CreateReturn, Exchange, Receipt, ReceiveReturn, ReturnRefund, WantedLine};
 use shop::withdrawal::{Contract, Declaration, DeclareWithdrawal};
@@ -56,6 +56,17 @@ pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
         order.refunds.last().filter(|last| last.origin == RefundOrigin::Provider && random.random_ratio(1, 8))
     {
         return adjust(id, AdjustmentKind::PriceReduction { line: Some(units[0].0), amount: last.amount });
+    }
+    if let Some(at) = order.refunds.iter().position(|refund| refund.is_unassigned())
+        && random.random_ratio(1, 8)
+    {
+        let class = if random.random_ratio(3, 4) { RefundClass::Items } else { RefundClass::Goodwill };
+        return ClassifyRefund { refund: RefundId::of(id, at as u8 + 1), class }.into();
+    }
+    if order.attempts.get(position).is_some_and(|attempt| attempt.is_reversible())
+        && random.random_ratio(1, 16)
+    {
+        return ReversePayment { payment, received: random.random_range(-amount..amount).max(0) }.into();
     }
     match random.random_range(0..64) {
         0..=1 => MarkSending {
@@ -152,6 +163,7 @@ pub fn receive(order: OrderId, amount: i64) -> Command {
         received_on: None,
         received_at: None,
         amount: Some(amount),
+        rejects_excess: false,
     }
     .into()
 }

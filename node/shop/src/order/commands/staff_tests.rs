@@ -47,6 +47,7 @@ fn notes_leave_the_order_alone_and_are_erased_with_it() {
         received_on: None,
         received_at: None,
         amount: None,
+        rejects_excess: false,
     });
     assert!(desk.order(order).is_paid());
     assert_eq!(desk.harness.refused(DeleteNote { order, note: 3 }).code, Code::Conflict);

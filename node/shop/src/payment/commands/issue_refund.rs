@@ -131,8 +131,13 @@ impl IssueRefund {
             None if has_items || !self.unshipped.is_empty() => priced,
             None => most,
         };
-        let is_assignable = has_items || (amount.is_some() && order.has_unassigned_refund(plan.requested));
-        let to_send = if is_assignable { payments.after_assigning(plan.requested) } else { plan.requested };
+        let to_send = if has_items {
+            payments.after_assigning(plan.requested)
+        } else if amount.is_some() && order.has_unassigned_refund(plan.requested) {
+            payments.after_matching(plan.requested)
+        } else {
+            plan.requested
+        };
         if to_send > payments.left() || most + payments.assigned == 0 {
             return wrong(detail!("only {left} can be refunded", left = money(most)));
         }

@@ -106,7 +106,7 @@ impl MarkPaid {
     }
 }
 
-fn check_room(draft: &Draft) -> Result<(), Rejection> {
+pub(super) fn check_room(draft: &Draft) -> Result<(), Rejection> {
     if draft.order.attempts.len() >= MAX_ATTEMPTS {
         let detail = format!("an order can have at most {MAX_ATTEMPTS} payment attempts");
         return Err(Rejection::new(Code::LimitReached, detail));

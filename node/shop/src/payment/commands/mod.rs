@@ -1,6 +1,7 @@
 //! The commands of payments: first those of shoppers and staff, then those of workers and webhooks.
 
 mod cancel_attempt;
+mod classify_refund;
 mod disable_gift_card;
 mod give_back_within_limit;
 mod give_gift_card;
@@ -29,6 +30,7 @@ mod request_capture;
 mod request_refund;
 mod request_void;
 mod resolve_unmatched;
+mod reverse_payment;
 mod set_gift_card_details;
 
 crate::commands! {
@@ -61,6 +63,8 @@ crate::commands! {
     "issue_refund" => issue_refund::IssueRefund { adds_data: false, audited: true, restore: Discard, since: 9, summary: "made a refund" },
     "record_steps" => record_steps::RecordSteps { adds_data: false, audited: false, restore: Discard, since: 9 },
     "observe_connected" => observe_connected::ObserveConnected { adds_data: false, audited: false, restore: Discard, since: 10 },
+    "reverse" => reverse_payment::ReversePayment { adds_data: false, audited: true, restore: Discard, since: 11, summary: "reversed a payment" },
+    "classify_refund" => classify_refund::ClassifyRefund { adds_data: false, audited: true, restore: Discard, since: 11, summary: "classified a refund" },
 }
 
 pub use give_back_within_limit::LimitedCommand;

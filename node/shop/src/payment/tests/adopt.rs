@@ -4,14 +4,14 @@ use storage::Read;
 
 use super::ordered;
 use crate::actor::Caller;
-use crate::ids::{PaymentId, RefundId};
+use crate::ids::{OrderId, PaymentId, RefundId};
 use crate::invoice::IssueOn;
 use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, refund, report};
 use crate::order::{CancelOrder, CancelUnits, FulfilOrder};
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
 use crate::payment::{
-    CaptureMode, OpenAttempt, Operation, PaymentStatus, Provider, RefundReport, RefundStatus, Report,
-    RequestRefund, ResolveUnmatched, Source, has_failed_refund, queries,
+    CaptureMode, ClassifyRefund, OpenAttempt, Operation, PaymentStatus, Provider, RefundClass, RefundReport,
+    RefundStatus, Report, RequestRefund, ResolveUnmatched, Source, has_failed_refund, queries,
 };
 use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
@@ -91,6 +91,25 @@ fn a_refund_that_may_still_succeed_is_not_replaced() {
     check(&desk, payment, &[(900, Succeeded), (900, Failed), (500, Succeeded), (598, Created)], 0);
 }
 
+/// Returns one of five commands that give money back for units. The last two are for shipped ones.
+fn take_back(way: u8, order: OrderId, (line, quantity): (u16, u32), sent: i64) -> Command {
+    let units = vec![(line, quantity)];
+    match way {
+        0 => CancelUnits { order, lines: units }.into(),
+        1 => edit(order, &[], &units).into(),
+        2 => refund(order, &[], &units).into(),
+        3 => refund(order, &units, &[]).into(),
+        _ => CreateReturn {
+            order,
+            lines: vec![WantedLine { line, quantity, reason: None, note: None }],
+            receipt: Some(Receipt { lines: Vec::new(), restock: true, location: None }),
+            refund: Some(ReturnRefund { expected: Some(sent), ..ReturnRefund::default() }),
+            message: None,
+        }
+        .into(),
+    }
+}
+
 #[test]
 fn items_of_the_same_value_are_not_refunded_twice() {
     for way in 0..5 {
@@ -103,21 +122,7 @@ fn items_of_the_same_value_are_not_refunded_twice() {
             desk.harness.ok(FulfilOrder { order, lines: pot.clone(), tracking: None });
         }
         hear(&mut desk, payment, Some(1), "re_pot", 4_500);
-        let command: Command = match way {
-            0 => CancelUnits { order, lines: pot }.into(),
-            1 => edit(order, &[], &pot).into(),
-            2 => refund(order, &[], &pot).into(),
-            3 => refund(order, &pot, &[]).into(),
-            _ => CreateReturn {
-                order,
-                lines: vec![WantedLine { line: 1, quantity: 1, reason: None, note: None }],
-                receipt: Some(Receipt { lines: Vec::new(), restock: true, location: None }),
-                refund: Some(ReturnRefund { expected: Some(0), ..ReturnRefund::default() }),
-                message: None,
-            }
-            .into(),
-        };
-        desk.harness.ok(command);
+        desk.harness.ok(take_back(way, order, pot[0], 0));
         hear(&mut desk, payment, Some(1), "re_pot", 4_500);
         desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
         check(&desk, payment, &[(4_500, Failed), (4_500, Succeeded), (999, Created)], 0);
@@ -136,6 +141,42 @@ fn a_refund_is_assigned_once_and_only_to_items_of_its_value() {
     for (units, refunded) in [(2, 3), (1, 3), (1, 4)] {
         desk.harness.ok(CancelUnits { order, lines: vec![(0, units)] });
         assert_eq!(desk.order(order).refunding(), refunded * 999);
+    }
+}
+
+#[test]
+fn staff_say_what_a_refund_was_for() {
+    use RefundClass::{Goodwill, Items};
+    // The refunds in the dashboard; then the teas of each step, and what is sent for them.
+    let cases = [
+        (vec![(999, Items), (999, Items)], [(2, 0), (1, 999)]),
+        (vec![(999, Goodwill)], [(1, 999), (1, 999)]),
+        (vec![(999, Goodwill), (1_500, Items)], [(1, 0), (2, 1_497)]),
+    ];
+    for (way, (refunds, steps)) in (0..5).flat_map(|way| cases.iter().map(move |case| (way, case))) {
+        let (mut desk, _) = paid();
+        desk.issue_invoices(IssueOn::Payment);
+        let order = desk.place(lines(&[("TEA-1", 6)]));
+        desk.pay(order);
+        if way >= 3 {
+            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        }
+        for (ordinal, &(amount, class)) in (1..).zip(refunds) {
+            hear(&mut desk, PaymentId::of(order, 1), None, &format!("re_{ordinal}"), amount);
+            desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, ordinal), class });
+        }
+        let mut kept = 6;
+        for &(units, sent) in steps {
+            let before = desk.order(order).refunding();
+            desk.harness.ok(take_back(way, order, (0, units), sent));
+            kept -= units;
+            let found = desk.order(order);
+            assert_eq!(found.refunding() - before, sent, "{way} {refunds:?}");
+            assert_eq!(found.priced_units(&found.lines[0]) - found.refunded_units(0), kept);
+            let invoiced: i64 =
+                desk.documents(order).iter().map(|it| it.kind.sign() * it.total().amount).sum();
+            assert_eq!(invoiced, found.refundable());
+        }
     }
 }
 

@@ -14,6 +14,7 @@ mod observe;
 mod offline;
 mod once;
 mod refund;
+mod reversal;
 mod steps;
 mod unknown;
 

@@ -41,7 +41,7 @@ fn settings() -> Settings {
     Settings { manual_payments: true, manual_payment_days: Some(1), offline_methods, ..Settings::default() }
 }
 
-fn desk() -> Desk {
+pub(super) fn desk() -> Desk {
     let mut desk = Desk::new();
     desk.harness.active_version = crate::VERSIONS.most;
     desk.settings(|all| *all = settings());
@@ -53,11 +53,11 @@ fn choice(method: &str) -> Choice {
     Choice { provider: Provider::Manual, method: method.into(), capture: None }
 }
 
-fn tea(units: u32, method: &str) -> PlaceOrder {
+pub(super) fn tea(units: u32, method: &str) -> PlaceOrder {
     PlaceOrder { payment: Some(choice(method)), ..lines(&[("TEA-1", units)]) }
 }
 
-fn ship(order: OrderId) -> FulfilOrder {
+pub(super) fn ship(order: OrderId) -> FulfilOrder {
     FulfilOrder { order, lines: Vec::new(), tracking: None }
 }
 
@@ -142,17 +142,18 @@ fn each_address_of_the_merchant_gets_one_notice_of_an_order() {
     }
 }
 
-fn receive(order: OrderId, amount: i64) -> RecordPayment {
+pub(super) fn receive(order: OrderId, amount: i64) -> RecordPayment {
     RecordPayment {
         order,
         reference: Default::default(),
         received_on: None,
         received_at: None,
         amount: Some(amount),
+        rejects_excess: false,
     }
 }
 
-fn to_send(desk: &Desk, order: OrderId) -> Vec<i64> {
+pub(super) fn to_send(desk: &Desk, order: OrderId) -> Vec<i64> {
     let order = desk.order(order);
     order.refunds.iter().filter(|refund| is_to_send(&order, refund)).map(|refund| refund.amount).collect()
 }

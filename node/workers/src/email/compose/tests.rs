@@ -315,6 +315,7 @@ fn a_reminder_names_what_has_arrived_and_the_invoice() {
         received_on: None,
         received_at: None,
         amount: Some(500),
+        rejects_excess: false,
     });
     let now = desk.harness.now();
     let state = State::Pending { next_at: now };

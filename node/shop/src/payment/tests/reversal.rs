@@ -1,0 +1,92 @@
+//! Tests of manual payments that staff have recorded by mistake.
+
+use super::offline::{desk, receive, ship, tea, to_send};
+use crate::Code;
+use crate::actor::Caller;
+use crate::ids::{OrderId, PaymentId, RefundId};
+use crate::invoice::IssueOn;
+use crate::order::testing::{Desk, edit, lines};
+use crate::order::{CancelOrder, CancelUnits, RecordPayment, Status};
+use crate::payment::{MarkRefundSent, ReversePayment, has_failed_refund};
+
+/// Returns an order of 19.98 with these payments.
+fn recorded(amounts: &[i64]) -> (Desk, OrderId) {
+    let mut desk = desk();
+    desk.issue_invoices(IssueOn::Payment);
+    let order = desk.place(tea(2, "transfer"));
+    for amount in amounts {
+        desk.harness.ok(receive(order, *amount));
+    }
+    (desk, order)
+}
+
+fn reverse(order: OrderId, received: i64) -> ReversePayment {
+    ReversePayment { payment: PaymentId::of(order, 1), received }
+}
+
+/// Returns the money in the ledger, what the buyer is asked for, and the refunds to send.
+fn money(desk: &Desk, id: OrderId) -> (i64, i64, Vec<i64>) {
+    let order = desk.order(id);
+    assert!(!has_failed_refund(&order));
+    let held = order.ledger.iter().filter_map(|entry| entry.money).map(|money| money.amount).sum();
+    (held, order.manual_payment_due().map_or(0, |due| due.amount), to_send(desk, id))
+}
+
+#[test]
+fn an_excess_can_be_rejected() {
+    let (mut desk, order) = recorded(&[998]);
+    let checked = |amount| RecordPayment { rejects_excess: true, ..receive(order, amount) };
+    assert_eq!(desk.harness.refused(checked(1_001)).code, Code::AmountExceeded);
+    desk.harness.ok(checked(1_000));
+    assert_eq!(money(&desk, order), (1_998, 0, vec![]));
+}
+
+#[test]
+fn a_reversal_ends_like_the_right_entry() {
+    for (amounts, received, expected) in [
+        (&[199_800][..], 1_998, (1_998, 0, vec![])),
+        (&[199_800], 2_000, (2_000, 0, vec![2])),
+        (&[199_800], 1_000, (1_000, 998, vec![])),
+        (&[199_800], 0, (0, 1_998, vec![])),
+        (&[500], 50, (50, 1_948, vec![])),
+        (&[1_998, 1_998], 0, (1_998, 0, vec![])),
+    ] {
+        let (mut desk, order) = recorded(amounts);
+        let documents = desk.documents(order);
+        desk.harness.ok(reverse(order, received));
+        assert_eq!(money(&desk, order), expected);
+        assert_eq!((desk.documents(order), desk.order(order).pay_by()), (documents, None));
+    }
+}
+
+#[test]
+fn a_reversal_follows_what_has_happened_since() {
+    let (mut desk, order) = recorded(&[199_800]);
+    desk.harness.ok(edit(order, &[("POT-1", 1)], &[]));
+    desk.harness.ok(reverse(order, 1_000));
+    assert_eq!(money(&desk, order), (1_000, 998 + 4_500, vec![]));
+
+    let (mut desk, order) = recorded(&[1_998]);
+    desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
+    desk.harness.ok(ship(order));
+    desk.harness.ok(reverse(order, 0));
+    assert_eq!((money(&desk, order), desk.order(order).status), ((0, 999, vec![]), Status::Open));
+
+    let (mut desk, order) = recorded(&[199_800]);
+    desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
+    desk.harness.ok(reverse(order, 500));
+    assert_eq!(money(&desk, order), (500, 0, vec![500]));
+}
+
+#[test]
+fn money_that_has_moved_is_not_reversed() {
+    let (mut desk, order) = recorded(&[2_000]);
+    desk.harness.ok(MarkRefundSent { refund: RefundId::of(order, 1) });
+    for (received, code) in [(0, Code::AmountExceeded), (1_998, Code::Conflict), (2_000, Code::InvalidValue)]
+    {
+        assert_eq!(desk.harness.refused(reverse(order, received)).code, code);
+    }
+    let by_card = desk.place(lines(&[("TEA-1", 1)]));
+    desk.pay(by_card);
+    assert_eq!(desk.harness.refused(reverse(by_card, 0)).code, Code::Conflict);
+}
