@@ -2,6 +2,7 @@
 
 use shop::Money;
 use shop::advice::AdviceResult;
+use shop::bill::Balance;
 use shop::ids::OrderId;
 use shop::order::{Line, Order, queries};
 use shop::pricing::promotion::{PromotionResult, PromotionStatus};
@@ -418,12 +419,21 @@ impl Writer<'_> {
             ),
         }));
         sentences.extend(self.pricing.advice.iter().map(|result| self.advice(result)));
-        if order.refunding() > 0 {
-            let [paid, refunded] = [order.captured(), order.refunding()].map(|minor| self.money(minor));
+        let balance = Balance::of(order);
+        if balance.refunded > 0 {
+            let [paid, refunded] = [order.captured(), balance.refunded].map(|minor| self.money(minor));
             sentences.push(say!(
                 self,
                 "The customer has paid {paid}, of which {refunded} is refunded.",
-                "Der Kunde hat {paid} bezahlt, davon werden {refunded} erstattet."
+                "Der Kunde hat {paid} bezahlt, davon wurden {refunded} erstattet."
+            ));
+        }
+        if balance.to_refund > 0 {
+            let amount = self.money(balance.to_refund);
+            sentences.push(say!(
+                self,
+                "{amount} is still to be refunded.",
+                "{amount} sind noch zu erstatten."
             ));
         }
         self.part(say!(self, "Total", "Gesamt"), order.totals.total, sentences)

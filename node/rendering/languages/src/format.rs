@@ -1,5 +1,6 @@
 //! Writes amounts and times by the section `[format]`.
 
+use shop::bill::UnitPrice;
 use shop::catalog::{FileSize, SizeUnit};
 use shop::pricing::Percent;
 use shop::{Currency, Money};
@@ -45,6 +46,11 @@ impl Texts {
         }
         number.extend(space("{number}{symbol}", symbol.chars().next()));
         fill(pattern, &[("number", &number), ("symbol", symbol)])
+    }
+
+    /// Writes a price with all of its decimals: `€4.1177`.
+    pub fn unit_price(&self, price: UnitPrice, currency: Currency) -> String {
+        price.complete(self.money(Money::new(price.minor, currency)), currency, self.decimal_point())
     }
 
     pub fn percent(&self, percent: Percent) -> String {

@@ -1,8 +1,9 @@
 use serde::{Deserialize, Serialize};
+use shop::bill::Bill;
 use shop::catalog::{LineFieldValues, Slug};
 use shop::ids::CustomerId;
 use shop::money::{Currency, Money};
-use shop::order::{Personal, PlaceOrder, Wanted};
+use shop::order::{Personal, PlaceOrder, Totals, Wanted};
 use shop::pricing::promotion::MAX_CODES;
 use shop::pricing::shipping::ShippingOption;
 use shop::pricing::tax::VatResult;
@@ -253,6 +254,17 @@ impl CartQuery {
 }
 
 impl QuoteView {
+    pub fn bill(&self) -> Bill {
+        let totals = Totals {
+            subtotal: self.subtotal.amount,
+            discount: self.discount.amount,
+            tax: self.tax.amount,
+            shipping: self.shipping.amount,
+            total: self.total.amount,
+        };
+        Bill::of_quote(self.total.currency, totals, &self.pricing)
+    }
+
     pub fn of(priced: Priced, currency: Currency) -> Self {
         let (totals, money) = (priced.totals, |amount| Money::new(amount, currency));
         let obstacle = |rejection: Rejection| Obstacle {

@@ -249,7 +249,7 @@ async fn prices(page: &Page, mut draft: DraftInput) -> Result<Value, Problem> {
         }
         None => quote.shipping_options.clone(),
     };
-    Ok(json!({"quote": quote, "obstacles": obstacles(&quote), "methods": methods}))
+    Ok(json!({"quote": quote, "bill": quote.bill(), "obstacles": obstacles(&quote), "methods": methods}))
 }
 
 /// A search that fails must not cost the form its input.

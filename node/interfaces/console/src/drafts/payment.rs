@@ -32,6 +32,7 @@ async fn screen(page: &Page, id: DraftId) -> Result<Screen, Problem> {
     let content = json!({
         "id": id, "draft": draft.content, "revision": draft.revision, "items": items,
         "unpriced": quote.as_ref().err().map(reasons), "quote": quote.as_ref().ok(),
+        "bill": quote.as_ref().ok().map(|quote| quote.bill()),
         "blocked": quote.as_ref().ok().map(obstacles),
         "has_links": has_order_pages(&page.call)?, "methods": methods,
     });

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use jiff::Zoned;
 use minijinja::value::{Kwargs, Serde, Value};
 use minijinja::{Environment, Error, ErrorKind, State};
+use shop::bill::UnitPrice;
 use shop::pricing::Area;
 use shop::storefront::storefront;
 use shop::user::{Address, Scopes};
@@ -57,6 +58,10 @@ pub(super) fn add_to(templates: &mut Environment<'static>) {
         Ok::<_, Error>(address::lines(&of.0, &*texts(state)?))
     });
     templates.add_filter("money", money);
+    templates.add_filter("unit_price", |state: &State, price: Serde<UnitPrice>, currency: &str| {
+        Ok::<_, Error>(texts(state)?.unit_price(price.0, currency.parse().map_err(invalid)?))
+    });
+    templates.add_filter("times", |price: Serde<UnitPrice>, quantity: u32| price.0.times(quantity));
     templates
         .add_filter("number", |state: &State, value: i64| Ok::<_, Error>(number(value, language(state)?)));
     templates.add_filter("figure", figure);

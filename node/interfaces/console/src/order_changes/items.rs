@@ -3,6 +3,7 @@
 use axum::response::Response;
 use serde::Serialize;
 use serde_json::json;
+use shop::bill::Bill;
 use shop::catalog::{self, LineField, Product, Sku, Variant};
 use shop::ids::{OrderId, ProductId};
 use shop::inventory::queries::availability;
@@ -64,6 +65,7 @@ async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen,
     let products = search(page, &words).await;
     let content = json!({
         "order": OrderView::of(id, &order),
+        "bill": Bill::of_order(&order),
         "obstacle": obstacle,
         "words": words,
         "search_failure": products.as_ref().err().map(Problem::detail).map(keyed),

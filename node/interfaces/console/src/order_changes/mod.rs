@@ -7,6 +7,7 @@ mod refund;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::{Value, json};
+use shop::bill::Bill;
 use shop::catalog::product;
 use shop::ids::OrderId;
 use shop::order::{Line, Order, queries};
@@ -58,7 +59,11 @@ fn confirmed(form: &Form, order: &Order) -> Option<Money> {
 
 /// Returns the order, and the amount that a form with an unknown outcome must send again.
 fn order_values(id: OrderId, order: &Order, form: Option<&Form>) -> Value {
-    json!({"order": OrderView::of(id, order), "confirmed": form.and_then(|form| confirmed(form, order))})
+    json!({
+        "order": OrderView::of(id, order),
+        "bill": Bill::of_order(order),
+        "confirmed": form.and_then(|form| confirmed(form, order)),
+    })
 }
 
 /// Returns the values of a summary: the preview, or why there is none.

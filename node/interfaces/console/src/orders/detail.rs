@@ -3,6 +3,7 @@
 use axum::response::Response;
 use serde_json::{Value, json};
 use shop::Code;
+use shop::bill::Bill;
 use shop::ids::OrderId;
 use shop::ledger;
 use shop::order::{Deliveries, Delivery, Line, Order, Status, by_number, queries};
@@ -80,9 +81,11 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
     let seen = page.call.read(move |view| {
         let order = get(view, id)?;
         let deliveries = Deliveries::of(view, &order)?;
+        let bill = Bill::of_order(&order);
         let mut lines = Vec::new();
         for (position, line) in (0..).zip(&order.lines) {
             lines.push(json!({
+                "unit_price": bill.lines[usize::from(position)].unit_price,
                 "left": if line.needs_fulfilment() { line.outstanding() } else { 0 },
                 "gift": line.is_gift_card().then_some(json!({
                     "to_issue": line.outstanding(),
@@ -110,11 +113,9 @@ pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
             "has_gift_cards_due": order.has_gift_cards_due(),
             "downloads": downloads_of(&app, view, id, &order, None)?,
             "sends_email": sends_email,
-            "captured": order.captured(),
-            "due": if is_wanted(&order) { order.due() } else { 0 },
+            "bill": bill,
             "term": {"due_at": unpaid(view, id, &order)?.last().map(|oldest| oldest.due_at), "overdue": late},
             "adjusted": Vec::from_iter(order.adjustments.iter().map(shop::order::Adjustment::off_total)),
-            "returned": order.credited() - order.adjustments.iter().map(|it| it.credit.total()).sum::<i64>(),
             "refundable": order.refundable(),
             "capturable": capturable(&order),
             "payable": payable(&order),

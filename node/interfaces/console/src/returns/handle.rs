@@ -2,6 +2,7 @@
 
 use axum::response::Response;
 use serde_json::{Map, Value, json};
+use shop::bill::Bill;
 use shop::ids::{OrderId, ReturnId};
 use shop::inventory::queries::locations;
 use shop::order::Order;
@@ -99,6 +100,7 @@ impl Subject {
         let products = search(page, &words).await;
         let content = json!({
             "order": OrderView::of(self.order_id, &order),
+            "bill": Bill::of_order(&order),
             "it": self.existing.map(|(id, _)| json!({"id": id, "number": number(order.number, id)})),
             "first": first,
             "chosen": fields.as_ref().unwrap_or(&first),
