@@ -258,6 +258,10 @@ registry! {
     // A new table goes last, with the next number. A retired number is never reused.
     numbered {
         1 => cluster::SharedConfigTable;
+        2 => label::LabelsToCheck;
+        3 => email::pre_orders::PreOrders;
+        4 => email::pre_orders::PreOrderChecks;
+        5 => email::pre_orders::PreOrdersListed;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

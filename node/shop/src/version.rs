@@ -199,6 +199,10 @@ pub const PAYMENT_CORRECTIONS_SINCE: u32 = 11;
 pub const PROMPT_INVOICES_SINCE: u32 = 11;
 /// Staff review the withdrawals of businesses and of personalized goods, and declining one ends its return.
 pub const WITHDRAWAL_REVIEW_SINCE: u32 = 11;
+/// Labels and payments keep what their providers report, and a label follows a corrected service and both address lines.
+pub const PROVIDER_DETAILS_SINCE: u32 = 11;
+/// Canceling a label gives its units back after a refund too.
+pub const REFUNDED_LABELS_SINCE: u32 = 11;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

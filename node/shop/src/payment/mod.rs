@@ -56,7 +56,7 @@ pub use capabilities::Capabilities;
 pub use classification::{Classification, RefundClass};
 pub use commands::*;
 pub(crate) use connected::require_no_payment;
-pub use connected::{Connected, WATCH_MILLIS};
+pub use connected::{Connected, Transaction, WATCH_MILLIS};
 pub use dispute::{Dispute, DisputeLosses, DisputeStatus, Loss, Losses, OpenDisputes};
 pub use event::{DisputeChanged, Event};
 pub(crate) use exchange::pay_with_return;
