@@ -52,6 +52,7 @@ mod money;
 mod outside_accounts;
 mod passkeys;
 mod past_orders;
+mod payment_corrections;
 mod payments;
 mod phone_customers;
 mod pickup_points;
@@ -174,6 +175,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_manual_refunds", manual_refunds::play),
     ("from7_services", services::play),
     ("from7_receivables", receivables::play),
+    ("from7_payment_corrections", payment_corrections::play),
     ("from7_languages", languages::play),
     ("from7_labels", labels::play),
     ("from7_label_problems", labels::play_problems),

@@ -122,6 +122,7 @@ impl Subject {
                 let line = &order.lines[usize::from(position)];
                 lines.push(json!({
                     "position": position, "most": most, "note": texts.note(position),
+                    "is_personalized": order.is_personalized(position),
                     "image": image(&reader, view, line)?, "swaps": shelf.swaps(line)?,
                 }));
             }
@@ -153,7 +154,11 @@ impl Subject {
         let (mut wanted, mut received, mut swaps) = (Vec::new(), Vec::new(), Vec::new());
         for (line, units) in chosen_units(fields)? {
             let of = |list: &str| &fields[list][line.to_string()];
-            let lost = if of("lost").is_null() { 0 } else { quantity(&format!("lost/={line}"), of("lost"))? };
+            let lost = if of("lost").is_null() {
+                None
+            } else {
+                Some(quantity(&format!("lost/={line}"), of("lost"))?)
+            };
             let too_many = || {
                 Problem::at(
                     Code::InvalidValue,
@@ -162,7 +167,8 @@ impl Subject {
                 )
             };
             wanted.push(json!({"line": line, "quantity": units, "reason": of("reason")}));
-            received.push(json!({"line": line, "quantity": units, "restock": units.checked_sub(lost).ok_or_else(too_many)?}));
+            let restock = lost.map(|lost| units.checked_sub(lost).ok_or_else(too_many)).transpose()?;
+            received.push(json!({"line": line, "quantity": units, "restock": restock}));
             if !of("swap").is_null() {
                 let values = self.order.line_values(line);
                 swaps.push(json!({"sku": of("swap"), "quantity": units, "unit_price": of("price"), "fields": values}));
