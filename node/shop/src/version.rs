@@ -191,6 +191,12 @@ pub const PRECONDITIONS_SINCE: u32 = 11;
 pub const SHARED_CONFIG_SINCE: u32 = 11;
 /// An order's `updated_at` also moves with a change that has no event.
 pub const QUIET_UPDATES_SINCE: u32 = 11;
+/// What an edit or an exchange adds is priced as in a quote for the resulting order, and no removal leaves unused shipping to pay.
+pub const REQUOTE_SINCE: u32 = 11;
+/// Buyers of pre-orders hear of a new date, and of the release of their files.
+pub const PRE_ORDER_EMAILS_SINCE: u32 = 11;
+/// A variant whose stock is below its minimum quantity takes requests for a back-in-stock notice.
+pub const WHOLE_PACKS_SINCE: u32 = 11;
 /// A net buyer's documents show their discounts, and an order gets the company of its customer's account.
 pub const BILL_SINCE: u32 = 11;
 /// Staff can reverse a manual payment, and say what a refund at the provider was for.
