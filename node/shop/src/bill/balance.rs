@@ -26,7 +26,7 @@ pub struct Balance {
     pub net_payment: i64,
     /// What has left the shop, or is on a gift card.
     pub refunded: i64,
-    /// Refunds that are under way, that staff have to send, or that have failed and are still owed.
+    /// Refunds that are in flight, that staff have to send, or that have failed and are still owed.
     pub to_refund: i64,
     /// What has paid for the new order of an exchange.
     pub exchanged: i64,

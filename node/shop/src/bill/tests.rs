@@ -74,7 +74,7 @@ fn net_shipping_beside_gross_prices_is_shown_with_its_tax() {
 }
 
 #[test]
-fn a_refund_under_way_is_not_refunded() {
+fn a_refund_in_flight_is_not_refunded() {
     let (mut desk, order) = sell_abroad(same_net(), "CH", BILL_SINCE);
     desk.harness.ok(goodwill(order, Some(500)));
     let expected = Balance { paid: 37_471, net_payment: 36_971, to_refund: 500, ..Balance::default() };
