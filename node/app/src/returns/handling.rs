@@ -90,7 +90,8 @@ impl Prepared {
                     }
                 }
                 let rules = call.app.rules.get(view)?;
-                Ok(Box::new(exchange.order(view, &rules, &after, received, active_version)?))
+                let now = call.app.health.shop_time();
+                Ok(Box::new(exchange.order(view, &rules, &after, received, now, active_version)?))
             });
             new_order = Some(made?.value);
         }

@@ -9,7 +9,7 @@ use storage::since::is_omitted;
 use storage::{Fault, Read, ReadBytes, Since};
 use utoipa::ToSchema;
 
-use crate::catalog::{Backorder, LineFieldValues, Sku, SkuRecord, Skus, Slug, VariantDetails};
+use crate::catalog::{Backorder, LineFieldValues, LineFields, Sku, SkuRecord, Skus, Slug, VariantDetails};
 use crate::ids::{LocationId, ProductId, VariantId};
 use crate::inventory::Allocation;
 use crate::money::{Currency, Money};
@@ -97,6 +97,23 @@ impl Agreement {
             Ok(record)
         };
         self.lines.iter().map(record).collect()
+    }
+
+    /// Records which part of each agreed price is for fields. A promotion with a fixed price leaves that part alone, and an edit
+    /// that removes a field gives it back.
+    pub(super) fn separate_surcharges(
+        &self,
+        read: &dyn ReadBytes,
+        records: &mut [Option<SkuRecord>],
+    ) -> Result<(), Fault> {
+        let mut definitions = LineFields::default();
+        for (line, record) in self.lines.iter().zip(records) {
+            let Some((record, price)) = record.as_mut().zip(line.unit_price) else { continue };
+            let filled = definitions.fill(read, record, &line.fields, Some(self.currency))?;
+            record.terms.surcharge = filled.surcharge.min(price.amount);
+            record.prices = vec![Money::new(price.amount - record.terms.surcharge, price.currency)];
+        }
+        Ok(())
     }
 
     /// Returns the shop's rules with the agreed discount and price of shipping.

@@ -2,14 +2,17 @@
 
 use storage::{Fault, Read, ReadBytes};
 
-use super::promotion::{Candidate, Promotion, PromotionKind, PromotionStatus, Promotions};
+use super::promotion::{Candidate, Promotion, PromotionStatus, Promotions};
 use super::quote::Labels;
-use super::{Basket, Breakdown, Checkout, Item, Occasion, Priced, PricedLine, Rules, Shopper, price};
+use super::{
+    Basket, Breakdown, Checkout, Item, Occasion, Priced, PricedLine, Rules, Shopper, price, requote,
+};
 use crate::catalog::SkuRecord;
 use crate::codes::Code;
 use crate::detail;
 use crate::order::{Line, LineRequest, Order, totals};
 use crate::rejection::{Halt, Rejection};
+use crate::version::REQUOTE_SINCE;
 
 /// Adds the lines to the order's totals and breakdown, and returns their amounts. The caller appends the lines themselves.
 pub(crate) fn add_lines(
@@ -36,6 +39,7 @@ pub(crate) fn add_lines(
     }
     let terms = match Shopper::of(read, order.owner, order.customer) {
         Ok(shopper) => shopper.terms,
+        Err(Halt::Rejected(_)) if occasion.active_version >= REQUOTE_SINCE => requote::terms_of(read, order)?,
         Err(Halt::Rejected(_)) => Default::default(),
         Err(fault) => return Err(fault),
     };
@@ -107,28 +111,11 @@ fn plain(lines: &[Line]) -> Breakdown {
     Breakdown { lines: lines.iter().map(line).collect(), ..Breakdown::default() }
 }
 
-/// Returns the order's promotions that reduce each unit alike, without the conditions that the order has met already.
-/// An amount off the order, a set or a tier would be given twice.
+/// Returns the order's promotions for lines without a [kept price](super::KeptPrice).
 fn lasting_promotions(read: &dyn ReadBytes, stored: &Breakdown) -> Result<Vec<Promotion>, Fault> {
     let mut lasting = Vec::new();
     for result in stored.promotions.iter().filter(|result| result.status == PromotionStatus::Applied) {
-        let Some(promotion) = read.get::<Promotions>(&result.name)? else { continue };
-        let is_per_unit = match promotion.kind {
-            PromotionKind::ProductPrice | PromotionKind::ProductPercentage | PromotionKind::ProductAmount => {
-                true
-            }
-            PromotionKind::OrderPercentage => promotion.amounts.is_empty(),
-            _ => false,
-        };
-        if is_per_unit {
-            lasting.push(Promotion {
-                min_subtotals: Vec::new(),
-                min_quantity: None,
-                from: None,
-                until: None,
-                ..promotion
-            });
-        }
+        lasting.extend(read.get::<Promotions>(&result.name)?.and_then(Promotion::for_further_units));
     }
     Ok(lasting)
 }
@@ -149,13 +136,7 @@ fn merge(stored: &mut Breakdown, added: Breakdown) -> Vec<PricedLine> {
             None => stored.taxes.push(tax),
         }
     }
-    let mut promotions = Vec::with_capacity(added.promotions.len());
-    for result in &added.promotions {
-        // Each candidate comes from `stored`.
-        let at = stored.promotions.iter().position(|known| known.name == result.name).unwrap_or_default();
-        stored.promotions[at].amount += result.amount;
-        promotions.push(at as u16);
-    }
+    let promotions = Vec::from_iter(added.promotions.iter().map(|result| stored.add_promotion(result)));
     let mut lines = added.lines;
     for line in &mut lines {
         line.taxes.iter_mut().for_each(|share| share.tax = taxes[usize::from(share.tax)]);

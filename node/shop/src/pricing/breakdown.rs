@@ -4,12 +4,12 @@ use serde::{Deserialize, Serialize};
 use storage::Since;
 
 use super::arithmetic::half_up;
-use super::promotion::PromotionResult;
+use super::promotion::{PromotionResult, PromotionStatus};
 use super::shipping::ShippingCharge;
 use super::tax::{TaxLine, TaxReason, VatCheck};
 use crate::advice::AdviceResult;
 use crate::catalog::Slug;
-use crate::order::Totals;
+use crate::order::{Totals, totals};
 
 /// How a total was calculated. Amounts are in minor units. For an order, they are the amounts at the time it
 /// was placed, and include units that were canceled later.
@@ -68,6 +68,20 @@ pub struct TaxShare {
 }
 
 impl Breakdown {
+    /// Adds what a promotion takes off further lines, and returns its position.
+    pub(super) fn add_promotion(&mut self, result: &PromotionResult) -> u16 {
+        let known = self.promotions.iter().position(|known| known.name == result.name);
+        let position = known.unwrap_or(self.promotions.len());
+        match self.promotions.get_mut(position) {
+            Some(known) => {
+                known.status = PromotionStatus::Applied;
+                known.amount += result.amount;
+            }
+            None => self.promotions.push(result.clone()),
+        }
+        position as u16
+    }
+
     /// Returns what an order keeps: nothing, if no rule had a say.
     pub(crate) fn for_order(self) -> Option<Box<Self>> {
         let is_plain = self.group.is_none()
@@ -83,6 +97,13 @@ impl Breakdown {
 }
 
 impl PricedLine {
+    /// Makes a line without discounts and tax, unless it is too large. `price` is that of a unit without its fields.
+    pub(super) fn at(price: i64, surcharge: i64, quantity: u32) -> Option<Self> {
+        let unit_price = price + surcharge;
+        let subtotal = totals::subtotal(unit_price, quantity)?;
+        Some(Self { unit_price, surcharge, subtotal, total: subtotal, ..Self::default() })
+    }
+
     /// Returns the value of `units` more units, after `taken` of the line's `quantity` were taken out. It is the
     /// difference of two rounded sums, so the parts add up to the whole in any order.
     pub fn value(&self, units: u32, taken: u32, quantity: u32) -> Totals {

@@ -1,24 +1,28 @@
-//! Prices units that replace others of the same product, in an exchange or an edit.
-//!
-//! A shirt with a list price of 50.00 was bought for 40.00. Another size at 50.00 costs exactly 40.00, and one at 60.00
-//! costs 48.00. Only the amounts count, so it does not matter what gave the discount, or whether it has ended.
+//! The prices that the new lines of an edit or an exchange get from their order, and how they enter a calculation.
+
+mod by_list_price;
+mod by_quote;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 
-use storage::{Fault, Read, ReadBytes};
+use storage::ReadBytes;
 
-use super::promotion::{PromotionResult, PromotionStatus};
+use super::promotion::PromotionResult;
+use super::requote::{Change, Requote};
 use super::tax::TaxReason;
-use super::{Basket, Breakdown, DiscountShare, Priced, PricedLine, Rules, half_up, spread};
-use crate::catalog::{LineFieldValues, LineFields, Sku, Skus, Slug};
-use crate::ledger::Subject;
-use crate::order::{Order, Totals, totals};
+use super::{Basket, Breakdown, DiscountShare, Priced, PricedLine, Rules, spread};
+use crate::catalog::{LineFieldValues, Sku, Slug};
+use crate::order::{Order, Totals};
+use crate::rejection::Halt;
+use crate::version::REQUOTE_SINCE;
 
 /// The most minor units by which rounding can change the tax of a line.
 const ROUNDING_MINOR: i64 = 2;
 
 /// The price that a new line takes over.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct KeptPrice {
     /// The line before tax, without the shares of its discount.
     line: PricedLine,
@@ -27,6 +31,8 @@ pub struct KeptPrice {
     paid: Option<Totals>,
     /// Set if the tax of the old units was corrected.
     exemption: Option<TaxReason>,
+    /// False if the line has only its unit price, and the promotions of its new order still apply.
+    is_final: bool,
 }
 
 /// The SKU, the values and the quantity of a line.
@@ -46,18 +52,32 @@ impl KeptPrice {
     /// further line. `item` describes a line that has no price of its own.
     pub(crate) fn find<L: Clone>(
         read: &dyn ReadBytes,
-        rules: &Rules,
-        order: &Order,
+        change: Change<'_>,
         mut replaced: Vec<Replaced>,
         lines: &mut Vec<L>,
         item: fn(&mut L) -> Option<NewLine<'_>>,
-    ) -> Result<BTreeMap<usize, Self>, Fault> {
+    ) -> Result<BTreeMap<usize, Self>, Halt> {
         let mut kept = BTreeMap::new();
+        if lines.is_empty() || has_switched(change.rules, change.order) {
+            return Ok(kept);
+        }
+        let mut requote = None;
+        if change.active_version >= REQUOTE_SINCE {
+            let mut added = Vec::new();
+            for (sku, values, quantity) in lines.iter_mut().filter_map(item) {
+                added.extend(by_quote::wanted(read, change.order, sku, values, *quantity)?);
+            }
+            requote = Some(Requote::read(read, change, &replaced, added)?);
+        }
+        let mut take = |sku: &Sku, values: &LineFieldValues, quantity| match &requote {
+            Some(requote) => by_quote::take(read, requote, &mut replaced, sku, values, quantity),
+            None => Ok(by_list_price::take(read, change.order, &mut replaced, sku, values, quantity)?),
+        };
         let mut at = 0;
-        while at < lines.len() && !has_switched(rules, order) {
+        while at < lines.len() {
             let mut rest = lines[at].clone();
             if let Some((sku, values, quantity)) = item(&mut lines[at])
-                && let Some((units, price)) = Self::take(read, order, &mut replaced, sku, values, *quantity)?
+                && let Some((units, price)) = take(sku, values, *quantity)?
             {
                 *quantity = units;
                 kept.insert(at, price);
@@ -76,58 +96,6 @@ impl KeptPrice {
     /// Returns whether a part of the discount comes from this promotion.
     pub(crate) fn has(&self, promotion: &Slug) -> bool {
         self.promotions.iter().any(|result| result.name == *promotion)
-    }
-
-    /// Takes up to `wanted` units of the SKU's product from one replaced line. Returns their number and their price.
-    fn take(
-        read: &dyn ReadBytes,
-        order: &Order,
-        replaced: &mut [Replaced],
-        sku: &Sku,
-        values: &LineFieldValues,
-        wanted: u32,
-    ) -> Result<Option<(u32, Self)>, Fault> {
-        let Some(record) = read.get::<Skus>(sku)? else { return Ok(None) };
-        let Some(list) = record.price_in(order.currency).map(|price| price.amount) else { return Ok(None) };
-        for old in replaced {
-            let (sold, units) = (&order.lines[usize::from(old.line)], wanted.min(old.units));
-            if sold.product != record.product || units == 0 {
-                continue;
-            }
-            let old_list = read
-                .get::<Skus>(&sold.current_sku(read)?)?
-                .and_then(|it| Some(it.price_in(order.currency)?.amount));
-            let old_surcharge = order.line_surcharge(old.line.into());
-            let old_price = sold.unit_price - old_surcharge;
-            let old_list = old_list.unwrap_or(old_price);
-            let (is_equal, is_reduced) = (list == old_list, old.value.discount > 0 || old_price < old_list);
-            // The same fields cost what they did, whatever their values are.
-            let surcharge = match order.line_values(old.line).0.keys().eq(values.0.keys()) {
-                true => old_surcharge,
-                false => LineFields::default().fill(read, &record, values, Some(order.currency))?.surcharge,
-            };
-            let unit_price = surcharge
-                + if is_equal { old_price } else { half_up(list, old_price.min(old_list), old_list) };
-            let applies = if is_equal { is_reduced || units == wanted } else { is_reduced && old_list > 0 };
-            let Some(subtotal) = totals::subtotal(unit_price, units).filter(|_| applies) else { continue };
-            let paid = old.take(units);
-            let discount = half_up(subtotal, paid.discount.min(paid.subtotal).max(0), paid.subtotal);
-            let (price_list, promotions) = sources(order, old.line, discount).unwrap_or_default();
-            let total = subtotal - discount;
-            let line = PricedLine {
-                unit_price,
-                surcharge,
-                price_list,
-                subtotal,
-                discount,
-                total,
-                ..PricedLine::default()
-            };
-            let exemption = order.exemption(Subject::Item(old.line));
-            let paid = (is_equal && surcharge == old_surcharge).then_some(paid);
-            return Ok(Some((units, Self { line, promotions, exemption, paid })));
-        }
-        Ok(None)
     }
 }
 
@@ -173,27 +141,24 @@ pub(super) fn discount(
     if kept.is_empty() {
         return promote(basket, priced);
     }
-    let (mut others, kept) = (basket.clone(), kept.range(..basket.items.len()));
+    let kept = kept.range(..basket.items.len());
+    for (at, price) in kept.clone().filter(|(_, price)| !price.is_final) {
+        priced.breakdown.lines[*at] = price.line.clone();
+    }
+    let kept = kept.filter(|(_, price)| price.is_final);
+    let mut others = basket.clone();
     for (at, _) in kept.clone().rev() {
         others.items.remove(*at);
         priced.breakdown.lines.remove(*at);
     }
     let off_shipping = if others.items.is_empty() { 0 } else { promote(&others, priced) };
-    let Breakdown { lines, promotions, .. } = &mut priced.breakdown;
     for (at, price) in kept {
         let mut line = price.line.clone();
         for result in &price.promotions {
-            let position =
-                promotions.iter().position(|it| it.name == result.name).unwrap_or(promotions.len());
-            match promotions.get_mut(position) {
-                Some(known) => {
-                    (known.status, known.amount) = (PromotionStatus::Applied, known.amount + result.amount)
-                }
-                None => promotions.push(result.clone()),
-            }
-            line.discounts.push(DiscountShare { promotion: position as u16, amount: result.amount });
+            let promotion = priced.breakdown.add_promotion(result);
+            line.discounts.push(DiscountShare { promotion, amount: result.amount });
         }
-        lines.insert(*at, line);
+        priced.breakdown.lines.insert(*at, line);
     }
     off_shipping
 }

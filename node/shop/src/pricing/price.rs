@@ -201,22 +201,18 @@ fn lines(basket: &Basket<'_>, place: Option<&Place<'_>>) -> Result<Vec<PricedLin
             format!("a cart can have at most {most} lines"),
         ));
     }
-    let line = |(position, item): (usize, &Item<'_>)| {
-        let rule = unit_price::lowest(item, basket, place);
-        let unit_price = rule.map_or(item.base_price, |rule| rule.price.amount) + item.surcharge;
-        let subtotal =
-            totals::subtotal(unit_price, item.quantity).ok_or_else(|| totals::too_large(position))?;
-        let price_list = rule.map(|rule| rule.list.clone());
-        Ok(PricedLine {
-            unit_price,
-            surcharge: item.surcharge,
-            price_list,
-            subtotal,
-            total: subtotal,
-            ..PricedLine::default()
-        })
-    };
-    basket.items.iter().enumerate().map(line).collect()
+    let items = basket.items.iter().enumerate();
+    items
+        .map(|(position, item)| line(item, basket, place).ok_or_else(|| totals::too_large(position)))
+        .collect()
+}
+
+/// Prices an item before promotions, unless it is too large.
+pub(super) fn line(item: &Item<'_>, basket: &Basket<'_>, place: Option<&Place<'_>>) -> Option<PricedLine> {
+    let rule = unit_price::lowest(item, basket, place);
+    let price = rule.map_or(item.base_price, |rule| rule.price.amount);
+    let line = PricedLine::at(price, item.surcharge, item.quantity)?;
+    Some(PricedLine { price_list: rule.map(|rule| rule.list.clone()), ..line })
 }
 
 fn add_up(breakdown: &Breakdown) -> Result<Totals, Rejection> {

@@ -16,12 +16,12 @@ use crate::order::{
 use crate::outcome::Outcome;
 use crate::pricing::shipping::ShippingMethod;
 use crate::pricing::tax::{ExternalTax, VatCheck};
-use crate::pricing::{Checkout, KeptPrice, Replaced, Rules};
+use crate::pricing::{Change, Checkout, KeptPrice, Replaced, Rules};
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
 use crate::user::{BuyerDetails, InternalDetails};
 use crate::version::{KEPT_PRICES_SINCE, TEST_MONEY_SINCE};
-use crate::{detail, payment};
+use crate::{Timestamp, detail, payment};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Exchange {
@@ -48,6 +48,7 @@ impl Exchange {
         rules: &Rules,
         first: &Order,
         received: Option<ReturnId>,
+        now: Timestamp,
         active_version: u32,
     ) -> Result<PlaceOrder, Halt> {
         let received = received.filter(|_| active_version >= KEPT_PRICES_SINCE);
@@ -58,12 +59,14 @@ impl Exchange {
                 .filter_map(|back| Some((first.lines.get(usize::from(back.line))?.product, back.units))),
         );
         let mut lines = self.lines.clone();
-        let kept = KeptPrice::find(read, rules, first, replaced, &mut lines, |line| match line {
+        let change = Change { order: first, rules, now, active_version, is_exchange: true };
+        let kept = KeptPrice::find(read, change, replaced, &mut lines, |line| match line {
             DraftLine { sku: Some(sku), unit_price: None, quantity, fields, .. } => {
                 Some((&*sku, &*fields, quantity))
             }
             _ => None,
-        })?;
+        })
+        .map_err(Self::locate)?;
         let personal = first.personal.as_ref().ok_or_else(|| erased(first))?.reveal().clone();
         let BuyerDetails { company, vat_id, language, purchase_order, .. } = personal.details;
         let details = BuyerDetails { company, vat_id, language, purchase_order, ..BuyerDetails::default() };
@@ -126,7 +129,7 @@ impl Exchange {
         from: ReturnId,
     ) -> Result<(OrderId, i64), Halt> {
         let rules = ctx.rules.get(&*ctx.tx)?;
-        let new = self.order(&*ctx.tx, &rules, first, Some(from), ctx.active_version)?;
+        let new = self.order(&*ctx.tx, &rules, first, Some(from), ctx.now, ctx.active_version)?;
         match new.execute(ctx).map_err(Self::locate)? {
             // The card would outlive a dispute of the first order's payment.
             Outcome::Order(order::Outcome::Order(_, order)) if order.has_gift_cards() => {

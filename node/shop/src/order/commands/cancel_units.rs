@@ -10,11 +10,12 @@ use crate::ids::OrderId;
 use crate::inventory::{self, Claim, Outstanding, Reason};
 use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
-use crate::order::{self, CancelOrder, Edit, Order, Status, UnitsCanceled, totals};
+use crate::order::{self, Adjustment, CancelOrder, Edit, Order, Status, UnitsCanceled, totals};
 use crate::outcome::Outcome;
 use crate::payment::{self, Purpose, Refundable, RefundedLine};
 use crate::rejection::{Halt, Rejection};
-use crate::version::OUTSIDE_REFUNDS_SINCE;
+use crate::version::{OUTSIDE_REFUNDS_SINCE, REQUOTE_SINCE};
+use crate::{Timestamp, ledger};
 
 /// All other causes of entries in the ledger have limits of their own.
 const MAX_ENTRIES: usize = 1_000;
@@ -51,6 +52,7 @@ impl Execute for CancelUnits {
         let edit = Edit::of(&draft.order, ctx.now, &value);
         draft.order.cancel_delivery(&mut value);
         value.shipping = value.shipping.max(draft.order.unused_shipping());
+        draft.order.cancel_unused_shipping(&mut value, ctx.now, ctx.active_version);
         payment::settle_lower_total(ctx, &mut draft, value)?;
         draft.order.record_cancellation(edit)?;
         complete_if_done(ctx, &mut draft);
@@ -84,10 +86,39 @@ impl Order {
         !self.any_shipped() && left.all(|units| units.1 == 0 || lines.contains(&units))
     }
 
+    /// Adds the shipping to units that were just taken out, if no parcel will leave. What is not paid of it is no longer due.
+    pub(crate) fn cancel_unused_shipping(
+        &mut self,
+        canceled: &mut Purpose,
+        at: Timestamp,
+        active_version: u32,
+    ) {
+        if active_version < REQUOTE_SINCE || !self.has_no_parcel() {
+            return;
+        }
+        let shipping = self.refundable_shipping().max(0);
+        let unpaid = self.due().clamp(0, shipping);
+        canceled.shipping = shipping - unpaid;
+        if unpaid > 0 {
+            self.adjustments.push(Adjustment {
+                at,
+                reason: ledger::Reason::PriceReduction,
+                amount: unpaid,
+                credit: Purpose { shipping: unpaid, ..Purpose::default() },
+                refunds: 0..0,
+                exemptions: Vec::new(),
+                released: 0,
+            });
+        }
+    }
+
+    fn has_no_parcel(&self) -> bool {
+        self.all_goods_shipped() && !self.any_goods_shipped()
+    }
+
     /// Returns the paid shipping of an order whose goods are all canceled, and that only its downloads keep open.
     fn unused_shipping(&self) -> i64 {
-        let has_no_parcel = self.all_goods_shipped() && !self.any_goods_shipped();
-        if has_no_parcel && self.is_partly_delivered() && self.due() <= 0 {
+        if self.has_no_parcel() && self.is_partly_delivered() && self.due() <= 0 {
             self.refundable_shipping()
         } else {
             0

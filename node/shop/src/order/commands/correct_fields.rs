@@ -14,6 +14,7 @@ use crate::outcome::Outcome;
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
 use crate::settings::settings;
+use crate::version::REQUOTE_SINCE;
 
 /// Corrects what the buyer has entered. The order's amounts stay, and so do the documents that are issued.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,7 +39,15 @@ impl Execute for CorrectFields {
                 Rejection::at(Code::InvalidValue, "/line", format!("the order has no line {line}")).into()
             );
         }
-        let definitions = Self::definitions(&*ctx.tx, &draft.order, self.line)?;
+        let mut definitions = Self::definitions(&*ctx.tx, &draft.order, self.line)?;
+        if ctx.active_version >= REQUOTE_SINCE {
+            for field in
+                definitions.iter_mut().filter(|field| field.surcharge_in(draft.order.currency) == Some(0))
+            {
+                field.surcharge.clear();
+            }
+            self.check_paid_fields(&draft.order, &definitions)?;
+        }
         let before = recorded(&draft.order, self.line);
         let after = self.corrected(&definitions, before)?;
         if after == before {
@@ -95,6 +104,24 @@ impl CorrectFields {
         }
         all.append(&mut today);
         Ok(all)
+    }
+
+    /// Rejects the removal of a field that may have been paid for. The order has only the sum of a line's surcharges, and today's
+    /// definitions do not tell whose it is if they are all free.
+    fn check_paid_fields(&self, order: &Order, definitions: &[LineField]) -> Result<(), Rejection> {
+        let Some(line) = self.line.filter(|line| order.line_surcharge(usize::from(*line)) > 0) else {
+            return Ok(());
+        };
+        let before = order.line_values(line);
+        let is_free_today = Filled::of(definitions, &before, Some(order.currency)).surcharge == 0;
+        match self.values.0.iter().find(|(key, value)| value.is_empty() && before.get(key).is_some()) {
+            Some((key, _)) if is_free_today => {
+                let detail =
+                    detail!("the item's price includes a surcharge: to remove a field, replace the item");
+                Err(Rejection::at(Code::Conflict, format!("/fields/{key}"), detail))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn corrected(

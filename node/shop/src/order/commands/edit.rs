@@ -7,6 +7,7 @@ use crate::catalog::{Backorder, SkuRecord, Skus, release};
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::email::pre_orders;
 use crate::event::Event;
 use crate::ids::OrderId;
 use crate::inventory::{self, Claim, Demand, Held, Outstanding, Reason};
@@ -18,7 +19,7 @@ use crate::order::record::Draft;
 use crate::order::{self, Edit, Edited, MAX_EDITS, MAX_QUANTITY, Order, Status, customer_units};
 use crate::outcome::Outcome;
 use crate::payment::{self, Provider, Purpose, Refundable, State};
-use crate::pricing::{self, KeptPrice, Occasion, Replaced, Rules};
+use crate::pricing::{self, Change, KeptPrice, Occasion, Replaced, Rules};
 use crate::rejection::{Halt, Rejection};
 use crate::version::KEPT_PRICES_SINCE;
 use crate::{Detail, detail};
@@ -96,6 +97,7 @@ impl Execute for EditOrder {
         if !self.add.is_empty() {
             order::size::check(&draft.order)?;
         }
+        pre_orders::list(ctx, self.order, &draft.order)?;
         complete_if_done(ctx, &mut draft);
         Ok(order::Outcome::of(draft.save(ctx)?))
     }
@@ -142,8 +144,14 @@ impl EditOrder {
             .into());
         }
         let (mut added, replaced) = (self.add.clone(), self.replaced(before, occasion.active_version));
-        let kept = KeptPrice::find(read, rules, before, replaced, &mut added, |line| {
+        let Occasion { now, active_version, .. } = occasion;
+        let change = Change { order: before, rules, now, active_version, is_exchange: false };
+        let kept = KeptPrice::find(read, change, replaced, &mut added, |line| {
             Some((&line.sku, &line.fields, &mut line.quantity))
+        })
+        .map_err(|halt| match halt {
+            Halt::Rejected(refused) => refused.of_lines_in("/add").into(),
+            fault => fault,
         })?;
         let most = order::max_lines(occasion.active_version);
         if before.lines.len() + added.len() > most {
@@ -180,6 +188,11 @@ impl EditOrder {
         order.edits.push(edit);
         if self.add.is_empty() {
             order.cancel_delivery(&mut removed);
+        }
+        // The new lines have no stock yet, so they do not count as units to ship.
+        let adds_goods = order.lines[before.lines.len()..].iter().any(order::Line::needs_fulfilment);
+        if !adds_goods && !storage::planted!("edit-keeps-unused-shipping") {
+            order.cancel_unused_shipping(&mut removed, now, active_version);
         }
         let mut payments = Refundable::of(&order, occasion.active_version);
         let owed = payments.after_assigning(payment::owed_for(&order, &removed, occasion.active_version));

@@ -191,6 +191,7 @@ impl IssueRefund {
             return Ok(order.refundable());
         }
         after.cancel_delivery(&mut canceled);
+        after.cancel_unused_shipping(&mut canceled, order.updated_at, active_version);
         plan.shipping = canceled.shipping;
         Ok(payment::owed_for(after, &canceled, active_version))
     }

@@ -245,6 +245,24 @@ impl Promotion {
             && self.not_running(now) != Some(PromotionStatus::Ended)
     }
 
+    /// Returns the promotion without the conditions that an order has met already, if it reduces each unit alike.
+    pub(crate) fn for_further_units(self) -> Option<Self> {
+        let is_per_unit = match self.kind {
+            PromotionKind::ProductPrice | PromotionKind::ProductPercentage | PromotionKind::ProductAmount => {
+                true
+            }
+            PromotionKind::OrderPercentage => self.amounts.is_empty(),
+            _ => false,
+        };
+        is_per_unit.then_some(Self {
+            min_subtotals: Vec::new(),
+            min_quantity: None,
+            from: None,
+            until: None,
+            ..self
+        })
+    }
+
     pub fn selections(&self) -> [&Selection; 3] {
         [&self.products, &self.get_products, &self.excluded]
     }

@@ -19,6 +19,7 @@ use crate::pricing::promotion::uses::{self, Counter};
 use crate::pricing::{self, Breakdown, Occasion, Priced, PricedLine, Proof, Rules, Shopper};
 use crate::rejection::{At, Halt, Rejection};
 use crate::time::Timestamp;
+use crate::version::REQUOTE_SINCE;
 use crate::{Detail, detail};
 
 /// The ordered items, from the request or from a cart.
@@ -89,7 +90,7 @@ impl PlaceOrder {
     /// Prices the order as it would be placed now, or says which lines cannot be sold. Stock is not looked at.
     pub fn quote(&self, read: &dyn ReadBytes, rules: &Rules, occasion: Occasion) -> Result<Priced, Halt> {
         let ordered = self.ordered(read, occasion.active_version)?;
-        let (records, filled) = self.records(read, &ordered)?;
+        let (records, filled) = self.records(read, &ordered, occasion.active_version)?;
         check_sellable(&ordered, &records, occasion.now)?;
         check_gift_cards(&ordered, &records)?;
         let (known, shopper) = (ordered.known(&records), self.shopper(read, occasion)?);
@@ -118,7 +119,7 @@ impl PlaceOrder {
             return Ok(None);
         }
         let ordered = self.ordered(read, occasion.active_version)?;
-        let (records, _) = self.records(read, &ordered)?;
+        let (records, _) = self.records(read, &ordered, occasion.active_version)?;
         check_sellable(&ordered, &records, occasion.now)?;
         let (known, shopper) = (ordered.known(&records), self.shopper(read, occasion)?);
         AdviceCart::of(read, rules, occasion, self, ordered.currency, &known, shopper).map(Some)
@@ -143,6 +144,7 @@ impl PlaceOrder {
         &self,
         read: &dyn ReadBytes,
         ordered: &Ordered,
+        active_version: u32,
     ) -> Result<(Vec<Option<SkuRecord>>, FilledLines), Halt> {
         let (mut records, agreed) = match &self.wanted {
             Wanted::Agreed(agreement) => (agreement.records(read)?, &agreement.lines[..]),
@@ -153,6 +155,11 @@ impl PlaceOrder {
         };
         let filled =
             FilledLines::read(read, &ordered.lines, records.iter_mut().map(Option::as_mut), currency)?;
+        if let Wanted::Agreed(agreement) = &self.wanted
+            && active_version >= REQUOTE_SINCE
+        {
+            agreement.separate_surcharges(read, &mut records)?;
+        }
         Ok((records, filled))
     }
 
