@@ -197,3 +197,22 @@ impl Harness {
         self.events().iter().map(|event| event.describe().kind()).collect()
     }
 }
+
+/// Names the bug for the child process of [`assert_finds`].
+const BUG_VARIABLE: &str = "SHOPNODE_TEST_BUG";
+
+/// Checks that a test of this binary fails with this text once a bug is planted. A bug is on for a whole process, so the test
+/// runs in another. It must begin with [`plant_requested_bug`].
+pub fn assert_finds(bug: &str, test: &str, text: &str) {
+    let mut child = std::process::Command::new(std::env::current_exe().expect("the test binary"));
+    let output =
+        child.args([test, "--exact", "--nocapture"]).env(BUG_VARIABLE, bug).output().expect("a process");
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && said.contains(text), "{test} does not find {bug}: {said}");
+}
+
+pub fn plant_requested_bug() {
+    if let Ok(bug) = std::env::var(BUG_VARIABLE) {
+        storage::planted::plant(&bug);
+    }
+}

@@ -33,6 +33,8 @@ pub(crate) mod properties;
 pub mod quantities;
 pub mod queries;
 pub(crate) mod record;
+#[cfg(any(test, feature = "testing"))]
+pub mod scenario;
 mod size;
 mod status;
 #[cfg(any(test, feature = "testing"))]
