@@ -24,14 +24,14 @@ const MAX_NOTE_CHARS: usize = 2_000;
 
 /// Keeps the form's fields and the codes, as far as they are given. The checkout goes on if that fails.
 pub async fn keep(call: &Call, cart: &BrowserCart, form: Option<&Form>, codes: Option<Vec<String>>) {
-    if let Err(problem) = cart.save(call, form.map(input), codes).await
+    if let Err(problem) = cart.save(call, form.map(|form| input(call, form)), codes).await
         && problem.status().is_server_error()
     {
         tracing::warn!(code = %problem.code(), "the input of a checkout was not saved");
     }
 }
 
-fn input(form: &Form) -> CheckoutInput {
+fn input(call: &Call, form: &Form) -> CheckoutInput {
     let mut input =
         CheckoutInput { email: normalize_email(form.text("email")).ok(), ..CheckoutInput::default() };
     let names = ADDRESS_FIELDS.into_iter().chain(OTHER_FIELDS).map(str::to_owned);
@@ -48,6 +48,10 @@ fn input(form: &Form) -> CheckoutInput {
     }
     for (name, value) in line_fields::inputs(form).filter(|(_, value)| !value.is_empty()) {
         input.fields.insert(name.to_owned(), value.chars().take(MAX_NOTE_CHARS).collect());
+    }
+    // A customer who has emptied the field buys privately. A guest has only not filled it in.
+    if call.principal.customer().is_some() && form.has("vat_id") {
+        input.fields.entry("vat_id".to_owned()).or_default();
     }
     input
 }
@@ -66,6 +70,8 @@ pub async fn form(cart: &OwnCart) -> Result<Form, Problem> {
                 Some(address) => with_address(form, MAIN, address),
                 None => with_defaults(form, [("name", known.name), ("phone", known.phone)]),
             };
+        }
+        if !typed.contains_key("vat_id") {
             form = with_defaults(form, [("vat_id", known.details.vat_id)]);
         }
         form = with_defaults(form, [("email", Some(known.email))]);
