@@ -172,7 +172,7 @@ impl Cii<'_> {
             text("Name", &wording.item(line)),
             text("Description", &line.options),
         ];
-        let price = self.decimal(unit.minor) + &unit.further_digits(invoice.currency, ".");
+        let price = unit.complete(self.decimal(unit.minor), invoice.currency, ".");
         let tax = invoice.groups.get(usize::from(line.group)).map(|group| {
             let category = Category::of(invoice, group);
             let parts = [

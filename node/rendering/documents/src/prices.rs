@@ -1,12 +1,9 @@
 //! The prices of a line. The VAT Directive (Article 226, point 8) and EN 16931 want them without tax, even if the shop's
 //! prices include it.
 
-use shop::Currency;
+use shop::bill::UnitPrice;
 use shop::invoice::{Invoice, Line, TaxGroup};
 use shop::pricing::Percent;
-
-/// Enough for any quantity of an order.
-const MAX_FURTHER_DIGITS: usize = 8;
 
 /// `quantity × unit price − discount = amount`.
 pub struct Prices {
@@ -35,7 +32,7 @@ impl Prices {
         // A negative discount is a remainder of rounding, which the unit price takes up.
         let discount = if amount < 0 { 0 } else { discount.max(0) };
         let units = i64::from(line.quantity.max(1));
-        let unit = UnitPrice::of((amount + discount).abs(), units);
+        let unit = UnitPrice::of((amount + discount).abs(), line.quantity);
         Self { unit, quantity: if amount < 0 { -units } else { units }, discount, amount }
     }
 }
@@ -47,37 +44,4 @@ pub fn rate(group: &TaxGroup) -> i64 {
 
 pub fn rounded(dividend: i128, divisor: i128) -> i128 {
     (2 * dividend.abs() + divisor) / (2 * divisor) * dividend.signum()
-}
-
-/// A price with as many decimals as it needs to give the line's amount when it is multiplied and rounded.
-pub struct UnitPrice {
-    pub minor: i64,
-    /// The digits after those of the minor unit.
-    further: String,
-}
-
-impl UnitPrice {
-    fn of(amount: i64, quantity: i64) -> Self {
-        let (amount, quantity) = (i128::from(amount), i128::from(quantity));
-        let scaled = |digits: usize| {
-            let scale = 10_i128.pow(digits as u32);
-            (rounded(amount * scale, quantity), scale)
-        };
-        let is_enough = |digits: &usize| {
-            let (price, scale) = scaled(*digits);
-            rounded(price * quantity, scale) == amount
-        };
-        // Never just one: three decimals look like thousands.
-        let digits =
-            [0].into_iter().chain(2..MAX_FURTHER_DIGITS).find(is_enough).unwrap_or(MAX_FURTHER_DIGITS);
-        let (price, scale) = scaled(digits);
-        let further = if digits == 0 { String::new() } else { format!("{:0digits$}", price % scale) };
-        Self { minor: (price / scale) as i64, further }
-    }
-
-    /// Returns what follows the last digit of `minor`.
-    pub fn further_digits(&self, currency: Currency, point: &str) -> String {
-        let needs_point = currency.exponent() == 0 && !self.further.is_empty();
-        format!("{}{}", if needs_point { point } else { "" }, self.further)
-    }
 }

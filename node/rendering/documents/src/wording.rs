@@ -1,6 +1,7 @@
 //! The words, amounts and days of one document.
 
 use shop::Money;
+use shop::bill::UnitPrice;
 use shop::calendar::Date;
 use shop::invoice::{ExchangeRate, Invoice, Kind, Line, LineKind, Note, PaymentMeans, Seller, Tax};
 use shop::ledger::Reason;
@@ -8,7 +9,6 @@ use shop::payment::Provider;
 use shop::pricing::Percent;
 use shopnode_languages::Texts;
 
-use crate::prices::UnitPrice;
 use crate::{Document, font};
 
 #[derive(Clone, Copy)]
@@ -176,9 +176,6 @@ impl<'a> Wording<'a> {
     }
 
     pub fn unit_price(self, price: &UnitPrice) -> String {
-        let mut text = self.money(price.minor);
-        let end = text.rfind(|c: char| c.is_ascii_digit()).map_or(0, |last| last + 1);
-        text.insert_str(end, &price.further_digits(self.invoice.currency, self.texts.decimal_point()));
-        text
+        price.complete(self.money(price.minor), self.invoice.currency, self.texts.decimal_point())
     }
 }
