@@ -8,12 +8,11 @@ use shop::cart::Cart;
 use shop::cart::unpaid::without_holds;
 use shop::catalog::{Filled, LineFieldValues};
 use shop::ids::{CartId, CartItemId, ProductId};
-use shop::inventory::queries::availability;
 use shop::order::{MAX_QUANTITY, Status};
 use shop::{Code, Currency, Private};
 use shopnode_api_types::cart::{CartInput, CartStatus, CartView, ItemPatch, ItemProblemCode};
 use shopnode_api_types::order::LineInput;
-use shopnode_api_types::pricing::CartQuery;
+use shopnode_api_types::pricing::{CartQuery, QuoteView};
 use shopnode_app::browser_carts::{BrowserCart, put_cart};
 use shopnode_app::carts::{ChangedCart, add_to_cart, remove_item, update_item};
 use shopnode_auth::CART_TOKEN;
@@ -21,6 +20,7 @@ use shopnode_gateway::cookies::{self, cookie, set_cookie, set_readable_cookie};
 use shopnode_gateway::{Call, Problem};
 use storage::View;
 
+use super::bill::BillView;
 use super::card::Card;
 use super::cart_edit::take_replaced;
 use super::cart_links::with_linked_codes;
@@ -31,10 +31,9 @@ use super::offer::Offered;
 use super::product::{self, chosen_variant, published};
 use super::quantities::{self, ADJUSTED};
 use super::structured::variant_path;
-use super::summary::{Bill, Line, assumed_country, tax_note};
+use super::summary::{Line, assumed_country, tax_note};
 use super::tags::Report;
 use super::visit::{Dependencies, Head, Visit, YEAR_S};
-use super::wholesale::net_quote;
 use crate::form::{Form, parameter};
 use crate::response::{local_path, see_other};
 use crate::waiting_room::{Admitted, admit};
@@ -154,7 +153,7 @@ struct CartPage {
     head: Head,
     lines: Vec<Line>,
     /// An estimate, for a delivery in the shop's own country.
-    bill: Option<Bill>,
+    bill: Option<BillView>,
     tax: Option<&'static str>,
     free_shipping: Option<FreeShipping>,
     is_blocked: bool,
@@ -194,22 +193,18 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
         cart.view = cart.priced(visit).await?;
     }
     let free_shipping = cart.as_ref().and_then(|cart| FreeShipping::of(visit, &cart.view));
-    if let Some(cart) = &mut cart
-        && let Some(quote) = &cart.view.quote
-        && let Some(net) = net_quote(visit, &cart.view, quote).await?
-    {
-        cart.view.show(Some(net));
-    }
+    let quote = cart.as_ref().and_then(|cart| cart.view.quote.as_ref());
+    let bill = quote.map(QuoteView::bill);
+    let shown = quote.zip(bill.as_ref()).map(|(quote, bill)| BillView::of(visit, bill, Some(&quote.pricing)));
     let (reader, items) =
         (visit.clone(), cart.as_ref().map(|cart| cart.view.items.clone()).unwrap_or_default());
     // An empty cart's page lists products.
     let count = if items.is_empty() { usize::MAX } else { items.len() };
     let found = visit.app.read_lines(count, move |view| match items.is_empty() {
         true => Ok((Vec::new(), Card::row(&reader, view, None, None, &mut Dependencies::default())?)),
-        false => Ok((Line::of_cart(&reader, view, &items)?, Vec::new())),
+        false => Ok((Line::of_cart(&reader, view, &items, bill.as_ref())?, Vec::new())),
     });
     let (lines, related) = found.await?.value;
-    let quote = cart.as_ref().and_then(|cart| cart.view.quote.as_ref());
     let mut page = CartPage {
         head: visit.head("/cart"),
         needs_sign_in: lines
@@ -217,7 +212,7 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
             .flat_map(|line| &line.problems)
             .any(|it| it.code == ItemProblemCode::CustomerRequired),
         lines,
-        bill: quote.map(|quote| Bill { is_estimate: true, ..Bill::of_quote(visit, quote) }),
+        bill: shown.map(|bill| BillView { is_estimate: true, ..bill }),
         tax: tax_note(visit, visit.frame.currency),
         free_shipping,
         is_blocked: cart.as_ref().is_some_and(OwnCart::is_blocked),
@@ -260,8 +255,7 @@ pub async fn add(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
             Some(variant) if offered.offer(variant)?.is_none() => Err("no_price"),
             Some(variant)
                 if !offered.is_in_stock(variant)?
-                    && availability(&without_holds(view, own)?, &variant.sku)?
-                        .is_none_or(|stock| !stock.orderable) =>
+                    && !offered.is_in_stock_in(&without_holds(view, own)?, variant)? =>
             {
                 Err("sold_out")
             }

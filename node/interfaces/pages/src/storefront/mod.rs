@@ -6,6 +6,7 @@
 
 mod aliases;
 mod assets;
+mod bill;
 mod blog;
 mod card;
 mod cart;

@@ -8,6 +8,7 @@ use http::StatusCode;
 use http::header::{HeaderValue, REFRESH};
 use serde::Serialize;
 use shop::actor::Caller;
+use shop::bill::Bill;
 use shop::catalog::FilledField;
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::Invoice;
@@ -25,14 +26,14 @@ use shopnode_auth::ORDER_TOKEN;
 use shopnode_gateway::{Call, Problem, ReadResult};
 use shopnode_theme::{PaymentDue, address};
 
+use super::bill::{Amount, BillView, other_refunds};
 use super::cart::{self, OwnCart, remember};
 use super::content::not_found;
 use super::downloads::{self, LineFiles};
 use super::payment::{PaymentMethod, methods};
-use super::summary::{Bill, Line, pickup_place};
+use super::summary::{Line, pickup_place};
 use super::tags::purchase;
 use super::visit::{Head, Visit};
-use super::wholesale::net_order;
 use super::{line_fields, returns};
 use crate::form::Form;
 use crate::progress::progress;
@@ -139,8 +140,12 @@ struct OrderPage {
     returns: Vec<returns::Shown>,
     may_return: bool,
     lines: Vec<Line>,
-    bill: Bill,
+    bill: BillView,
+    /// Only money that has left the shop, or is on a gift card.
     refunded: Option<Money>,
+    /// Present if a refund has not been sent, or went to the other order of an exchange.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    other_refunds: Vec<Amount>,
     /// Whether a refund returns an overpayment. Omitted otherwise.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     was_overpaid: bool,
@@ -438,11 +443,9 @@ impl Opened {
         let (visit, order) = (&self.visit, &self.order);
         let (reader, shown, id) = (visit.clone(), order.clone(), self.id);
         let found = visit.app.read_lines(order.lines.len(), move |view| {
-            let money = |amount| Some(Money::new(amount, shown.currency));
+            let bill = Bill::of_order(&shown);
             let line = |(position, line): (u16, &shop::order::Line)| {
                 let (title, options) = (line.title.clone(), line.options.clone());
-                let (quantity, price, subtotal) =
-                    (shown.priced_units(line), money(line.unit_price), money(line.subtotal));
                 let recipient = (line.is_gift_card() && !shown.is_recipient_erased(position))
                     .then(|| shop::Private(shown.recipient(position).cloned().unwrap_or_default()));
                 let sku = line.current_sku(view)?;
@@ -451,14 +454,13 @@ impl Opened {
                 Line {
                     title,
                     options,
-                    quantity,
-                    price,
-                    subtotal,
+                    quantity: shown.priced_units(line),
                     ships_from,
                     recipient,
                     fields: shown.line_fields(position).to_vec(),
                     ..Line::default()
                 }
+                .billed(&reader, &bill.lines[usize::from(position)], bill.currency)
                 .described(&reader, view, &sku)
             };
             Ok((
@@ -466,9 +468,10 @@ impl Opened {
                 Deliveries::of(view, &shown)?.of_order(),
                 shop::withdrawal::queries::of_order(view, id)?,
                 downloads::of_order(&reader.app, &reader.frame.texts, view, id, &shown)?,
+                bill,
             ))
         });
-        let (mut lines, delivery, withdrawals, mut downloads) = found.await?.value;
+        let (mut lines, delivery, withdrawals, mut downloads, bill) = found.await?.value;
         for files in &mut downloads {
             files.title.clone_from(&lines[usize::from(files.position)].title);
         }
@@ -507,25 +510,7 @@ impl Opened {
         // The link gives no right to an API client's order.
         let withdrawal_url =
             if order.owner.is_none() { self.url() } else { visit.frame.root.clone() } + "/withdrawal";
-        let totals = net_order(order, &mut lines);
         lines.retain(|line| line.quantity > 0);
-        let mut bill = Bill::of(visit, totals, order.currency, order.pricing.as_deref());
-        for card in order.attempts.iter().filter(|attempt| attempt.provider == Provider::GiftCard) {
-            bill.add_gift_card(visit.text("bill", "gift_card"), card.captured);
-        }
-        let exchanged = order.attempts.iter().filter(|attempt| attempt.of_return().is_some());
-        let adjusted = order.adjustments.iter().map(|it| it.credit.total()).sum::<i64>().max(0);
-        if adjusted > 0 {
-            bill.add_gift_card(visit.text("bill", "adjusted"), adjusted);
-        }
-        let returned = order.credited() - adjusted + exchanged.map(|attempt| attempt.captured).sum::<i64>();
-        if returned > 0 {
-            bill.add_gift_card(visit.text("bill", "returned"), returned);
-        }
-        if order.is_paid() && !bill.gift_cards.is_empty() && bill.due.amount > 0 {
-            bill.add_gift_card(visit.frame.texts.get("invoice", "paid").to_owned(), bill.due.amount);
-        }
-        bill.due = order.balance_due().unwrap_or(bill.due);
         let personal = order.personal.as_ref().map(|personal| personal.reveal());
         let written = |found: Option<&shop::user::Address>| {
             found.map(|found| address::lines(found, &visit.frame.texts))
@@ -560,9 +545,9 @@ impl Opened {
                 .rfind(|(_, it)| it.is_from_buyer())
                 .map(|(id, _)| day(id.created_at())),
             lines,
-            bill,
-            refunded: Some(Money::new(order.refunding(), order.currency))
-                .filter(|refunded| refunded.amount > 0),
+            bill: BillView::of(visit, &bill, order.pricing.as_deref()),
+            refunded: Some(bill.money(bill.balance.refunded)).filter(|refunded| refunded.amount > 0),
+            other_refunds: other_refunds(visit, &bill),
             was_overpaid: order.refunds.iter().any(|refund| refund.cause == RefundCause::PaidTwice),
             email: personal.map(|personal| personal.email.clone()),
             pickup_place: pickup_place(visit, order),

@@ -1,20 +1,17 @@
-//! Lines and totals, as the cart, the checkout and an order's page show them.
+//! Lines and shipping, as the cart, the checkout and an order's page show them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::Serialize;
+use shop::bill::{self, Bill};
 use shop::catalog::{FilledField, LineField, NetContent, Sku, Slug, product, sku};
 use shop::ids::ProductId;
-use shop::order::{Order, Recipient, Totals};
-use shop::payment::gift_card::{minimum_payment, payable};
-use shop::pricing::promotion::PromotionStatus;
+use shop::order::{Order, Recipient};
+use shop::pricing::QuantityPrice;
 use shop::pricing::shipping::ShippingMethod;
-use shop::pricing::{Breakdown, QuantityPrice};
 use shop::{Currency, Money, Private};
 use shopnode_api_types::cart::{ItemProblem, ItemView};
-use shopnode_api_types::pricing::QuoteView;
-use shopnode_gateway::Problem;
 use shopnode_theme::Prepared;
 use storage::{Fault, View};
 
@@ -37,6 +34,9 @@ pub struct Line {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quantity_field: Option<Box<QuantityField>>,
     pub price: Option<Money>,
+    /// The price as text, if it needs more decimals than the currency has to give the subtotal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exact_price: Option<String>,
     pub subtotal: Option<Money>,
     /// The price per `unit`.
     pub unit_price: Option<Money>,
@@ -93,6 +93,17 @@ impl Description {
 }
 
 impl Line {
+    /// Shows the amounts of a line of the bill.
+    pub fn billed(self, visit: &Visit, line: &bill::Line, currency: Currency) -> Line {
+        let price = line.unit_price;
+        Line {
+            price: Some(Money::new(price.times(1), currency)),
+            exact_price: price.has_further_digits().then(|| visit.frame.texts.unit_price(price, currency)),
+            subtotal: Some(Money::new(line.subtotal, currency)),
+            ..self
+        }
+    }
+
     /// Returns the line with what the catalogue says of its SKU now.
     pub fn described(mut self, visit: &Visit, view: &View<'_>, of: &Sku) -> Result<Line, Fault> {
         let Some(record) = sku(view, of)?.filter(|_| !visit.hides_products()) else { return Ok(self) };
@@ -118,6 +129,8 @@ impl Line {
         let mut breaks =
             variant.own_prices.into_iter().skip(1).filter(|_| self.id.is_some() && self.fields.is_empty());
         self.next_break = breaks.find(|each| each.min_quantity > self.quantity);
+        self.next_break
+            .take_if(|next| self.quantity_field.as_ref().is_some_and(|field| next.min_quantity > field.max));
         if visit.member.is_some() {
             // The cart notices changes of the public price, which a member may not be paying.
             self.problems.retain(|problem| problem.now.is_none() || problem.now == self.price);
@@ -130,7 +143,14 @@ impl Line {
         Ok(self)
     }
 
-    pub fn of_cart(visit: &Visit, view: &View<'_>, items: &[ItemView]) -> Result<Vec<Line>, Fault> {
+    /// The bill has a line for each item that is for sale.
+    pub fn of_cart(
+        visit: &Visit,
+        view: &View<'_>,
+        items: &[ItemView],
+        bill: Option<&Bill>,
+    ) -> Result<Vec<Line>, Fault> {
+        let mut billed = bill.into_iter().flat_map(|bill| &bill.lines);
         let line = |item: &ItemView| {
             let mut line = Line {
                 id: Some(item.id.to_string()),
@@ -144,6 +164,11 @@ impl Line {
                 recipient: item.is_gift_card.then(|| item.recipient.clone().unwrap_or_default()),
                 ..Line::default()
             };
+            if item.sellable
+                && let Some((bill, amounts)) = bill.zip(billed.next())
+            {
+                line = line.billed(visit, amounts, bill.currency);
+            }
             if let Some(choices) = item.quantities {
                 line.quantity_field = sku(view, &item.sku)?
                     .map(|record| Box::new(QuantityField::of_item(visit, &record, choices)));
@@ -153,122 +178,6 @@ impl Line {
             line.described(visit, view, &item.sku)
         };
         items.iter().map(line).collect()
-    }
-}
-
-#[derive(Debug, Serialize)]
-pub struct Amount {
-    pub title: String,
-    pub amount: Money,
-}
-
-#[derive(Debug, Serialize)]
-pub struct Bill {
-    pub subtotal: Money,
-    pub discounts: Vec<Amount>,
-    /// Null if nothing is shipped, or the price is not known yet.
-    pub shipping: Option<Amount>,
-    /// Taxes that are added to the prices.
-    pub added_taxes: Vec<Amount>,
-    /// Tax that the prices include and this customer does not pay.
-    pub tax_removed: Option<Money>,
-    pub total: Money,
-    pub included_taxes: Vec<Amount>,
-    pub gift_cards: Vec<Amount>,
-    /// The total less the gift cards.
-    pub due: Money,
-    /// Whether the total can still change with the address.
-    pub is_estimate: bool,
-    /// Whether a gift card pays less than it has, because a smaller rest could not be charged.
-    pub is_minimum_due: bool,
-}
-
-impl Bill {
-    pub fn of_quote(visit: &Visit, quote: &QuoteView) -> Bill {
-        let [subtotal, discount, tax, shipping, total] =
-            [quote.subtotal, quote.discount, quote.tax, quote.shipping, quote.total]
-                .map(|money| money.amount);
-        let bill = Bill::of(
-            visit,
-            Totals { subtotal, discount, tax, shipping, total },
-            quote.total.currency,
-            Some(&quote.pricing),
-        );
-        Bill { is_estimate: quote.tax_is_estimate || !quote.obstacles.is_empty(), ..bill }
-    }
-
-    pub fn of(visit: &Visit, totals: Totals, currency: Currency, pricing: Option<&Breakdown>) -> Bill {
-        let money = |amount| Money::new(amount, currency);
-        let amount = |title: String, amount| Amount { title, amount: money(amount) };
-        // The parts no longer add up after units were canceled, or if a promotion reduces the shipping.
-        let parts = |parts: Vec<Amount>, sum: i64, name: &str| match parts
-            .iter()
-            .map(|part| part.amount.amount)
-            .sum::<i64>()
-        {
-            _ if sum == 0 => Vec::new(),
-            of_parts if of_parts == sum => parts,
-            _ => vec![amount(visit.text("bill", name), sum)],
-        };
-        let promotions = pricing.iter().flat_map(|pricing| &pricing.promotions);
-        let discounts =
-            promotions.filter(|promotion| promotion.status == PromotionStatus::Applied).map(|promotion| {
-                let title =
-                    promotion.code.clone().or_else(|| Some(visit.frame.translate(promotion.title.as_ref()?)));
-                amount(title.unwrap_or_else(|| visit.text("bill", "discount")), -promotion.amount)
-            });
-        let taxes =
-            pricing.iter().flat_map(|pricing| &pricing.taxes).filter(|tax| tax.amount != 0).map(|tax| {
-                let name = if tax.name == "VAT" {
-                    visit.text("bill", "vat")
-                } else {
-                    visit.frame.translate(&tax.name)
-                };
-                let percent = tax.percent.to_string().replace('.', &visit.text("bill", "decimal_point"));
-                amount(
-                    visit.text("bill", "rate").replace("{percent}", &percent).replace("{name}", &name),
-                    tax.amount,
-                )
-            });
-        let taxes = parts(taxes.collect(), totals.tax, "tax");
-        let (added_taxes, included_taxes, tax_removed) = match totals.tax_in_prices() {
-            0 => (taxes, Vec::new(), None),
-            included if included == totals.tax => (Vec::new(), taxes, None),
-            included => (taxes, Vec::new(), Some(money(-included))),
-        };
-        let shipping = pricing.and_then(|pricing| pricing.shipping.as_ref()).map(|charge| {
-            amount(method_title(visit, charge.title.as_deref(), charge.is_pickup), totals.shipping)
-        });
-        Bill {
-            subtotal: money(totals.subtotal),
-            discounts: parts(discounts.collect(), -totals.discount, "discount"),
-            shipping,
-            added_taxes,
-            tax_removed,
-            total: money(totals.total),
-            included_taxes,
-            gift_cards: Vec::new(),
-            due: money(totals.total),
-            is_estimate: false,
-            is_minimum_due: false,
-        }
-    }
-
-    /// Takes from a gift card what placing the order will take.
-    pub fn plan_gift_card(&mut self, visit: &Visit, title: String, balance: i64) -> Result<(), Problem> {
-        let version = visit.app.health.active_version();
-        let minimum = visit.app.read_now(|view| Ok(minimum_payment(view, version, visit.now, self.due)?))?;
-        let taken = payable(balance, self.due.amount, minimum.value);
-        self.add_gift_card(title, taken);
-        self.is_minimum_due = taken < balance && self.due.amount > 0;
-        Ok(())
-    }
-
-    /// Takes as much from a gift card as is due.
-    pub fn add_gift_card(&mut self, title: String, balance: i64) {
-        let taken = balance.min(self.due.amount);
-        self.due.amount -= taken;
-        self.gift_cards.push(Amount { title, amount: Money::new(-taken, self.due.currency) });
     }
 }
 

@@ -67,7 +67,7 @@ async fn play(seed: u64) {
         }
     }
     let order = read(&shop, id);
-    check_console(seed, &staff.page(&format!("/console/orders/{id}")).await, &Bill::of_order(&order));
+    check_console(seed, &staff.page(&format!("/console/orders/{id}")).await, &order);
     check_emails(seed, &shop, &order);
 }
 
@@ -118,20 +118,22 @@ fn check_page(seed: u64, page: &str, order: &Order) {
     assert_eq!(amounts(shown), expected, "seed {seed}: the order's page differs from the bill");
 }
 
-fn check_console(seed: u64, page: &str, bill: &Bill) {
+fn check_console(seed: u64, page: &str, order: &Order) {
+    let bill = Bill::of_order(order);
     let mut expected = unless_zero([bill.subtotal, -bill.discount, bill.shipping]);
     expected.extend(unless_zero(if bill.includes_tax {
         [bill.total, bill.tax]
     } else {
         [bill.tax, bill.total]
     }));
+    expected.extend(order.adjustments.iter().map(|adjustment| -adjustment.off_total()));
     assert_eq!(nonzero_amounts(between(page, "Why this price?", "</dl>")), decimals(expected), "seed {seed}");
 }
 
 /// An email shows the order as it is when the email is sent, which here is after the last step.
 fn check_emails(seed: u64, shop: &Shop, order: &Order) {
     let bill = Bill::of_order(order);
-    let totals = [bill.subtotal, -bill.discount, bill.shipping, bill.tax, bill.total];
+    let totals = [bill.subtotal, -bill.discount, bill.shipping, bill.tax, bill.total, -bill.balance.adjusted];
     let expected = decimals(unless_zero(bill.lines.iter().map(|line| line.subtotal).chain(totals)));
     let mut sent = emails(&shop.harness.core.store().view().in_scope(STORE), shop.harness.app.clock.now());
     sent.retain(|email| email.subject.contains(&order.number.to_string()));

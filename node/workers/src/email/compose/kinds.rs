@@ -1,5 +1,6 @@
 //! What each kind of email says.
 
+use shop::bill::Balance;
 use shop::event::Event;
 use shop::ids::RefundId;
 use shop::ledger::Reason;
@@ -51,7 +52,7 @@ impl Facts<'_> {
     }
 
     pub(super) fn reminder(&self) -> Result<Page, Fault> {
-        let received = self.order.captured() - self.order.refunding();
+        let received = Balance::of(self.order).net_payment;
         let name = if received > 0 { "reminder_part" } else { "reminder" };
         let lead = self.say(name, &[("amount", &self.money(received))]);
         let mut page = self.begin("reminder", self.order.due(), lead);

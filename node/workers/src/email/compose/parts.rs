@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use shop::bill::Bill;
 use shop::catalog::{FilledField, Sku, image_in, product, release};
 use shop::event::Event;
 use shop::inventory;
@@ -32,33 +33,28 @@ impl Facts<'_> {
 
     /// Adds a list of these units without prices, unless there are none.
     pub(super) fn add_list(&self, page: &mut Page, heading: &str, units: &[u32]) -> Result<(), Fault> {
-        page.lists.extend(self.list(heading, units, false)?);
+        page.lists.extend(self.list(heading, units, None)?);
         Ok(())
     }
 
     /// Adds the units that the order charges for, with their prices and the totals.
     pub(super) fn add_bill(&self, page: &mut Page, heading: &str) -> Result<(), Fault> {
-        page.lists.extend(self.list(heading, &self.units(|_, line| self.order.priced_units(line)), true)?);
+        let bill = Bill::of_order(self.order);
+        let units = self.units(|_, line| self.order.priced_units(line));
+        page.lists.extend(self.list(heading, &units, Some(&bill))?);
         self.add_pre_orders(page)?;
-        let amounts = &self.order.totals;
-        let mut rows = vec![("subtotal", amounts.subtotal)];
-        if amounts.discount != 0 {
-            rows.push(("discount", -amounts.discount));
+        let mut rows = vec![("subtotal", bill.subtotal)];
+        if bill.discount != 0 {
+            rows.push(("discount", -bill.discount));
         }
         match self.deliveries.of_order() {
-            Delivery::Pickup => rows.push(("pickup", amounts.shipping)),
-            Delivery::Nothing if amounts.shipping == 0 => {}
-            Delivery::Shipping | Delivery::Nothing => rows.push(("shipping", amounts.shipping)),
+            Delivery::Pickup => rows.push(("pickup", bill.shipping)),
+            Delivery::Nothing if bill.shipping == 0 => {}
+            Delivery::Shipping | Delivery::Nothing => rows.push(("shipping", bill.shipping)),
         }
-        let in_prices = amounts.tax_in_prices();
-        let is_included = in_prices > 0 && in_prices == amounts.tax;
-        if in_prices > 0 && !is_included {
-            rows.push(("tax_in_prices", -in_prices));
-        }
-        rows.push((if is_included { "included_tax" } else { "tax" }, amounts.tax));
-        rows.push(("total", amounts.total));
-        let adjusted: i64 = self.order.adjustments.iter().map(|it| it.credit.total()).sum();
-        rows.extend((adjusted > 0).then_some(("adjusted", -adjusted)));
+        rows.push((if bill.includes_tax { "included_tax" } else { "tax" }, bill.tax));
+        rows.push(("total", bill.total));
+        rows.extend((bill.balance.adjusted > 0).then_some(("adjusted", -bill.balance.adjusted)));
         let method =
             self.order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref()?.title.as_deref());
         let row = |(label, minor): (&str, i64)| {
@@ -78,7 +74,7 @@ impl Facts<'_> {
             if let Some(date) = release::expected_on(self.view, line, self.at)?
                 && self.order.priced_units(line) > 0
             {
-                let text = self.words().pre_order(&self.item(position, line, 0, false)?.title, date);
+                let text = self.words().pre_order(&self.item(position, line, 0, None)?.title, date);
                 if !page.paragraphs.contains(&text) {
                     page.paragraphs.push(text);
                 }
@@ -91,15 +87,15 @@ impl Facts<'_> {
         Row { label: self.say(label, &[]), value }
     }
 
-    fn list(&self, heading: &str, units: &[u32], is_priced: bool) -> Result<Option<Block<Item>>, Fault> {
+    fn list(&self, heading: &str, units: &[u32], bill: Option<&Bill>) -> Result<Option<Block<Item>>, Fault> {
         let listed = (0..).zip(&self.order.lines).zip(units).filter(|(_, units)| **units > 0);
         let lines: Vec<Item> = listed
-            .map(|((position, line), units)| self.item(position, line, *units, is_priced))
+            .map(|((position, line), units)| self.item(position, line, *units, bill))
             .collect::<Result<_, _>>()?;
         Ok((!lines.is_empty()).then(|| Block { heading: self.say(heading, &[]), lines }))
     }
 
-    fn item(&self, position: u16, line: &Line, quantity: u32, is_priced: bool) -> Result<Item, Fault> {
+    fn item(&self, position: u16, line: &Line, quantity: u32, bill: Option<&Bill>) -> Result<Item, Fault> {
         let product = product(self.view, line.product)?;
         let sku = line.current_sku(self.view)?;
         let picture = product.as_ref().and_then(|product| picture(self.site.base, product, &sku));
@@ -123,7 +119,7 @@ impl Facts<'_> {
             sku: harmless(&line.sku.to_string()),
             image: picture,
             quantity,
-            total: is_priced.then(|| shop::Money::new(line.subtotal, self.order.currency)),
+            total: bill.map(|bill| bill.money(bill.lines[usize::from(position)].subtotal)),
         })
     }
 

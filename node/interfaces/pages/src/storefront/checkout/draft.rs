@@ -1,6 +1,7 @@
 //! The checkout's form, read and priced: the order that the button would place.
 
 use serde::Serialize;
+use shop::bill::Bill;
 use shop::cart::unpaid::without_holds;
 use shop::catalog::{Filled, Slug, sku};
 use shop::order::quantities::Violation;
@@ -21,12 +22,12 @@ use super::fields::{self, BILLING, MAIN};
 use super::points::{self, Points};
 use super::waiver::{self, Waiver};
 use crate::form::Form;
+use crate::storefront::bill::BillView;
 use crate::storefront::cart::OwnCart;
 use crate::storefront::line_fields;
 use crate::storefront::payment::{PaymentMethod, methods};
-use crate::storefront::summary::{Bill, method_title, pickup_area};
+use crate::storefront::summary::{method_title, pickup_area};
 use crate::storefront::visit::Visit;
-use crate::storefront::wholesale::net_quote;
 
 pub struct Draft {
     pub form: Form,
@@ -36,7 +37,7 @@ pub struct Draft {
     pub waiver: Option<Waiver>,
     pub codes: Vec<Code>,
     pub quote: QuoteView,
-    pub bill: Bill,
+    pub bill: BillView,
     pub shipping_methods: Vec<ShippingChoice>,
     pub points: Option<Points>,
     pub payment_methods: Vec<PaymentMethod>,
@@ -127,11 +128,9 @@ impl Draft {
                 question.errors.push(("shipping_method".to_owned(), "no_delivery"));
             }
         }
-        let quote = net_quote(visit, &cart.view, &quote).await?.unwrap_or(quote);
-        let mut bill = Bill::of_quote(visit, &quote);
-        for (code, balance) in question.codes.iter().filter_map(|code| Some((code, code.balance?))) {
-            bill.plan_gift_card(visit, code.label.clone(), balance)?;
-        }
+        let mut amounts = quote.bill();
+        let bill = with_gift_cards(visit, &quote, &mut amounts, &question.codes)?;
+        let is_net_shipping = visit.rules.tax.as_ref().is_some_and(|table| table.net_shipping);
         let chosen = quote.pricing.shipping.as_ref().map(|charge| &charge.method);
         // Shoppers would count the days from today.
         let ships_now = cart.view.items.iter().all(|item| item.ships_from.is_none());
@@ -139,7 +138,7 @@ impl Draft {
         let shipping_methods = offered.map(|option| ShippingChoice {
             value: option.method.clone(),
             title: method_title(visit, option.title.as_deref(), option.is_pickup),
-            price: option.price,
+            price: amounts.money(amounts.shipping_price(option.price.amount, is_net_shipping)),
             min_days: option.min_days.filter(|_| ships_now),
             max_days: option.max_days.filter(|_| ships_now),
             is_chosen: Some(&option.method) == chosen,
@@ -147,7 +146,7 @@ impl Draft {
             pickup_address: option.pickup_address.clone().or_else(|| pickup_area(visit, &option.method)),
         });
         let mut errors = question.errors;
-        let delivery = Delivery::of(visit, &form, &quote);
+        let delivery = Delivery::of(visit, &form, &quote).with_requirements(&call, &form, &quote).await;
         if delivery.is_refused {
             errors.push(("shipping_method".to_owned(), "no_delivery"));
         }
@@ -209,6 +208,7 @@ impl Draft {
         let is_needed =
             |name: &String| !self.delivery.is_pickup || name == "name" || undecided.contains(&name.as_str());
         missing.extend(fields::missing(form, MAIN).into_iter().filter(is_needed));
+        missing.extend(self.delivery.missing(form));
         missing.extend(fields::missing(form, BILLING).into_iter().filter(|_| has_billing));
         let mut errors = Vec::from_iter(missing.into_iter().map(|name| (name, "required")));
         errors.extend(fields::wrong_postal_code(form, MAIN));
@@ -325,6 +325,34 @@ impl Draft {
             self.problem = Some("refused");
         }
     }
+}
+
+/// Takes the gift cards among the codes off the quote's bill, and shows it.
+fn with_gift_cards(
+    visit: &Visit,
+    quote: &QuoteView,
+    bill: &mut Bill,
+    codes: &[Code],
+) -> Result<BillView, Problem> {
+    let cards = codes.iter().filter_map(|code| Some((&code.label, code.balance?)));
+    let version = visit.app.health.active_version();
+    let mut is_minimum_due = false;
+    for (_, balance) in cards.clone() {
+        let due = bill.money(bill.balance.due);
+        let minimum =
+            visit.app.read_now(|view| Ok(gift_card::minimum_payment(view, version, visit.now, due)?))?;
+        let taken = bill.plan_gift_card(balance, minimum.value);
+        is_minimum_due = taken < balance && bill.balance.due > 0;
+    }
+    let mut shown = BillView::of(visit, bill, Some(&quote.pricing));
+    for (row, (label, _)) in shown.gift_cards.iter_mut().zip(cards) {
+        row.title.clone_from(label);
+    }
+    Ok(BillView {
+        is_estimate: quote.tax_is_estimate || !quote.obstacles.is_empty(),
+        is_minimum_due,
+        ..shown
+    })
 }
 
 /// Returns the form's field for a place in the order, and the name of the text for a wrong value there.

@@ -33,12 +33,13 @@ use shopnode_theme::Prepared;
 use self::delivery::Delivery;
 use self::draft::{Code as EnteredCode, Draft, ShippingChoice};
 use self::fields::{AddressFields, Field};
+use super::bill::BillView;
 use super::cart::{OwnCart, UnpaidOrder, named, remember};
 use super::cart_links::with_codes;
 use super::line_fields::FieldInput;
 use super::order::with_token;
 use super::payment::PaymentMethod;
-use super::summary::{Bill, Line};
+use super::summary::Line;
 use super::visit::{Head, Visit};
 use crate::form::Form;
 use crate::response::{see_other, with_cookie};
@@ -82,7 +83,7 @@ struct CheckoutPage<'a> {
     code: Prepared,
     codes: &'a [EnteredCode],
     lines: Vec<Line>,
-    bill: &'a Bill,
+    bill: &'a BillView,
     is_estimate: bool,
     /// Present if the cart has a download.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -279,12 +280,12 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
         saved::keep(&cart.call, &cart.stored, Some(&draft.form), Some(draft.code_values())).await;
     }
     let addresses = saved::addresses(&cart.call).await?;
-    let mut shown = cart.view.clone();
-    shown.show(Some(draft.quote.clone()));
+    let items = cart.view.items.clone();
+    let bill = draft.quote.bill();
     let reader = visit.clone();
     let lines = visit
         .app
-        .read_lines(cart.view.items.len(), move |view| Ok(Line::of_cart(&reader, view, &shown.items)?))
+        .read_lines(cart.view.items.len(), move |view| Ok(Line::of_cart(&reader, view, &items, Some(&bill))?))
         .await?
         .value;
     let error = |name: &str| draft.errors.iter().find(|(field, _)| field == name).map(|(_, text)| *text);
