@@ -13,7 +13,7 @@ use shopnode_api_types::catalog::{
     Prices, ProductInput, ProductView, VariantStock, patch_variant, patched_product, variant_position,
 };
 use shopnode_api_types::inventory::SetStockInput;
-use shopnode_cluster::replica::changes::{PRODUCTS, STOCK, STOREFRONT, stock_tag};
+use shopnode_cluster::replica::changes::{PRODUCTS, STOREFRONT, stock_tags};
 use shopnode_gateway::{Call, CommandResult, Problem, expected_revision};
 use storage::{Read, View};
 
@@ -208,10 +208,6 @@ pub fn public_product(
     if name != tags[0] && name != product.slug.as_str() {
         tags.push(PRODUCTS.to_owned());
     }
-    if product.variants.len() > MAX_STOCK_TAGS {
-        tags.push(STOCK.to_owned());
-    } else {
-        tags.extend(product.variants.iter().map(|variant| stock_tag(&variant.sku)));
-    }
+    tags.extend(stock_tags(&stored.variants, MAX_STOCK_TAGS));
     Ok(PublicProduct { product, until, tags })
 }

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use serde_json::json;
-use shop::catalog::{self, Backorder, MAX_VARIANTS, Product, Sku, Status, Variant};
+use shop::catalog::{self, MAX_VARIANTS, Product, Sku, Status, Variant};
 use shop::ids::ProductId;
-use shop::inventory::queries::stock_of;
+use shop::inventory::queries::orderable_units;
 use shop::order::PlaceOrder;
 use shop::pagination::MAX_LIMIT;
 use shop::payment::{ManualPayers, offline};
@@ -73,9 +73,7 @@ fn published(view: &View<'_>, limit: usize) -> Result<Vec<(ProductId, Product)>,
 }
 
 fn is_in_stock(view: &View<'_>, variant: &Variant) -> Result<bool, Fault> {
-    Ok(!variant.details.tracks_stock
-        || variant.backorder == Backorder::Allow
-        || stock_of(view, &variant.sku)?.iter().any(|level| level.row.available() > 0))
+    Ok(orderable_units(view, &variant.sku, variant.backorder, &variant.details, None)? != Some(0))
 }
 
 pub(super) struct Purchase<'a> {

@@ -147,7 +147,8 @@ pub struct ItemView {
     /// Changes since the item was added to the cart, and what the shopper can do about them. Empty if nothing
     /// has changed.
     pub problems: Vec<ItemProblem>,
-    /// The quantities that this buyer can choose for the item, given the other items. Omitted if no rule restricts them.
+    /// The quantities that this buyer can choose for the item, given the other items and the stock. Omitted if no
+    /// rule restricts them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quantities: Option<Quantities>,
     /// The expected shipping date. Omitted unless the item is a pre-order.
@@ -174,7 +175,7 @@ pub struct ItemProblem {
     /// For a broken quantity rule: its minimum, maximum, step or limit per customer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quantity: Option<u32>,
-    /// For `fewer_left` and `customer_limit_exceeded`: the number of units left.
+    /// For `fewer_left` and `customer_limit_exceeded`: the number of units left, in whole packs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left: Option<i64>,
     /// For `price_changed`: the unit price when the item was added to the cart.
@@ -231,15 +232,36 @@ impl CartView {
         offers: &[Offer],
         buyer: Buyer<'_>,
     ) -> Result<(), Fault> {
+        for (item, offer) in self.items.iter_mut().zip(offers).filter(|(item, _)| item.sellable) {
+            let Some(record) = offer.sku.as_ref().filter(|record| record.has_quantity_rules()) else {
+                continue;
+            };
+            let Some(left) = buyer.stock(read, &item.sku, record)? else { continue };
+            item.problems.retain(|problem| problem.code != ItemProblemCode::FewerLeft);
+            if left < offer.units_in_cart {
+                item.problems.insert(0, ItemProblem::of_stock(left > 0, left.into()));
+            }
+            item.sellable = left > 0;
+        }
+        self.total = total(&self.items, self.currency);
         let sellable = self.items.iter().zip(offers).enumerate().filter(|(_, (item, _))| item.sellable);
         let lines = Vec::from_iter(
             sellable.filter_map(|(at, (item, offer))| Some((at, (item.quantity, offer.sku.as_ref()?)))),
         );
         for &(at, (_, record)) in &lines {
             let others = lines.iter().filter(|(other, _)| *other != at).map(|(_, line)| *line);
-            self.items[at].quantities =
-                Some(buyer.choices(read, record, others)?).filter(|own| *own != Quantities::ANY);
-            let violation = buyer.violation(read, record, lines.iter().map(|(_, line)| *line))?;
+            let choices = buyer.choices(read, record, others)?;
+            if choices != Quantities::ANY {
+                let item = &mut self.items[at];
+                let in_other_lines = offers[at].units_in_cart - item.quantity;
+                let stock = buyer.stock(read, &item.sku, record)?;
+                item.quantities =
+                    Some(choices.within(stock.map(|units| units.saturating_sub(in_other_lines)), 0));
+            }
+            let mut violation = buyer.violation(read, record, lines.iter().map(|(_, line)| *line))?;
+            if let Some(Violation::Limit { left, .. }) = &mut violation {
+                *left = Quantities::of(&record.details, buyer.group).round_down(*left);
+            }
             self.items[at].problems.extend(violation.map(ItemProblem::of));
         }
         Ok(())
@@ -262,8 +284,7 @@ impl CartView {
         let items = cart.items.iter().zip(offers);
         let items: Vec<ItemView> =
             items.map(|(item, offer)| ItemView::of(item, offer, cart.currency, now)).collect();
-        let mut sums = items.iter().filter(|item| item.sellable).map(|item| item.subtotal);
-        let total = sums.try_fold(0, |sum, part| totals::sum(sum, part?.amount));
+        let total = total(&items, cart.currency);
         let (status, order_id) = match cart.state {
             State::Open => (CartStatus::Open, None),
             State::Placed { order, .. } => (CartStatus::Placed, Some(order)),
@@ -274,7 +295,7 @@ impl CartView {
             order_id,
             currency: cart.currency,
             items,
-            total: total.map(|total| Money::new(total, cart.currency)),
+            total,
             client_id: cart.owner,
             quote: None,
             cart_token: None,
@@ -285,7 +306,23 @@ impl CartView {
     }
 }
 
+fn total(items: &[ItemView], currency: Currency) -> Option<Money> {
+    let mut sums = items.iter().filter(|item| item.sellable).map(|item| item.subtotal);
+    Some(Money::new(sums.try_fold(0, |sum, part| totals::sum(sum, part?.amount))?, currency))
+}
+
 impl ItemProblem {
+    fn of_stock(is_orderable: bool, left: i64) -> Self {
+        let (code, detail) = match is_orderable {
+            true => (ItemProblemCode::FewerLeft, format!("Only {left} are left: reduce the quantity.")),
+            false => {
+                let detail = "This item is sold out. Remove it from the cart, or try again later.";
+                (ItemProblemCode::SoldOut, detail.to_owned())
+            }
+        };
+        Self { code, detail, quantity: None, left: is_orderable.then_some(left), before: None, now: None }
+    }
+
     fn of(violation: Violation) -> Self {
         use ItemProblemCode as Code;
 
@@ -372,15 +409,8 @@ fn problems(offer: &Offer, price: Option<Money>, currency: Currency, now: Timest
     }
     let mut problems = Vec::new();
     let has_no_end = offer.sku.as_ref().is_some_and(|sku| sku.backorder == Backorder::Allow);
-    if !availability.orderable {
-        problems.push(problem(
-            ItemProblemCode::SoldOut,
-            "This item is sold out. Remove it from the cart, or try again later.".to_owned(),
-        ));
-    } else if !has_no_end && availability.units < i64::from(offer.units_in_cart) {
-        let detail = format!("Only {} are left: reduce the quantity.", availability.units);
-        let left = Some(availability.units);
-        problems.push(ItemProblem { left, ..problem(ItemProblemCode::FewerLeft, detail) });
+    if !availability.orderable || (!has_no_end && availability.units < i64::from(offer.units_in_cart)) {
+        problems.push(ItemProblem::of_stock(availability.orderable, availability.units));
     }
     if let Some(then) = offer.price_then.filter(|then| *then != price.amount) {
         let before = Money::new(then, currency);

@@ -295,7 +295,7 @@ pub struct AvailabilityView {
     pub sku: Sku,
     /// The available units across all locations. Never negative.
     pub available: i64,
-    /// Whether a customer can order a unit now, from stock or as a backorder.
+    /// Whether a customer can order the minimum quantity now, from stock or as a backorder.
     pub orderable: bool,
 }
 

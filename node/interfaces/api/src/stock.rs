@@ -94,8 +94,7 @@ fn available(
 ) -> Result<Option<AvailabilityView>, storage::Fault> {
     let read = |sku: Sku| {
         let Some(found) = queries::availability(view, &sku)? else { return Ok(None) };
-        let orderable =
-            found.orderable && shop::catalog::sku(view, &sku)?.is_some_and(|record| record.is_on_sale(now));
+        let orderable = queries::is_orderable(view, &sku, now)?;
         Ok::<_, storage::Fault>(Some(AvailabilityView { orderable, ..AvailabilityView::of(sku, found) }))
     };
     if let Some(found) = read(typed.clone())? {

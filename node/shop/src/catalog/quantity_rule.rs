@@ -45,6 +45,16 @@ impl Quantities {
         Self { max: max.map(|max| max - max % self.step), ..self }
     }
 
+    /// Returns how many of these units make whole packs, or 0 if they are below the minimum.
+    pub fn round_down(self, units: u32) -> u32 {
+        if units < self.min { 0 } else { units - units % self.step }
+    }
+
+    /// As [`Quantities::up_to`], unless that leaves no quantity above `held`. The cart then says why.
+    pub fn within(self, stock: Option<u32>, held: u32) -> Self {
+        self.up_to(stock.filter(|stock| self.round_down(*stock) > held))
+    }
+
     /// Returns the smallest quantity of a line that covers `wanted`, or else the largest.
     pub fn fit(self, wanted: u32) -> Option<u32> {
         let max = self.up_to(Some(MAX_QUANTITY)).max.filter(|max| *max >= self.min)?;

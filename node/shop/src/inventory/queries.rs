@@ -3,7 +3,7 @@
 use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::broker::queries::{Recorded, event_at};
-use crate::catalog::{Backorder, Sku, Skus};
+use crate::catalog::{Backorder, Quantities, Sku, Skus, Slug, VariantDetails};
 use crate::event::Event;
 use crate::ids::LocationId;
 use crate::inventory::{self, Location, LocationBook, Locations, Movement, Stock, StockLevel};
@@ -46,13 +46,27 @@ pub fn availability(read: &dyn ReadBytes, sku: &Sku) -> Result<Option<Availabili
     Ok(Some(Availability { units, orderable: in_stock || record.backorder == Backorder::Allow }))
 }
 
-/// Returns whether a customer can order a unit now: the SKU is released, and not sold out.
+/// Returns whether a customer without a group can order now: the SKU is released, and not sold out.
 pub fn is_orderable(read: &dyn ReadBytes, sku: &Sku, now: Timestamp) -> Result<bool, Fault> {
     let Some(record) = read.get::<Skus>(sku)?.filter(|record| record.is_on_sale(now)) else {
         return Ok(false);
     };
-    Ok(record.backorder == Backorder::Allow
-        || stock_of(read, sku)?.iter().any(|level| level.row.available() > 0))
+    Ok(orderable_units(read, sku, record.backorder, &record.details, None)? != Some(0))
+}
+
+/// Returns the units in stock that a buyer of this group can order, in whole packs; `None` if the stock is no limit.
+pub fn orderable_units(
+    read: &dyn ReadBytes,
+    sku: &Sku,
+    backorder: Backorder,
+    details: &VariantDetails,
+    group: Option<&Slug>,
+) -> Result<Option<u32>, Fault> {
+    if backorder == Backorder::Allow || !details.tracks_stock {
+        return Ok(None);
+    }
+    let units: i64 = stock_of(read, sku)?.iter().map(|level| level.row.available().max(0)).sum();
+    Ok(Some(Quantities::of(details, group).round_down(units.try_into().unwrap_or(u32::MAX))))
 }
 
 /// Returns all rows, by SKU and location.

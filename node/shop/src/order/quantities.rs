@@ -4,6 +4,7 @@ use storage::{Fault, ReadBytes};
 
 use crate::catalog::{Quantities, Sku, SkuRecord, Slug};
 use crate::ids::{CustomerId, ProductId};
+use crate::inventory::queries::orderable_units;
 use crate::order::{LineRequest, customer_units};
 use crate::pricing::{Proof, Shopper};
 use crate::{Code, Rejection, detail};
@@ -39,6 +40,11 @@ impl<'a> Buyer<'a> {
         let Some(limit) = record.terms.max_per_customer else { return Ok(None) };
         let counted = self.customer.map(|id| customer_units::of(read, id, record.product)).transpose()?;
         Ok(Some(limit.saturating_sub(counted.unwrap_or(0))))
+    }
+
+    /// As [`orderable_units`].
+    pub fn stock(&self, read: &dyn ReadBytes, sku: &Sku, record: &SkuRecord) -> Result<Option<u32>, Fault> {
+        orderable_units(read, sku, record.backorder, &record.details, self.group)
     }
 
     /// Returns the rule that a variant breaks in an order of these lines.

@@ -1,15 +1,15 @@
 //! A product in the visitor's language and currency. Pages, JSON-LD and the feed all take prices and stock from here.
 
 use serde::Serialize;
-use shop::catalog::{Backorder, Product, Translation, Variant, image_in};
+use shop::catalog::{Product, Translation, Variant, image_in};
 use shop::ids::ProductId;
-use shop::inventory::queries::stock_of;
+use shop::inventory::queries::{orderable_units, stock_of};
 use shop::pricing::history::{self, CurrentPrice};
 use shop::pricing::{Goods, QuantityPrice};
 use shop::{Money, Timestamp};
-use shopnode_cluster::replica::changes::{STOCK, stock_tag};
+use shopnode_cluster::replica::changes::stock_tags;
 use shopnode_theme::Image;
-use storage::{Fault, View};
+use storage::{Fault, ReadBytes, View};
 
 use super::visit::{Dependencies, Visit};
 
@@ -132,7 +132,12 @@ impl<'a> Offered<'a> {
     pub fn own_prices(&self, variant: &Variant) -> Vec<QuantityPrice> {
         let base = variant.prices.iter().find(|price| price.currency == self.visit.frame.currency);
         let member = self.visit.member.as_ref().zip(base);
-        member.map(|(member, base)| member.prices(self.goods(variant), *base)).unwrap_or_default()
+        let mut prices =
+            member.map(|(member, base)| member.prices(self.goods(variant), *base)).unwrap_or_default();
+        prices.retain(|price| {
+            self.product.details.max_per_customer.is_none_or(|limit| price.min_quantity <= limit)
+        });
+        prices
     }
 
     /// Returns an amount that is taxed like the variant as the visitor pays it, unless prices are hidden.
@@ -150,9 +155,13 @@ impl<'a> Offered<'a> {
     }
 
     pub fn is_in_stock(&self, variant: &Variant) -> Result<bool, Fault> {
-        Ok(!variant.details.tracks_stock
-            || variant.backorder == Backorder::Allow
-            || stock_of(self.view, &variant.sku)?.iter().any(|level| level.row.available() > 0))
+        self.is_in_stock_in(self.view, variant)
+    }
+
+    /// Returns whether this state has the smallest quantity that the visitor can order.
+    pub fn is_in_stock_in(&self, read: &dyn ReadBytes, variant: &Variant) -> Result<bool, Fault> {
+        Ok(orderable_units(read, &variant.sku, variant.backorder, &variant.details, self.visit.group())?
+            != Some(0))
     }
 
     /// Returns whether unpaid orders hold units of a variant.
@@ -164,10 +173,7 @@ impl<'a> Offered<'a> {
     pub fn add_to(&self, shows: &mut Dependencies, variants: &[Variant]) {
         shows.add(self.id);
         shows.end_at(self.next_price_change());
-        match variants.len() <= MAX_STOCK_TAGS {
-            true => variants.iter().for_each(|variant| shows.add(stock_tag(&variant.sku))),
-            false => shows.add(STOCK),
-        }
+        stock_tags(variants, MAX_STOCK_TAGS).for_each(|tag| shows.add(tag));
     }
 
     fn next_price_change(&self) -> Option<Timestamp> {

@@ -23,7 +23,7 @@ pub const ADJUSTED: &str = "/cart?adjusted=1";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct QuantityField {
     min: u32,
-    max: u32,
+    pub max: u32,
     step: u32,
     hint: String,
 }
@@ -113,6 +113,7 @@ pub async fn to_add(
     let others =
         Vec::from_iter(items.filter(|item| item.sku != *added).map(|item| (item.quantity, item.sku.clone())));
     let (id, customer) = (cart.map(|cart| cart.id), call.principal.customer());
+    let added = added.clone();
     let found = call.app.read_lines(others.len(), move |view| {
         let (read, mut lines) = (without_holds(view, id)?, Vec::new());
         for (units, other) in &others {
@@ -121,7 +122,7 @@ pub async fn to_add(
         let shopper = Shopper::of(view, None, customer)?;
         let buyer = Buyer::of(&shopper);
         let choices = buyer.choices(&read, &record, lines.iter().map(|(units, other)| (*units, other)))?;
-        Ok(match choices.fit(held + wanted) {
+        Ok(match choices.within(buyer.stock(&read, &added, &record)?, held).fit(held + wanted) {
             Some(sum) if sum > held => Ok(sum - held),
             _ if Quantities::of(&record.details, buyer.group).fit(held + 1) > Some(held) => {
                 Err("customer_limit")
@@ -143,7 +144,9 @@ pub async fn fit_all(call: &Call, cart: Option<CartId>, items: &mut [LineInput])
         for (at, (units, name)) in wanted.into_iter().enumerate() {
             let Some(record) = sku(view, &name)?.filter(SkuRecord::has_quantity_rules) else { continue };
             let others = earlier.iter().map(|(units, other)| (*units, other));
-            let valid = Buyer::of(&shopper).choices(&read, &record, others)?.fit(units).unwrap_or(units);
+            let buyer = Buyer::of(&shopper);
+            let choices = buyer.choices(&read, &record, others)?;
+            let valid = choices.within(buyer.stock(&read, &name, &record)?, 0).fit(units).unwrap_or(units);
             changes.extend((valid != units).then_some((at, valid)));
             earlier.push((valid, record));
         }

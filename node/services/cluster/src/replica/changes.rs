@@ -7,7 +7,7 @@
 use std::hash::{DefaultHasher, Hasher};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use shop::catalog::Sku;
+use shop::catalog::{Sku, Variant};
 use shop::event::Batch;
 use shop::{Command, Event, broker, catalog, inventory, invoice, pricing, storefront};
 
@@ -26,6 +26,8 @@ pub const STOREFRONT: &str = "storefront";
 pub const SETTINGS: &str = "settings";
 /// The tag of responses that change whenever any SKU sells out or is back in stock.
 pub const STOCK: &str = "stock";
+/// The tag of responses that change with any movement of stock.
+const LEVELS: &str = "levels";
 /// The tag of what shows a release or a pre-order, which depends on the waiting room and on when days begin.
 pub const RELEASES: &str = "releases";
 /// The tag of the stored connection to Stripe.
@@ -36,6 +38,25 @@ pub const CONNECTIONS: &str = "connections";
 /// Returns the tag of whether one SKU is in stock. A SKU itself may contain spaces.
 pub fn stock_tag(sku: &Sku) -> String {
     format!("stock-{:x}", Slot::of(sku.as_str()).0)
+}
+
+fn level_tag(sku: &Sku) -> String {
+    format!("level-{:x}", Slot::of(sku.as_str()).0)
+}
+
+/// Returns the tags of whether these variants are in stock, or one for all stock if there are more than `most`. A variant with a
+/// minimum quantity sells out before its last unit, so it follows every movement.
+pub fn stock_tags(variants: &[Variant], most: usize) -> impl Iterator<Item = String> {
+    fn has_minimum(variant: &Variant) -> bool {
+        variant.details.quantity_rules.iter().any(|rule| rule.min_quantity.or(rule.step) > Some(1))
+    }
+    let is_short = variants.len() <= most;
+    let own = variants.iter().filter(move |_| is_short).map(|variant| match has_minimum(variant) {
+        true => level_tag(&variant.sku),
+        false => stock_tag(&variant.sku),
+    });
+    let shared = if variants.iter().any(has_minimum) { LEVELS } else { STOCK };
+    own.chain((!is_short).then(|| shared.to_owned()))
 }
 
 /// The place of a tag's index.
@@ -83,6 +104,7 @@ impl Changes {
                 Event::Inventory(inventory::Event::Out(alert) | inventory::Event::Back(alert)) => {
                     (stock_tag(&alert.sku), STOCK)
                 }
+                Event::Inventory(inventory::Event::Moved(movement)) => (level_tag(&movement.sku), LEVELS),
                 Event::Storefront(
                     storefront::Event::ArticleSaved { .. } | storefront::Event::ArticleDeleted { .. },
                 ) => {

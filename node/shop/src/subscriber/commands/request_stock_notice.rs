@@ -3,9 +3,10 @@ use storage::Read;
 
 use crate::catalog::{Sku, Skus};
 use crate::command::Execute;
-use crate::inventory::queries::availability;
+use crate::inventory::queries::{availability, is_orderable};
 use crate::subscriber::limits::Limits;
 use crate::subscriber::{Content, EmailKey, State, queries, record};
+use crate::version::WHOLE_PACKS_SINCE;
 use crate::{Code, Ctx, Halt, Outcome, Private, Rejection};
 
 const LIMITS: Limits = Limits { shop_per_hour: 2_000, mailbox_per_day: 10, mailbox_total: 20 };
@@ -26,7 +27,9 @@ impl Execute for RequestStockNotice {
                 Rejection::at(Code::SkuNotSellable, "/sku", format!("{} is not for sale", self.sku)).into()
             );
         };
-        if stock.orderable && sku.is_on_sale(ctx.now) {
+        let has_a_pack =
+            ctx.active_version < WHOLE_PACKS_SINCE || is_orderable(&*ctx.tx, &self.sku, ctx.now)?;
+        if stock.orderable && has_a_pack && sku.is_on_sale(ctx.now) {
             return Err(
                 Rejection::at(Code::Conflict, "/sku", format!("{} can be ordered now", self.sku)).into()
             );

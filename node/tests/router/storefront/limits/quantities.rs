@@ -158,6 +158,35 @@ async fn pages_and_links_lead_to_valid_quantities() {
 }
 
 #[tokio::test]
+async fn only_whole_packs_of_the_stock_are_offered() {
+    let shop = Shop::open().await;
+    let mut cup = cups(json!([{"step": 6}]));
+    cup["variants"][0]["backorder"] = "refuse".into();
+    let cup = shop.sell(cup).await;
+    let add = [("product", id(&cup)), ("quantity", "20")];
+    shop.stock("CUP", 30);
+    let mut browser = shop.browser();
+    browser.post("/cart/add", &add).await;
+    shop.stock("CUP", 20);
+    let cart = browser.page("/cart").await;
+    has(&cart, &["Only 18 left", "max=\"18\""]);
+    let item = ("item", between(&cart, "name=\"item\" value=\"", "\""));
+    browser.post("/cart/change", &[item, ("quantity", "20")]).await;
+    let mut linked = shop.browser();
+    linked.get("/cart/CUP:20").await;
+    let mut adding = shop.browser();
+    adding.post("/cart/add", &add).await;
+    for browser in [&mut browser, &mut linked, &mut adding] {
+        assert_eq!(in_cart(browser).await, 18);
+    }
+    for (stock, availability) in [(6, "org/InStock"), (5, "org/OutOfStock")] {
+        shop.stock("CUP", stock);
+        has(&shop.browser().page("/products/cup").await, &[availability]);
+    }
+    assert_eq!(shop.browser().post("/cart/add", &add).await.status, 422);
+}
+
+#[tokio::test]
 async fn a_guest_signs_in_and_an_unpaid_order_can_be_replaced() {
     let shop = shop_with_accounts().await;
     limit(&shop, &shop.tea, Some(1)).await;
