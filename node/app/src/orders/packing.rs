@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use shop::catalog::{Sku, product};
+use shop::calendar::Date;
+use shop::catalog::{Sku, product, release};
 use shop::ids::{LabelId, LocationId, OrderId};
 use shop::order::{Deliveries, Delivery, Line, Order, Status, queries};
 use shop::user::Scope;
@@ -54,24 +55,28 @@ pub async fn named_orders(call: &Call, names: &str) -> Result<Vec<OrderId>, Prob
 pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<PackingList>, Problem> {
     let (sees_images, sees_stock) =
         (call.principal.has(Scope::CatalogRead), call.principal.has(Scope::StockRead));
+    let now = call.app.clock.now();
     call.read(move |view| {
         let locations = inventory::queries::locations(view)?;
-        let mut picks = BTreeMap::<(LocationId, Sku), Pick>::new();
+        let mut picks = BTreeMap::<(LocationId, Sku, Option<Date>), Pick>::new();
         let (mut slips, mut skipped) = (Vec::new(), Vec::new());
         for id in ids {
             let order = get(view, id)?;
             let mut items = Vec::new();
             for (position, line, quantity) in to_pack(view, &order)? {
                 let item = item(view, &order, position, quantity, sees_images)?;
+                let expected_on = release::expected_on(view, line, now)?;
                 for from in line.allocations.iter().filter(|from| from.outstanding() > 0) {
-                    let pick = picks.entry((from.location, item.sku.clone())).or_insert_with(|| Pick {
-                        location: locations
-                            .get(from.location)
-                            .filter(|_| sees_stock)
-                            .map(|at| at.name.clone()),
-                        item: PackedItem { quantity: 0, fields: Vec::new(), ..item.clone() },
-                        orders: Vec::new(),
-                    });
+                    let pick =
+                        picks.entry((from.location, item.sku.clone(), expected_on)).or_insert_with(|| Pick {
+                            location: locations
+                                .get(from.location)
+                                .filter(|_| sees_stock)
+                                .map(|at| at.name.clone()),
+                            item: PackedItem { quantity: 0, fields: Vec::new(), ..item.clone() },
+                            orders: Vec::new(),
+                            expected_on,
+                        });
                     pick.item.quantity += from.outstanding();
                     match pick.orders.last_mut() {
                         Some((number, units)) if *number == order.number => *units += from.outstanding(),

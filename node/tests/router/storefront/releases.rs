@@ -233,6 +233,8 @@ async fn the_console_takes_times_in_the_shops_zone_and_shows_pre_orders() {
     set_tea(&shop, json!({"ships_from": "2050-08-01"})).await;
     has(&open(harness, "/console/orders").await, &["Pre-order: 4 Jul 2050"]);
     has(&open(harness, &order).await, &["Pre-order: 4 Jul 2050 · Now expected: 1 Aug 2050"]);
+    let picks = order.replace("/orders/", "/orders/print?part=picks&orders=");
+    has(&open(harness, &picks).await, &["Pre-order: 1 Aug 2050"]);
     set_tea(&shop, json!({"available_from": "2050-07-02T08:00:00Z"})).await;
     has(&open(harness, "/console/history").await, &["2 Jul 2050, 10:00"]);
 

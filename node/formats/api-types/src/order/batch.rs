@@ -79,6 +79,9 @@ pub struct Pick {
     /// The number of each order, and its quantity.
     #[schema(value_type = Vec<Vec<u64>>)]
     pub orders: Vec<(u64, u32)>,
+    /// The day on which a pre-order is expected. Omitted once it has come, and for other items.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_on: Option<shop::calendar::Date>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
