@@ -44,7 +44,7 @@ pub async fn invoices_kept_until(
 }
 
 /// Returns orders that the customer's client has placed, and those that staff have placed.
-fn newest_orders(view: &View<'_>, id: CustomerId) -> Result<Vec<OrderId>, Fault> {
+pub(crate) fn newest_orders(view: &View<'_>, id: CustomerId) -> Result<Vec<OrderId>, Fault> {
     let owner = customer(view, id, None)?.and_then(|found| found.owner);
     let mut orders = Vec::new();
     for placer in std::iter::once(None).chain(owner.map(Some)) {

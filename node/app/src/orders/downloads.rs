@@ -1,9 +1,11 @@
 //! Lists the files that an order has bought, and checks the links to them.
 
+use std::collections::BTreeSet;
+
 use shop::Code;
 use shop::actor::Caller;
 use shop::catalog::{PrivateFile, Slug};
-use shop::ids::OrderId;
+use shop::ids::{CustomerId, OrderId};
 use shop::order::downloads::{self, Access, Download};
 use shop::order::{Order, queries};
 use shop::private::Private;
@@ -14,6 +16,7 @@ use shopnode_gateway::{App, Call, Problem, ReadResult};
 use storage::{Fault, View};
 
 use super::{caller, order_not_found};
+use crate::invoices::retention::newest_orders;
 
 /// Returns the lines that have files. Their links begin with `base`. Without it, they have none.
 ///
@@ -73,6 +76,26 @@ pub async fn list_downloads(
         Ok(downloads_of(&app, view, id, &order.ok_or_else(order_not_found)?, base)?)
     });
     found.await
+}
+
+/// Returns the titles of the paid downloads that a customer would lose in an erasure, including those that are not released yet.
+///
+/// # Errors
+/// As [`Call::read`].
+pub async fn paid_titles(call: &Call, customer: CustomerId) -> Result<BTreeSet<String>, Problem> {
+    let app = call.app.clone();
+    let found = call.read(move |view| {
+        let mut titles = BTreeSet::new();
+        for id in newest_orders(view, customer)? {
+            let Some(order) = queries::get(view, id)? else { continue };
+            let all = downloads_of(&app, view, id, &order, None)?.into_iter();
+            let paid =
+                all.filter(|download| download.access.has_links() || download.access == Access::NoFile);
+            titles.extend(paid.map(|download| download.title));
+        }
+        Ok(titles)
+    });
+    Ok(found.await?.value)
 }
 
 /// Returns the file that a link opens now.

@@ -1,5 +1,7 @@
 //! The page on which customers erase their account.
 
+use std::collections::BTreeSet;
+
 use axum::response::Response;
 use http::header::SET_COOKIE;
 use http::{StatusCode, Uri};
@@ -9,6 +11,7 @@ use shopnode_app::customer::account::erase_account;
 use shopnode_app::customer::current_customer;
 use shopnode_app::customer::email::require_recent_sign_in;
 use shopnode_app::invoices::retention::invoices_kept_until;
+use shopnode_app::orders::downloads::paid_titles;
 use shopnode_gateway::get;
 
 use super::{Call, Form, Policy, Problem, Routes, clear_session_cookie, page, see_other};
@@ -29,12 +32,22 @@ struct Erase {
     form: Form,
     /// The last day on which invoices name the customer.
     invoices_until: Option<String>,
+    /// The titles of the downloads that end with the account.
+    downloads: BTreeSet<String>,
+}
+
+impl Erase {
+    async fn read(call: &Call, form: Form) -> Result<Self, Problem> {
+        let customer = current_customer(call)?;
+        let until = invoices_kept_until(call, vec![customer], Vec::new()).await?;
+        let downloads = paid_titles(call, customer).await?;
+        Ok(Self { form, invoices_until: until.map(|day| day.to_string()), downloads })
+    }
 }
 
 async fn show(call: Call) -> Result<Response, Problem> {
     require_recent_sign_in(&call)?;
-    let until = invoices_kept_until(&call, vec![current_customer(&call)?], Vec::new()).await?;
-    let content = Erase { invoices_until: until.map(|day| day.to_string()), ..Erase::default() };
+    let content = Erase::read(&call, Form::default()).await?;
     page(&call, StatusCode::OK, "account/erase.html", &content)
 }
 
@@ -48,7 +61,7 @@ async fn erase(call: Call, form: Form) -> Result<Response, Problem> {
     let query = match erased {
         Ok(erased) => erased.invoices_kept_until.map(|day| format!("?invoices_until={day}")),
         Err(problem) => {
-            let content = Erase { form: form.refused(&problem), ..Erase::default() };
+            let content = Erase::read(&call, form.refused(&problem)).await?;
             return refused_page(&call, &problem, "account/erase.html", &content);
         }
     };
