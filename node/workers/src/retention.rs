@@ -13,7 +13,7 @@ use futures::future::BoxFuture;
 use shop::audit::{self, TrimTrail};
 use shop::broker::{self, TrimEvents};
 use shop::cart::{self, TrimCarts};
-use shop::email::{self, TrimNotifications};
+use shop::email::{self, ListPreOrders, TrimNotifications, pre_orders};
 use shop::idempotency::{TrimReplies, TrimRepliesByEpoch};
 use shop::ids::CartId;
 use shop::import::{self, TrimImports};
@@ -48,6 +48,7 @@ enum Stage {
     FailedRefunds,
     GuestOrders,
     Ledgers,
+    PreOrders,
     Replies { after: Option<[u8; 32]> },
     RepliesByEpoch { after: Option<(u64, [u8; 32])> },
     Carts { after: Option<CartId> },
@@ -72,6 +73,7 @@ impl Stage {
                 | (Stage::Notifications { .. }, Stage::Notifications { .. })
                 | (Stage::Texts { .. }, Stage::Texts { .. })
                 | (Stage::Ledgers, Stage::Ledgers)
+                | (Stage::PreOrders, Stage::PreOrders)
                 | (Stage::Accounts, Stage::Accounts)
                 | (Stage::Trail, Stage::Trail)
                 | (Stage::Imports, Stage::Imports)
@@ -120,10 +122,19 @@ impl Retention {
                 let step = Command::from(OpenLedgers { fence, orders: INDEXED_PER_STEP });
                 let complete = context.read(|view| ledgers_are_opened(view)).await?;
                 if complete || !context.knows(&step) {
-                    return Ok(Some(Stage::Replies { after: None }));
+                    return Ok(Some(Stage::PreOrders));
                 }
                 context.submit(step, None).await?;
                 Some(Stage::Ledgers)
+            }
+            Stage::PreOrders => {
+                let step = Command::from(ListPreOrders { fence, orders: INDEXED_PER_STEP });
+                let complete = context.read(|view| pre_orders::are_listed(view)).await?;
+                if complete || !context.knows(&step) {
+                    return Ok(Some(Stage::Replies { after: None }));
+                }
+                context.submit(step, None).await?;
+                Some(Stage::PreOrders)
             }
             Stage::Replies { after } => {
                 let query =

@@ -57,7 +57,7 @@ pub struct NotificationView {
     pub cause_seq: u64,
     /// `order_confirmed`, `order_shipped`, `order_refunded`, `order_canceled`, `order_partly_canceled`,
     /// `order_edited`, `order_adjusted`, `payment_reminder`, `payment_under_way`, `payment_link`, `invoice`, `credit_note`,
-    /// `payment_failed`, `order_expired`, `payment_received`,
+    /// `payment_failed`, `order_expired`, `payment_received`, `pre_order_moved`, `download_released`,
     /// `withdrawal_received`, `return_` and a return's status; or `new_order`, `new_return` and `new_withdrawal` for the merchant.
     pub kind: String,
     /// All zeros for an email about a withdrawal that matches no order.

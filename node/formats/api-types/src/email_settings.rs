@@ -14,7 +14,7 @@ use crate::user::read_email;
 use crate::{Checks, from_value, member, merge_patch};
 
 /// The emails that can have the merchant's words, by the names that the theme's texts have for them.
-pub const EMAIL_KINDS: [&str; 29] = [
+pub const EMAIL_KINDS: [&str; 31] = [
     "confirmed",
     "under_way",
     "payment_failed",
@@ -44,6 +44,8 @@ pub const EMAIL_KINDS: [&str; 29] = [
     "new_return",
     "withdrawal_received",
     "new_withdrawal",
+    "pre_order_moved",
+    "download_released",
 ];
 const PLACEHOLDERS: [&str; 3] = ["number}", "name}", "shop}"];
 

@@ -37,6 +37,9 @@ pub fn save(
     index(ctx, id, before, &product)?;
     write_skus(ctx, id, before, &product, pointer)?;
     ctx.tx.put::<Products>(&id, &product)?;
+    if let Some(before) = before {
+        crate::email::pre_orders::product_saved(ctx, id, before, &product)?;
+    }
     let (revision, status) = (product.revision, product.status);
     ctx.emit(crate::Event::Catalog(match before {
         None => Event::ProductCreated { product: id, revision, status },

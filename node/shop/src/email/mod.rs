@@ -4,6 +4,7 @@
 mod commands;
 mod event;
 mod model;
+pub mod pre_orders;
 pub mod queries;
 mod queue;
 mod restored;

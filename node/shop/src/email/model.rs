@@ -1,6 +1,6 @@
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{InvoiceId, OrderId, WithdrawalId};
+use crate::ids::{InvoiceId, OrderId, ProductId, WithdrawalId};
 use crate::invoice::{self, Invoiced};
 use crate::outbox::{Position, Record};
 use crate::returns;
@@ -105,6 +105,10 @@ pub enum Kind {
     Expired,
     /// The payment with this ordinal has arrived, and no other email says so.
     PaymentReceived(u8),
+    /// A pre-ordered product is expected on another day.
+    PreOrderMoved(ProductId),
+    /// The files of a pre-ordered product can be downloaded.
+    DownloadReleased(ProductId),
 }
 
 impl Kind {
@@ -131,6 +135,8 @@ impl Kind {
             Self::PaymentFailed(_) => "payment_failed",
             Self::Expired => "order_expired",
             Self::PaymentReceived(_) => "payment_received",
+            Self::PreOrderMoved(_) => "pre_order_moved",
+            Self::DownloadReleased(_) => "download_released",
             Self::NewOrder(_) => "new_order",
             Self::PaymentLink => "payment_link",
             Self::Invoice(_) => "invoice",
@@ -155,6 +161,7 @@ impl Kind {
             Self::Invoice(_) | Self::CreditNote(_) => 9,
             Self::PaymentLink => 9,
             Self::Adjusted => 10,
+            Self::PreOrderMoved(_) | Self::DownloadReleased(_) => 11,
             Self::PaymentFailed(_) | Self::Expired | Self::PaymentReceived(_) => 10,
             Self::WithdrawalReceived(_)
             | Self::NewWithdrawal(..)

@@ -23,6 +23,7 @@ use crate::version::QUIET_UPDATES_SINCE;
 pub(super) fn insert(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Halt> {
     ledger::record(ctx, order, 0);
     super::size::check(order)?;
+    crate::email::pre_orders::list(ctx, id, order)?;
     IndexEntries::of(ctx, id, order).replace(ctx.tx, id, IndexEntries::default())?;
     uses::count(ctx.tx, &order.promotion_uses, None, order.status)?;
     customer_units::count(ctx.tx, &customer_units::Share::new(), order)?;

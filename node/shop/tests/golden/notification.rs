@@ -1,9 +1,11 @@
 use shop::Timestamp;
+use shop::email::pre_orders::{Awaited, PreOrderCheck};
 use shop::email::{
-    Delivery, Enqueue, Event, IndexProgress, IndexStatuses, Item, Kind, MailedFindings, Notification,
-    QueueReminders, Report, RetryNotification, SetMailedFindings, State, TrimNotifications,
+    CheckPreOrders, Delivery, Enqueue, Event, IndexProgress, IndexStatuses, Item, Kind, ListPreOrders,
+    MailedFindings, Notification, QueueReminders, Report, RetryNotification, SetMailedFindings, State,
+    TrimNotifications,
 };
-use shop::ids::OrderId;
+use shop::ids::{OrderId, ProductId};
 use shop::lease::Fence;
 use shop::outbox::Position;
 
@@ -75,6 +77,19 @@ fn notification() {
         part("notification kind expired", &Kind::Expired),
         part("notification kind payment_received", &Kind::PaymentReceived(2)),
         part("notification recipient", &shop::email::recipient_key("Ada@example.com")),
+        command(ListPreOrders { fence: fence(), orders: 150 }),
+        command(CheckPreOrders { fence: fence(), sends_mail: true }),
+        part("notification kind pre_order_moved", &Kind::PreOrderMoved(ProductId(sixteen(2)))),
+        part("notification kind download_released", &Kind::DownloadReleased(ProductId(sixteen(2)))),
+        value(
+            "Awaited",
+            &Awaited {
+                dates: ["2027-04-01".parse().unwrap()].into(),
+                files: [300].into(),
+                has_unshipped_units: true,
+            },
+        ),
+        value("PreOrderCheck", &PreOrderCheck { after: Some(ORDER) }),
     ];
     check("notification", golden);
 }

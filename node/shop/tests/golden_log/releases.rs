@@ -1,15 +1,17 @@
 //! From active version 10, a pre-order is released behind a waiting room with a draw and one buyer for each ticket.
 
 use shop::cart::{self, CreateCart, ResumeCart};
-use shop::catalog::{Backorder, CreateProduct};
+use shop::catalog::{self, Backorder, CreateProduct, SaveProduct};
 use shop::cluster::RaiseActiveVersion;
+use shop::email::{CheckPreOrders, ListPreOrders};
 use shop::guard::{EnterDraw, SetWaitingRoom, UsedTickets};
-use shop::order::Wanted;
+use shop::order::{PlaceOrder, Wanted};
+use shop::payment::MarkPaid;
 use shop::{Currency, Outcome, Timestamp};
 use storage::{Read, Span};
 
 use crate::Entry;
-use crate::script::{DAY_MILLIS, Player, content, fill, line, lines, order, set_up};
+use crate::script::{DAY_MILLIS, Player, content, fence, fill, line, lines, order, placed, set_up};
 
 pub fn play() -> Vec<Entry> {
     let mut player = Player::new();
@@ -57,5 +59,33 @@ pub fn play() -> Vec<Entry> {
     player.ok(buy(one(), 3));
     assert_eq!(player.view().scan(Span::<UsedTickets>::all()).count(), 1);
     player.ok(SetWaitingRoom::default());
+    player.into_entries()
+}
+
+/// From active version 11, the buyers of older and newer pre-orders hear of another date.
+pub fn play_with_emails() -> Vec<Entry> {
+    let mut player = Player::new();
+    set_up(&mut player);
+    fill(&mut player);
+    for to in 8..=10 {
+        player.ok(RaiseActiveVersion { to, program: "0.4.0".into() });
+    }
+    let mut content = content("harvest", 900);
+    content.variants[0].backorder = Backorder::Allow;
+    content.details.ships_from = "2036-12-01".parse().ok();
+    let created = player.ok(CreateProduct { content: content.clone() });
+    let Outcome::Catalog(catalog::Outcome::Product { id, .. }) = created else { panic!("{created:?}") };
+    let buy = |player: &mut Player| {
+        let order =
+            placed(Ok(player.ok(PlaceOrder { payment: None, ..order(lines(&[("harvest-1", 1)]), None) })));
+        player.ok(MarkPaid { order });
+    };
+    buy(&mut player);
+    player.ok(RaiseActiveVersion { to: 11, program: "0.5.0".into() });
+    player.ok(ListPreOrders { fence: fence(), orders: 150 });
+    buy(&mut player);
+    content.details.ships_from = "2036-12-15".parse().ok();
+    player.ok(SaveProduct { replaces: Some((id, 1)), content, stock: Vec::new(), renamed: Vec::new() });
+    player.ok(CheckPreOrders { fence: fence(), sends_mail: true });
     player.into_entries()
 }

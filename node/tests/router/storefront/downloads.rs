@@ -1,8 +1,9 @@
 //! Buying an e-book, and withdrawing from it.
 
 use serde_json::{Value, json};
+use shop::email::{Item, Kind};
 use shop::storefront::PublishTheme;
-use shopnode_workers::email::testing::linked_emails;
+use shopnode_workers::email::testing::{composed, linked_emails};
 
 use super::{Browser, Shop, between, euros, has};
 
@@ -139,4 +140,45 @@ async fn the_console_warns_about_a_theme_without_the_waiver() {
     assert!(!page.contains("does not ask buyers") && !page.contains("If nothing is shipped"), "{page}");
     shop.harness.run(PublishTheme { number: Some(shop.push(&[("pages/checkout.html", "Old")])) });
     has(&shop.harness.admin(&line, &[], "").await.text, &["does not ask buyers"]);
+}
+
+#[tokio::test]
+async fn the_page_that_erases_an_account_names_its_paid_downloads() {
+    let shop = super::kept_cart::shop_with_accounts().await;
+    let product = shop.sell_e_book().await;
+    let mut browser = shop.browser();
+    super::kept_cart::sign_in(&mut browser).await;
+    let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
+    assert!(!browser.page("/account/erase").await.contains("lose access"));
+    shop.receive_transfer(&order).await;
+    has(&browser.page("/account/erase").await, &["lose access", "<li>Guide</li>"]);
+}
+
+#[tokio::test]
+async fn the_emails_about_a_pre_order_have_its_new_date_and_then_its_link() {
+    let shop = Shop::open().await;
+    let product = shop.sell_e_book().await;
+    let move_to = async |date: Option<&str>| {
+        shop.admin("PATCH /admin/v1/products/guide", json!({"details": {"ships_from": date}})).await
+    };
+    move_to(Some("2050-07-04")).await;
+    let page = buy(&mut shop.browser(), &product, &[SHOWN, TICKED]).await;
+    shop.receive_transfer(&page).await;
+    let order = between(&page, "/orders/", "/").parse().unwrap();
+    let product = product.parse().unwrap();
+    let items = [Kind::PreOrderMoved(product), Kind::DownloadReleased(product)].map(|kind| Item {
+        seq: 1,
+        kind,
+        order,
+    });
+    for (date, parts) in
+        [(Some("2050-06-01"), ["has changed", "1 June 2050"]), (None, ["now download", "Guide.pdf"])]
+    {
+        move_to(date).await;
+        let app = &shop.harness.app;
+        let all = app.read_now(|view| Ok(composed(view, app.clock.now(), Some(&app.keys.guests), &items)));
+        let all = all.unwrap().value;
+        assert_eq!(all.len(), 1);
+        has(&all[0].text, &parts);
+    }
 }

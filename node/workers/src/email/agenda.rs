@@ -18,6 +18,7 @@ pub struct Agenda {
     pub news: News,
     pub has_gift_cards: bool,
     pub has_reminders: bool,
+    pub has_pre_order_check: bool,
     pub has_due_emails: bool,
     pub has_waitlist: bool,
     pub notices: Vec<shop::ids::NoticeId>,
@@ -38,6 +39,7 @@ impl Agenda {
             news: news(view, mail.as_ref(), seen, now, version)?,
             has_gift_cards: sends && !shop::order::gift_cards::to_issue(view, 1)?.is_empty(),
             has_reminders: !shop::email::queries::due_reminders(view, now)?.is_empty(),
+            has_pre_order_check: shop::email::pre_orders::due_check(view, now)?.is_some(),
             has_due_emails: sends && !shop::outbox::due::<Notification>(view, now, 1)?.is_empty(),
             has_waitlist: sends && view.scan::<shop::subscriber::StockWaitlist>(Span::all()).next().is_some(),
             notices: if sends {

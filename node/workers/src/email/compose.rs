@@ -13,6 +13,7 @@ mod money;
 pub mod notice;
 mod page;
 mod parts;
+mod pre_orders;
 mod returns;
 mod sample;
 #[cfg(test)]
@@ -212,6 +213,8 @@ pub fn draft(
         Kind::PaymentFailed(_) => facts.payment_failed()?,
         Kind::Expired => facts.expired()?,
         Kind::PaymentReceived(ordinal) => facts.payment_received(ordinal)?,
+        Kind::PreOrderMoved(product) => facts.pre_order_moved(product)?,
+        Kind::DownloadReleased(product) => facts.download_released(product)?,
         Kind::PaymentLink => facts.payment_link()?,
         Kind::Return(ordinal, status) => facts.returned(ordinal, status)?,
         Kind::NewReturn(ordinal, _) => facts.new_return(ordinal)?,

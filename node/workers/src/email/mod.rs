@@ -32,7 +32,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use shop::email::{Delivery, Enqueue, Notification, QUEUE, QueueReminders, Report};
+use shop::email::{CheckPreOrders, Delivery, Enqueue, Notification, QUEUE, QueueReminders, Report};
 use shop::ids::{AccountMailId, NoticeId};
 use shop::lease::Fence;
 use shop::subscriber::ReportNotices;
@@ -137,6 +137,10 @@ impl Notifications {
             context
                 .submit(QueueReminders { fence: fence.clone(), sends_mail: self.sender.is_some() }, None)
                 .await?;
+        }
+        if agenda.has_pre_order_check {
+            let step = CheckPreOrders { fence: fence.clone(), sends_mail: self.sender.is_some() };
+            context.submit(step, None).await?;
         }
         if has_emails && let Some(sender) = &self.sender {
             let delay = self.rush.delay_millis(context.metrics.http.in_flight.get());

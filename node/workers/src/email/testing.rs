@@ -21,6 +21,16 @@ pub fn linked_emails(
     downloads: Option<&shopnode_auth::GuestTokens>,
 ) -> Vec<Rendered> {
     let items = derive::after(view, 0, now, shop::VERSIONS.most, usize::MAX).unwrap().0.items;
+    composed(view, now, downloads, &items)
+}
+
+/// Returns these emails, also of kinds that follow from no event.
+pub fn composed(
+    view: &storage::View<'_>,
+    now: shop::Timestamp,
+    downloads: Option<&shopnode_auth::GuestTokens>,
+    items: &[shop::email::Item],
+) -> Vec<Rendered> {
     let site = Site {
         themes: &Themes::default(),
         domain: "shop.example",

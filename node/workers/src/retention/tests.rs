@@ -232,6 +232,7 @@ async fn orders_from_before_the_index_are_added_to_it_when_the_level_is_raised()
         payment::queries::failed_refunds_are_indexed(&view).unwrap()
             && guest_orders_are_indexed(&view).unwrap()
             && order::ledgers_are_opened(&view).unwrap()
+            && shop::email::pre_orders::are_listed(&view).unwrap()
     };
     assert!(!is_indexed());
 

@@ -1,5 +1,7 @@
+mod check_pre_orders;
 mod enqueue;
 mod index_statuses;
+mod list_pre_orders;
 mod queue_reminders;
 mod report;
 mod retry;
@@ -17,6 +19,8 @@ crate::commands! {
     "set_mailed_findings" => set_mailed_findings::SetMailedFindings { adds_data: false, audited: false, restore: Discard, since: 8 },
     "queue_reminders" => queue_reminders::QueueReminders { adds_data: false, audited: false, restore: Discard, since: 9 },
     "update_settings" => update_settings::UpdateEmailSettings { adds_data: false, audited: true, restore: Discard, since: 9, summary: "changed the email settings" },
+    "list_pre_orders" => list_pre_orders::ListPreOrders { adds_data: false, audited: false, restore: Discard, since: 11 },
+    "check_pre_orders" => check_pre_orders::CheckPreOrders { adds_data: false, audited: false, restore: Discard, since: 11 },
 }
 
 pub use enqueue::Item;

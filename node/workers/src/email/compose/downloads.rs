@@ -9,12 +9,22 @@ use super::Facts;
 use super::page::{Page, Row};
 
 impl Facts<'_> {
-    /// Adds the links to each kind of email that can follow from the command with which an order becomes paid.
+    /// Adds the links to each kind of email that can follow from the command with which an order becomes paid, and to
+    /// that of their release.
     pub(super) fn add_downloads(&self, page: &mut Page, kind: Kind) -> Result<(), Fault> {
-        use Kind::{Adjusted, Confirmed, Edited, Invoice, PartlyCanceled, PaymentReceived, Shipped};
+        use Kind::{
+            Adjusted, Confirmed, DownloadReleased, Edited, Invoice, PartlyCanceled, PaymentReceived, Shipped,
+        };
         if !matches!(
             kind,
-            Confirmed | PaymentReceived(_) | Invoice(_) | Edited(_) | Adjusted | PartlyCanceled | Shipped(_)
+            Confirmed
+                | PaymentReceived(_)
+                | Invoice(_)
+                | Edited(_)
+                | Adjusted
+                | PartlyCanceled
+                | Shipped(_)
+                | DownloadReleased(_)
         ) {
             return Ok(());
         }

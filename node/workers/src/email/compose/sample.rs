@@ -44,7 +44,7 @@ pub fn sample(
     let say = |name: &str| words.say(name, &values);
     let row = |label: &str, value: &str| Row { label: say(label), value: value.to_owned() };
     let (kind, lead, list) = outline(event);
-    let is_priced = list == "list_items";
+    let is_priced = list == "list_items" && !matches!(event, "pre_order_moved" | "download_released");
     let item = Item {
         fields: Vec::new(),
         title: frame.texts.get("sample", "product").to_owned(),
@@ -78,6 +78,8 @@ pub fn sample(
     }
     page.paragraphs.extend((event == "confirmed").then(|| say("charged")));
     page.paragraphs.extend((event == "return_approved").then(|| say("return_send")));
+    page.paragraphs
+        .extend((event == "pre_order_moved").then(|| words.say("pre_order_date", &[("date", &day)])));
     if kind.contains("withdrawal") {
         let time = format::moment(at, zone, &frame.texts);
         let (name, email, contract) = (CUSTOMER.to_owned(), "ada@example.com".to_owned(), NUMBER.to_string());
@@ -101,6 +103,8 @@ fn outline(event: &str) -> (&'static str, &'static str, &'static str) {
         "payment_failed" => ("payment_failed", "payment_failed", "list_items"),
         "expired" => ("order_expired", "expired", "list_canceled"),
         "payment_received" => ("payment_received", "paid", ""),
+        "pre_order_moved" => ("pre_order_moved", "pre_order_moved", "list_items"),
+        "download_released" => ("download_released", "download_released", "list_items"),
         "reminder" => ("payment_reminder", "reminder", "list_items"),
         "shipped" => ("order_shipped", "shipped_all", "list_shipped"),
         "partly_shipped" => ("order_shipped", "shipped_part", "list_shipped"),
