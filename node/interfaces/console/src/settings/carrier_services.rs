@@ -35,7 +35,7 @@ pub async fn content(call: &Call, table: &ShippingTable) -> Result<Value, Proble
     for (Connection { name, title, is_offered, .. }, listed) in connected.iter().zip(listed) {
         let wrong = listed.as_ref().err().map(|problem| keyed(problem.detail()));
         carriers.push(json!({"name": name, "title": title, "offered": is_offered, "wrong": wrong}));
-        for CarrierServiceView { code, name: label, needs_point } in listed.unwrap_or_default() {
+        for CarrierServiceView { code, name: label, needs_point, .. } in listed.unwrap_or_default() {
             let value = write(&CarrierService { connection: name.clone(), code, needs_point });
             options.push((value, format!("{title}: {label}"), needs_point));
         }
