@@ -8,8 +8,8 @@ use shop::user::Scope;
 use shop::{Code, Halt, Money};
 use shopnode_api_types::payment::RefundView;
 use shopnode_api_types::returns::{
-    CloseReturnInput, CreateReturnInput, ReceiptInput, ReceiveReturnInput, RefundTarget, ReturnPreview,
-    ReturnRefundInput, ReturnView, read_message, read_return_lines,
+    CloseReturnInput, CreateReturnInput, ReceiptInput, ReceiveReturnInput, ReceivedLineInput, RefundTarget,
+    ReturnPreview, ReturnRefundInput, ReturnView, read_message, read_return_lines,
 };
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
 
@@ -42,15 +42,19 @@ impl ReturnStep {
         let refund =
             self.order_and_refund().1.cloned().map(|refund| refund.read(order.currency)).transpose()?;
         Ok(match self {
-            Self::Create(order, input) => Handling::Create(CreateReturn {
-                order,
-                lines: read_return_lines(input.lines)?,
-                receipt: input.receive.map(|receipt| receipt.read("/receive")).transpose()?,
-                refund,
-                message: read_message(input.message)?,
-            }),
+            Self::Create(id, input) => {
+                let lines = read_return_lines(input.lines)?;
+                let announced = Vec::from_iter(lines.iter().map(|line| (line.line, line.quantity)));
+                let read = |input| with_default_restock(input, order, &announced).read("/receive");
+                let (receipt, message) = (input.receive.map(read).transpose()?, read_message(input.message)?);
+                Handling::Create(CreateReturn { order: id, lines, receipt, refund, message })
+            }
             Self::Receive(id, ReceiveReturnInput { lines, restock, location_id, message, .. }) => {
-                let receipt = ReceiptInput { lines, restock, location_id }.read("")?;
+                let announced = Vec::from_iter(
+                    order.find_return(id)?.lines.iter().map(|line| (line.line, line.quantity)),
+                );
+                let input = ReceiptInput { lines, restock, location_id };
+                let receipt = with_default_restock(input, order, &announced).read("")?;
                 Handling::Receive(ReceiveReturn { id, receipt, refund, message: read_message(message)? })
             }
             Self::Close(id, input) => {
@@ -58,6 +62,18 @@ impl ReturnStep {
             }
         })
     }
+}
+
+/// Keeps personalized units out of the stock, unless the request says what to restock.
+fn with_default_restock(mut input: ReceiptInput, order: &Order, announced: &[(u16, u32)]) -> ReceiptInput {
+    if input.restock.is_none() {
+        let all =
+            announced.iter().map(|&(line, quantity)| ReceivedLineInput { line, quantity, restock: None });
+        for line in input.lines.get_or_insert_with(|| all.collect()) {
+            line.restock = line.restock.or(order.is_personalized(line.line).then_some(0));
+        }
+    }
+    input
 }
 
 /// A step that is checked, with its order.
