@@ -7,18 +7,22 @@ mod commands;
 mod event;
 mod model;
 mod parcel;
+mod problem;
 pub mod queries;
 mod reason;
 mod record;
+mod service;
 mod street;
 mod units;
+mod unship;
 
 pub use commands::*;
 pub use event::{Change, Changed};
 pub use model::*;
 pub use parcel::{Defaults, Route, defaults, details_of, hs_digits, sender};
+pub use problem::ParcelProblem;
 pub use reason::Reason;
-pub use record::{LabelWork, LabelsByTime};
+pub use record::{LabelWork, LabelsByTime, LabelsToCheck};
 
 /// The name of the worker's lease.
 pub const QUEUE: &str = "labels";

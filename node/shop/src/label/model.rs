@@ -1,11 +1,12 @@
 //! The records of labels, and what a carrier says about them.
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
 use utoipa::ToSchema;
 
 use crate::catalog::Slug;
 use crate::ids::{LabelId, LocationId, OrderId};
-use crate::label::Reason;
+use crate::label::{ParcelProblem, Reason};
 use crate::order::{Order, Tracking};
 use crate::{Code, Private, Rejection, Timestamp};
 
@@ -65,6 +66,11 @@ pub struct Label {
     /// When the state last changed.
     pub changed_at: Timestamp,
     pub calls: Calls,
+    #[serde(with = "Since::<11>")]
+    pub problem: Option<ParcelProblem>,
+    /// Whether staff have yet to deal with its `problem`, its `reason`, or the parcel's return.
+    #[serde(with = "Since::<11>")]
+    pub needs_attention: bool,
 }
 
 /// The worker's calls for a label.
@@ -156,6 +162,8 @@ pub enum Progress {
     Parcel {
         status: ParcelStatus,
         at: Option<Timestamp>,
+        #[serde(with = "Since::<11>")]
+        problem: Option<ParcelProblem>,
     },
     Canceled,
     /// A queued cancellation has failed.

@@ -4,9 +4,10 @@ use storage::{Fault, Read, ReadBytes};
 
 use crate::catalog::{Skus, Slug, VariantDetails};
 use crate::ids::{LocationId, OrderId};
-use crate::label::Street;
+use crate::label::{Street, service};
 use crate::order::{Deliveries, Delivery, Line, Order};
 use crate::pricing::Area;
+use crate::pricing::shipping::CarrierService;
 use crate::pricing::tax::needs_customs;
 use crate::user::Address;
 use crate::{Code, Halt, Rejection, detail, inventory, providers, storefront, withdrawal};
@@ -16,13 +17,20 @@ use crate::{Code, Halt, Rejection, detail, inventory, providers, storefront, wit
 pub struct Defaults {
     pub connection: Option<Slug>,
     pub service: Option<String>,
+    /// The services that may deliver to the buyer's pickup point.
+    pub point_services: Vec<CarrierService>,
     /// The goods that are neither shipped, withdrawn nor claimed.
     pub lines: Vec<(u16, u32)>,
     pub weight_grams: Option<u32>,
     pub street: Option<Street>,
 }
 
-pub fn defaults(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Defaults, Fault> {
+pub fn defaults(
+    read: &dyn ReadBytes,
+    id: OrderId,
+    order: &Order,
+    active_version: u32,
+) -> Result<Defaults, Fault> {
     let mut free = withdrawal::may_ship(read, id, order)?;
     for &(at, units) in order.requested_label().into_iter().flat_map(|label| &label.lines) {
         free[usize::from(at)] = free[usize::from(at)].saturating_sub(units);
@@ -30,13 +38,15 @@ pub fn defaults(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Defa
     let lines = goods(read, order)?.into_iter().map(|(at, _)| (at, free[usize::from(at)]));
     let lines = Vec::from_iter(lines.filter(|(_, units)| *units > 0));
     let connection = default_connection(read, order)?;
-    let service = order.carrier_service().filter(|service| Some(&service.connection) == connection.as_ref());
+    let service = service::preferred(read, order, active_version)?
+        .filter(|service| Some(&service.connection) == connection.as_ref());
     Ok(Defaults {
-        service: service.map(|service| service.code.clone()),
+        service: service.map(|service| service.code),
+        point_services: service::to_point(read, order, active_version)?,
         connection,
         weight_grams: weight(read, order, &lines)?.ok().filter(|grams| *grams > 0),
         lines,
-        street: recipient(order).and_then(|address| Street::split(&address.line1)),
+        street: recipient(order).and_then(|address| Street::of(address, active_version)),
     })
 }
 

@@ -4,6 +4,7 @@ use crate::ids::LabelId;
 use crate::label::{Change, Changed, Label, ParcelStatus, Reason, State, not_found};
 use crate::order::record::Draft;
 use crate::tables::Present;
+use crate::version::PROVIDER_DETAILS_SINCE;
 use crate::{Ctx, Event, Halt, Outcome, Private, Timestamp, order, table};
 
 pub(super) const MINUTE_MILLIS: u64 = 60 * 1_000;
@@ -18,6 +19,10 @@ table!(
     /// All labels, by the time of their request.
     LabelsByTime: (Timestamp, LabelId) => Present,
     audit: None, secrets: None, files: None, personal: None;
+
+    /// The labels that [need attention](Label::needs_attention), by the time of their request.
+    LabelsToCheck: (Timestamp, LabelId) => Present,
+    audit: None, secrets: None, files: None, personal: None;
 );
 
 type WorkKey = ((String, bool), Timestamp, LabelId);
@@ -27,20 +32,22 @@ pub(super) struct Record {
     pub id: LabelId,
     pub draft: Draft,
     key_before: Option<WorkKey>,
+    needed_attention: bool,
 }
 
 impl Record {
     pub fn load(ctx: &Ctx<'_, '_>, id: LabelId) -> Result<Self, Halt> {
         let draft = Draft::find(ctx, id.order())?.ok_or_else(|| not_found(id))?;
         let key_before = work_key(id, draft.order.label(id)?);
-        Ok(Self { id, draft, key_before })
+        let needed_attention = draft.order.label(id)?.needs_attention;
+        Ok(Self { id, draft, key_before, needed_attention })
     }
 
     pub fn add(ctx: &mut Ctx<'_, '_>, mut draft: Draft, label: Label) -> Result<Self, Halt> {
         draft.order.labels.push(label);
         let id = LabelId::of(draft.id, draft.order.labels.len() as u8);
         ctx.tx.insert::<LabelsByTime>(&(ctx.now, id), &Present)?;
-        Ok(Self { id, draft, key_before: None })
+        Ok(Self { id, draft, key_before: None, needed_attention: false })
     }
 
     pub fn label(&self) -> &Label {
@@ -55,9 +62,20 @@ impl Record {
         self.label_mut().reason = Some(Private(reason));
     }
 
+    /// As [`Record::explain`], for a result that staff do not expect.
+    pub fn alert(&mut self, ctx: &Ctx<'_, '_>, reason: Reason) {
+        self.explain(reason);
+        self.ask_for_attention(ctx);
+    }
+
+    pub fn ask_for_attention(&mut self, ctx: &Ctx<'_, '_>) {
+        self.label_mut().needs_attention = ctx.active_version >= PROVIDER_DETAILS_SINCE;
+    }
+
     /// Moves the label to the state that follows from the change, emits it, and schedules the next call.
     pub fn change(&mut self, ctx: &mut Ctx<'_, '_>, change: Change) {
         let label = self.label_mut();
+        let was_queued = label.is_cancel_queued;
         let state = match change {
             Change::Requested => Some(State::Requested),
             Change::Bought | Change::CancelRefused => Some(State::Bought),
@@ -69,6 +87,11 @@ impl Record {
         if let Some(state) = state {
             (label.state, label.changed_at) = (state, ctx.now);
             label.is_cancel_queued = change == Change::CancelQueued;
+        }
+        // Whoever cancels a label has dealt with it.
+        if matches!(change, Change::CancelRequested | Change::CancelQueued | Change::Canceled) && !was_queued
+        {
+            label.needs_attention = false;
         }
         label.schedule(ctx.now);
         let parcel_status = label.parcel;
@@ -84,6 +107,12 @@ impl Record {
         }
         if let Some(key) = work_key(self.id, self.label()) {
             ctx.tx.put::<LabelWork>(&key, &Present)?;
+        }
+        let key = (self.label().created_at, self.id);
+        if self.label().needs_attention && !self.needed_attention {
+            ctx.tx.insert::<LabelsToCheck>(&key, &Present)?;
+        } else if !self.label().needs_attention && self.needed_attention {
+            ctx.tx.delete::<LabelsToCheck>(&key)?;
         }
         if self.draft.order.personal.is_none() {
             self.draft.order.erase_labels();

@@ -1,11 +1,29 @@
-//! Splits the first line of an address. Apply does this, so a change needs a new active version.
+//! Finds the house number in an address. Apply does this, so a change needs a new active version.
 
 use crate::label::Street;
+use crate::user::Address;
+use crate::version::PROVIDER_DETAILS_SINCE;
 
 const PARTS_OF_A_HOUSE: &[&str] =
     &["apt", "apartment", "flat", "floor", "room", "unit", "suite", "whg", "wohnung", "etage", "top", "bus"];
 
 impl Street {
+    /// Returns `None` unless the two lines together have one clear house number.
+    pub fn of(address: &Address, active_version: u32) -> Option<Self> {
+        let first = address.line1.trim();
+        let second = address.line2.as_deref().unwrap_or_default().trim();
+        let split = Self::split(&address.line1);
+        if active_version < PROVIDER_DETAILS_SINCE || !second.split([' ', ',']).next().is_some_and(is_number)
+        {
+            return split;
+        }
+        if !first.contains(|c: char| c.is_ascii_digit()) {
+            return Self::split(&format!("{first} {second}")).filter(|street| street.house_number == second);
+        }
+        // After `Plein 1944`, a `12` is the house. After `Hauptweg 5`, it is a flat. Only a person can tell.
+        split.filter(|street| street.house_number == second || first.starts_with(&street.house_number))
+    }
+
     /// Returns `None` unless the line has one number, at its start or its end.
     pub fn split(line: &str) -> Option<Self> {
         // Many type `Hauptstr.5` or `Hauptweg5`, but `Q7` is a name.

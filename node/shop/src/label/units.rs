@@ -1,15 +1,14 @@
-//! What a label does to its units: it claims them, ships them, and gives them back.
+//! What a label does to its units: it claims them, and ships them.
 
 use storage::{Read, ReadBytes};
 
-use super::Reason;
 use super::record::Record;
 use crate::catalog::Skus;
-use crate::ids::{FulfilmentId, OrderId};
-use crate::inventory::{self, Outstanding, Stock};
+use crate::ids::OrderId;
+use crate::inventory::{self, Stock};
 use crate::order::record::erased;
-use crate::order::{self, FulfilOrder, Order, Shipped, Status};
-use crate::{Code, Ctx, Event, Halt, Rejection, detail};
+use crate::order::{FulfilOrder, Order};
+use crate::{Code, Ctx, Halt, Rejection, detail};
 
 impl Order {
     /// Rejects a change that must wait until the requested label is bought or has failed.
@@ -98,46 +97,6 @@ impl Record {
         let ordinal = self.draft.order.fulfilments.len() as u8;
         let label = self.label_mut();
         (label.fulfilment, label.sources) = (Some(ordinal), sources);
-        Ok(())
-    }
-
-    /// Cancels the label's fulfilment, unless something else relies on it. Its units go back to where they came from.
-    pub fn unship(&mut self, ctx: &mut Ctx<'_, '_>) -> Result<(), Halt> {
-        let label = self.label().clone();
-        let Some(ordinal) = label.fulfilment else { return Ok(()) };
-        let (order_id, order, at) = (self.draft.id, &mut self.draft.order, usize::from(ordinal) - 1);
-        let numbers =
-            [&order.fulfilments[at].tracking, &label.tracking].map(|it| it.as_ref().map(|it| &it.number));
-        if order.fulfilments[at].delivered_at.is_some() || numbers[0].is_some() && numbers[0] != numbers[1] {
-            self.explain(Reason::ShippedOtherwise);
-            return Ok(());
-        }
-        if order.bad_debt() > 0
-            || label.lines.iter().any(|(line, units)| order.returnable_units(*line) < *units)
-        {
-            self.explain(Reason::UnitsInUse);
-            return Ok(());
-        }
-        let mut rows = Outstanding::new();
-        for &(position, location, mut units) in &label.sources {
-            let line = &mut order.lines[usize::from(position)];
-            inventory::add_to(&mut rows, &line.sku, line.variant, location, units);
-            for from in line.allocations.iter_mut().filter(|from| from.location == location) {
-                let taken = from.shipped.min(units);
-                (from.shipped, units) = (from.shipped - taken, units - taken);
-            }
-        }
-        inventory::cancel_fulfilment(ctx, order_id, rows)?;
-        (order.fulfilments[at].lines, order.fulfilments[at].tracking) = (Vec::new(), None);
-        order.status = Status::Open;
-        ctx.emit(Event::Order(order::Event::FulfilmentCanceled(Shipped {
-            order_id,
-            number: order.number,
-            fulfilment_id: FulfilmentId::of(order_id, ordinal),
-            units: label.lines.iter().map(|(_, units)| u64::from(*units)).sum(),
-        })));
-        let label = self.label_mut();
-        (label.fulfilment, label.sources) = (None, Vec::new());
         Ok(())
     }
 }

@@ -5,7 +5,7 @@
 //! looking it up, and [settles](super::settle) late money.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, ReadBytes, Span};
+use storage::{Fault, Read, ReadBytes, Since, Span};
 
 use crate::codes::Code;
 use crate::ctx::Ctx;
@@ -44,6 +44,19 @@ pub struct Connected {
     /// The connection's rules when the attempt began, with only the order's currency.
     pub rules: Rules,
     pub is_watched: bool,
+    #[serde(with = "Since::<11>")]
+    pub transaction: Option<Transaction>,
+}
+
+/// A provider's record of the money of a payment, if it keeps that apart from the payment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Transaction {
+    /// The id on the merchant's statements and on the buyer's receipt, at most 255 bytes.
+    pub id: String,
+    /// The provider's code for why it is pending, at most 64 bytes of ASCII.
+    pub pending_reason: Option<String>,
+    /// Whether it stays pending until the merchant acts at the provider.
+    pub awaits_merchant: bool,
 }
 
 impl Attempt {
@@ -60,6 +73,15 @@ impl Attempt {
     /// Returns what people call its connection, such as `PayPal`.
     pub fn provider_title(&self) -> Option<&str> {
         self.connected.as_ref().map(|connected| connected.title.as_str())
+    }
+
+    pub fn transaction(&self) -> Option<&Transaction> {
+        self.connected.as_ref()?.transaction.as_ref()
+    }
+
+    /// Returns whether the money arrives only after the merchant has acted at the provider.
+    pub fn awaits_merchant(&self) -> bool {
+        self.is_clearing() && self.transaction().is_some_and(|transaction| transaction.awaits_merchant)
     }
 
     pub(super) fn rules(&self) -> Option<&Rules> {
@@ -131,6 +153,7 @@ pub(super) fn attempt(now: Timestamp, connection: &Connection, order: &Order) ->
             account: connection.account.clone(),
             rules,
             is_watched: false,
+            transaction: None,
         })),
         ..Attempt::new(now, Provider::Connected, connection.name.to_string(), CaptureMode::Automatic, amount)
     })

@@ -9,7 +9,7 @@ use shop::inventory::SetStock;
 use shop::order::PlaceOrder;
 use shop::payment::{
     Call, CancelAttempt, Choice, CurrencyRule, Dispute, DisputeStatus, ObserveConnected, OpenAttempt,
-    Operation, PaymentReport, PaymentStatus, Provider, Report, ReportAbsent, Rules, Source,
+    Operation, PaymentReport, PaymentStatus, Provider, Report, ReportAbsent, Rules, Source, Transaction,
 };
 use shop::providers::{Account, Connection, SetConnection};
 use shop::{Currency, Money};
@@ -19,6 +19,28 @@ use crate::money::send;
 use crate::script::{Player, fence, fill, lines, order, placed, set_up};
 
 pub fn play() -> Vec<Entry> {
+    pay_twice().0.into_entries()
+}
+
+/// From active version 11, a payment keeps its provider's transaction.
+pub fn play_transactions() -> Vec<Entry> {
+    let (mut player, payment) = pay_twice();
+    player.ok(RaiseActiveVersion { to: 11, program: "0.5.0".into() });
+    for (status, reason) in
+        [(PaymentStatus::Captured, None), (PaymentStatus::Processing, Some("review".to_owned()))]
+    {
+        let transaction =
+            Some(Transaction { id: "T1".into(), awaits_merchant: reason.is_some(), pending_reason: reason });
+        player.ok(ObserveConnected {
+            transaction,
+            source: Source::Webhook,
+            ..seen("wallet", payment, status)
+        });
+    }
+    player.into_entries()
+}
+
+fn pay_twice() -> (Player, PaymentId) {
     let mut player = Player::new();
     set_up(&mut player);
     fill(&mut player);
@@ -67,7 +89,7 @@ pub fn play() -> Vec<Entry> {
     let dispute =
         Some(Dispute { object: "d".into(), status, amount, reason: "other".into(), respond_by: None });
     player.ok(ObserveConnected { dispute, ..seen("wallet", second, PaymentStatus::Captured) });
-    player.into_entries()
+    (player, second)
 }
 
 fn seen(name: &str, payment: PaymentId, status: PaymentStatus) -> ObserveConnected {
@@ -91,5 +113,6 @@ fn seen(name: &str, payment: PaymentId, status: PaymentStatus) -> ObserveConnect
         source: Source::Poll,
         report,
         dispute: None,
+        transaction: None,
     }
 }

@@ -5,8 +5,8 @@ use shop::cluster::RaiseActiveVersion;
 use shop::ids::{LabelId, OrderId};
 use shop::inventory::{self, UpdateLocation};
 use shop::label::{
-    Bought, CancelLabel, Cancellation, IN_FLIGHT_MILLIS, Label, ParcelStatus, Progress, Purchase,
-    RefreshLabel, Report, ReportLabel, RequestLabel, Rules, State, Street,
+    AcknowledgeLabel, Bought, CancelLabel, Cancellation, IN_FLIGHT_MILLIS, Label, ParcelProblem,
+    ParcelStatus, Progress, Purchase, RefreshLabel, Report, ReportLabel, RequestLabel, Rules, State, Street,
 };
 use shop::order::{PlaceOrder, Tracking, queries};
 use shop::providers::{Account, Connection, SetConnection};
@@ -16,6 +16,32 @@ use crate::Entry;
 use crate::script::{DAY_MILLIS, Player, content, fence, fill, lines, order, placed, set_up};
 
 pub fn play() -> Vec<Entry> {
+    let (mut player, order) = open();
+    without_keys(&mut player, LabelId::of(order, 1));
+    with_keys(&mut player, LabelId::of(order, 2));
+    never_arrives(&mut player, LabelId::of(order, 3));
+    player.into_entries()
+}
+
+/// From active version 11, a label keeps the carrier's problem, and follows a cancellation that is queued there.
+pub fn play_problems() -> Vec<Entry> {
+    let (mut player, order) = open();
+    let label = LabelId::of(order, 1);
+    connect(&mut player, 0);
+    request(&mut player, order);
+    absent(&mut player, label);
+    report(&mut player, label, Report::Answered(bought(label)));
+    assert_eq!(report(&mut player, label, Report::Tracked(Progress::Canceling)).state, State::Bought);
+    player.ok(RaiseActiveVersion { to: 11, program: "0.5.0".into() });
+    let problem = Some(ParcelProblem::AddressInvalid);
+    let stuck = Progress::Parcel { status: ParcelStatus::Announced, at: None, problem };
+    assert!(report(&mut player, label, Report::Tracked(stuck)).needs_attention);
+    player.ok(AcknowledgeLabel { label });
+    assert_eq!(report(&mut player, label, Report::Tracked(Progress::Canceling)).fulfilment, None);
+    player.into_entries()
+}
+
+fn open() -> (Player, OrderId) {
     let mut player = Player::new();
     set_up(&mut player);
     fill(&mut player);
@@ -30,10 +56,7 @@ pub fn play() -> Vec<Entry> {
     let address = Some(shop::user::Address { name, line1, city, country, ..Default::default() });
     player.ok(UpdateLocation { id, if_revision: 0, name: "Main".into(), address, is_closed: false });
     let order = placed(Ok(player.ok(place)));
-    without_keys(&mut player, LabelId::of(order, 1));
-    with_keys(&mut player, LabelId::of(order, 2));
-    never_arrives(&mut player, LabelId::of(order, 3));
-    player.into_entries()
+    (player, order)
 }
 
 /// A carrier that would sell a second label is not asked again while the first call may be in flight.
@@ -74,7 +97,7 @@ fn with_keys(player: &mut Player, label: LabelId) {
     let delivered = report(
         player,
         label,
-        Report::Tracked(Progress::Parcel { status: ParcelStatus::Delivered, at: None }),
+        Report::Tracked(Progress::Parcel { status: ParcelStatus::Delivered, at: None, problem: None }),
     );
     assert_eq!((delivered.state, delivered.fulfilment), (State::Bought, Some(2)));
 }
@@ -84,7 +107,8 @@ fn never_arrives(player: &mut Player, label: LabelId) {
     absent(player, label);
     report(player, label, Report::Answered(bought(label)));
     player.now_ms += 45 * DAY_MILLIS;
-    let moving = Report::Tracked(Progress::Parcel { status: ParcelStatus::InTransit, at: None });
+    let moving =
+        Report::Tracked(Progress::Parcel { status: ParcelStatus::InTransit, at: None, problem: None });
     assert_eq!(report(player, label, moving).calls.due_at, None);
     player.ok(RefreshLabel { label });
     assert!(stored(player, label).calls.due_at.is_some());

@@ -4,11 +4,12 @@ use crate::command::Execute;
 use crate::ids::{FulfilmentId, LabelId};
 use crate::label::record::Record;
 use crate::label::{
-    Bought, Cancellation, Change, IN_FLIGHT_MILLIS, ParcelStatus, Progress, Purchase, Reason, Route, State,
-    queries,
+    Bought, Cancellation, Change, IN_FLIGHT_MILLIS, ParcelProblem, ParcelStatus, Progress, Purchase, Reason,
+    Route, State, queries,
 };
 use crate::lease::Fence;
 use crate::order::DeliverFulfilment;
+use crate::version::PROVIDER_DETAILS_SINCE;
 use crate::{Code, Ctx, Halt, Outcome, Rejection, Timestamp};
 
 /// How long the next holder of the lease waits for the result of a purchase.
@@ -152,7 +153,7 @@ impl Record {
         self.change(ctx, Change::Bought);
         if is_wanted && can_ship {
             if is_adopted {
-                self.explain(Reason::Adopted);
+                self.alert(ctx, Reason::Adopted);
             }
             return self.ship(ctx);
         }
@@ -169,7 +170,7 @@ impl Record {
             // The decision can take weeks, and is only about the postage. The order must not wait for it.
             Cancellation::Queued => self.change(ctx, Change::CancelQueued),
             Cancellation::Refused(reason) => {
-                self.explain(Reason::CancelRefused(reason.into_inner()));
+                self.alert(ctx, Reason::CancelRefused(reason.into_inner()));
                 self.change(ctx, Change::CancelRefused);
                 return Ok(());
             }
@@ -185,15 +186,35 @@ impl Record {
                 self.canceled(ctx, Cancellation::Done)
             }
             Progress::CancellationFailed if label.is_cancel_queued => {
-                self.explain(Reason::CancellationFailed);
+                self.alert(ctx, Reason::CancellationFailed);
                 self.change(ctx, Change::CancelRefused);
                 Ok(())
             }
-            Progress::Parcel { status, at } if Some(status) > label.parcel => self.moved(ctx, status, at),
-            Progress::Parcel { .. }
-            | Progress::Canceled
-            | Progress::CancellationFailed
-            | Progress::Canceling => Ok(()),
+            // Somebody has canceled it at the carrier.
+            Progress::Canceling
+                if ctx.active_version >= PROVIDER_DETAILS_SINCE
+                    && label.parcel == Some(ParcelStatus::Announced)
+                    && !label.is_cancel_queued =>
+            {
+                self.canceled(ctx, Cancellation::Queued)
+            }
+            Progress::Parcel { status, at, problem } => {
+                let known = label.parcel;
+                // An earlier status is outdated or unknown, so it does not show that a problem is solved.
+                if problem.is_some() || Some(status) >= known {
+                    self.note_problem(problem);
+                }
+                if Some(status) > known { self.moved(ctx, status, at) } else { Ok(()) }
+            }
+            Progress::Canceled | Progress::CancellationFailed | Progress::Canceling => Ok(()),
+        }
+    }
+
+    fn note_problem(&mut self, problem: Option<ParcelProblem>) {
+        let label = self.label_mut();
+        if label.problem != problem {
+            label.problem = problem;
+            label.needs_attention = problem.is_some() || (label.needs_attention && label.reason.is_some());
         }
     }
 
@@ -208,8 +229,11 @@ impl Record {
         }
         self.label_mut().parcel = Some(status);
         self.change(ctx, Change::Tracked);
+        if status == ParcelStatus::Returned {
+            self.ask_for_attention(ctx);
+        }
         if self.label().fulfilment.is_none() {
-            self.explain(Reason::SentAnyway);
+            self.alert(ctx, Reason::SentAnyway);
             if status != ParcelStatus::Returned && self.can_ship(&*ctx.tx)? {
                 self.ship(ctx)?;
             }

@@ -8,7 +8,7 @@ use crate::command::Execute;
 use crate::ids::OrderId;
 use crate::label::record::Record;
 use crate::label::{
-    Calls, Change, Label, MAX_LABELS, MAX_WEIGHT_GRAMS, Route, Rules, State, Street, parcel, units,
+    Calls, Change, Label, MAX_LABELS, MAX_WEIGHT_GRAMS, Route, Rules, State, Street, parcel, service, units,
 };
 use crate::order::Order;
 use crate::order::record::Draft;
@@ -33,7 +33,7 @@ pub struct RequestLabel {
 impl Execute for RequestLabel {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let draft = Draft::load(ctx, self.order)?;
-        let label = self.plan(&*ctx.tx, &draft.order, ctx.now)?;
+        let label = self.plan(&*ctx.tx, &draft.order, ctx.now, ctx.active_version)?;
         let mut record = Record::add(ctx, draft, label)?;
         record.change(ctx, Change::Requested);
         record.save(ctx)
@@ -46,7 +46,13 @@ fn invalid(pointer: &str, detail: impl Into<Detail>) -> Halt {
 
 impl RequestLabel {
     /// Returns the label that the command would request, or its rejection.
-    pub fn plan(&self, read: &dyn ReadBytes, order: &Order, now: Timestamp) -> Result<Label, Halt> {
+    pub fn plan(
+        &self,
+        read: &dyn ReadBytes,
+        order: &Order,
+        now: Timestamp,
+        active_version: u32,
+    ) -> Result<Label, Halt> {
         order.check_no_label_requested()?;
         if order.labels.len() >= MAX_LABELS {
             let detail = detail!("an order can have at most {most} labels", most = MAX_LABELS);
@@ -55,11 +61,11 @@ impl RequestLabel {
         let lines = self.units(read, order, now)?;
         let (connection, rules) = self.carrier(read, order)?;
         let to_pickup_point = order.pickup_point().is_some() && !self.ignore_pickup_point;
-        let service = self.service(order, &connection, to_pickup_point)?;
+        let service = self.service(read, order, &connection, to_pickup_point, active_version)?;
         let route = Route::of(read, order, &lines, to_pickup_point)?;
         let street = match &self.street {
             None if rules.needs_house_number => {
-                Some(Private(Street::split(&route.to.line1).ok_or_else(|| {
+                Some(Private(Street::of(route.to, active_version).ok_or_else(|| {
                     invalid(
                         "/house_number",
                         detail!(
@@ -93,6 +99,8 @@ impl RequestLabel {
             created_at: now,
             changed_at: now,
             calls: Calls::default(),
+            problem: None,
+            needs_attention: false,
         })
     }
 
@@ -139,8 +147,16 @@ impl RequestLabel {
         Ok((found, rules))
     }
 
-    fn service(&self, order: &Order, connection: &Connection, to_pickup_point: bool) -> Result<String, Halt> {
-        let of_method = order.carrier_service().filter(|service| service.connection == connection.name);
+    fn service(
+        &self,
+        read: &dyn ReadBytes,
+        order: &Order,
+        connection: &Connection,
+        to_pickup_point: bool,
+        active_version: u32,
+    ) -> Result<String, Halt> {
+        let preferred = service::preferred(read, order, active_version)?;
+        let of_method = preferred.as_ref().filter(|service| service.connection == connection.name);
         let of_method = of_method.filter(|service| service.needs_point == to_pickup_point).map(|it| &it.code);
         let Some(code) = self.service.as_ref().or(of_method) else {
             return Err(invalid(
@@ -148,7 +164,9 @@ impl RequestLabel {
                 detail!("the order's shipping method has no service for this parcel: choose one"),
             ));
         };
-        if to_pickup_point && Some(code) != of_method {
+        let to_point = service::to_point(read, order, active_version)?;
+        if to_pickup_point && !to_point.iter().any(|it| it.connection == connection.name && it.code == *code)
+        {
             let detail = detail!(
                 "the buyer's pickup point belongs to another service: use that one, or confirm delivery to the shipping address"
             );

@@ -1,4 +1,5 @@
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use super::ObserveDispute;
 use super::observe::{Observer, change, emit_change, mismatch};
@@ -10,7 +11,7 @@ use crate::lease::Fence;
 use crate::order::Status;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
-use crate::payment::connected::{self, Shown, give_up, is_restored, note_try};
+use crate::payment::connected::{self, Shown, Transaction, give_up, is_restored, note_try};
 use crate::payment::settle::settle;
 use crate::payment::{
     self, Answer, Attempt, Dispute, MAX_KEYS, Mismatch, Operation, PaymentReport, PaymentStatus, Provider,
@@ -34,6 +35,9 @@ pub struct ObserveConnected {
     pub report: Report,
     /// A dispute of the reported payment. If it is set, only the dispute is recorded.
     pub dispute: Option<Dispute>,
+    /// The transaction of the reported payment.
+    #[serde(with = "Since::<11>")]
+    pub transaction: Option<Transaction>,
 }
 
 impl Execute for ObserveConnected {
@@ -134,12 +138,21 @@ impl ObserveConnected {
         };
         attempt.object = Some(report.object.clone());
         attempt.hosted.get_or_insert_default().session = Some(report.object.clone());
+        let is_outdated = attempt.state == State::Captured && status != PaymentStatus::Captured;
+        let has_news =
+            !is_outdated && self.transaction.is_some() && self.transaction.as_ref() != attempt.transaction();
+        if has_news && let Some(connected) = &mut attempt.connected {
+            connected.transaction.clone_from(&self.transaction);
+        }
         let is_revived = storage::planted!("capture-without-stock") && is_idle && attempt.is_watched();
         let next = match status {
             PaymentStatus::Authorized if is_revived => Next::State(State::Authorized),
             _ => next(attempt, status, self.source, wanted, ctx.now),
         };
         match next {
+            Next::Same if self.source == Source::Webhook && has_news => {
+                return draft.save_quietly(ctx).map(|()| NOTHING_NEW);
+            }
             Next::Same if self.source == Source::Webhook => return Ok(NOTHING_NEW),
             Next::Same => {
                 let shown = if status == PaymentStatus::Processing { Shown::Nothing } else { Shown::Unpaid };

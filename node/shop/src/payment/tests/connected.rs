@@ -102,7 +102,14 @@ impl Case {
     fn see(&mut self, id: PaymentId, status: PaymentStatus, source: Source) {
         let Attempt { method: connection, amount, .. } = self.attempt(id);
         let report = report(id, status, amount);
-        self.desk.harness.ok(ObserveConnected { fence: None, connection, source, report, dispute: None });
+        self.desk.harness.ok(ObserveConnected {
+            fence: None,
+            connection,
+            source,
+            report,
+            dispute: None,
+            transaction: None,
+        });
     }
 
     fn is_taken(&mut self, name: &str, report: Report, dispute: Option<Dispute>) -> bool {
@@ -112,6 +119,7 @@ impl Case {
             source: Source::Webhook,
             report,
             dispute,
+            transaction: None,
         };
         !matches!(self.desk.harness.ok(command), Outcome::Payment(payment::Outcome::Quarantined(_)))
     }
