@@ -136,6 +136,7 @@ pub fn one(attempt: &AttemptView) -> Vec<Table> {
         ("next action", Cell::maybe(next_action)),
         ("act until", Cell::maybe(attempt.act_until.map(format_time))),
         ("provider's id", Cell::maybe(attempt.provider_object.as_ref())),
+        ("transaction", Cell::maybe(attempt.transaction_id.as_ref())),
         ("created", Cell::time(attempt.created_at)),
         ("changed", Cell::time(attempt.updated_at)),
     ]);

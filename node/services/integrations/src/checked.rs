@@ -67,6 +67,10 @@ impl Checked {
             PaymentStatus::Declined { code } => tidy(code),
             _ => {}
         }
+        if let Some(transaction) = &mut seen.transaction {
+            check_object(&transaction.id, seen.amount.amount)?;
+            transaction.pending_reason.iter_mut().for_each(tidy);
+        }
         let ids = BTreeSet::from_iter(seen.refunds.iter().map(|refund| &refund.provider_refund_id));
         require(ids.len() == seen.refunds.len(), "has two refunds with the same id")?;
         require(ids.len() <= MAX_LISTED, "has too many refunds")?;

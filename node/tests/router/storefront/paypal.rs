@@ -88,6 +88,7 @@ impl Connected {
                 source,
                 report,
                 dispute: None,
+                transaction: translate::transaction(seen, shop::VERSIONS.most),
             });
         }
     }
@@ -264,6 +265,40 @@ async fn amounts_have_paypals_decimals_and_a_refused_address_is_left_out() {
     for (currency, code) in [("TWD", "decimals_not_supported"), ("RON", "invalid_currency_code")] {
         let refused = it.client().create_session(&session(currency, money(150, currency), "A")).await;
         assert_eq!(refused.unwrap_err().code(), code);
+    }
+}
+
+#[tokio::test]
+async fn an_address_that_is_refused_at_the_capture_is_removed_or_named() {
+    let it = Connected::open().await;
+    let declined = PaymentStatus::Declined { code: codes::ADDRESS_INVALID.to_owned() };
+    for (can_remove, status) in [(true, PaymentStatus::Captured), (false, declined)] {
+        it.fake.account().removes_addresses = can_remove;
+        let sale = it.order().await;
+        it.act(&sale, Action::RefuseAddress).await;
+        for _ in 0..2 {
+            let seen = it.capture(&sale).await.unwrap();
+            assert_eq!((&seen.status, seen.attempt_id), (&status, Some(sale.attempt.to_string())));
+        }
+    }
+}
+
+#[tokio::test]
+async fn staff_find_a_transaction_and_hear_when_it_waits_for_them() {
+    let it = Connected::open().await;
+    let count =
+        async |query: &str| it.get(&format!("orders?{query}")).await["data"].as_array().unwrap().len();
+    for (approval, problems) in [(Action::PayLater, 0), (Action::AwaitMerchant, 1)] {
+        let sale = it.order().await;
+        it.act(&sale, approval).await;
+        it.record(&it.capture(&sale).await.unwrap());
+        assert_eq!(count("view=payment_problems").await, problems);
+        it.act(&sale, Action::Settle).await;
+        assert_eq!(count("view=payment_problems").await, 0);
+        let transaction = it.fake.ledger().pop().unwrap().capture.unwrap().id;
+        for id in [transaction, sale.id] {
+            assert_eq!(count(&format!("q={id}")).await, 1, "{id}");
+        }
     }
 }
 

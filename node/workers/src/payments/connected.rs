@@ -42,6 +42,7 @@ impl Reread {
     pub async fn run(
         self,
         client: Arc<dyn HostedPayments>,
+        active_version: u32,
         found: &mut Vec<ObserveConnected>,
     ) -> Result<(), CallError> {
         let provider = Checked { client: Ok(client), attempt: self.attempt };
@@ -58,6 +59,7 @@ impl Reread {
             source: Source::Webhook,
             report,
             dispute,
+            transaction: translate::transaction(&seen, active_version),
         };
         let reports = translate::reports(&seen, shop::version::CONNECTED_PAYMENTS_SINCE);
         found.extend(reports.iter().map(|(_, report)| command(report.clone(), None)));
@@ -81,6 +83,9 @@ pub fn is_news(view: &View<'_>, command: &ObserveConnected) -> Result<bool, Faul
     let Some(attempt) = attempt else { return Ok(true) };
     Ok(match (&command.report, &command.dispute) {
         (_, Some(dispute)) => !attempt.disputes.contains(dispute),
+        (Report::Payment(_), None) if command.transaction.is_some() && attempt.transaction().is_none() => {
+            true
+        }
         (Report::Payment(report), None) => attempt.state != State::Captured && report.next_action.is_none(),
         (Report::Refund(report), None) => !order.refunds.iter().any(|refund| {
             (refund.payment, refund.object.as_ref()) == (id, Some(&report.object))

@@ -71,10 +71,14 @@ fn request(
     let tag = personal.and_then(|personal| personal.details.language.clone());
     let texts = texts_of(view, order)?;
     let personal = personal.filter(|_| connection.is_none_or(|it| it.sees_personal_data));
+    let earlier = order.attempts.iter().take(usize::from(call.payment.ordinal()) - 1);
+    let is_address_refused = earlier
+        .filter(|other| other.connection() == attempt.connection())
+        .any(|other| other.failure.as_deref() == Some(codes::ADDRESS_INVALID));
     let purchase = Purchase {
         shop_name: settings::settings(view)?.store_name,
         order_number: order.number,
-        shipping_address: personal.and(order.delivery_address()).map(Private),
+        shipping_address: personal.and(order.delivery_address()).filter(|_| !is_address_refused).map(Private),
     };
     let request = CreateSession {
         key: IdempotencyKey::of(&call),

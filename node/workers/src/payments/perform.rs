@@ -453,11 +453,22 @@ impl Work<'_> {
                 return Ok(is_taken(&self.context.submit_and_see(command, self.trace).await?));
             }
         };
+        let transaction = match answer {
+            Answer::Payment(observed) => translate::transaction(observed, version),
+            Answer::Session(observed) => translate::transaction(&observed.payment, version),
+            Answer::Refund(_) => None,
+        };
         let mut taken = false;
         for (source, report) in reports {
             if let Some(connection) = self.call_context.connection.clone() {
-                let command =
-                    ObserveConnected { fence: fence.clone(), connection, source, report, dispute: None };
+                let command = ObserveConnected {
+                    fence: fence.clone(),
+                    connection,
+                    source,
+                    report,
+                    dispute: None,
+                    transaction: transaction.clone(),
+                };
                 taken |= is_taken(&self.context.submit_and_see(command, self.trace).await?);
                 // The refunds of a payment that does not match must not count as a response.
                 if !taken {

@@ -164,7 +164,8 @@ impl Account {
                 continue;
             };
             let mut found = Vec::new();
-            failure = reread.run(client.clone(), &mut found).await.err().or(failure);
+            failure =
+                reread.run(client.clone(), context.active_version(), &mut found).await.err().or(failure);
             for command in found {
                 if context.read_blocking(|view| is_news(view, &command))? {
                     context.submit(command, None).await?;

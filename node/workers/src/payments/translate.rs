@@ -4,11 +4,12 @@ use shop::Money;
 use shop::lease::Fence;
 use shop::payment::{
     CaptureMode, NextAction, ObserveSession, PaymentReport, PaymentStatus, Provider, RefundReport,
-    RefundStatus, Report, Source,
+    RefundStatus, Report, Source, Transaction,
 };
 use shop::private::Private;
 use shop::version::{
-    AUTHORIZATION_EXPIRY_SINCE, OUTSIDE_REFUNDS_SINCE, SERVICE_LINES_SINCE, TEST_MONEY_SINCE,
+    AUTHORIZATION_EXPIRY_SINCE, OUTSIDE_REFUNDS_SINCE, PROVIDER_DETAILS_SINCE, SERVICE_LINES_SINCE,
+    TEST_MONEY_SINCE,
 };
 use shopnode_integrations::payment;
 
@@ -27,6 +28,11 @@ pub fn reports(observed: &payment::Observed, active_version: u32) -> Vec<(Source
     }
     reports.extend(observed.refunds_in_order().filter_map(|shown| refund(&shown, active_version)));
     reports
+}
+
+/// Returns the transaction of a payment at a connected provider, once the shop can store it.
+pub fn transaction(observed: &payment::Observed, active_version: u32) -> Option<Transaction> {
+    observed.transaction.as_deref().filter(|_| active_version >= PROVIDER_DETAILS_SINCE).cloned()
 }
 
 /// Returns the command that reports a Checkout Session.

@@ -20,6 +20,8 @@ pub struct Account {
     pub tokens: Keys<()>,
     /// Whether the app has the feature "Customer disputes".
     pub shows_disputes: bool,
+    /// Whether an order can lose its address. The documents leave that open.
+    pub removes_addresses: bool,
     /// After this time, an order that was not captured is not found.
     pub order_lifetime: Duration,
     pub orders: BTreeMap<String, Order>,
@@ -88,6 +90,10 @@ pub enum Action {
     Decline,
     /// The buyer approves, and the capture is pending until `Settle` or `Deny`.
     PayLater,
+    /// As `PayLater`, but the merchant has to accept the payment.
+    AwaitMerchant,
+    /// The buyer approves, and the capture is refused with `SHIPPING_ADDRESS_INVALID` while the order has an address.
+    RefuseAddress,
     Settle,
     Deny,
     /// The merchant refunds the rest on PayPal's website.
@@ -117,7 +123,14 @@ impl Order {
 
     pub(super) fn actions(&self) -> &'static [Action] {
         match (self.capture.as_ref().map(|capture| capture.status), &self.dispute) {
-            (None, _) => &[Action::Approve, Action::ApproveAndClose, Action::Decline, Action::PayLater],
+            (None, _) => &[
+                Action::Approve,
+                Action::ApproveAndClose,
+                Action::Decline,
+                Action::PayLater,
+                Action::AwaitMerchant,
+                Action::RefuseAddress,
+            ],
             (Some("PENDING"), _) => &[Action::Settle, Action::Deny],
             (_, Some(Dispute { stage: "INQUIRY", outcome: None, .. })) => {
                 &[Action::Escalate, Action::Win, Action::Lose]
@@ -135,6 +148,7 @@ impl Account {
             secret: SECRET.to_owned(),
             tokens: Keys::new(9 * HOUR),
             shows_disputes: true,
+            removes_addresses: true,
             order_lifetime: 6 * HOUR,
             orders: BTreeMap::new(),
             webhooks: Vec::new(),
@@ -205,7 +219,12 @@ impl Account {
         let mut order = self.order(id).filter(|order| order.actions().contains(&action))?;
         let stage = order.dispute.as_ref().map_or("INQUIRY", |dispute| dispute.stage);
         match action {
-            Action::Approve | Action::ApproveAndClose | Action::Decline | Action::PayLater => {
+            Action::Approve
+            | Action::ApproveAndClose
+            | Action::Decline
+            | Action::PayLater
+            | Action::AwaitMerchant
+            | Action::RefuseAddress => {
                 order.approval = Some(action);
                 let resource = objects::order(&order, &self.base_url);
                 self.store(&order, "CHECKOUT.ORDER.APPROVED", &resource);

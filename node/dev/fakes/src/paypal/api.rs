@@ -42,6 +42,7 @@ pub(super) async fn respond(
         _ if header("paypal-request-id").len() > 108 => Err((400, "INVALID_STRING_LENGTH")),
         ("POST", ["v2", "checkout", "orders"]) => account.create_order(&key, body),
         ("GET", ["v2", "checkout", "orders", id]) => account.show_order(200, id),
+        ("PATCH", ["v2", "checkout", "orders", id]) => account.replace_unit(id, &body[0]),
         ("POST", ["v2", "checkout", "orders", id, "capture"]) => account.capture_order(&key, id),
         ("POST", ["v2", "payments", "captures", id, "refund"]) => account.refund_capture(&key, id, &body),
         (_, ["v1", "customer", ..]) if !account.shows_disputes => Err((403, "")),
@@ -165,6 +166,20 @@ impl Account {
         self.show_order(201, &id)
     }
 
+    fn replace_unit(&mut self, id: &str, patch: &Value) -> Outcome {
+        let order = self.orders.get_mut(id).ok_or(NOT_FOUND)?;
+        let is_unit = patch["op"] == "replace" && patch["path"] == "/purchase_units/@reference_id=='default'";
+        require(is_unit, 422, "NOT_PATCHABLE")?;
+        require(order.capture.is_none(), 422, "ORDER_ALREADY_COMPLETED")?;
+        let unit = &patch["value"];
+        require(self.removes_addresses || unit["shipping"].is_object(), 422, "MISSING_SHIPPING_ADDRESS")?;
+        order.amount = objects::read_money(&unit["amount"]).map_err(|issue| (422, issue))?;
+        text(&unit["invoice_id"]).clone_into(&mut order.invoice_id);
+        text(&unit["custom_id"]).clone_into(&mut order.custom_id);
+        order.request["purchase_units"][0] = unit.clone();
+        Ok((204, Value::Null))
+    }
+
     fn capture_order(&mut self, key: &str, id: &str) -> Outcome {
         if self.order_keys.get(key).is_some() {
             return self.show_order(200, id);
@@ -173,10 +188,13 @@ impl Account {
         require(order.capture.is_none(), 422, "ORDER_ALREADY_CAPTURED")?;
         let approval = order.approval.ok_or((422, "ORDER_NOT_APPROVED"))?;
         require(approval != Action::Decline, 422, "INSTRUMENT_DECLINED")?;
+        let has_address = order.request["purchase_units"][0]["shipping"].is_object();
+        require(approval != Action::RefuseAddress || !has_address, 422, "SHIPPING_ADDRESS_INVALID")?;
         let is_used =
             self.orders.values().any(|it| it.capture.is_some() && it.invoice_id == order.invoice_id);
         require(order.invoice_id.is_empty() || !is_used, 422, "DUPLICATE_INVOICE_ID")?;
-        self.capture(&mut order, if approval == Action::PayLater { "PENDING" } else { "COMPLETED" });
+        let is_pending = matches!(approval, Action::PayLater | Action::AwaitMerchant);
+        self.capture(&mut order, if is_pending { "PENDING" } else { "COMPLETED" });
         self.order_keys.insert(key, order.id);
         self.show_order(201, id)
     }

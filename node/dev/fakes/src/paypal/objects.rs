@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use shop::Money;
 
-use super::account::{Order, Refund};
+use super::account::{Action, Order, Refund};
 
 const CURRENCIES: &str =
     "AUD BRL CAD CHF CNY CZK DKK EUR GBP HKD HUF ILS JPY MXN MYR NOK NZD PHP PLN RUB SEK SGD THB TWD USD";
@@ -59,10 +59,16 @@ pub(super) fn capture(order: &Order) -> Value {
         refunded if refunded < order.captured() => "PARTIALLY_REFUNDED",
         _ => "REFUNDED",
     };
-    json!({
+    let mut shown = json!({
         "id": capture.id, "status": status, "amount": money(order.amount), "final_capture": true,
         "invoice_id": order.invoice_id, "custom_id": order.custom_id,
-    })
+    });
+    if status == "PENDING" {
+        let awaits_merchant = order.approval == Some(Action::AwaitMerchant);
+        let reason = if awaits_merchant { "RECEIVING_PREFERENCE_MANDATES_MANUAL_ACTION" } else { "ECHECK" };
+        shown["status_details"] = json!({"reason": reason});
+    }
+    shown
 }
 
 pub(super) fn refund(refund: &Refund) -> Value {

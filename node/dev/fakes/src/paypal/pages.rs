@@ -80,6 +80,10 @@ fn button(action: Action) -> String {
         Action::ApproveAndClose => "Approve and close the tab <small>You do not return to the shop</small>",
         Action::Decline => "Decline <small>You approve, but your bank refuses</small>",
         Action::PayLater => "Pay later <small>The payment is pending until you decide on this page</small>",
+        Action::AwaitMerchant => "Hold <small>The merchant has to accept the payment</small>",
+        Action::RefuseAddress => {
+            "Refuse the address <small>You pay, but the capture fails while it has an address</small>"
+        }
         Action::Settle => "Complete the payment",
         Action::Deny => "Deny the payment",
         Action::Refund => "Refund outside the shop",

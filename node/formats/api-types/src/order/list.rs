@@ -47,7 +47,8 @@ pub struct OrdersQuery {
     /// Last changed before this time.
     #[serde(rename = "updated_at[lt]", skip_serializing_if = "Option::is_none")]
     pub updated_before: Option<Timestamp>,
-    /// Words to search for: a number, an id, a name, a company, an email address, a phone number, a SKU, a postal code or a tracking number.
+    /// Words to search for: a number, an id, a name, a company, an email address, a phone number, a SKU, a postal code, a tracking number,
+    /// or a provider's id of a payment, a refund or a dispute.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[param(value_type = Option<String>)]
     #[schema(value_type = Option<String>)]

@@ -59,6 +59,15 @@ pub struct AttemptView {
     /// Whether the payment was given up, but money may still arrive. The shop keeps looking it up.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub watched: bool,
+    /// The id that the provider shows to the merchant and the buyer, if that is not `provider_object`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub transaction_id: Option<String>,
+    /// The provider's code for why the payment is `clearing`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pending_reason: Option<String>,
+    /// Whether the payment is `clearing` until the merchant acts at the provider.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_merchant: bool,
 }
 
 /// The offline method of a payment.
@@ -187,6 +196,12 @@ impl AttemptView {
             clearing: attempt.is_clearing(),
             provider_title: attempt.provider_title().map(str::to_owned),
             watched: attempt.is_watched(),
+            transaction_id: attempt.transaction().map(|transaction| transaction.id.clone()),
+            pending_reason: attempt
+                .transaction()
+                .filter(|_| attempt.is_clearing())
+                .and_then(|transaction| transaction.pending_reason.clone()),
+            awaits_merchant: attempt.awaits_merchant(),
         })
     }
 

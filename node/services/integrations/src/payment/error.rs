@@ -91,6 +91,8 @@ pub mod codes {
     pub const IDEMPOTENCY_MISMATCH: &str = "idempotency_mismatch";
     /// Unknown: the response does not follow the protocol, or is larger than 256 KiB.
     pub const MALFORMED_ANSWER: &str = "malformed_answer";
+    /// Declined: the provider refuses the shipping address, so the next payment goes without one.
+    pub const ADDRESS_INVALID: &str = "shipping_address_invalid";
     /// Wait: too many requests.
     pub const RATE_LIMITED: &str = "rate_limited";
 }

@@ -1,6 +1,6 @@
 //! What a provider reports of payments, refunds and disputes.
 
-use shop::payment::Dispute;
+use shop::payment::{Dispute, Transaction};
 use shop::{Money, Timestamp};
 
 /// A Checkout Session at the provider.
@@ -46,6 +46,7 @@ pub struct Observed {
     pub capture_before: Option<Timestamp>,
     /// The country in which the card was issued, if the message shows it.
     pub card_country: Option<String>,
+    pub transaction: Option<Box<Transaction>>,
     /// Whether the message says that the payment is in the provider's test mode.
     pub is_test: bool,
     /// When the provider created the payment, in seconds since 1970.
@@ -79,6 +80,7 @@ impl Observed {
             refunds_complete: false,
             capture_before: None,
             card_country: None,
+            transaction: None,
             is_test: false,
             created_s: 0,
             source: Source::Poll,

@@ -160,7 +160,9 @@ async fn exchange(request: RequestBuilder) -> Result<Value, CallError> {
     let issue = first["issue"].as_str().unwrap_or(name);
     // `value` is left out, because it may be a part of the buyer's address.
     let description = first["description"].as_str().unwrap_or(text(&body["message"]));
-    let detail = format!("{issue:.64}: {description:.200}");
+    // PayPal's support asks for this id.
+    let debug_id = body["debug_id"].as_str().map(|id| format!(" [debug ID {id:.32}]")).unwrap_or_default();
+    let detail = format!("{issue:.64}: {description:.200}{debug_id}");
     Err(match status {
         401 => not_done(codes::UNAUTHORIZED, "PayPal does not accept the client ID and secret"),
         429 => CallError::RetryLater { code: codes::RATE_LIMITED.to_owned(), after },
@@ -169,7 +171,9 @@ async fn exchange(request: RequestBuilder) -> Result<Value, CallError> {
         403 if !name.is_empty() => not_done(FORBIDDEN, &detail),
         400 | 422 if !name.is_empty() => not_done(&code(issue), &detail),
         // A response without PayPal's error may be a proxy's.
-        _ => unknown(codes::PROVIDER_ERROR, &format!("an unexpected response with status {status}")),
+        _ => {
+            unknown(codes::PROVIDER_ERROR, &format!("an unexpected response with status {status}{debug_id}"))
+        }
     })
 }
 

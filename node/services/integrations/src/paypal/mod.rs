@@ -7,6 +7,7 @@ mod disputes;
 mod objects;
 pub mod webhooks;
 
+use reqwest::Method;
 use serde_json::{Value, json};
 use shop::Timestamp;
 use shop::payment::Dispute;
@@ -26,9 +27,10 @@ pub const NAME: &str = "paypal";
 
 const ORDERS: &str = "/v2/checkout/orders";
 const ADDRESS_ISSUES: [&str; 4] =
-    ["shipping_address_invalid", "city_required", "postal_code_required", "invalid_country_code"];
+    [codes::ADDRESS_INVALID, "city_required", "postal_code_required", "invalid_country_code"];
 /// Refusals of a capture that say nothing against the merchant's account. So do all that start with `payer_`.
-const DECLINES: [&str; 6] = [
+const DECLINES: [&str; 7] = [
+    codes::ADDRESS_INVALID,
     "instrument_declined",
     "transaction_refused",
     "redirect_payer_for_alternate_funding",
@@ -65,8 +67,7 @@ impl HostedPayments for PayPal {
 
     fn capture<'a>(&'a self, request: &'a Capture) -> Call<'a, Observed> {
         self.within_deadline(async move {
-            let path = format!("{ORDERS}/{}/capture", path_id(&request.provider_id)?);
-            let refusal = match self.post(&path, &json!({}), Some(&request.key)).await {
+            let refusal = match self.send_capture(request).await {
                 Err(error) if error.refusal().is_some() => error,
                 captured => return payment(&captured?),
             };
@@ -122,6 +123,34 @@ impl HostedPayments for PayPal {
 }
 
 impl PayPal {
+    /// PayPal may check the address only now. An order is captured at most once, so a second key is safe.
+    async fn send_capture(&self, request: &Capture) -> Result<Value, CallError> {
+        let path = format!("{ORDERS}/{}/capture", path_id(&request.provider_id)?);
+        let refusal = match self.post(&path, &json!({}), Some(&request.key)).await {
+            Err(error) if error.code() == codes::ADDRESS_INVALID => error,
+            result => return result,
+        };
+        // An earlier call may have captured the order, so a refused patch decides nothing.
+        if let Err(error) = self.remove_address(&request.provider_id).await
+            && error.refusal().is_none()
+        {
+            return Err(error);
+        }
+        let repeated = self.post(&path, &json!({}), Some(&request.key.of_fallback())).await;
+        repeated.map_err(|error| if error.code() == "missing_shipping_address" { refusal } else { error })
+    }
+
+    /// A patch cannot remove the address alone, but it can replace the purchase unit.
+    async fn remove_address(&self, id: &str) -> Result<(), CallError> {
+        let order = self.order(id).await?;
+        let kept = ["reference_id", "amount", "description", "invoice_id", "custom_id"];
+        let field = |name| Some((name, order["purchase_units"][0].get(name)?.clone()));
+        let unit: Value = kept.into_iter().filter_map(field).collect();
+        let patch =
+            json!([{"op": "replace", "path": "/purchase_units/@reference_id=='default'", "value": unit}]);
+        self.send(Method::PATCH, &format!("{ORDERS}/{}", path_id(id)?), Some(&patch), None).await.map(drop)
+    }
+
     async fn order(&self, id: &str) -> Result<Value, CallError> {
         self.get(&format!("{ORDERS}/{}", path_id(id)?)).await
     }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use shop::ids::RefundId;
-use shop::payment::{CurrencyRule, Rules};
+use shop::payment::{CurrencyRule, Rules, Transaction};
 use shop::{Currency, Money};
 
 use super::client::{not_done, path_id, unknown};
@@ -10,6 +10,13 @@ use crate::payment::{CallError, NextAction, Observed, ObservedRefund, PaymentSta
 
 const CURRENCIES: &str =
     "AUD BRL CAD CHF CNY CZK DKK EUR GBP HKD HUF ILS JPY MXN MYR NOK NZD PHP PLN RUB SEK SGD THB TWD USD";
+/// The reasons for which a capture stays pending until the merchant accepts it, or confirms or verifies their account.
+const AWAITS_MERCHANT: [&str; 4] = [
+    "receiving_preference_mandates_manual_action",
+    "international_withdrawal",
+    "unilateral",
+    "verification_required",
+];
 
 pub fn rules() -> Rules {
     let rule = |currency| CurrencyRule { currency, minimum: step(currency), step: step(currency) };
@@ -63,7 +70,9 @@ pub(super) fn payment(order: &Value) -> Result<Observed, CallError> {
     let status = match (text(&capture["status"]), text(&order["status"])) {
         ("COMPLETED" | "PARTIALLY_REFUNDED" | "REFUNDED", _) => PaymentStatus::Captured,
         ("PENDING", _) => PaymentStatus::Processing,
-        ("DECLINED" | "FAILED", _) => PaymentStatus::Declined { code: "capture_declined".to_owned() },
+        ("DECLINED" | "FAILED", _) => {
+            PaymentStatus::Declined { code: reason(capture).unwrap_or_else(|| "capture_declined".to_owned()) }
+        }
         ("", "APPROVED") => PaymentStatus::Authorized,
         ("", "VOIDED") => PaymentStatus::Canceled,
         ("", "CREATED" | "SAVED" | "PAYER_ACTION_REQUIRED") => {
@@ -75,7 +84,23 @@ pub(super) fn payment(order: &Value) -> Result<Observed, CallError> {
     };
     let field = |name: &str| capture.get(name).unwrap_or(&unit[name]);
     let (id, attempt) = (path_id(text(&order["id"]))?, field("invoice_id").as_str());
-    Ok(Observed::new(id.to_owned(), attempt.map(str::to_owned), status, read_money(field("amount"))?))
+    let seen = Observed::new(id.to_owned(), attempt.map(str::to_owned), status, read_money(field("amount"))?);
+    Ok(Observed { transaction: transaction(capture).map(Box::new), ..seen })
+}
+
+/// PayPal's website and emails show the capture's id as the "transaction ID", and never the order's.
+fn transaction(capture: &Value) -> Option<Transaction> {
+    let pending_reason = reason(capture).filter(|_| capture["status"] == "PENDING");
+    Some(Transaction {
+        id: path_id(text(&capture["id"])).ok()?.to_owned(),
+        awaits_merchant: pending_reason.as_deref().is_some_and(|reason| AWAITS_MERCHANT.contains(&reason)),
+        pending_reason,
+    })
+}
+
+/// Returns why a capture or a refund is pending or has failed.
+fn reason(object: &Value) -> Option<String> {
+    object["status_details"]["reason"].as_str().filter(|reason| *reason != "OTHER").map(code)
 }
 
 pub(super) fn refunds(order: &Value) -> Result<Vec<ObservedRefund>, CallError> {
@@ -86,7 +111,9 @@ pub(super) fn refund(refund: &Value) -> Result<ObservedRefund, CallError> {
     let status = match text(&refund["status"]) {
         "COMPLETED" => RefundStatus::Succeeded,
         "PENDING" => RefundStatus::Pending,
-        status @ ("FAILED" | "CANCELLED") => RefundStatus::Failed { code: code(status) },
+        status @ ("FAILED" | "CANCELLED") => {
+            RefundStatus::Failed { code: reason(refund).unwrap_or_else(|| code(status)) }
+        }
         _ => return Err(malformed("status")),
     };
     // A refund from PayPal's website has the payment's references, or whatever the merchant has typed.

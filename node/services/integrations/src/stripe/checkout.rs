@@ -165,6 +165,7 @@ impl Session {
             refunds_complete: true,
             capture_before: None,
             card_country: None,
+            transaction: None,
             is_test: self.livemode == Some(false),
             created_s: self.created,
             source,

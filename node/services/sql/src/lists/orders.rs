@@ -13,7 +13,7 @@ use super::search::{Index, rowids, text_of};
 use super::{country, invalid, parse};
 use crate::Error;
 use crate::schema::json;
-use crate::tables::lists::{ON_HOLD, PAYMENT_PROBLEM, refund_mark, tracking_mark};
+use crate::tables::lists::{ON_HOLD, PAYMENT_PROBLEM, provider_mark, refund_mark, tracking_mark};
 
 /// The indexes of `orders`, which are named by their position.
 const BY_CUSTOMER: &str = "orders_2";
@@ -219,7 +219,7 @@ fn first_number(db: &Connection, time: Timestamp) -> Result<i64, Error> {
     Ok(number.unwrap_or(i64::MAX))
 }
 
-/// Finds orders by id, number or tracking number.
+/// Finds orders by id, number, tracking number, or a provider's id.
 fn identify(db: &Connection, word: &str) -> Result<Vec<i64>, Error> {
     let mut found = rowids(db, "SELECT number FROM orders WHERE id = lower(?)", word)?;
     let digits = word.strip_prefix('#').unwrap_or(word);
@@ -227,8 +227,9 @@ fn identify(db: &Connection, word: &str) -> Result<Vec<i64>, Error> {
     if !digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit()) {
         found.extend(rowids(db, "SELECT number FROM orders WHERE number = ?", digits)?);
     }
+    let select = "SELECT number FROM order_marks INDEXED BY order_marks_0 WHERE mark";
+    found.extend(rowids(db, &format!("{select} = ?"), &provider_mark(word))?);
     if let Some(mark) = tracking_mark(word) {
-        let select = "SELECT number FROM order_marks INDEXED BY order_marks_0 WHERE mark";
         let by_start = format!("{select} BETWEEN ?1 AND ?1 || char(0x10ffff) LIMIT {MAX_TRACKED} + 1");
         let tracked = rowids(db, &by_start, &mark)?;
         found.extend(if tracked.len() > MAX_TRACKED {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use shop::catalog::Product;
 use shop::ids::OrderId;
 use shop::order::{Order, Status};
-use shop::payment::{Warning, has_failed_refund, is_to_send};
+use shop::payment::{Attempt, Warning, has_failed_refund, is_to_send};
 use shop::user::{self, Address};
 use shopnode_api_types::order::RefundFilter;
 
@@ -27,7 +27,7 @@ table! {
 }
 
 table! {
-    /// What an order gets later, if at all: tracking numbers, recipients of gift cards, and payments that need attention.
+    /// What an order gets later, if at all: tracking numbers, providers' ids, recipients of gift cards, and payments that need attention.
     ORDER_MARKS { name: "order_marks", owner: &["order_id"], key: &["order_id", "mark"], indexes: &["(mark, number)"] }
     fn add_mark(id: OrderId, order: &Order, mark: String) {
         order_id TEXT = id,
@@ -66,6 +66,11 @@ pub(crate) fn tracking_mark(number: &str) -> Option<String> {
     Some(compact(number)).filter(|number| !number.is_empty()).map(|number| format!("tracking {number}"))
 }
 
+/// The mark of an order with a payment, a refund or a dispute that has this id at its provider.
+pub(crate) fn provider_mark(id: &str) -> String {
+    format!("provider {}", id.to_ascii_lowercase())
+}
+
 /// The mark of an order with a gift card for this address. It is a hash, because the table is not purged of personal data.
 pub(crate) fn recipient_mark(email: &str) -> String {
     format!("recipient {:016x}", xxhash_rust::xxh3::xxh3_64(user::ascii_email(email).as_bytes()))
@@ -95,6 +100,13 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
     let mut marks: BTreeSet<_> = tracked.filter_map(|tracking| tracking_mark(&tracking.number)).collect();
     let recipients = order.personal.iter().flat_map(|personal| personal.reveal().recipients.values());
     marks.extend(recipients.filter_map(|recipient| recipient.email.as_deref()).map(recipient_mark));
+    for attempt in &order.attempts {
+        // Most pages that were not paid are abandoned, and nobody asks for them.
+        marks.extend(attempt.object.as_deref().filter(|_| attempt.authorized > 0).map(provider_mark));
+        marks.extend(attempt.transaction().map(|transaction| provider_mark(&transaction.id)));
+        marks.extend(attempt.disputes.iter().map(|dispute| provider_mark(&dispute.object)));
+    }
+    marks.extend(order.refunds.iter().filter_map(|refund| refund.object.as_deref()).map(provider_mark));
     let (failed, to_send) =
         (has_failed_refund(order), order.refunds.iter().any(|refund| is_to_send(order, refund)));
     let is_problem = |warning: &Warning| match warning {
@@ -111,6 +123,7 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
         (refund_mark(RefundFilter::Failed), failed),
         (refund_mark(RefundFilter::ToSend), to_send),
         (PAYMENT_PROBLEM, failed || to_send || Warning::all(id, order).iter().any(is_problem)),
+        (PAYMENT_PROBLEM, order.attempts.iter().any(Attempt::awaits_merchant)),
         (ON_HOLD, order.status == Status::Open && is_held),
     ];
     marks.extend(states.into_iter().filter(|(_, applies)| *applies).map(|(mark, _)| mark.to_owned()));
