@@ -4,11 +4,14 @@ use std::path::PathBuf;
 
 use shop::Detail;
 use shop::ids::OrderId;
-use shopnode_api_types::order::{PackingList, PackingQuery, ShipmentInput, ShipmentResult, ShipmentsInput};
+use shopnode_api_types::order::{
+    MAX_BATCH, PackingList, PackingQuery, ShipmentInput, ShipmentResult, ShipmentsInput,
+};
 use shopnode_api_types::{Page, Reference};
 use shopnode_files::tracking_list;
 use shopnode_operations::{self as op, Operation};
 
+use super::shipping_doubts;
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
@@ -27,6 +30,9 @@ pub struct ShipMany {
     /// The carrier of rows that name none, e.g. DHL
     #[arg(long, requires = "file")]
     carrier: Option<String>,
+    /// Ship without confirmation, even if a payment is disputed or not captured
+    #[arg(long)]
+    yes: bool,
 }
 
 impl ShipMany {
@@ -45,6 +51,13 @@ impl ShipMany {
                     tracking: Some(tracking),
                 });
             }
+        }
+        let mut doubts = Vec::new();
+        for shipment in orders.iter().take(MAX_BATCH).filter(|_| !self.yes) {
+            doubts.extend(shipping_doubts(context, &shipment.order.to_string(), false).await);
+        }
+        if !doubts.is_empty() {
+            context.doubt(&doubts.join("; "), "Ship anyway?").await?;
         }
         let body = Payload::json(&ShipmentsInput { orders })?;
         let answer = context.client.change(&op::FulfilOrders.at([]), body).await?;

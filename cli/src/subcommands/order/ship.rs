@@ -72,6 +72,9 @@ pub async fn shipping_doubts(context: &Context, id: &str, buys_label: bool) -> V
     let mut doubts = warnings::sentences(&order.body, |warning| warning.code != Warning::REFUNDED);
     let refunded = output::read(&order.body).ok().filter(is_fully_refunded);
     doubts.extend(refunded.map(|order| format!("order {} has been fully refunded", order.number)));
+    if buys_label && output::read::<Value>(&order.body).is_ok_and(|order| order["is_test"] == true) {
+        doubts.push(format!("order {id} is a test order, but a live carrier bills its label"));
+    }
     if buys_label && output::read::<Value>(&order.body).is_ok_and(|order| awaits_cash(&order)) {
         doubts.push(format!(
             "order {id} is cash on delivery, but the label does not tell the carrier to collect the money"

@@ -3,6 +3,7 @@
 pub mod adjust;
 mod client_library;
 pub mod corrections;
+pub mod doubts;
 pub mod downloads;
 pub mod edit;
 pub mod explanation;

@@ -10,6 +10,7 @@ use shop::{Code, Detail, detail};
 use shopnode_api_types::order::{MAX_BATCH, OrderView, OrdersQuery, ShipmentInput, ShipmentResult};
 use shopnode_api_types::{Limit, Reference};
 use shopnode_app::lists::list_orders;
+use shopnode_app::orders::doubts::{self, LeftOut};
 use shopnode_app::orders::packing::{label_slips, named_orders, packing_list};
 use shopnode_app::orders::shipments::ship_orders;
 use shopnode_files::tracking_list;
@@ -25,7 +26,7 @@ pub async fn selected(page: &Page) -> Result<Vec<OrderId>, Problem> {
     if page.parameter("all").is_none() {
         return named(page, page.parameter("orders").unwrap_or_default()).await;
     }
-    let query = list::query(page, &["all", "orders", "part", "now"])?;
+    let query = list::query(page, &["all", "orders", "part", "now", "include"])?;
     let (mut ids, mut cursor) = (Vec::new(), None);
     for _ in 0..MAX_BATCH / usize::from(PER_PAGE) {
         let query = OrdersQuery { limit: Limit::new(PER_PAGE), cursor, ..query.clone() };
@@ -44,12 +45,27 @@ pub async fn named(page: &Page, names: &str) -> Result<Vec<OrderId>, Problem> {
 }
 
 pub async fn print(page: Page) -> Result<Screen, Problem> {
+    let (ids, left_out) = to_print(&page).await?;
     let list = match page.parameter("labels") {
         Some(labels) => label_slips(&page.call, labels).await?.value,
-        None => packing_list(&page.call, selected(&page).await?).await?.value,
+        None => packing_list(&page.call, ids).await?.value,
     };
     let seller = page.call.app.read_now(|view| Ok(storefront(view)?.settings.identity))?.value;
-    Ok(page.show("orders/print.html", json!({"list": list, "seller": seller})))
+    Ok(page.show("orders/print.html", json!({"list": list, "seller": seller, "left_out": left_out})))
+}
+
+/// Returns the selected orders that are printed, and the others. A single order is no batch.
+async fn to_print(page: &Page) -> Result<(Vec<OrderId>, Vec<LeftOut>), Problem> {
+    let mut ids = selected(page).await?;
+    if ids.len() <= 1 || page.parameter("include").is_some() {
+        return Ok((ids, Vec::new()));
+    }
+    let divided = page.call.read(move |view| {
+        let left_out = doubts::left_out(view, &ids)?;
+        ids.retain(|id| left_out.iter().all(|order| order.id != *id));
+        Ok((ids, left_out))
+    });
+    Ok(divided.await?.value)
 }
 
 pub async fn review(page: Page) -> Result<Screen, Problem> {
@@ -60,12 +76,13 @@ async fn screen(page: &Page, ids: Vec<OrderId>) -> Result<Screen, Problem> {
     page.call.require(Scope::OrdersRead)?;
     let content = page.call.read(move |view| {
         let (mut orders, mut withdrawn) = (Vec::new(), Vec::new());
+        let left_out = doubts::left_out(view, &ids)?;
         for id in ids {
             let withdrawals = shop::withdrawal::queries::of_order(view, id)?;
             withdrawn.extend(withdrawals.iter().any(|(_, found)| found.is_open()).then_some(id));
             orders.extend(queries::get(view, id)?.map(|order| OrderView::of(id, &order)));
         }
-        Ok(json!({"orders": orders, "withdrawn": withdrawn, "carriers": carriers(view)?}))
+        Ok(json!({"orders": orders, "withdrawn": withdrawn, "left_out": left_out, "carriers": carriers(view)?}))
     });
     Ok(page.show("orders/ship.html", content.await?.value))
 }
