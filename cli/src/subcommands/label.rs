@@ -7,7 +7,7 @@ use serde_json::json;
 use shop::Code;
 use shop::catalog::Slug;
 use shop::ids::{LabelId, OrderId};
-use shop::label::State;
+use shop::label::{ParcelStatus, State};
 use shopnode_api_types::label::{
     CarrierServiceView, CarrierServicesQuery, LabelFileQuery, LabelInput, LabelResult, LabelView, LabelsQuery,
 };
@@ -38,6 +38,9 @@ pub enum Label {
         /// requested, bought, failed, canceling or canceled
         #[arg(long, value_parser = word::<State>)]
         state: Option<State>,
+        /// Only those with a problem that nobody has acknowledged
+        #[arg(long)]
+        needs_attention: bool,
         /// Only those of this order, by number or id
         #[arg(long)]
         order: Option<Reference<OrderId>>,
@@ -83,6 +86,11 @@ pub enum Label {
         /// Cancel it only in the shop; the carrier may still bill it
         #[arg(long)]
         force: bool,
+    },
+    /// Record that you have dealt with a label's problem
+    Acknowledge {
+        /// Label id
+        id: LabelId,
     },
     /// Have the shop ask the carrier about a label now
     Refresh {
@@ -132,11 +140,12 @@ pub struct Buy {
 impl Label {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
-            Self::List { state, order, batch, paging } => {
+            Self::List { state, needs_attention, order, batch, paging } => {
                 let query = |limit, cursor| LabelsQuery {
                     limit,
                     cursor,
                     state,
+                    needs_attention: needs_attention.then_some(true),
                     batch: batch.clone(),
                     order: order.clone(),
                 };
@@ -176,6 +185,10 @@ impl Label {
                 } else {
                     waited
                 }
+            }
+            Self::Acknowledge { id } => {
+                let answer = context.client.change(&op::AcknowledgeLabel.at([&id]), Payload::Nothing).await?;
+                context.ended(&answer, &format!("{id} no longer needs attention"))
             }
             Self::Refresh { id } => {
                 let answer = context.client.change(&op::RefreshLabel.at([&id]), Payload::Nothing).await?;
@@ -288,6 +301,9 @@ const COLUMNS: &[&str] = &["ORDER", "ID", "STATE", "TRACKING", "NOTE"];
 
 fn note(label: &LabelView) -> Cell {
     let reason = label.reason.as_ref().map(|reason| reason.reveal().as_str());
+    let problem = label.problem.as_ref().map(|problem| problem.as_str());
+    let returned = (label.parcel_status == Some(ParcelStatus::Returned)).then_some("the parcel is returning");
+    let reason = problem.or(returned).filter(|_| label.state == State::Bought).or(reason);
     let queued =
         (label.state == State::Canceling && label.is_cancel_queued).then_some("the carrier decides later");
     Cell::maybe(reason.or(label.last_error.as_deref()).or(queued).or(label.is_test.then_some("test label")))

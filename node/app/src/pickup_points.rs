@@ -1,4 +1,4 @@
-//! Asks a carrier for its pickup points while a shopper waits. A shopper names only a point's id.
+//! Asks a carrier for its pickup points and requirements while a shopper waits. A shopper names only a point's id.
 
 use std::time::{Duration, Instant};
 
@@ -23,7 +23,11 @@ const FRESH: Duration = Duration::from_secs(15 * 60);
 const LISTED: Duration = Duration::from_secs(60 * 60);
 /// After a failure, shoppers do not wait for the carrier for this long.
 const PAUSE: Duration = Duration::from_secs(10);
+/// How long a service's requirements are remembered, and how long the checkout does without them after a failure.
+const REQUIREMENTS: Duration = Duration::from_secs(6 * 60 * 60);
+const NO_REQUIREMENTS: Duration = Duration::from_secs(60);
 
+const SERVICES: &str = "services.list";
 const SEARCH: &str = "points.search";
 const CHECK: &str = "points.check";
 
@@ -138,6 +142,27 @@ pub async fn find(
     found.ok_or_else(unknown)
 }
 
+/// Returns whether the carrier is known to need the recipient's phone number. Its outage must not stop a sale.
+pub async fn needs_phone(call: &Call, service: &CarrierService, country: &str) -> bool {
+    let lookup = Lookup::new(call, service, country).ok();
+    let Some(lookup) = lookup.filter(|lookup| lookup.carrier.lists_requirements()) else { return false };
+    let cache = &call.app.connections.points.needs_phone;
+    let Ok(sender) = call.app.read_now(|view| Ok(shop::label::sender(view, None)?)) else { return false };
+    let from = sender.value.country;
+    let key = lookup.key(&from);
+    if let Some(known) = cache.with(&key, |known| *known) {
+        return known;
+    }
+    let (is_needed, lifetime) =
+        match lookup.ask(SERVICES, lookup.carrier.services(&from, Some(country))).await {
+            Ok(listed) => (listed.iter().any(|it| it.code == service.code && it.needs_phone), REQUIREMENTS),
+            Err(problem) if problem.code() == Code::RateLimited => return false,
+            Err(_) => (false, NO_REQUIREMENTS),
+        };
+    cache.insert(key, is_needed, lifetime);
+    is_needed
+}
+
 /// As [`resolve`]. A repeated request is never rejected here: it gets its first response.
 pub(crate) async fn resolve_for_order(call: &Call, order: &mut PlaceOrder) -> Result<(), Problem> {
     match resolve(call, order).await {
@@ -188,7 +213,7 @@ impl<'a> Lookup<'a> {
         let connection = call.app.connection(service.connection.as_str()).filter(|found| found.is_offered);
         let connection = connection.ok_or_else(unavailable)?;
         let carrier = call.app.connections.carrier(&connection).map_err(|error| {
-            tracing::warn!(connection = %connection.name, %error, "cannot look up pickup points");
+            tracing::warn!(connection = %connection.name, %error, "cannot ask a carrier for the checkout");
             unavailable()
         })?;
         Ok(Self { call, connection, carrier, service: &service.code, country })
@@ -208,7 +233,7 @@ impl<'a> Lookup<'a> {
         let is_shopper = call.principal.is_guest() || call.principal.customer().is_some();
         call.app
             .rate_limits
-            .charge_point_lookup(is_shopper.then_some(ClientAddress(call.address)), kind == CHECK)?;
+            .charge_point_lookup(is_shopper.then_some(ClientAddress(call.address)), kind != SEARCH)?;
         let deadline = DEADLINE.min(call.deadline.saturating_duration_since(Instant::now()) / 2);
         let result = match tokio::time::timeout(deadline, request).await {
             Ok(result) => result.map_err(|error| error.to_string()),
@@ -217,7 +242,7 @@ impl<'a> Lookup<'a> {
             Err(_) => Err(format!("no response within {} seconds", DEADLINE.as_secs())),
         };
         if let Err(error) = &result {
-            tracing::warn!(connection = %self.connection.name, %error, "cannot look up pickup points");
+            tracing::warn!(connection = %self.connection.name, kind, %error, "cannot ask a carrier for the checkout");
             paused.insert(self.key(kind), (), PAUSE);
         }
         let failure = result.as_ref().err().map(String::as_str);

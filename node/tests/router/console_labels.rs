@@ -3,6 +3,8 @@
 use std::sync::atomic::Ordering;
 
 use serde_json::{Value, json};
+use shop::ids::PaymentId;
+use shop::payment::{Observe, PaymentStatus, Provider, Source};
 use shopnode_base::terms::STORE;
 use shopnode_cluster::services::Core;
 use shopnode_documents::{Joined, NotJoined};
@@ -137,7 +139,8 @@ async fn a_batch_names_each_refusal_and_prints_in_the_order_of_its_slips() {
 
     let (mut reader, _) = member(&harness, "al@example.com", "accountant").await;
     assert!(!reader.page(&orders[1]).await.contains("Cancel label"));
-    let own = ["label", "cancel-label", "refresh-label"].map(|verb| format!("{}/{verb}", orders[1]));
+    let own = ["label", "cancel-label", "refresh-label", "acknowledge-label"]
+        .map(|verb| format!("{}/{verb}", orders[1]));
     for path in own.iter().map(String::as_str).chain(["/console/labels/new"]) {
         assert_eq!(reader.send(path, &[("_key", "1")]).await.status, 403, "{path}");
     }
@@ -257,4 +260,49 @@ async fn the_slip_of_a_label_lists_its_own_parcel() {
     let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
     let page = packer.page(&format!("/console/orders/{}", order["id"].as_str().unwrap())).await;
     has(&packer.page(&slips_link(&page)).await, &["<strong>3</strong>"]);
+}
+
+#[tokio::test]
+async fn the_home_page_shows_a_carriers_problem_until_it_is_solved_or_handled() {
+    let (harness, fake, orders) = shop(&["Weg 1"]).await;
+    api(&harness, "POST /admin/v1/orders/1001/labels", json!({})).await;
+    work(&harness).await;
+    let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+    for (status, shown, is_handled) in [
+        ("SORTED", None, false),
+        ("ADDRESS_INVALID", Some("invalid address"), false),
+        ("UNKNOWN", Some("invalid address"), false),
+        ("SORTED", None, false),
+        ("UNDELIVERABLE", Some("cannot deliver"), true),
+        ("UNDELIVERABLE", None, false),
+        ("RETURNED_TO_SENDER", Some("Returning to you"), true),
+    ] {
+        fake.set_status(fake.parcels()[0].id, status);
+        work(&harness).await;
+        assert_eq!(packer.page("/console").await.contains("Shipping problems"), shown.is_some(), "{status}");
+        has(&packer.page("/console/labels?needs_attention=true").await, shown.as_slice());
+        if is_handled {
+            let page = packer.page(&orders[0]).await;
+            assert_eq!(send(&mut packer, &page, "acknowledge_label1", &[]).await.status, 303);
+        }
+    }
+}
+
+#[tokio::test]
+async fn batches_leave_out_a_test_order_unless_staff_choose_it() {
+    let (harness, _fake, _) = shop(&["Weg 1"]).await;
+    let order = place(&harness, json!({"payment": {"provider": "sandbox", "method": "card_ok"}})).await;
+    let payment = PaymentId::of(order["id"].as_str().unwrap().parse().unwrap(), 1);
+    let report = shop::order::testing::report(payment, PaymentStatus::Captured, 1_500);
+    harness.run(Observe { fence: None, provider: Provider::Sandbox, source: Source::Answer, report });
+    let (mut packer, _) = member(&harness, "pat@example.com", "warehouse").await;
+    for form in ["labels/new", "orders/ship"] {
+        let page = packer.page(&format!("/console/{form}?orders=1001,1002")).await;
+        has(&page, &["#1001\" checked", "This is a test order."]);
+        assert!(!page.contains("#1002\" checked"), "{form}");
+    }
+    for (choice, slips) in [("", 1), ("&include=all", 2)] {
+        let page = packer.page(&format!("/console/orders/print?orders=1001,1002{choice}")).await;
+        assert_eq!(page.matches("Packing slip #").count(), slips);
+    }
 }

@@ -41,6 +41,8 @@ fn shipment(ordinal: u8, service: &str) -> Shipment {
             origin,
         }],
         value,
+        freight: value,
+        is_for_business: false,
         needs_customs: false,
         invoice_number: None,
     }
@@ -128,7 +130,10 @@ async fn the_adapter_reads_each_response_of_sendcloud() {
     let (webhook, signature) = fake.set_status(fake.parcels()[0].id, "DELIVERED").unwrap();
     assert!(keys(SECRET_KEY).have_signed(webhook.as_bytes(), &signature));
     assert_eq!(changed_order(webhook.as_bytes()), Some(1_001));
-    assert_eq!(api.track(&home).await, Ok(Progress::Parcel { status: ParcelStatus::Delivered, at: None }));
+    assert_eq!(
+        api.track(&home).await,
+        Ok(Progress::Parcel { status: ParcelStatus::Delivered, at: None, problem: None })
+    );
     assert!(api.track("unknown/1").await.is_err());
     for id in [home.as_str(), "unknown/1"] {
         assert!(matches!(api.cancel(id).await, Ok(Cancellation::Refused(_))));

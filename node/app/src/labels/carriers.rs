@@ -3,13 +3,19 @@
 use std::fmt::Display;
 use std::sync::Arc;
 
+use futures::future::try_join_all;
 use shop::ids::LabelId;
 use shop::label::{self, State, queries};
+use shop::pricing::shipping::{Shipping, ShippingTable};
 use shop::providers::connection;
 use shop::{Code, detail, order};
 use shopnode_api_types::label::{CarrierServiceView, CarrierServicesQuery};
 use shopnode_gateway::{Call, Problem};
 use shopnode_integrations::carrier::{Carrier, Service};
+use storage::Read;
+
+/// Each country takes a call, which counts against the carrier's rate limit.
+const MAX_DESTINATIONS: usize = 12;
 
 pub(crate) fn unavailable(error: impl Display) -> Problem {
     let detail = detail!("the carrier is unavailable: {cause}", cause = error.to_string());
@@ -41,7 +47,7 @@ pub async fn carrier_of(call: &Call, id: LabelId) -> Result<(Arc<dyn Carrier>, S
     Ok((call.app.connections.carrier(&connection).map_err(unavailable)?, id))
 }
 
-/// Returns a carrier's services from the shop's country.
+/// Returns a carrier's services from the shop's country. If it lists none without a destination, it is asked for each zone.
 ///
 /// # Errors
 /// `invalid_parameter`, `conflict` without a sender's address, `carrier_unavailable`, and as [`Call::read`].
@@ -58,11 +64,42 @@ pub async fn list_services(
         let found = found
             .filter(|it| it.shipping.is_some())
             .ok_or_else(|| invalid("connection: no carrier has this name"))?;
-        Ok((found, label::sender(view, None)?))
+        Ok((found, label::sender(view, None)?, view.get::<Shipping>(&())?.unwrap_or_default()))
     });
-    let (connection, from) = found.await?.value;
+    let (connection, from, table) = found.await?.value;
     let carrier = call.app.connections.carrier(&connection).map_err(unavailable)?;
-    let services = carrier.services(&from.country, to).await.map_err(unavailable)?;
-    let view = |Service { code, name, needs_point }| CarrierServiceView { code, name, needs_point };
+    let mut services = carrier.services(&from.country, to).await.map_err(unavailable)?;
+    if services.is_empty() && to.is_none() {
+        let mut calls = Vec::new();
+        for country in destinations(&table, &from.country) {
+            calls.push(carrier.services(&from.country, Some(country)));
+        }
+        for service in try_join_all(calls).await.map_err(unavailable)?.into_iter().flatten() {
+            match services.iter_mut().find(|known| known.code == service.code) {
+                Some(known) => known.needs_phone |= service.needs_phone,
+                None => services.push(service),
+            }
+        }
+    }
+    let view = |Service { code, name, needs_point, needs_phone }| CarrierServiceView {
+        code,
+        name,
+        needs_point,
+        needs_phone,
+    };
     Ok(services.into_iter().map(view).collect())
+}
+
+/// Returns the home country, and a foreign one of each zone. A method has one service, which must serve its whole zone.
+fn destinations<'a>(table: &'a ShippingTable, home: &'a str) -> Vec<&'a str> {
+    let overseas = if home == "US" { "GB" } else { "US" };
+    let mut countries = vec![home];
+    for method in &table.methods {
+        let mut zone =
+            method.zone.iter().map(|area| if area.is_everywhere() { overseas } else { area.country() });
+        let abroad = zone.find(|country| *country != home).filter(|country| !countries.contains(country));
+        countries.extend(abroad);
+    }
+    countries.truncate(MAX_DESTINATIONS);
+    countries
 }

@@ -1,13 +1,13 @@
 //! Reads labels.
 
 use shop::ids::{LabelId, RequestId};
-use shop::label::{LabelsByTime, not_found};
+use shop::label::{LabelsByTime, LabelsToCheck, not_found};
 use shop::order::queries;
 use shop::{Code, Timestamp};
 use shopnode_api_types::label::{LabelView, LabelsQuery};
-use shopnode_api_types::{Cursor, Page};
+use shopnode_api_types::{Cursor, Limit, Page};
 use shopnode_gateway::{App, Call, Problem, ReadResult};
-use storage::{Read, Span, View};
+use storage::{Read, Span, Table, View};
 
 use crate::names::{Place, resolve};
 
@@ -49,6 +49,7 @@ pub async fn list_labels(call: &Call, query: LabelsQuery) -> Result<ReadResult<P
     call.read(move |view| {
         let matches = |label: &LabelView| {
             query.state.is_none_or(|state| state == label.state)
+                && query.needs_attention.is_none_or(|wanted| wanted == label.needs_attention)
                 && (batch.is_none() || query.batch == label.batch)
         };
         let cut = |all: Vec<LabelView>| {
@@ -68,21 +69,48 @@ pub async fn list_labels(call: &Call, query: LabelsQuery) -> Result<ReadResult<P
             labels.sort_by_key(|label| label.order_number);
             return Ok(cut(labels));
         }
-        let mut page = Page { data: Vec::new(), next_cursor: None };
-        let (mut span, mut last) = (Span::<LabelsByTime>::all().reversed(), None);
-        if let Some(after) = &after {
-            span = span.resume_after(after);
+        let limit = query.limit.unwrap_or_default();
+        if query.needs_attention == Some(true) {
+            newest::<LabelsToCheck>(view, after, limit, &matches)
+        } else {
+            newest::<LabelsByTime>(view, after, limit, &matches)
         }
-        for (read, entry) in view.scan(span).enumerate() {
-            if read == MAX_READ || page.data.len() == query.limit.unwrap_or_default().get() {
-                page.next_cursor = last;
-                break;
-            }
-            let (key, _) = entry?;
-            page.data.extend(Some(view_of(view, key.1)?).filter(matches));
-            last = Some(Cursor::at(&key));
-        }
-        Ok(page)
     })
     .await
+}
+
+fn newest<Index: Table<Key = (Timestamp, LabelId)>>(
+    view: &View<'_>,
+    after: Option<Index::Key>,
+    limit: Limit,
+    matches: &dyn Fn(&LabelView) -> bool,
+) -> Result<Page<LabelView>, Problem> {
+    let mut page = Page { data: Vec::new(), next_cursor: None };
+    let (mut span, mut last) = (Span::<Index>::all().reversed(), None);
+    if let Some(after) = &after {
+        span = span.resume_after(after);
+    }
+    for (read, entry) in view.scan(span).enumerate() {
+        if read == MAX_READ || page.data.len() == limit.get() {
+            page.next_cursor = last;
+            break;
+        }
+        let (key, _) = entry?;
+        page.data.extend(Some(view_of(view, key.1)?).filter(matches));
+        last = Some(Cursor::at(&key));
+    }
+    Ok(page)
+}
+
+/// Returns how many labels need attention, and whether there are more than that.
+///
+/// # Errors
+/// As [`Call::read`].
+pub async fn count_to_check(call: &Call) -> Result<(usize, bool), Problem> {
+    let counted = call.read(|view| {
+        let mut entries = view.scan::<LabelsToCheck>(Span::all()).take(MAX_READ + 1);
+        Ok(entries.try_fold(0_usize, |count, entry| entry.map(|_| count + 1))?)
+    });
+    let count = counted.await?.value;
+    Ok((count.min(MAX_READ), count > MAX_READ))
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use shop::Actor;
 use shop::ids::{LabelId, OrderId};
-use shop::label::{CancelLabel, RefreshLabel, RequestLabel};
+use shop::label::{AcknowledgeLabel, CancelLabel, RefreshLabel, RequestLabel};
 use shop::order::queries;
 use shopnode_api_types::label::{CancelLabelInput, LabelInput, LabelResult, LabelView, OrderLabelInput};
 use shopnode_api_types::order::{MAX_BATCH, ShipmentError};
@@ -18,7 +18,7 @@ use shopnode_gateway::{App, Call, CommandResult, Problem};
 
 pub(crate) use self::carriers::unavailable;
 pub use self::carriers::{carrier_of, list_services};
-pub use self::list::{find_label, list_labels};
+pub use self::list::{count_to_check, find_label, list_labels};
 use crate::names::{Place, resolve};
 use crate::orders;
 
@@ -114,6 +114,14 @@ pub async fn cancel_label(
     let (_, order) = orders::order_of(&done)?;
     let view = LabelView::of(label, order.label(label)?, order);
     Ok((done, view))
+}
+
+/// Records that staff have dealt with a label.
+///
+/// # Errors
+/// As [`Call::execute`].
+pub async fn acknowledge_label(call: &Call, label: LabelId) -> Result<CommandResult, Problem> {
+    call.execute(AcknowledgeLabel { label }, call.no_body()).await
 }
 
 /// Has the worker ask the carrier about a label now.

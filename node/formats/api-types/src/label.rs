@@ -139,6 +139,13 @@ pub struct LabelView {
     /// Why the label has failed or is not canceled, or what else to check.
     #[schema(value_type = Option<String>)]
     pub reason: Option<Private<Detail>>,
+    /// What keeps the parcel from its recipient, according to the carrier.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub problem: Option<Detail>,
+    /// Whether staff have yet to deal with `problem`, `reason`, or the parcel's return.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_attention: bool,
     /// Why the last call to the carrier had no result. The shop tries again.
     pub last_error: Option<String>,
     pub created_at: Timestamp,
@@ -177,6 +184,8 @@ impl LabelView {
             fulfilment_id: label.fulfilment.map(|ordinal| FulfilmentId::of(id.order(), ordinal)),
             is_cancel_queued: label.is_cancel_queued,
             reason: label.reason.map(|Private(reason)| Private(reason.into())),
+            problem: label.problem.map(|problem| problem.detail().into()),
+            needs_attention: label.needs_attention,
             last_error: label.calls.error,
             created_at: label.created_at,
             changed_at: label.changed_at,
@@ -195,6 +204,9 @@ pub struct LabelsQuery {
     pub cursor: Option<Cursor>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<State>,
+    /// Returns only the labels that need attention, or only the others.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub needs_attention: Option<bool>,
     /// Returns only the labels of this bulk request, by order number and in one page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub batch: Option<String>,
@@ -239,4 +251,7 @@ pub struct CarrierServiceView {
     pub name: String,
     /// Whether it delivers to a pickup point.
     pub needs_point: bool,
+    /// Whether a label needs the recipient's phone number.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_phone: bool,
 }

@@ -54,6 +54,12 @@ operations! { "orders":
     RefreshLabel: POST "/admin/v1/labels/{id}/refresh", Policy::only(OrdersWrite),
         (Id<LabelId>, MaybeJson<Empty>) -> 204 "The call is scheduled";
 
+    /// Records that staff have dealt with a label that needs attention.
+    ///
+    /// It needs attention again when the carrier reports another problem. Requires active version 11.
+    AcknowledgeLabel: POST "/admin/v1/labels/{id}/acknowledge", Policy::only(OrdersWrite),
+        (Id<LabelId>, MaybeJson<Empty>) -> 204 "The label no longer needs attention";
+
     /// Lists the services of a connected carrier.
     ListCarrierServices: GET "/admin/v1/carrier-services", Policy::only(OrdersRead).whole_list(),
         (Query<CarrierServicesQuery>) -> 200 "Services": List<CarrierServiceView>,

@@ -29,6 +29,9 @@ pub fn routes(api: &mut Api) {
         done.answer(StatusCode::OK, &label)
     });
     api.add(op::RefreshLabel, async |call, (id, _)| Ok(labels::refresh_label(&call, id).await?.no_content()));
+    api.add(op::AcknowledgeLabel, async |call, (id, _)| {
+        Ok(labels::acknowledge_label(&call, id).await?.no_content())
+    });
     api.add(op::ListCarrierServices, async |call, query| {
         let data = labels::list_services(&call, query).await?;
         json(StatusCode::OK, &Page { data, next_cursor: None }, None)

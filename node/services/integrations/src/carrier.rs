@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use shop::ids::LabelId;
-pub use shop::label::{Bought, Cancellation, ParcelStatus, Progress, Purchase, Street};
+pub use shop::label::{Bought, Cancellation, ParcelProblem, ParcelStatus, Progress, Purchase, Street};
 use shop::order::PickupPoint;
 use shop::user::Address;
 use shop::{Money, Private};
@@ -18,8 +18,12 @@ pub const MAX_FILE_BYTES: usize = 2 * 1024 * 1024;
 pub type Call<'a, T> = BoxFuture<'a, Result<T, CarrierError>>;
 
 pub trait Carrier: Send + Sync + 'static {
-    /// Returns the services between two countries, or from one to any.
+    /// Returns the services between two countries, or from one to any. A carrier may list none without a destination.
     fn services<'a>(&'a self, from: &'a str, to: Option<&'a str>) -> Call<'a, Vec<Service>>;
+    /// Returns whether its services say what they need from the buyer, so that the checkout has a reason to ask.
+    fn lists_requirements(&self) -> bool {
+        false
+    }
     /// Returns the nearest pickup points, nearest first.
     fn points<'a>(&'a self, search: &'a PointSearch) -> Call<'a, Vec<NearbyPoint>>;
     /// Returns a pickup point, unless it is unknown or takes no parcels of this service.
@@ -62,6 +66,8 @@ pub struct Service {
     pub code: String,
     pub name: String,
     pub needs_point: bool,
+    /// Whether a label needs the recipient's phone number.
+    pub needs_phone: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -94,6 +100,9 @@ pub struct Shipment {
     pub items: Vec<Item>,
     /// The value of all items.
     pub value: Money,
+    /// This parcel's share of the shipping charge, without tax.
+    pub freight: Money,
+    pub is_for_business: bool,
     /// Whether the parcel crosses a customs border. Each item then has a tariff number and an origin.
     pub needs_customs: bool,
     /// The number of the order's latest invoice.
@@ -116,7 +125,7 @@ pub struct Item {
     pub quantity: u32,
     /// At least 1.
     pub unit_weight_grams: u32,
-    /// After discounts, without tax.
+    /// After discounts and price reductions, without tax.
     pub unit_value: Money,
     /// Only digits.
     pub hs_code: Option<String>,

@@ -1,4 +1,4 @@
-//! What a node remembers of carriers' pickup points.
+//! What a node remembers of carriers' pickup points and requirements.
 
 use shop::order::PickupPoint;
 
@@ -13,6 +13,7 @@ pub struct PointCache {
     pub listed: Cache<String, PickupPoint>,
     /// Whether a point takes parcels, by id.
     pub checked: Cache<String, Option<PickupPoint>>,
+    pub needs_phone: Cache<String, bool>,
     /// The kinds of calls that have just failed.
     pub paused: Cache<String, ()>,
 }

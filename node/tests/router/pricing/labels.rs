@@ -255,7 +255,83 @@ async fn canceling_gives_the_units_back_unless_the_carrier_refuses() {
     let refund = json!({"lines": [{"line": 0, "quantity": 1}], "restock": true});
     shop.change("POST /admin/v1/orders/1001/refunds", refund).await;
     shop.cancel_label(&label, true).await.expect(200);
-    assert_eq!(shop.shipping_state().await, json!(["completed", 1, 8, 0]));
+    assert_eq!(shop.shipping_state().await, json!(["open", 1, 10, 2]));
+}
+
+#[tokio::test]
+async fn a_cancellation_that_is_queued_at_the_carrier_frees_the_units() {
+    let (shop, fake) = open().await;
+    shop.buy_label(json!({})).await;
+    fake.set_status(fake.parcels()[0].id, "CANCELLING");
+    assert_eq!(shop.next_call().await["state"], "canceling");
+    assert_eq!(shop.shipping_state().await, json!(["open", 0, 10, 3]));
+}
+
+#[tokio::test]
+async fn nothing_has_left_if_a_refunded_order_loses_its_label() {
+    for refund in [json!({}), json!({"lines": [{"line": 0, "quantity": 3}], "restock": true})] {
+        let (shop, _fake) = open().await;
+        let label = shop.buy_label(json!({})).await;
+        shop.change("POST /admin/v1/orders/1001/refunds", refund).await;
+        shop.cancel_label(&label, false).await.expect(200);
+        shop.next_call().await;
+        assert_eq!(shop.shipping_state().await, json!(["canceled", 0, 10, 0]));
+        assert_eq!(
+            each(&shop.get("/admin/v1/orders/1001").await["refunds"], "/amount/amount"),
+            json!([3_000])
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_canceled_label_refunds_no_shipping_and_claims_no_unit_that_is_gone() {
+    for (on_hand, status, committed) in [(10, "open", 6), (4, "completed", 3)] {
+        let (shop, _fake) = open().await;
+        shop.ship_for(490).await;
+        shop.order(json!({})).await;
+        shop.change("POST /admin/v1/orders/1002/mark-paid", json!({})).await;
+        let label =
+            shop.send("POST /admin/v1/orders/1002/labels", json!({"service": HOME})).await.expect(201);
+        crate::labels::work(&shop.harness).await;
+        let refund = json!({"lines": [{"line": 0, "quantity": 3}], "restock": true});
+        shop.change("POST /admin/v1/orders/1002/refunds", refund).await;
+        shop.set_on_hand(on_hand).await;
+        assert_eq!(shop.cancel_label(&label, true).await.expect(200)["needs_attention"], true);
+        let order = shop.get("/admin/v1/orders/1002").await;
+        assert_eq!(
+            json!([order["status"], each(&order["refunds"], "/amount/amount")]),
+            json!([status, [3_000]])
+        );
+        assert_eq!(shop.shipping_state().await, json!(["open", 0, on_hand, committed]));
+        shop.send("POST /admin/v1/orders/1002/fulfilments", json!({})).await.expect(409);
+    }
+}
+
+#[tokio::test]
+async fn customs_get_the_reduced_price_and_each_parcel_its_share_of_the_freight() {
+    let (mut shop, fake) = open().await;
+    shop.tax(json!({"prices_include_tax": false})).await;
+    shop.ship_for(490).await;
+    shop.add(1_000, 2, json!({"hs_code": "0902.10", "origin": "JP", "weight_grams": 50})).await;
+    shop.lines.remove(0);
+    shop.order(to("CH")).await;
+    let reduction = json!({"reason": "price_reduction", "line": 0, "amount": shop.money(500)});
+    shop.change("POST /admin/v1/orders/1002/adjustments", reduction).await;
+    for export_type in ["commercial_b2c", "commercial_b2b"] {
+        let label = json!({"service": HOME, "lines": [{"line": 0, "quantity": 1}]});
+        shop.change("POST /admin/v1/orders/1002/labels", label).await;
+        crate::labels::work(&shop.harness).await;
+        let sent = fake.parcels().pop().unwrap().request;
+        assert_eq!(sent["parcels"][0]["parcel_items"][0]["price"]["value"], "7.50");
+        assert_eq!(sent["customs_information"]["freight_costs"]["value"], "2.45");
+        assert_eq!(sent["customs_information"]["export_type"], export_type);
+        shop.change(
+            "PATCH /admin/v1/orders/1002/contact",
+            json!({"shipping_address": {"company": "Tee AG"}}),
+        )
+        .await;
+    }
+    says(&shop.get("/admin/v1/carrier-services?connection=sendcloud").await, sendcloud::ABROAD);
 }
 
 #[tokio::test]
@@ -290,6 +366,8 @@ async fn a_restored_shop_adopts_the_label_that_it_has_lost() {
         weight_grams: 600,
         items: Vec::new(),
         value: Money::new(3_000, Currency::EUR),
+        freight: Money::new(0, Currency::EUR),
+        is_for_business: false,
         needs_customs: false,
         invoice_number: None,
     };
@@ -387,6 +465,25 @@ fn only_a_clear_house_number_is_split_off() {
     ] {
         assert_eq!(Street::split(line), None, "{line}");
     }
+}
+
+#[test]
+fn the_second_line_can_have_the_house_number() {
+    let number = |line1, line2, version| {
+        let address = merge_patch(address(), json!({"line1": line1, "line2": line2}));
+        Street::of(&serde_json::from_value(address).unwrap(), version).map(|street| street.house_number)
+    };
+    for (line1, line2, expected) in [
+        ("Plein 1944", "12", None),
+        ("Kerkstraat", "12 a", Some("12 a")),
+        ("Kerkstraat 12", "12", Some("12")),
+        ("Hauptweg 5", "3. Stock", Some("5")),
+        ("12 Main St", "4", Some("12")),
+        ("Rose Cottage", "12 High St", None),
+    ] {
+        assert_eq!(number(line1, line2, 11).as_deref(), expected, "{line1}");
+    }
+    assert_eq!(number("Plein 1944", "12", 10).as_deref(), Some("1944"));
 }
 
 #[test]

@@ -101,8 +101,8 @@ async fn a_shopper_chooses_a_locker_and_everybody_sees_it() {
     let fields = [METHOD, ("pickup_point", locker.as_str()), ("post_number", "1234 5678")];
     let placed = browser.check_out("/checkout", &page, &fields).await;
     assert_eq!(placed.status, 303, "{}", placed.text);
-    // The keys, two searches, and two calls for each of two points.
-    assert_eq!(fake.server.traffic().len(), 7);
+    // The keys, the requirements of two services, two searches, and two calls for each of two points.
+    assert_eq!(fake.server.traffic().len(), 9);
 
     let stored = &shop.orders().await[0];
     assert_eq!(stored["shipping_address"]["line1"], "Weg 3");
@@ -274,4 +274,43 @@ async fn the_customer_and_the_payment_provider_learn_where_the_parcel_really_goe
     let sent = emails(&view(), shop.harness.app.clock.now());
     let text = &sent.iter().find(|it| it.text.contains("on its way")).unwrap().text;
     assert!(text.contains("Weg 3") && !text.contains("Kiosk"), "{text}");
+}
+
+#[tokio::test]
+async fn a_paid_order_follows_the_corrected_code_of_its_service() {
+    let (shop, fake) = open().await;
+    shop.admin("PUT /admin/v1/shipping", methods("dhl_de:typo")).await;
+    let [kiosk, ..] = near(&shop, "DE", "10115").await;
+    let order = place(&shop, 0, Some("point"), json!({"id": kiosk})).await.expect(201);
+    let path = format!("POST /admin/v1/orders/{}", order["id"].as_str().unwrap());
+    shop.admin(&format!("{path}/mark-paid"), json!({})).await;
+    shop.admin("PUT /admin/v1/shipping", methods(TO_POINT)).await;
+    for (weight_grams, service) in [(300, "dhl_de:typo"), (301, TO_POINT)] {
+        let label = shop.admin(&format!("{path}/labels"), json!({"weight_grams": weight_grams})).await;
+        assert_eq!(label["service"], service);
+        crate::labels::work(&shop.harness).await;
+    }
+    assert_eq!(fake.parcels()[0].request["to_service_point"]["id"], kiosk);
+}
+
+#[tokio::test]
+async fn the_checkout_asks_for_a_phone_number_if_the_carrier_says_that_it_needs_one() {
+    for is_down in [false, true] {
+        let (shop, fake) = open().await;
+        let mut table = methods(TO_POINT);
+        table["methods"][0]["service"]["code"] = json!(sendcloud::EXPRESS);
+        shop.admin("PUT /admin/v1/shipping", table).await;
+        if is_down {
+            fake.server.inject("shipping-options", Fault::FailBefore);
+        }
+        let mut browser = shop.browser();
+        browser.add_tea().await;
+        let page = browser.page("/checkout").await;
+        let mut placed = browser.check_out("/checkout", &page, &[("phone", "")]).await;
+        if !is_down {
+            has(&placed.text, &["shipping tel\" required", "id=\"phone-error\""]);
+            placed = browser.check_out("/checkout", &page, &[("phone", "030 901820")]).await;
+        }
+        assert_eq!(placed.status, 303, "{}", placed.text);
+    }
 }

@@ -2,6 +2,7 @@
 //! slow carrier delays only itself.
 
 mod call;
+mod customs;
 mod shipment;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -120,6 +121,10 @@ async fn run(
 impl Host for WorkerContext {
     fn time(&self) -> Timestamp {
         self.now()
+    }
+
+    fn version(&self) -> u32 {
+        self.active_version()
     }
 
     fn job(&self, label: LabelId) -> anyhow::Result<Job> {

@@ -4,9 +4,11 @@ use shop::ids::LabelId;
 use shop::label::{Label, Route, Street, details_of, hs_digits};
 use shop::order::Order;
 use shop::user::Address;
-use shop::{Halt, Money, Private, invoice};
+use shop::{Halt, Money, Private, VERSIONS, invoice};
 use shopnode_integrations::carrier::{Item, Party, Shipment};
 use storage::{Fault, ReadBytes};
+
+use super::customs::Values;
 
 /// Returns `None` if an address or customs data is missing by now.
 pub(super) fn of(
@@ -21,19 +23,14 @@ pub(super) fn of(
             (Err(Halt::Fault(fault)), _) => return Err(fault),
             _ => return Ok(None),
         };
-    let mut to =
-        Address { phone: route.to.phone.clone().or_else(|| personal.phone.clone()), ..route.to.clone() };
+    let to = Address { phone: route.to.phone.clone().or_else(|| personal.phone.clone()), ..route.to.clone() };
+    let companies = [&to.company, &personal.details.company, &personal.details.vat_id];
+    let is_for_business = companies.iter().any(|name| name.is_some())
+        || personal.billing_address.as_ref().is_some_and(|address| address.company.is_some());
     let street = label.street.clone().map(Private::into_inner);
-    // A carrier that reads only the line must get the correction too.
-    if let Some(Street { name, house_number }) =
-        street.as_ref().filter(|_| street != Street::split(&to.line1))
-    {
-        let is_number_first = ["US", "CA", "GB", "IE", "AU", "NZ", "FR", "LU"].contains(&to.country.as_str());
-        let line =
-            if is_number_first { format!("{house_number} {name}") } else { format!("{name} {house_number}") };
-        to.line1 = line.trim().to_owned();
-    }
-    let items = items(read, order, label)?;
+    let own_street = Street::of(&route.from, VERSIONS.most);
+    let values = Values::of(order);
+    let items = items(read, order, label, &values)?;
     let value = items.iter().map(|item| item.unit_value.amount * i64::from(item.quantity)).sum();
     let mut documents = invoice::queries::of_order(read, id.order())?.into_iter();
     let email = shop::storefront::storefront(read)?.settings.identity.email;
@@ -41,35 +38,51 @@ pub(super) fn of(
         reference: id,
         order_number: order.number,
         service: label.service.clone(),
-        from: Party { street: Street::split(&route.from.line1), address: route.from, email },
-        to: Private(Party {
-            address: to,
-            street,
-            email: Some(personal.email.clone()).filter(|it| !it.is_empty()),
-        }),
+        from: party(route.from, own_street, email),
+        to: Private(party(to, street, Some(personal.email.clone()).filter(|it| !it.is_empty()))),
         pickup_point: order.pickup_point().filter(|_| label.to_pickup_point).cloned().map(Private),
         weight_grams: label.weight_grams,
         items,
         value: Money::new(value, order.currency),
+        freight: Money::new(values.freight(value), order.currency),
+        is_for_business,
         needs_customs: route.needs_customs,
         invoice_number: documents.rfind(|(_, it)| it.kind == invoice::Kind::Invoice).map(|(_, it)| it.number),
     }))
 }
 
-fn items(read: &dyn ReadBytes, order: &Order, label: &Label) -> Result<Vec<Item>, Fault> {
+fn party(mut address: Address, street: Option<Street>, email: Option<String>) -> Party {
+    // A carrier that reads only the lines must get the correction too.
+    if let Some(Street { name, house_number }) =
+        street.as_ref().filter(|_| street != Street::split(&address.line1))
+    {
+        let is_number_first =
+            ["US", "CA", "GB", "IE", "AU", "NZ", "FR", "LU"].contains(&address.country.as_str());
+        let line =
+            if is_number_first { format!("{house_number} {name}") } else { format!("{name} {house_number}") };
+        address.line1 = line.trim().to_owned();
+        address.line2.take_if(|second| second.trim() == house_number);
+    }
+    Party { address, street, email }
+}
+
+fn items(
+    read: &dyn ReadBytes,
+    order: &Order,
+    label: &Label,
+    values: &Values<'_>,
+) -> Result<Vec<Item>, Fault> {
     let average_grams = label.weight_grams / label.lines.iter().map(|(_, units)| units).sum::<u32>().max(1);
     let mut items = Vec::new();
     for &(at, quantity) in &label.lines {
         let line = &order.lines[usize::from(at)];
         let details = details_of(read, line)?;
-        let paid = (line.total - line.tax) / i64::from(order.priced_units(line).max(1));
         items.push(Item {
             sku: line.sku.to_string(),
             title: line.title.clone(),
             quantity,
             unit_weight_grams: details.weight_grams.unwrap_or(average_grams),
-            // A gift has a value for customs too.
-            unit_value: Money::new(if paid > 0 { paid } else { line.unit_price }, order.currency),
+            unit_value: Money::new(values.unit(at), order.currency),
             hs_code: hs_digits(&details),
             origin: details.origin,
         });

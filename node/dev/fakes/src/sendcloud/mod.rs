@@ -35,6 +35,10 @@ pub const HOME: &str = "dhl_de:paket";
 pub const TO_POINT: &str = "dhl_de:paket/service_point";
 /// Home delivery, whose cancellations are queued.
 pub const QUEUED: &str = "dpd:home";
+/// Home delivery that needs the recipient's phone number.
+pub const EXPRESS: &str = "dhl_express:domestic";
+/// Listed only for other countries.
+pub const ABROAD: &str = "dhl_de:weltpaket";
 
 const MINUTE: Duration = Duration::from_secs(60);
 

@@ -27,9 +27,11 @@ pub(super) async fn advance(
 fn row(parcel: &Parcel) -> String {
     let back = ("RETURNED_TO_SENDER", "Return");
     let steps = match parcel.status.as_str() {
-        "READY_TO_SEND" | "CANCELLATION_FAILED" => vec![("SHIPMENT_ON_ROUTE", "Collect")],
+        "READY_TO_SEND" => vec![("SHIPMENT_ON_ROUTE", "Collect"), ("CANCELLING", "Cancel at Sendcloud")],
+        "ADDRESS_INVALID" => vec![("SHIPMENT_ON_ROUTE", "Correct the address"), back],
+        "CANCELLATION_FAILED" => vec![("SHIPMENT_ON_ROUTE", "Collect")],
         "SHIPMENT_ON_ROUTE" if parcel.request["to_service_point"].is_null() => {
-            vec![("DELIVERED", "Deliver"), back]
+            vec![("DELIVERED", "Deliver"), ("ADDRESS_INVALID", "Report an invalid address"), back]
         }
         "SHIPMENT_ON_ROUTE" => vec![("AWAITING_CUSTOMER_PICKUP", "Deliver to the pickup point"), back],
         "AWAITING_CUSTOMER_PICKUP" => vec![("COLLECTED_BY_CUSTOMER", "Hand over"), back],

@@ -9,15 +9,19 @@ use http::{StatusCode, Uri, header};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::{Account, HOME, Parcel, QUEUED, Refusal, Shared, TO_POINT, data, parameter, points};
+use super::{
+    ABROAD, Account, EXPRESS, HOME, Parcel, QUEUED, Refusal, Shared, TO_POINT, data, parameter, points,
+};
 use crate::harness::lock;
 
 const LETTER: &str = "sendcloud:letter";
 /// The code, the carrier's name, and the name.
-const OPTIONS: [(&str, &str, &str); 4] = [
+const OPTIONS: [(&str, &str, &str); 6] = [
     (HOME, "DHL", "DHL Paket"),
     (TO_POINT, "DHL", "DHL Paket to a service point"),
     (QUEUED, "DPD", "DPD Home"),
+    (EXPRESS, "DHL Express", "DHL Express"),
+    (ABROAD, "DHL", "DHL Weltpaket"),
     (LETTER, "Sendcloud", "Unstamped letter"),
 ];
 const CUSTOMS_UNION: &str =
@@ -25,14 +29,20 @@ const CUSTOMS_UNION: &str =
 const CANCELABLE: Duration = Duration::from_secs(42 * 24 * 60 * 60);
 const SERVICE: &str = "/ship_with/properties/shipping_option_code";
 
-pub(super) async fn options(Json(_): Json<Value>) -> Response {
-    let options = OPTIONS.map(|(code, _, name)| {
-        json!({
-            "code": code, "name": name, "carrier": carrier(code),
-            "requirements": {"is_service_point_required": code == TO_POINT},
-        })
-    });
-    data(StatusCode::OK, json!(options))
+pub(super) async fn options(Json(filter): Json<Value>) -> Response {
+    if filter["to_country_code"].is_null() {
+        return data(StatusCode::OK, Value::Null);
+    }
+    let is_abroad = filter["to_country_code"] != filter["from_country_code"];
+    let options =
+        OPTIONS.into_iter().filter(|(code, ..)| *code != ABROAD || is_abroad).map(|(code, _, name)| {
+            let fields = Vec::from_iter((code == EXPRESS).then_some("to_telephone"));
+            json!({
+                "code": code, "name": name, "carrier": carrier(code),
+                "requirements": {"fields": fields, "is_service_point_required": code == TO_POINT},
+            })
+        });
+    data(StatusCode::OK, options.collect())
 }
 
 pub(super) async fn announce(
@@ -77,6 +87,9 @@ fn check(request: &Value) -> Result<(), Refusal> {
     let factor = if text(request, "/parcels/0/weight/unit") == "g" { 1.0 } else { 1_000.0 };
     let grams = text(request, weight).parse::<f64>().unwrap_or_default() * factor;
     ensure((1.0..=31_500.0).contains(&grams), weight, "The weight must be between 0.001 and 31.5 kg.")?;
+    if service == EXPRESS {
+        require("/to_address/phone_number")?;
+    }
     if service == TO_POINT {
         let point = points::open(text(request, "/to_service_point/id"));
         let point = point

@@ -13,7 +13,7 @@ use shopnode_api_types::order::OrdersQuery;
 use shopnode_api_types::report::SalesReportQuery;
 use shopnode_app::backups::last_restore;
 use shopnode_app::lists::list_orders;
-use shopnode_app::{findings, reports};
+use shopnode_app::{findings, labels, reports};
 use shopnode_gateway::{Policy, Problem, Routes};
 use shopnode_operations as op;
 
@@ -41,6 +41,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         to_ship,
         unpaid,
         payment_problems,
+        shipping_problems,
         returns,
         low_stock,
         sales,
@@ -54,6 +55,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         count("to_ship"),
         count("unpaid"),
         count("payment_problems"),
+        part(&page, Scope::OrdersRead, labels::count_to_check(&page.call)),
         part(&page, Scope::OrdersRead, returns::to_do(&page)),
         part(&page, Scope::StockRead, stock::low_count(&page)),
         part(&page, Scope::OrdersRead, sales(&page)),
@@ -78,7 +80,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
     let content = json!({
         "to_ship": to_ship?, "unpaid": unpaid?, "payment_problems": payment_problems?, "low_stock": low_stock?,
         "sales": sales?, "newest": newest?, "findings": findings?.map(crate::system::keyed_findings), "checklist": checklist?, "sample": sample?.flatten().map(|sample| sample.path),
-        "returns": returns?, "has_sandbox": has_sandbox(&page),
+        "returns": returns?, "shipping_problems": shipping_problems?, "has_sandbox": has_sandbox(&page),
         "withdrawals": withdrawals?, "restored_at": restored_at, "has_applications": has_applications?,
         "can_skip": page.call.app.health.active_version() >= COUNTRY_SINCE,
         "hidden_from_public": page.settings.hidden_from_public,

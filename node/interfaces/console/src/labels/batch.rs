@@ -26,8 +26,10 @@ pub async fn review(page: Page) -> Result<Screen, Problem> {
 async fn screen(page: &Page, ids: Vec<OrderId>) -> Result<Screen, Problem> {
     page.call.require(Scope::OrdersRead)?;
     let now = page.call.app.clock.now();
-    let drafts =
-        page.call.read(move |view| ids.iter().map(|id| draft(view, *id, &get(view, *id)?, now)).collect());
+    let version = page.call.app.health.active_version();
+    let drafts = page
+        .call
+        .read(move |view| ids.iter().map(|id| draft(view, *id, &get(view, *id)?, now, version)).collect());
     let drafts: Vec<Value> = drafts.await?.value;
     let mut countries =
         Vec::from_iter(drafts.iter().filter_map(|it| it["order"]["shipping_address"]["country"].as_str()));
@@ -65,11 +67,12 @@ async fn inputs(form: &Form, ids: Vec<OrderId>) -> Result<Vec<OrderLabelInput>, 
     let mut typed = form.json()?;
     let rows = typed.as_object_mut().and_then(|all| all.remove("rows")).unwrap_or_default();
     let (shared, now) = (with_service(from_value(typed)?)?, form.call.app.clock.now());
+    let version = form.call.app.health.active_version();
     let checked = form.call.read(move |view| {
         let (mut inputs, mut errors) = (Vec::new(), Vec::new());
         for id in ids {
             let order = get(view, id)?;
-            let (number, known) = (order.number.to_string(), defaults(view, id, &order)?);
+            let (number, known) = (order.number.to_string(), defaults(view, id, &order, version)?);
             let mut label: LabelInput =
                 rows.get(&number).cloned().map(from_value).transpose()?.unwrap_or_default();
             label.allow_test_label = shared.allow_test_label;
@@ -79,8 +82,8 @@ async fn inputs(form: &Form, ids: Vec<OrderId>) -> Result<Vec<OrderLabelInput>, 
                 (label.connection, label.service) = (shared.connection.clone(), shared.service.clone());
             }
             // Other rejections are left to the request: a form that is sent again meets its own labels.
-            let wrong =
-                rejection(view, id, &order, label.clone(), now)?.filter(|it| it.code == Code::InvalidValue);
+            let wrong = rejection(view, id, &order, label.clone(), now, version)?
+                .filter(|it| it.code == Code::InvalidValue);
             errors.extend(wrong.into_iter().flat_map(|it| it.errors).map(|error| at_field(error, &number)));
             inputs.push(OrderLabelInput { order: Reference::Id(id), label });
         }
@@ -113,6 +116,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
         None => labels.iter().map(|label| label.order_id).collect(),
     };
     let now = page.call.app.clock.now();
+    let version = page.call.app.health.active_version();
     let rows = page.call.read(move |view| {
         let mut rows = Vec::new();
         for id in ids {
@@ -123,7 +127,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
             rows.push(match valid {
                 Some((_, label)) => json!({"order": OrderView::of(id, &order), "label": label}),
                 None => {
-                    let mut row = draft(view, id, &order, now)?;
+                    let mut row = draft(view, id, &order, now, version)?;
                     row["label"] = json!(later.next_back().map(|(_, label)| label));
                     row
                 }

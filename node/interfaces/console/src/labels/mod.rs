@@ -15,7 +15,7 @@ use shopnode_gateway::{Problem, Routes};
 use shopnode_operations::{self as op, Operation};
 
 pub use self::order::card;
-use crate::kit::{ConsoleRoutes, Page, Screen, keyed, with_keyed};
+use crate::kit::{ConsoleRoutes, Page, Screen, keyed};
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -28,10 +28,14 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/console/orders/{id}/label", order::buy, op::BuyLabel)
         .post("/console/orders/{id}/cancel-label", order::cancel, op::CancelLabel)
         .post("/console/orders/{id}/refresh-label", order::refresh, op::RefreshLabel)
+        .post("/console/orders/{id}/acknowledge-label", order::acknowledge, op::AcknowledgeLabel)
 }
 
 fn shown(label: &LabelView) -> Value {
-    label.reason.as_ref().map_or_else(|| json!(label), |reason| with_keyed(label, "reason", reason.reveal()))
+    let mut shown = json!(label);
+    shown["reason"] = json!(label.reason.as_ref().map(|reason| keyed(reason.reveal())));
+    shown["problem"] = json!(label.problem.as_ref().map(keyed));
+    shown
 }
 
 async fn list(page: Page) -> Result<Screen, Problem> {

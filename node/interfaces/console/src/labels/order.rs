@@ -10,7 +10,8 @@ use shop::{Code, Halt, Rejection, Timestamp};
 use shopnode_api_types::from_value;
 use shopnode_api_types::label::{CancelLabelInput, LabelInput, LabelView};
 use shopnode_api_types::order::OrderView;
-use shopnode_app::labels::{buy_label, cancel_label, refresh_label};
+use shopnode_app::labels::{acknowledge_label, buy_label, cancel_label, refresh_label};
+use shopnode_app::orders::doubts::doubt;
 use shopnode_gateway::{PathId, Problem};
 use storage::View;
 
@@ -31,8 +32,9 @@ pub(super) fn rejection(
     order: &Order,
     input: LabelInput,
     now: Timestamp,
+    version: u32,
 ) -> Result<Option<Rejection>, Problem> {
-    match input.command(id).map_err(Halt::from).and_then(|command| command.plan(view, order, now)) {
+    match input.command(id).map_err(Halt::from).and_then(|command| command.plan(view, order, now, version)) {
         Ok(_) => Ok(None),
         Err(Halt::Rejected(rejection)) => Ok(Some(rejection)),
         Err(fault) => Err(fault.into()),
@@ -40,19 +42,29 @@ pub(super) fn rejection(
 }
 
 /// Returns the first values of a form, and an obstacle that none of its fields can remove.
-pub(super) fn draft(view: &View<'_>, id: OrderId, order: &Order, now: Timestamp) -> Result<Value, Problem> {
-    let Defaults { connection, service, lines, weight_grams, street } = defaults(view, id, order)?;
+pub(super) fn draft(
+    view: &View<'_>,
+    id: OrderId,
+    order: &Order,
+    now: Timestamp,
+    version: u32,
+) -> Result<Value, Problem> {
+    let Defaults { connection, service, point_services, lines, weight_grams, street } =
+        defaults(view, id, order, version)?;
     // With any service, the checks that follow its choice are reached.
     let any = LabelInput {
         service: service.clone().or(Some("any".into())),
         allow_test_label: true,
         ..LabelInput::default()
     };
-    let obstacle = rejection(view, id, order, any, now)?.filter(|it| it.code != Code::InvalidValue);
+    let obstacle = rejection(view, id, order, any, now, version)?.filter(|it| it.code != Code::InvalidValue);
     Ok(json!({
         "order": OrderView::for_staff(id, order),
         "point": order.pickup_point(),
         "service": connection.zip(service).map(|(connection, code)| format!("{connection}/{code}")),
+        "point_services": Vec::from_iter(point_services.iter().map(|it| format!("{}/{}", it.connection, it.code))),
+        "own_service": order.carrier_service().map(|service| &service.code),
+        "doubt": doubt(view, id, order)?,
         "lines": Vec::from_iter(lines.iter().map(|(line, quantity)| json!({"line": line, "quantity": quantity}))),
         "weight_grams": weight_grams,
         "street": street,
@@ -65,7 +77,8 @@ pub(super) fn draft(view: &View<'_>, id: OrderId, order: &Order, now: Timestamp)
 pub async fn review(page: Page, PathId(id): PathId<OrderId>) -> Result<Screen, Problem> {
     page.call.require(Scope::OrdersRead)?;
     let now = page.call.app.clock.now();
-    let draft = page.call.read(move |view| draft(view, id, &get(view, id)?, now)).await?.value;
+    let version = page.call.app.health.active_version();
+    let draft = page.call.read(move |view| draft(view, id, &get(view, id)?, now, version)).await?.value;
     let carriers = carriers(&page, draft["order"]["shipping_address"]["country"].as_str()).await;
     Ok(page.show("labels/buy.html", json!({"draft": draft, "carriers": carriers})))
 }
@@ -103,4 +116,9 @@ pub async fn cancel(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Resp
 pub async fn refresh(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
     let asked = async { refresh_label(&form.call, named(&form, id)?).await.map(|_| "label_refresh") };
     submit(page, id, &form, asked).await
+}
+
+pub async fn acknowledge(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
+    let handled = async { acknowledge_label(&form.call, named(&form, id)?).await.map(|_| "saved") };
+    submit(page, id, &form, handled).await
 }

@@ -18,7 +18,12 @@ impl Carrier for Extension {
         Box::pin(async move {
             let all = found(self.call(&call, None).await?).into_iter().flat_map(|list| list.services);
             Ok(all
-                .map(|wire::Service { code, name, needs_point }| Service { code, name, needs_point })
+                .map(|wire::Service { code, name, needs_point }| Service {
+                    code,
+                    name,
+                    needs_point,
+                    needs_phone: false,
+                })
                 .collect())
         })
     }
@@ -98,7 +103,7 @@ impl Carrier for Extension {
                 // A label keeps its failed cancellation, which must not hide the parcel's later progress.
                 (Some(CancellationStatus::Failed), ParcelStatus::Announced) => Progress::CancellationFailed,
                 (Some(CancellationStatus::Processing), ParcelStatus::Announced) => Progress::Canceling,
-                (_, status) => Progress::Parcel { status, at: label.status_at },
+                (_, status) => Progress::Parcel { status, at: label.status_at, problem: None },
             })
         })
     }

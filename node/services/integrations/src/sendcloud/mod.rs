@@ -43,13 +43,20 @@ impl Carrier for Sendcloud {
                         code: text(&option["code"])?,
                         name: text(&option["name"]).or_else(|| text(&option["code"]))?,
                         needs_point: option["requirements"]["is_service_point_required"] == true,
+                        needs_phone: items(&option["requirements"]["fields"])
+                            .iter()
+                            .any(|field| field == "to_telephone"),
                     })
                 }));
-            // An option is listed once for each contract.
-            services.sort_by(|a, b| a.code.cmp(&b.code));
+            // An option is listed once for each contract, and Sendcloud may use the one that needs most.
+            services.sort_by(|a, b| a.code.cmp(&b.code).then(b.needs_phone.cmp(&a.needs_phone)));
             services.dedup_by(|a, b| a.code == b.code);
             Ok(services)
         })
+    }
+
+    fn lists_requirements(&self) -> bool {
+        true
     }
 
     fn points<'a>(&'a self, search: &'a PointSearch) -> Call<'a, Vec<NearbyPoint>> {

@@ -7,7 +7,7 @@ use shop::{Money, Private};
 
 use super::client::reasons;
 use super::text;
-use crate::carrier::{Bought, Item, ParcelStatus, Party, Progress, Purchase, Shipment};
+use crate::carrier::{Bought, Item, ParcelProblem, ParcelStatus, Party, Progress, Purchase, Shipment};
 
 pub(super) fn request(shipment: &Shipment) -> Value {
     let (number, point) =
@@ -16,6 +16,8 @@ pub(super) fn request(shipment: &Shipment) -> Value {
     to["po_box"] = json!(point.and_then(|point| point.post_number.as_ref()));
     let customs = json!({
         "invoice_number": shipment.invoice_number.as_ref().unwrap_or(&number), "export_reason": "commercial_goods",
+        "export_type": if shipment.is_for_business { "commercial_b2b" } else { "commercial_b2c" },
+        "freight_costs": price(shipment.freight),
     });
     json!({
         "external_reference_id": shipment.reference.to_string(),
@@ -118,5 +120,15 @@ pub(super) fn progress(code: &str) -> Progress {
         | "UNDELIVERABLE" => ParcelStatus::InTransit,
         _ => ParcelStatus::Announced,
     };
-    Progress::Parcel { status, at: None }
+    let problem = match code {
+        "ANNOUNCEMENT_FAILED" => Some(ParcelProblem::NotAnnounced),
+        "ANNOUNCED_UNCOLLECTED" | "COLLECT_ERROR" => Some(ParcelProblem::NotCollected),
+        "ADDRESS_INVALID" => Some(ParcelProblem::AddressInvalid),
+        "DELIVERY_FAILED" => Some(ParcelProblem::DeliveryFailed),
+        "UNDELIVERABLE" => Some(ParcelProblem::Undeliverable),
+        "REFUSED_BY_RECIPIENT" => Some(ParcelProblem::Refused),
+        "EXCEPTION" => Some(ParcelProblem::Other),
+        _ => None,
+    };
+    Progress::Parcel { status, at: None, problem }
 }

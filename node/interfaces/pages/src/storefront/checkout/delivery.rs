@@ -3,6 +3,8 @@
 use serde::Serialize;
 use shop::{Code, Currency};
 use shopnode_api_types::pricing::QuoteView;
+use shopnode_app::pickup_points::needs_phone;
+use shopnode_gateway::Call;
 
 use super::fields::{self, MAIN};
 use crate::form::Form;
@@ -19,6 +21,9 @@ pub struct Delivery {
     /// Whether the shop does not deliver to the address that was entered.
     #[serde(skip)]
     pub is_refused: bool,
+    /// Whether the chosen method's carrier needs a phone number.
+    #[serde(skip)]
+    pub needs_phone: bool,
 }
 
 impl Delivery {
@@ -33,7 +38,21 @@ impl Delivery {
             is_pickup: is_pickup(quote),
             needs_address: has_none && !is_known,
             is_refused: has_none && is_known,
+            needs_phone: false,
         }
+    }
+
+    /// Adds what the carrier of the chosen method needs.
+    pub async fn with_requirements(mut self, call: &Call, form: &Form, quote: &QuoteView) -> Delivery {
+        if let Some(service) = quote.pricing.shipping.as_ref().and_then(|charge| charge.service.as_ref()) {
+            self.needs_phone = Box::pin(needs_phone(call, service, form.text("country"))).await;
+        }
+        self
+    }
+
+    /// Returns the name of an empty field that the carrier needs.
+    pub fn missing(self, form: &Form) -> Option<String> {
+        (self.needs_phone && form.optional("phone").is_none()).then(|| "phone".to_owned())
     }
 }
 

@@ -95,7 +95,10 @@ impl AddressFields {
         }
         let country = draft.form.text(&[prefix, "country"].concat());
         let Draft { currency, is_delivered, delivery, .. } = draft;
-        let name = format!("{prefix}{country} {currency} {is_delivered} {}", delivery.is_pickup);
+        let name = format!(
+            "{prefix}{country} {currency} {is_delivered} {} {}",
+            delivery.is_pickup, delivery.needs_phone
+        );
         visit.part(&visit.app.response_cache.address_forms, &name, &mut Dependencies::default(), |_| read())
     }
 
@@ -131,6 +134,11 @@ impl AddressFields {
             .chain(&extras)
             .chain([&line1])
             .any(|field| !field.value.is_empty() || field.error.is_some());
+        let mut phone = field("phone", "tel", prefix == MAIN && draft.delivery.needs_phone);
+        // The usual text offers to leave the field empty.
+        if phone.is_required && phone.error == Some("phone") {
+            phone.error = Some("value");
+        }
         Ok(AddressFields {
             name: field("name", "name", true),
             line1,
@@ -138,7 +146,7 @@ impl AddressFields {
             has_extras: extras.iter().any(|field| !field.value.is_empty()),
             extras: extras.iter().map(|field| field.prepared(visit)).collect::<Result<_, _>>()?,
             place,
-            phone: field("phone", "tel", false).prepared(visit)?,
+            phone: phone.prepared(visit)?,
             is_filled: is_filled(&draft.form, prefix),
             country: country_field(visit, draft.currency, country, section == "billing" || is_pickup)?,
         })
