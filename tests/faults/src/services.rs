@@ -149,6 +149,13 @@ impl Services {
         fake.labels().iter().any(|sold| sold.key == label && fake.track(&sold.id, ParcelStatus::Delivered))
     }
 
+    /// Changes the status of a label at Sendcloud. Returns whether it had the status `from`.
+    pub fn move_parcel(&self, label: &str, from: &str, to: &str) -> bool {
+        let parcel =
+            self.sendcloud.parcels().into_iter().find(|it| it.reference == label && it.status == from);
+        parcel.is_some_and(|parcel| self.sendcloud.set_status(parcel.id, to).is_some())
+    }
+
     pub fn labels(&self) -> Vec<Sold> {
         let parcels = self.sendcloud.parcels().into_iter().filter(sendcloud::Parcel::is_bought);
         let labels = self.extension.fake().labels().into_iter();

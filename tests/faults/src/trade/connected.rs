@@ -37,7 +37,16 @@ impl Trade {
             ("connected order" | "late payment", _) => {
                 return self.buy_on_page(action == "late payment").await;
             }
-            ("label cancellation", Some(id)) => (format!("/admin/v1/labels/{id}/cancel"), json!({})),
+            ("label cancellation", Some(id)) => {
+                // A colleague has begun to cancel it on Sendcloud's website.
+                if self.chance(40) && self.services.move_parcel(id, "READY_TO_SEND", "CANCELLING") {
+                    let path = format!("/admin/v1/labels/{id}/refresh");
+                    self.post("cancellation at the carrier", &path, Value::Null).await?;
+                    sleep(Duration::from_millis(self.between(0, 400))).await;
+                    self.services.move_parcel(id, "CANCELLING", "CANCELLED");
+                }
+                (format!("/admin/v1/labels/{id}/cancel"), json!({}))
+            }
             ("delivery", Some(id)) if self.services.deliver(id) => {
                 (format!("/admin/v1/labels/{id}/refresh"), Value::Null)
             }
@@ -93,11 +102,26 @@ impl Trade {
             self.services.decline(url);
         } else if self.chance(15) && self.services.paypal.act(url, Action::PayLater) {
             self.count("pending capture", 1);
+        } else if self.chance(15) && self.services.paypal.act(url, Action::RefuseAddress) {
+            self.count("refused address", 1);
         } else if self.services.pay(url) && self.await_attempt(id, "captured").await?.is_some() {
             self.change("goodwill", id, "refunds", json!({"amount": euros(self.between(1, 600))})).await?;
-            self.change("label", id, "labels", self.label(500)).await?;
+            let label = self.change("label", id, "labels", self.label(500)).await?;
+            if let Some(label) = label.filter(|_| self.chance(40)) {
+                self.refund_and_cancel(id, text(&label, "id")).await?;
+            }
         }
         Ok(())
+    }
+
+    /// Staff refund one unit or everything, and only then remember the label.
+    async fn refund_and_cancel(&self, order: &str, label: &str) -> Result<()> {
+        sleep(Duration::from_millis(self.between(200, 800))).await;
+        let refund = if self.chance(70) { json!({}) } else { json!({"lines": [{"line": 0, "quantity": 1}]}) };
+        self.change("refund after a label", order, "refunds", refund).await?;
+        self.post("label cancellation", &format!("/admin/v1/labels/{label}/cancel"), json!({}))
+            .await
+            .map(drop)
     }
 
     /// Returns the order's last attempt, unless it takes seconds to get this status.
