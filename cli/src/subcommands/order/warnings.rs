@@ -69,14 +69,18 @@ impl Confirm {
         }
         let Ok(order) = context.client.get(&op::GetOrder.at([&id]), &()).await else { return Ok(()) };
         let mut risks = sentences(&order.body, |warning| warning.code == Warning::DISPUTED);
+        let mut advice = "";
         if let Ok(Warned { number, refunds, .. }) = output::read(&order.body) {
+            if refunds.iter().any(|refund| refund.unassigned) {
+                advice = ". `shopctl payment classify-refund` records what such a refund was for";
+            }
             let unassigned = refunds.iter().filter_map(RefundView::unassigned_warning);
             risks.extend(unassigned.map(|warning| format!("order {number}: {}", warning.detail)));
         }
         if risks.is_empty() {
             return Ok(());
         }
-        let doubt = format!("{}. A refund may fail, or pay the customer twice", risks.join("; "));
+        let doubt = format!("{}. A refund may fail, or pay the customer twice{advice}", risks.join("; "));
         context.doubt(&doubt, question).await
     }
 }

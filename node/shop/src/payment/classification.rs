@@ -5,9 +5,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::ids::PaymentId;
 use crate::order::Order;
 use crate::order::record::Draft;
-use crate::payment::settle::{append, check_room};
+use crate::payment::settle::{append, check_room, owed_for};
 use crate::payment::{Purpose, Refund, RefundCause, RefundOrigin, RefundState};
 use crate::{Ctx, Halt};
 
@@ -52,7 +53,7 @@ pub(super) fn deductible(order: &Order) -> i64 {
     order.refunds.iter().map(Refund::deductible).sum()
 }
 
-/// Lets classified refunds pay for `purpose`, oldest first. The caller has checked that they suffice.
+/// Lets classified refunds pay for `purpose`. The caller has checked that they suffice.
 pub(super) fn deduct(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
@@ -60,19 +61,37 @@ pub(super) fn deduct(
     mut purpose: Purpose,
 ) -> Result<(), Halt> {
     check_room(&draft.order, cause)?;
-    let (mut missing, mut payment) = (purpose.total(), None);
-    purpose.goodwill -= missing;
-    for refund in &mut draft.order.refunds {
-        let part = refund.deductible().min(missing);
-        if let Some(classification) = refund.classification.as_mut().filter(|_| part > 0) {
-            classification.used += part;
-            missing -= part;
-            payment = Some(refund.payment);
-        }
-    }
-    if let Some(payment) = payment {
+    let amount = purpose.total();
+    purpose.goodwill -= amount;
+    if let Some(payment) = use_up(&mut draft.order, amount) {
         let refund = Refund::new(ctx, payment, 0, cause, RefundState::Succeeded);
         append(ctx, draft, Refund { purpose: Some(purpose), origin: RefundOrigin::Assigned, ..refund });
     }
     Ok(())
+}
+
+impl Order {
+    /// Deducts classified refunds from removed units whose value would pay for added ones, instead of going back.
+    pub(crate) fn deduct_from_swap(&mut self, removed: &Purpose, active_version: u32) {
+        let amount = deductible(self).min(removed.total() - removed.shipping);
+        let goes_back = owed_for(self, removed, active_version) - removed.shipping;
+        if let Some(edit) = self.edits.last_mut().filter(|_| amount > goes_back.max(0)) {
+            edit.written_off += amount;
+            use_up(self, amount);
+        }
+    }
+}
+
+/// Takes minor units off the classified refunds, oldest first. Returns the payment of the last.
+fn use_up(order: &mut Order, mut amount: i64) -> Option<PaymentId> {
+    let mut payment = None;
+    for refund in &mut order.refunds {
+        let part = refund.deductible().min(amount);
+        if let Some(classification) = refund.classification.as_mut().filter(|_| part > 0) {
+            classification.used += part;
+            amount -= part;
+            payment = Some(refund.payment);
+        }
+    }
+    payment
 }

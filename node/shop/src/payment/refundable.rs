@@ -70,7 +70,7 @@ impl Refundable {
     }
 
     /// Returns the part of `owed` minor units that classified refunds have paid.
-    pub(super) fn deduct(&mut self, owed: i64) -> i64 {
+    pub fn deduct(&mut self, owed: i64) -> i64 {
         let amount = if storage::planted!("refund-paid-twice") { 0 } else { owed.clamp(0, self.deductible) };
         self.deductible -= amount;
         self.assigned += amount;

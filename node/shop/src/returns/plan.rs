@@ -89,7 +89,11 @@ impl Plan {
         let mut payments = Refundable::of(order, active_version);
         let worth = plan.items.total + plan.shipping - deduction;
         let owed = worth - due - exchange_total;
-        plan.assigned = owed - payments.after_assigning(owed);
+        // What the buyer has had back can pay neither for an exchange nor for what is due.
+        plan.assigned = match payments.deduct(worth) {
+            0 => owed - payments.after_assigning(owed),
+            deducted => deducted,
+        };
         let value = (worth - plan.assigned).min(due + payments.left());
         plan.refunded_before = worth - value;
         plan.credit = value.min(due);

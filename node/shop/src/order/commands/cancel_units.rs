@@ -53,6 +53,7 @@ impl Execute for CancelUnits {
         draft.order.cancel_delivery(&mut value);
         value.shipping = value.shipping.max(draft.order.unused_shipping());
         draft.order.cancel_unused_shipping(&mut value, ctx.now, ctx.active_version);
+        draft.order.deduct_from_swap(&value, ctx.active_version);
         payment::settle_lower_total(ctx, &mut draft, value)?;
         draft.order.record_cancellation(edit)?;
         complete_if_done(ctx, &mut draft);

@@ -194,6 +194,7 @@ impl EditOrder {
         if !adds_goods && !storage::planted!("edit-keeps-unused-shipping") {
             order.cancel_unused_shipping(&mut removed, now, active_version);
         }
+        order.deduct_from_swap(&removed, active_version);
         let mut payments = Refundable::of(&order, occasion.active_version);
         let owed = payments.after_assigning(payment::owed_for(&order, &removed, occasion.active_version));
         payments.take(owed);

@@ -7,7 +7,7 @@ use crate::actor::Caller;
 use crate::ids::{OrderId, PaymentId, RefundId};
 use crate::invoice::IssueOn;
 use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, refund, report};
-use crate::order::{CancelOrder, CancelUnits, FulfilOrder};
+use crate::order::{CancelOrder, CancelUnits, FulfilOrder, scenario};
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
 use crate::payment::{
     CaptureMode, ClassifyRefund, OpenAttempt, Operation, PaymentStatus, Provider, RefundClass, RefundReport,
@@ -177,6 +177,36 @@ fn staff_say_what_a_refund_was_for() {
                 desk.documents(order).iter().map(|it| it.kind.sign() * it.total().amount).sum();
             assert_eq!(invoiced, found.refundable());
         }
+    }
+}
+
+#[test]
+fn items_that_were_refunded_outside_do_not_pay_for_others() {
+    for way in 0..3 {
+        let (mut desk, payment) = paid();
+        let mut order = payment.order();
+        hear(&mut desk, payment, None, "re_tea", 999);
+        desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
+        if way == 0 {
+            desk.harness.ok(edit(order, &[("POT-1", 1)], &[(0, 1)]));
+        } else if way == 1 {
+            desk.harness.ok(edit(order, &[("POT-1", 1)], &[]));
+            desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
+        } else {
+            desk.mix_test_money();
+            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+            desk.harness.ok(scenario::take_back(
+                order,
+                (0, 1),
+                Some(scenario::products::line("POT-1", 1, &[])),
+            ));
+            order = desk.order(order).returns[0].settlement.as_ref().unwrap().exchange.unwrap();
+        }
+        assert_eq!(
+            (desk.order(order).due(), desk.order(payment.order()).refunds[0].deductible()),
+            (4_500, 0),
+            "{way}"
+        );
     }
 }
 
