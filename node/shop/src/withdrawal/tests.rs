@@ -181,3 +181,13 @@ fn a_business_waits_for_review_and_declining_ends_its_return() {
     let found = desk.order(order);
     assert_eq!((found.returns[0].status, found.has_withdrawal), (returns::Status::Rejected, false));
 }
+
+#[test]
+fn declaring_again_does_not_undo_a_decline() {
+    let (mut desk, _, email) = shop();
+    for is_accepted in [true, false] {
+        let id = declare(&mut desk, Contract::Number(Some(1001)), &email, &[]);
+        assert_eq!(get(&desk, id).is_accepted, is_accepted);
+        desk.harness.ok(ResolveWithdrawal { id, resolution: Resolution::Declined, note: None });
+    }
+}

@@ -10,7 +10,9 @@ use crate::order::{Line, Order, by_number};
 use crate::private::Private;
 use crate::user::{has_email, is_same_email_at, spellings_at};
 use crate::version::{TRUSTED_ADDRESSES_SINCE, WITHDRAWAL_REVIEW_SINCE};
-use crate::withdrawal::{self, Declaration, Event, Proof, Withdrawal, Withdrawals, goods, queries, record};
+use crate::withdrawal::{
+    self, Declaration, Event, Proof, Resolution, Withdrawal, Withdrawals, goods, queries, record,
+};
 use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
 /// Anybody can name any recipient. So within an hour, the shop emails at most so many acknowledgements to one address,
@@ -81,7 +83,8 @@ impl Execute for DeclareWithdrawal {
                 && order.lines.iter().any(|line| line.is_download() && line.ships_from.is_some());
             let may_be_excluded = ctx.active_version >= WITHDRAWAL_REVIEW_SINCE
                 && (withdrawal::seems_business(&order)
-                    || withdrawal::seems_personalized(&order, &declared.lines));
+                    || withdrawal::seems_personalized(&order, &declared.lines)
+                    || was_declined(ctx, order_id)?);
             let is_plain = declared.items.is_none()
                 && !may_be_excluded
                 && !has_gift_cards
@@ -136,6 +139,12 @@ fn is_stranger(ctx: &Ctx<'_, '_>, withdrawal: &Withdrawal) -> bool {
     } else {
         withdrawal.matched().is_none()
     }
+}
+
+fn was_declined(ctx: &Ctx<'_, '_>, order: OrderId) -> Result<bool, Fault> {
+    let mut ends =
+        queries::of_order(&*ctx.tx, order)?.into_iter().filter_map(|(_, earlier)| earlier.resolved);
+    Ok(ends.any(|end| end.resolution == Resolution::Declined))
 }
 
 fn is_first_of_order(ctx: &Ctx<'_, '_>, new: &Withdrawal) -> Result<bool, Fault> {
