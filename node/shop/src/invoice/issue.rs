@@ -49,12 +49,12 @@ fn has_swapped(order: &Order, invoiced: &Invoiced) -> bool {
     later.any(|edit| edit.removed.iter().any(|removed| removed.line < invoiced.whole_lines))
 }
 
-/// Returns whether the postings are only for downloads that the buyer has.
-fn are_delivered_downloads(order: &Order, postings: &[Posting]) -> bool {
+/// Returns whether the postings are only for downloads, of which none is a pre-order.
+fn are_released_downloads(order: &Order, postings: &[Posting]) -> bool {
     postings.iter().all(|posting| {
         let Subject::Item(position) = posting.subject else { return false };
         let line = order.lines.get(usize::from(position));
-        line.is_some_and(|line| line.is_download() && line.shipped() > 0 && line.ships_from.is_none())
+        line.is_some_and(|line| line.is_download() && line.ships_from.is_none())
     })
 }
 
@@ -246,15 +246,12 @@ impl Issuer<'_> {
             let first_date = original.map_or(date, |original| original.date);
             invoice.supplied_on =
                 match original.and_then(|original| original.supplied_on).or(invoice.supplied_on) {
-                    None if ctx.active_version >= PROMPT_INVOICES_SINCE
-                        && !order.all_goods_shipped()
-                        && are_delivered_downloads(order, changes) =>
-                    {
-                        Some(first_date)
-                    }
                     None => content::supplied_without_shipment(&*ctx.tx, order, &offsets, first_date)?,
                     known => known,
                 };
+            if ctx.active_version >= PROMPT_INVOICES_SINCE && are_released_downloads(order, changes) {
+                invoice.supplied_on.get_or_insert(first_date);
+            }
             if kind == Kind::Invoice && invoice.supplied_on.is_none() && !invoice.settled.is_empty() {
                 let payments = order
                     .ledger

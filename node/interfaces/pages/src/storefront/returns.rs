@@ -72,6 +72,13 @@ pub(super) fn shown(
 ) -> Result<Vec<Shown>, Fault> {
     let (settings, mut all) = (returns::settings(view)?.settings, Vec::new());
     for (id, one) in order.returns_with_ids(id) {
+        // A download is not sent back, and does not arrive.
+        let travels = |line: &&returns::Line| {
+            !(one.status.is_open() && order.lines[usize::from(line.line)].is_download())
+        };
+        if !one.lines.iter().any(|line| travels(&line)) {
+            continue;
+        }
         let line = |line: &returns::Line| {
             let units = if one.received_at.is_some() { line.received } else { line.quantity };
             Some((units, lines.get(usize::from(line.line)).filter(|_| units > 0)?.title.clone()))
@@ -87,7 +94,7 @@ pub(super) fn shown(
             number: returns::number(order.number, id),
             status: one.status,
             is_withdrawal: one.withdrawn_at.is_some(),
-            lines: one.lines.iter().filter_map(line).collect(),
+            lines: one.lines.iter().filter(travels).filter_map(line).collect(),
             message: texts::get(view, id)?.message(one.status).cloned(),
             instructions: settings
                 .instructions
