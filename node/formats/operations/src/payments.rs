@@ -56,7 +56,7 @@ operations! { "payments":
 
     /// Reverses all or part of a manual payment that was recorded by mistake.
     ///
-    /// Unsent refunds of the missing money end, and the rest is due again. No email is sent. Requires active version 11.
+    /// Unsent refunds of the missing money end, and the rest is due again. The customer is not told. Requires active version 11.
     ReversePayment: POST "/admin/v1/payments/{id}/reverse", Policy::only(PaymentsWrite).key_required(),
         (Named<PaymentId>, MaybeJson<ReversalInput>) -> 200 "The attempt": AttemptView;
 

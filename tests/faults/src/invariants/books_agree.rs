@@ -20,6 +20,7 @@ struct Rates(BTreeMap<String, (i64, i64)>);
 struct Records {
     /// The sum of the movements in its ledger.
     money: i64,
+    has_reversal: bool,
     ledger: Rates,
     ledger_in_sql: Rates,
     documents: Rates,
@@ -78,10 +79,10 @@ fn check_order(order: &Value, records: &Records, had_label: bool) -> Result<()> 
     } else if each(order, "fulfilments").next().is_some() {
         records.documents == records.ledger || lacks_only_added_lines(order, records)
     } else {
-        // The invoice stays when a label is canceled.
+        // The invoice stays when a label is canceled, or a payment reversed.
         edits(order) > 0
             || records.documents.0.is_empty()
-            || (had_label && records.documents == records.ledger)
+            || ((had_label || records.has_reversal) && records.documents == records.ledger)
     };
     ensure!(is_right, "the documents differ from the ledger: {records:?} for {order}");
     Ok(())
@@ -152,6 +153,7 @@ fn records(evidence: &Evidence) -> BTreeMap<&str, Records> {
         let records = all.entry(order.as_str()).or_default();
         for entry in each(entries, "data") {
             records.money += number(entry, "money");
+            records.has_reversal |= entry["reason"] == "payment" && number(entry, "money") < 0;
             records.ledger.add_groups(entry, 1);
         }
     }

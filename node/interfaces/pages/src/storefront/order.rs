@@ -548,7 +548,10 @@ impl Opened {
             bill: BillView::of(visit, &bill, order.pricing.as_deref()),
             refunded: Some(bill.money(bill.balance.refunded)).filter(|refunded| refunded.amount > 0),
             other_refunds: other_refunds(visit, &bill),
-            was_overpaid: order.refunds.iter().any(|refund| refund.cause == RefundCause::PaidTwice),
+            was_overpaid: order
+                .refunds
+                .iter()
+                .any(|refund| refund.cause == RefundCause::PaidTwice && !refund.is_replaced()),
             email: personal.map(|personal| personal.email.clone()),
             pickup_place: pickup_place(visit, order),
             shipping_address: written(personal.and_then(|personal| personal.shipping_address.as_ref()))

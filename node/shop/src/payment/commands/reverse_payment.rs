@@ -12,7 +12,7 @@ use crate::payment::adopt::replace;
 use crate::payment::repetition::payment_of;
 use crate::payment::settle::{check_at_rest, give_back};
 use crate::payment::{
-    self, Attempt, Provider, Refund, RefundCause, RefundState, State, is_to_send, is_wanted, purpose,
+    self, Attempt, Provider, Purpose, Refund, RefundCause, RefundState, State, is_to_send, is_wanted, purpose,
 };
 use crate::{Code, Ctx, Detail, Event, Halt, Money, Outcome, Rejection, detail};
 
@@ -43,6 +43,7 @@ impl Execute for ReversePayment {
 
         let excess = (-draft.order.unpaid()).max(0);
         let dropped = drop_refunds(ctx, &mut draft, position, amount.amount)?;
+        credit_refunds(ctx, &mut draft, amount.amount - dropped)?;
         self.check_refunds(&draft.order)?;
         lower_written_off(&mut draft.order, dropped - excess);
         let attempt = &mut draft.order.attempts[position];
@@ -59,7 +60,9 @@ impl Execute for ReversePayment {
                     "a refund was made because the order counted as paid: record the missing money first, once it has arrived"
                 )));
             }
-            ask_again(ctx, &mut draft, position)?;
+            if draft.order.unpaid() > 0 {
+                ask_again(ctx, &mut draft, position)?;
+            }
         }
         Ok(Outcome::Payment(payment::Outcome::Attempt(self.payment, draft.save(ctx)?.1)))
     }
@@ -116,13 +119,52 @@ fn drop_refunds(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, position: usize, most:
         if dropped == most {
             break;
         }
-        let refund = replace(ctx, draft, at);
-        let (part, first) = (refund.amount.min(most - dropped), draft.order.refunds.len());
-        give_back(ctx, draft, payment_of(&refund), refund.amount - part, refund.cause)?;
-        purpose::record(ctx, &mut draft.order, first, refund.purpose);
-        dropped += part;
+        dropped += lower(ctx, draft, at, most - dropped)?.total();
     }
     Ok(dropped)
+}
+
+/// Lets returns and price reductions lower what is due by up to `most` minor units, instead of being refunded.
+fn credit_refunds(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, mut most: i64) -> Result<(), Halt> {
+    for at in 0..draft.order.refunds.len() {
+        let order = &mut draft.order;
+        if most == 0
+            || !is_sale(order)
+            || !is_to_send(order, &order.refunds[at])
+            || credit_of(order, at).is_none()
+        {
+            continue;
+        }
+        let part = lower(ctx, draft, at, most)?;
+        most -= part.total();
+        if let Some(credit) = credit_of(&mut draft.order, at) {
+            credit.lines.extend(part.lines);
+            credit.shipping += part.shipping;
+            credit.goodwill += part.goodwill;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the credit of the return or the adjustment that has opened a refund.
+fn credit_of(order: &mut Order, at: usize) -> Option<&mut Purpose> {
+    let settlements = order.returns.iter_mut().filter_map(|one| one.settlement.as_mut());
+    let of_returns = settlements.map(|it| (&it.refunds, &mut it.credit));
+    let of_adjustments = order.adjustments.iter_mut().map(|it| (&it.refunds, &mut it.credit));
+    of_returns
+        .chain(of_adjustments)
+        .find(|(refunds, _)| refunds.contains(&(at as u8)))
+        .map(|(_, credit)| credit)
+}
+
+/// Replaces a refund with one that is up to `most` minor units smaller. Returns the part that it has lost.
+fn lower(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, at: usize, most: i64) -> Result<Purpose, Halt> {
+    let mut refund = replace(ctx, draft, at);
+    let (part, first) = (refund.amount.min(most), draft.order.refunds.len());
+    let lost = refund.purpose.as_mut().unwrap_or(&mut Purpose::default()).take(part);
+    give_back(ctx, draft, payment_of(&refund), refund.amount - part, refund.cause)?;
+    purpose::record(ctx, &mut draft.order, first, refund.purpose);
+    Ok(lost)
 }
 
 /// An edit has set aside the money that was beyond the total then. What never arrived must not be due instead.
@@ -150,22 +192,19 @@ fn ask_again(ctx: &Ctx<'_, '_>, draft: &mut Draft, position: usize) -> Result<()
         draft.order.status = Status::Open;
     }
     let due = draft.order.due();
+    // A deadline that has passed would cancel the order before staff could record the right payment.
+    let is_rest = draft.order.captured() > 0 || draft.order.attempts[position].act_until <= Some(ctx.now);
     match draft.order.open_attempt() {
-        Some((at, open)) if open.provider == Provider::Manual => draft.order.attempts[at].amount = due,
+        Some((at, open)) if open.provider == Provider::Manual => {
+            (draft.order.attempts[at].amount, draft.order.attempts[at].is_rest) = (due, is_rest);
+        }
         Some(_) => {}
         None => {
             check_room(draft)?;
             let Attempt { method, capture, offline, act_until, receivable, created_at, .. } =
                 draft.order.attempts[position].clone();
             let new = Attempt::new(ctx.now, Provider::Manual, method, capture, due);
-            draft.order.attempts.push(Attempt {
-                offline,
-                act_until,
-                receivable,
-                created_at,
-                is_rest: true,
-                ..new
-            });
+            draft.order.attempts.push(Attempt { offline, act_until, receivable, created_at, is_rest, ..new });
         }
     }
     Ok(())

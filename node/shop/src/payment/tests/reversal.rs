@@ -5,6 +5,7 @@ use crate::Code;
 use crate::actor::Caller;
 use crate::ids::{OrderId, PaymentId, RefundId};
 use crate::invoice::IssueOn;
+use crate::order::scenario::take_back;
 use crate::order::testing::{Desk, edit, lines};
 use crate::order::{CancelOrder, CancelUnits, RecordPayment, Status};
 use crate::payment::{MarkRefundSent, ReversePayment, has_failed_refund};
@@ -55,7 +56,10 @@ fn a_reversal_ends_like_the_right_entry() {
         let documents = desk.documents(order);
         desk.harness.ok(reverse(order, received));
         assert_eq!(money(&desk, order), expected);
-        assert_eq!((desk.documents(order), desk.order(order).pay_by()), (documents, None));
+        assert_eq!(
+            (desk.documents(order), desk.order(order).pay_by().is_some()),
+            (documents, expected.0 == 0)
+        );
     }
 }
 
@@ -76,6 +80,21 @@ fn a_reversal_follows_what_has_happened_since() {
     desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
     desk.harness.ok(reverse(order, 500));
     assert_eq!(money(&desk, order), (500, 0, vec![500]));
+}
+
+#[test]
+fn a_return_lowers_what_is_due_again() {
+    for (received, expected) in
+        [(0, (0, 999, vec![])), (500, (500, 499, vec![])), (1_500, (1_500, 0, vec![501]))]
+    {
+        let (mut desk, order) = recorded(&[1_998]);
+        desk.harness.ok(ship(order));
+        desk.harness.ok(take_back(order, (0, 1), None));
+        let documents = desk.documents(order);
+        desk.harness.ok(reverse(order, received));
+        assert_eq!(money(&desk, order), expected);
+        assert_eq!((desk.documents(order), desk.order(order).returnable_units(0)), (documents, 1));
+    }
 }
 
 #[test]

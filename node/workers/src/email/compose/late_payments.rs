@@ -31,12 +31,12 @@ impl Facts<'_> {
     }
 
     pub(super) fn payment_received(&self, ordinal: u8) -> Result<Option<Page>, Fault> {
-        let Some(attempt) = queries::attempt(self.order, PaymentId::of(self.id, ordinal)) else {
-            return Ok(None);
-        };
+        let attempt = queries::attempt(self.order, PaymentId::of(self.id, ordinal));
+        let Some(attempt) = attempt.filter(|attempt| attempt.captured > 0) else { return Ok(None) };
         let lead = self.say("paid", &[("amount", &self.money(attempt.captured))]);
         let mut page = self.begin("payment_received", attempt.captured, lead);
         let refund = self.created_refunds().find_map(|id| queries::refund(self.order, id));
+        let refund = refund.filter(|refund| !refund.is_replaced());
         page.paragraphs.extend(refund.map(|refund| self.say(money::reason(refund), &[])));
         page.paragraphs.extend(self.new_refunds()?);
         self.ask_for_payment(&mut page);
@@ -46,8 +46,12 @@ impl Facts<'_> {
     /// Acknowledges the money that came with this command.
     pub(super) fn new_payment(&self) -> Option<String> {
         self.events.iter().find_map(|event| match event {
-            Event::Payment(payment::Event::Captured { order_id, amount, .. }) if *order_id == self.id => {
-                Some(self.say("paid", &[("amount", &self.money(amount.amount))]))
+            Event::Payment(payment::Event::Captured { order_id, payment_id, amount })
+                if *order_id == self.id =>
+            {
+                // Staff may have reversed it since.
+                let amount = amount.amount.min(queries::attempt(self.order, *payment_id)?.captured);
+                (amount > 0).then(|| self.say("paid", &[("amount", &self.money(amount))]))
             }
             _ => None,
         })

@@ -123,7 +123,7 @@ impl Facts<'_> {
     /// Says what the refunds of this command return, and where to.
     pub(super) fn new_refunds(&self) -> Result<Vec<String>, Fault> {
         let refunds = self.created_refunds().filter_map(|id| Some((id, queries::refund(self.order, id)?)));
-        let refunds = refunds.filter(|(_, refund)| refund.amount > 0);
+        let refunds = refunds.filter(|(_, refund)| refund.amount > 0 && !refund.is_replaced());
         refunds.map(|(id, refund)| Ok(self.refund(id, refund)?.1)).collect()
     }
 

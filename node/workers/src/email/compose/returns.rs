@@ -85,7 +85,7 @@ impl Facts<'_> {
             let Some(refund) = queries::refund(self.order, id) else { continue };
             shipping += refund.purpose.as_ref().map_or(0, |purpose| purpose.shipping);
             match refund.destination.filter(|_| !self.order.has_passed_back(refund)) {
-                None if refund.amount == 0 => {}
+                None if refund.amount == 0 || refund.is_replaced() => {}
                 None | Some(Destination::Transfer) => sentences.push(self.refund(id, refund)?.1),
                 Some(Destination::GiftCard(_)) => on_card += refund.amount,
                 Some(Destination::Order(_)) => exchanged += refund.amount,
