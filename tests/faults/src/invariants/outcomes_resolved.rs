@@ -89,6 +89,9 @@ fn is_outdated(evidence: &Evidence, email: &Value) -> bool {
         "order_shipped" => {
             evidence.labels.iter().any(|label| label["order_id"] == *id && label["state"] == "canceled")
         }
+        "payment_received" => evidence.orders.iter().any(|order| {
+            order["id"] == *id && each(order, "payment_attempts").any(|it| it["failure"] == "reversed")
+        }),
         // It asks for another payment.
         "payment_failed" => evidence.orders.iter().any(|order| {
             order["id"] == *id && (!is_alive(order) || each(order, "payment_attempts").count() > 1)
