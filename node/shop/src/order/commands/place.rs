@@ -33,6 +33,7 @@ use crate::rejection::{At, Halt, Rejection};
 use crate::settings::{Hidden, Settings, SettingsTable};
 use crate::user::Customers;
 use crate::version::BILL_SINCE;
+use crate::version::PROMPT_INVOICES_SINCE;
 use crate::{advice, detail, guard};
 
 /// Places an order: prices it, reserves its stock and its promotions, gives it a number, opens its payment,
@@ -256,7 +257,8 @@ impl PlaceOrder {
         guest_holds::count(ctx, settings, order)
     }
 
-    /// Takes the steps that wait for no provider: a gift card pays, and a free order gets its downloads.
+    /// Takes the steps that wait for no provider: a gift card pays, a free order gets its downloads, and one that
+    /// has nothing to ship gets its invoice.
     fn settle_at_once(
         &self,
         ctx: &mut Ctx<'_, '_>,
@@ -269,7 +271,11 @@ impl PlaceOrder {
             gift_card::pay(ctx, &mut draft, &choice.method, "/payment/method")?;
             guest_holds::count(ctx, settings, &mut draft.order)?;
             draft.save(ctx)
-        } else if order::downloads::is_grant_due(&order) {
+        } else if order::downloads::is_grant_due(&order)
+            || (ctx.active_version >= PROMPT_INVOICES_SINCE
+                && order.status == Status::Open
+                && order.awaits_payment_to_deliver())
+        {
             Draft::load(ctx, id)?.save(ctx)
         } else {
             Ok((id, order.into_response()))
