@@ -108,6 +108,7 @@ impl Scenario {
         match (self.below(12), shipped, unshipped) {
             (0, ..) => Step::Reprice(self.sale()),
             (1 | 2, ..) if order.due() > 0 => Step::Pay(self.payment(id, order)),
+            (1 | 2 | 9, _, Some(units)) if order.due() <= 0 => Step::Refund(refund(id, &[], &[units])),
             (3 | 4, Some(units), _) => Step::Return(take_back(id, units, None)),
             (5..=8, Some(units), _) => Step::Exchange(take_back(id, units, Some(new))),
             (3..=5, _, Some(_)) => {

@@ -25,7 +25,7 @@ pub fn play() -> Vec<Entry> {
     for to in 8..=11 {
         player.ok(RaiseActiveVersion { to, program: "0.5.0".into() });
     }
-    let teas = order(lines(&[("rooibos-1", 4)]), None);
+    let teas = order(lines(&[("rooibos-1", 400)]), None);
 
     let payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
     let order = placed(player.play(PlaceOrder { payment, ..teas.clone() }, Dedupe::Request));
@@ -56,7 +56,7 @@ pub fn play() -> Vec<Entry> {
         player.ok(observe(Report::Refund(testing::dashboard_refund(payment, &format!("re_{ordinal}"), 100))));
         player.ok(ClassifyRefund { refund: RefundId::of(order, ordinal), class });
     }
-    player.ok(CancelUnits { order, lines: vec![(0, 1)] });
+    player.ok(CancelUnits { order, lines: vec![(0, 100)] });
     player
         .refused(ClassifyRefund { refund: RefundId::of(order, 2), class: RefundClass::Goodwill }, "conflict");
     player.into_entries()

@@ -98,6 +98,7 @@ mod tests {
     fn each_buyer_who_still_waits_hears_of_a_new_date_once() {
         let mut desk = Desk::new();
         desk.harness.active_version = 10;
+        change(&mut desk, |content| content.variants[0].details.tracks_stock = false);
         move_to(&mut desk, "2026-01-10");
         buy(&mut desk);
         desk.harness.active_version = 11;
@@ -121,6 +122,7 @@ mod tests {
             }
             let attach = |content: &mut Content| {
                 content.variants[0].details.needs_shipping = false;
+                content.variants[0].details.tracks_stock = false;
                 content.variants[0].details.downloads = vec!["guide".parse().unwrap()];
             };
             change(&mut desk, attach);

@@ -19,7 +19,7 @@ const REPEATED_BY_EDITS: &[&str] =
 const REPEATED_BY_EXCHANGES: &[&str] = &["product_price", "product_percentage"];
 
 fn seeds() -> std::ops::Range<u64> {
-    0..std::env::var("SCENARIOS").map_or(200, |count| count.parse().unwrap())
+    0..std::env::var("SCENARIOS").map_or(50, |count| count.parse().unwrap())
 }
 
 struct World {

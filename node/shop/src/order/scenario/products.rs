@@ -4,7 +4,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::catalog::commands::fixtures::tea;
-use crate::catalog::{Backorder, Content, CreateProduct, LineFieldValues, VariantContent};
+use crate::catalog::{Backorder, Content, CreateProduct, LineFieldValues, VariantContent, VariantDetails};
 use crate::order::LineRequest;
 use crate::order::testing::sku;
 use crate::pricing::promotion::Promotion;
@@ -93,7 +93,7 @@ fn product(slug: &str, details: Value, variants: &[(&str, i64, Value)]) -> Creat
         options: vec![(*name).to_owned()],
         prices: vec![eur(*price)],
         backorder: Backorder::Allow,
-        details: of(details.clone()),
+        details: VariantDetails { tracks_stock: false, ..of(details.clone()) },
     });
     let content = Content {
         title: slug.to_owned(),

@@ -179,7 +179,7 @@ async fn only_whole_packs_of_the_stock_are_offered() {
     for browser in [&mut browser, &mut linked, &mut adding] {
         assert_eq!(in_cart(browser).await, 18);
     }
-    for (stock, availability) in [(6, "org/InStock"), (5, "org/OutOfStock")] {
+    for (stock, availability) in [(6, "data-stock=\"in_stock\">"), (5, "data-stock=\"sold_out\">")] {
         shop.stock("CUP", stock);
         has(&shop.browser().page("/products/cup").await, &[availability]);
     }
