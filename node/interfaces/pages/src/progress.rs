@@ -1,5 +1,6 @@
 //! Describes an order's progress, in words that fit its delivery method.
 
+use shop::label::ParcelStatus;
 use shop::order::{Delivery, FulfilmentStatus, Order, Status};
 
 /// Returns the name of a text in `[order]`.
@@ -17,5 +18,16 @@ pub fn progress(order: &Order, delivery: Delivery) -> &'static str {
         (Status::Open | Status::Completed, FulfilmentStatus::Partial) => partly,
         (Status::Open | Status::Completed, FulfilmentStatus::Fulfilled) => wholly,
         (Status::Open | Status::Completed, FulfilmentStatus::Delivered) => received,
+    }
+}
+
+/// As [`progress`], for the order's own page, which must not promise goods that will not come.
+pub fn headline(order: &Order, delivery: Delivery) -> &'static str {
+    let is_returning =
+        order.labels.iter().any(|label| label.is_in_use() && label.parcel == Some(ParcelStatus::Returned));
+    match progress(order, delivery) {
+        "open" if order.has_refunded_goods_left() => "refunding",
+        "partly_shipped" | "shipped" if is_returning => "returning",
+        other => other,
     }
 }

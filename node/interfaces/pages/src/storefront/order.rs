@@ -36,7 +36,7 @@ use super::tags::purchase;
 use super::visit::{Head, Visit};
 use super::{line_fields, returns};
 use crate::form::Form;
-use crate::progress::progress;
+use crate::progress::headline;
 use crate::response::see_other;
 
 /// How long a request waits for the payment provider.
@@ -527,7 +527,7 @@ impl Opened {
             head: visit.head(&self.path),
             number: order.number,
             placed_on: day(order.created_at),
-            progress: progress(order, delivery),
+            progress: headline(order, delivery),
             payment: Payment::of(order),
             payment_methods: self.methods()?,
             reserved_until: order.link_ends_at().map(day),
