@@ -284,6 +284,14 @@ async fn an_address_that_is_refused_at_the_capture_is_removed_or_named() {
 }
 
 #[tokio::test]
+async fn a_refunded_order_is_not_being_prepared() {
+    let it = Connected::open().await;
+    let sale = it.paid_order().await;
+    it.act(&sale, Action::Refund).await;
+    has(&it.heading(&sale).await, &["will not be shipped"]);
+}
+
+#[tokio::test]
 async fn staff_find_a_transaction_and_hear_when_it_waits_for_them() {
     let it = Connected::open().await;
     let count =
@@ -293,10 +301,11 @@ async fn staff_find_a_transaction_and_hear_when_it_waits_for_them() {
         it.act(&sale, approval).await;
         it.record(&it.capture(&sale).await.unwrap());
         assert_eq!(count("view=payment_problems").await, problems);
+        assert_eq!(count(&format!("q={}", sale.id)).await, 1);
         it.act(&sale, Action::Settle).await;
         assert_eq!(count("view=payment_problems").await, 0);
         let transaction = it.fake.ledger().pop().unwrap().capture.unwrap().id;
-        for id in [transaction, sale.id] {
+        for id in [transaction, sale.id, sale.attempt.to_string()] {
             assert_eq!(count(&format!("q={id}")).await, 1, "{id}");
         }
     }

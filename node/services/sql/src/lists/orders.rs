@@ -3,7 +3,7 @@
 use rusqlite::{Connection, OptionalExtension, params_from_iter};
 use serde::Serialize;
 use shop::Timestamp;
-use shop::ids::OrderId;
+use shop::ids::{OrderId, PaymentId};
 use shop::order::{FulfilmentStatus, PaymentStatus, Status};
 use shopnode_api_types::order::{OrderSort, OrdersQuery, OrdersView};
 use shopnode_api_types::{AnyOf, CountedPage};
@@ -222,6 +222,10 @@ fn first_number(db: &Connection, time: Timestamp) -> Result<i64, Error> {
 /// Finds orders by id, number, tracking number, or a provider's id.
 fn identify(db: &Connection, word: &str) -> Result<Vec<i64>, Error> {
     let mut found = rowids(db, "SELECT number FROM orders WHERE id = lower(?)", word)?;
+    // It is the invoice ID that PayPal shows.
+    if let Ok(payment) = word.parse::<PaymentId>() {
+        found.extend(rowids(db, "SELECT number FROM orders WHERE id = ?", &payment.order().to_string())?);
+    }
     let digits = word.strip_prefix('#').unwrap_or(word);
     // A leading zero belongs to a postal code.
     if !digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit()) {

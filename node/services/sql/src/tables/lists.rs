@@ -102,7 +102,13 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
     marks.extend(recipients.filter_map(|recipient| recipient.email.as_deref()).map(recipient_mark));
     for attempt in &order.attempts {
         // Most pages that were not paid are abandoned, and nobody asks for them.
-        marks.extend(attempt.object.as_deref().filter(|_| attempt.authorized > 0).map(provider_mark));
+        marks.extend(
+            attempt
+                .object
+                .as_deref()
+                .filter(|_| attempt.authorized > 0 || attempt.is_clearing())
+                .map(provider_mark),
+        );
         marks.extend(attempt.transaction().map(|transaction| provider_mark(&transaction.id)));
         marks.extend(attempt.disputes.iter().map(|dispute| provider_mark(&dispute.object)));
     }
