@@ -305,4 +305,12 @@ async fn batches_leave_out_a_test_order_unless_staff_choose_it() {
         let page = packer.page(&format!("/console/orders/print?orders=1001,1002{choice}")).await;
         assert_eq!(page.matches("Packing slip #").count(), slips);
     }
+    api(&harness, "POST /admin/v1/orders/1001/mark-paid", json!({})).await;
+    api(
+        &harness,
+        "POST /admin/v1/orders/1001/refunds",
+        json!({"amount": {"amount": 1_000, "currency": "EUR"}}),
+    )
+    .await;
+    assert!(!packer.page("/console/labels/new?orders=1001").await.contains("#1001\" checked"));
 }

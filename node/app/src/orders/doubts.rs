@@ -3,7 +3,7 @@
 use serde::Serialize;
 use shop::ids::OrderId;
 use shop::order::{Order, queries};
-use shop::payment::Warning;
+use shop::payment::{RefundCause, RefundState, Warning};
 use storage::{Fault, ReadBytes};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -13,6 +13,8 @@ pub enum Doubt {
     Disputed,
     /// Also while the money is still on its way back.
     Refunded,
+    /// By an amount that may have been meant for items.
+    PartlyRefunded,
     Test,
 }
 
@@ -34,9 +36,19 @@ pub fn doubt(read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<Option<
         || (order.captured() > 0 && order.refunding() >= order.captured())
     {
         Some(Doubt::Refunded)
+    } else if refunded_by_amount(order) > 0 {
+        Some(Doubt::PartlyRefunded)
     } else {
         order.is_test().then_some(Doubt::Test)
     })
+}
+
+fn refunded_by_amount(order: &Order) -> i64 {
+    let by_staff = order
+        .refunds
+        .iter()
+        .filter(|it| it.state != RefundState::Failed && it.cause == RefundCause::Requested);
+    by_staff.map(|refund| refund.purpose.as_ref().map_or(refund.amount, |purpose| purpose.goodwill)).sum()
 }
 
 /// Returns the orders of a batch that have a [`doubt`]. Whoever selects only test orders has chosen them.
