@@ -140,7 +140,8 @@ pub async fn hint(app: &App, connection: &str, label: LabelId) -> Result<(), Pro
     let order = app.read_now(|view| Ok(queries::get(view, label.order())?))?.value;
     let found = order.as_ref().and_then(|order| order.label(label).ok());
     if found.is_some_and(|it| {
-        it.connection.as_str() == connection && it.refresh_at(app.health.shop_time()).is_some()
+        it.connection.as_str() == connection
+            && it.refresh_at(app.health.shop_time(), app.health.active_version()).is_some()
     }) {
         let deadline = Instant::now() + HINT_TIMEOUT;
         app.submit_as(Actor::Provider, app.fresh_request()?, RefreshLabel { label }, deadline).await?;

@@ -11,6 +11,7 @@ mod problem;
 pub mod queries;
 mod reason;
 mod record;
+mod refunded;
 mod service;
 mod street;
 mod units;

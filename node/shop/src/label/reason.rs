@@ -17,8 +17,7 @@ pub enum Reason {
     Adopted,
     CancellationFailed,
     SentAnyway,
-    PartlyRefunded,
-    Refunded,
+    ReturnedAfterDelivery,
 }
 
 impl From<Reason> for Detail {
@@ -45,11 +44,8 @@ impl From<Reason> for Detail {
                 "the carrier already had this label, as happens after a restore: check its address and items, and whether the parcel has left"
             ),
             Reason::CancellationFailed => detail!("the carrier has not canceled the label, and may bill it"),
-            Reason::PartlyRefunded => detail!(
-                "the refunded items still count as shipped, so that only the others ship again: check their stock"
-            ),
-            Reason::Refunded => {
-                detail!("items that have not shipped are refunded: cancel them, or the whole order")
+            Reason::ReturnedAfterDelivery => {
+                detail!("the carrier is returning this parcel, although it had reported its delivery")
             }
             Reason::SentAnyway => {
                 detail!("a parcel was sent with this label, although it was to be canceled")

@@ -172,6 +172,11 @@ impl Label {
         }
     }
 
+    /// Returns whether it is delivered. It is no longer polled, but a webhook can still bring news of its return.
+    pub(super) fn may_still_return(&self, active_version: u32) -> bool {
+        active_version >= PROVIDER_DETAILS_SINCE && self.parcel == Some(ParcelStatus::Delivered)
+    }
+
     /// Returns whether neither a purchase nor a cancellation waits for the carrier's response.
     pub fn is_settled(&self) -> bool {
         self.is_cancel_queued || !matches!(self.state, State::Requested | State::Canceling)

@@ -13,8 +13,7 @@ impl Street {
         let first = address.line1.trim();
         let second = address.line2.as_deref().unwrap_or_default().trim();
         let split = Self::split(&address.line1);
-        if active_version < PROVIDER_DETAILS_SINCE || !second.split([' ', ',']).next().is_some_and(is_number)
-        {
+        if active_version < PROVIDER_DETAILS_SINCE || !starts_like_a_number(second) {
             return split;
         }
         if !first.contains(|c: char| c.is_ascii_digit()) {
@@ -55,6 +54,16 @@ impl Street {
         (!is_other_number && !name.contains(|c: char| c.is_ascii_digit()))
             .then(|| Self { name, house_number: number.join(" ") })
     }
+}
+
+/// `12`, `12bis`, `12-III` or `nr. 12`, but no floor such as `3. Stock` or `2nd floor`.
+fn starts_like_a_number(line: &str) -> bool {
+    let line = line.to_ascii_lowercase();
+    let Some(at) = line.find(|c: char| c.is_ascii_digit()) else { return false };
+    let prefix = line[..at].trim_matches(|c: char| !c.is_ascii_alphabetic());
+    let suffix = line[at..].trim_start_matches(|c: char| c.is_ascii_digit());
+    ["", "n", "no", "nr", "nummer", "hausnr", "hausnummer", "huisnr", "huisnummer"].contains(&prefix)
+        && ![". ", "st ", "nd ", "rd ", "th "].iter().any(|ordinal| suffix.starts_with(ordinal))
 }
 
 /// `12`, `12a`, `12-14` or `12/3`. Five digits may be a postal code.

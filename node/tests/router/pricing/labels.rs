@@ -255,7 +255,7 @@ async fn canceling_gives_the_units_back_unless_the_carrier_refuses() {
     let refund = json!({"lines": [{"line": 0, "quantity": 1}], "restock": true});
     shop.change("POST /admin/v1/orders/1001/refunds", refund).await;
     shop.cancel_label(&label, true).await.expect(200);
-    assert_eq!(shop.shipping_state().await, json!(["open", 1, 10, 2]));
+    assert_eq!(shop.shipping_state().await, json!(["open", 0, 10, 2]));
 }
 
 #[tokio::test]
@@ -265,6 +265,10 @@ async fn a_cancellation_that_is_queued_at_the_carrier_frees_the_units() {
     fake.set_status(fake.parcels()[0].id, "CANCELLING");
     assert_eq!(shop.next_call().await["state"], "canceling");
     assert_eq!(shop.shipping_state().await, json!(["open", 0, 10, 3]));
+    for (status, has_reason) in [("CANCELLATION_FAILED", true), ("CANCELLED", false)] {
+        fake.set_status(fake.parcels()[0].id, status);
+        assert_eq!(shop.next_call().await["reason"].is_string(), has_reason);
+    }
 }
 
 #[tokio::test]
@@ -284,26 +288,45 @@ async fn nothing_has_left_if_a_refunded_order_loses_its_label() {
 }
 
 #[tokio::test]
-async fn a_canceled_label_refunds_no_shipping_and_claims_no_unit_that_is_gone() {
-    for (on_hand, status, committed) in [(10, "open", 6), (4, "completed", 3)] {
+async fn the_refunded_units_of_a_canceled_label_are_canceled_and_not_refunded_again() {
+    for restock in [false, true] {
         let (shop, _fake) = open().await;
+        let units = |quantity| json!([{"line": 0, "quantity": quantity}]);
+        let first = shop.buy_label(json!({"lines": units(1)})).await;
+        let second = shop.buy_label(json!({})).await;
+        shop.change("POST /admin/v1/orders/1001/refunds", json!({"lines": units(3), "restock": restock}))
+            .await;
+        for label in [first, second] {
+            shop.cancel_label(&label, true).await.expect(200);
+        }
+        assert_eq!(shop.shipping_state().await, json!(["canceled", 0, 10, 0]));
+
         shop.ship_for(490).await;
         shop.order(json!({})).await;
         shop.change("POST /admin/v1/orders/1002/mark-paid", json!({})).await;
         let label =
             shop.send("POST /admin/v1/orders/1002/labels", json!({"service": HOME})).await.expect(201);
         crate::labels::work(&shop.harness).await;
-        let refund = json!({"lines": [{"line": 0, "quantity": 3}], "restock": true});
-        shop.change("POST /admin/v1/orders/1002/refunds", refund).await;
-        shop.set_on_hand(on_hand).await;
-        assert_eq!(shop.cancel_label(&label, true).await.expect(200)["needs_attention"], true);
+        shop.change("POST /admin/v1/orders/1002/refunds", json!({"lines": units(1), "restock": restock}))
+            .await;
+        shop.cancel_label(&label, true).await.expect(200);
+        assert_eq!(shop.shipping_state().await, json!(["canceled", 0, 10, 2]));
+        for canceled in [json!({"lines": units(1)}), json!({})] {
+            shop.change("POST /admin/v1/orders/1002/cancel", canceled).await;
+        }
         let order = shop.get("/admin/v1/orders/1002").await;
-        assert_eq!(
-            json!([order["status"], each(&order["refunds"], "/amount/amount")]),
-            json!([status, [3_000]])
-        );
-        assert_eq!(shop.shipping_state().await, json!(["open", 0, on_hand, committed]));
-        shop.send("POST /admin/v1/orders/1002/fulfilments", json!({})).await.expect(409);
+        assert_eq!(each(&order["refunds"], "/amount/amount"), json!([1_000, 1_000, 1_490]));
+    }
+}
+
+#[tokio::test]
+async fn staff_hear_of_a_return_after_the_delivery() {
+    let (shop, fake) = open().await;
+    let label = shop.buy_label(json!({})).await;
+    for (status, needs_attention) in [("DELIVERED", false), ("RETURNED_TO_SENDER", true)] {
+        fake.set_status(fake.parcels()[0].id, status);
+        shop.change(&format!("POST /admin/v1/labels/{}/refresh", id(&label)), json!({})).await;
+        assert_eq!(shop.next_call().await["needs_attention"] == true, needs_attention);
     }
 }
 
@@ -331,6 +354,12 @@ async fn customs_get_the_reduced_price_and_each_parcel_its_share_of_the_freight(
         )
         .await;
     }
+    shop.order(to("CH")).await;
+    let cent = json!({"reason": "price_reduction", "line": 0, "amount": shop.money(1)});
+    shop.change("POST /admin/v1/orders/1003/adjustments", cent).await;
+    shop.change("POST /admin/v1/orders/1003/labels", json!({"service": HOME})).await;
+    crate::labels::work(&shop.harness).await;
+    assert_eq!(fake.parcels()[2].request["total_order_price"]["value"], "19.99");
     says(&shop.get("/admin/v1/carrier-services?connection=sendcloud").await, sendcloud::ABROAD);
 }
 
@@ -475,6 +504,10 @@ fn the_second_line_can_have_the_house_number() {
     };
     for (line1, line2, expected) in [
         ("Plein 1944", "12", None),
+        ("Plein 1944", "12bis", None),
+        ("Plein 1944", "12hs", None),
+        ("Plein 1944", "12-III", None),
+        ("Plein 1944", "nr. 12", None),
         ("Kerkstraat", "12 a", Some("12 a")),
         ("Kerkstraat 12", "12", Some("12")),
         ("Hauptweg 5", "3. Stock", Some("5")),

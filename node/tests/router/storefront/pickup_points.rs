@@ -306,7 +306,8 @@ async fn the_checkout_asks_for_a_phone_number_if_the_carrier_says_that_it_needs_
         let mut browser = shop.browser();
         browser.add_tea().await;
         let page = browser.page("/checkout").await;
-        let mut placed = browser.check_out("/checkout", &page, &[("phone", "")]).await;
+        let mut placed =
+            browser.check_out("/checkout", &page, &[("phone", if is_down { "" } else { "-" })]).await;
         if !is_down {
             has(&placed.text, &["shipping tel\" required", "id=\"phone-error\""]);
             placed = browser.check_out("/checkout", &page, &[("phone", "030 901820")]).await;

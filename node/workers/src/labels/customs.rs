@@ -15,20 +15,20 @@ impl<'a> Values<'a> {
         Self { order, balance: ledger::without_gift_cards(order, balance) }
     }
 
-    /// Returns what the buyer pays for one unit of a line. A reduction that names no item comes off all in proportion.
-    pub fn unit(&self, line: u16) -> i64 {
+    /// Returns what the buyer pays for units of a line. A reduction that names no item comes off all in proportion.
+    pub fn of_units(&self, line: u16, units: i64) -> i64 {
         let items = self.net(|subject| matches!(subject, Subject::Item(_)));
         let reduced = items + self.net(|subject| subject == Subject::Goodwill);
         let of_line = share(self.net(|subject| subject == Subject::Item(line)), reduced, items);
-        let paid = share(of_line, 1, self.units(line));
+        let paid = share(of_line, units, self.units(line));
         // A gift has a value for customs too.
-        if paid > 0 { paid } else { self.order.lines[usize::from(line)].unit_price }
+        if paid > 0 { paid } else { self.order.lines[usize::from(line)].unit_price * units }
     }
 
     /// Returns the share of the shipping charge for a parcel with goods of this value.
     pub fn freight(&self, value: i64) -> i64 {
         let goods = (0..).zip(&self.order.lines).filter(|(_, line)| line.needs_fulfilment());
-        let all: i64 = goods.map(|(line, _)| self.unit(line) * self.units(line)).sum();
+        let all: i64 = goods.map(|(line, _)| self.of_units(line, self.units(line))).sum();
         share(self.net(|subject| subject == Subject::Shipping), value.min(all), all)
     }
 

@@ -24,9 +24,9 @@ pub(super) fn of(
             _ => return Ok(None),
         };
     let to = Address { phone: route.to.phone.clone().or_else(|| personal.phone.clone()), ..route.to.clone() };
+    let billed = personal.billing_address.as_ref().and_then(|address| address.company.as_ref());
     let companies = [&to.company, &personal.details.company, &personal.details.vat_id];
-    let is_for_business = companies.iter().any(|name| name.is_some())
-        || personal.billing_address.as_ref().is_some_and(|address| address.company.is_some());
+    let is_for_business = companies.into_iter().flatten().chain(billed).any(|name| !name.trim().is_empty());
     let street = label.street.clone().map(Private::into_inner);
     let own_street = Street::of(&route.from, VERSIONS.most);
     let values = Values::of(order);
@@ -77,15 +77,20 @@ fn items(
     for &(at, quantity) in &label.lines {
         let line = &order.lines[usize::from(at)];
         let details = details_of(read, line)?;
-        items.push(Item {
+        let units = i64::from(quantity);
+        let value = values.of_units(at, units).max(units);
+        // A price has whole minor units, so some units cost one more, and the sum is exact.
+        let dearer = (value % units) as u32;
+        let parts = [(quantity - dearer, value / units), (dearer, value / units + 1)];
+        items.extend(parts.into_iter().filter(|(quantity, _)| *quantity > 0).map(|(quantity, price)| Item {
             sku: line.sku.to_string(),
             title: line.title.clone(),
             quantity,
             unit_weight_grams: details.weight_grams.unwrap_or(average_grams),
-            unit_value: Money::new(values.unit(at), order.currency),
+            unit_value: Money::new(price, order.currency),
             hs_code: hs_digits(&details),
-            origin: details.origin,
-        });
+            origin: details.origin.clone(),
+        }));
     }
     // The items cannot weigh more than the parcel that staff have weighed.
     let parcel = u64::from(label.weight_grams);

@@ -12,7 +12,11 @@ use crate::trade::{Acknowledged, History, Request, text};
 /// Checks an order that a node has returned against the one that was acknowledged.
 pub fn check(placed: &Acknowledged, order: &Value) -> Result<()> {
     // An edit changes the order's total, and may cancel units. So does a withdrawal from before the edit: it leaves the added line.
-    let is_edited = edits(order) > 0;
+    // A canceled label cancels its refunded units.
+    let has_refunded_units = each(order, "refunds")
+        .any(|refund| refund["reason"] == "requested" && refund["purpose"]["lines"][0].is_object());
+    let is_edited =
+        edits(order) > 0 || (has_refunded_units && each(order, "lines").any(|line| line["canceled"] != 0));
     let has_lost_units = |line: &Value| {
         is_edited && each(order, "lines").any(|now| now["line"] == line["line"] && now["canceled"] != 0)
     };

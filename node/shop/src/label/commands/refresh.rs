@@ -18,7 +18,9 @@ pub struct RefreshLabel {
 impl Execute for RefreshLabel {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut record = Record::load(ctx, self.label)?;
-        let Some(at) = record.label().refresh_at(ctx.now) else { return Ok(Outcome::Done) };
+        let Some(at) = record.label().refresh_at(ctx.now, ctx.active_version) else {
+            return Ok(Outcome::Done);
+        };
         let calls = &mut record.label_mut().calls;
         (calls.due_at, calls.refreshed_at) = (Some(at), Some(at));
         record.save(ctx)
@@ -27,8 +29,9 @@ impl Execute for RefreshLabel {
 
 impl Label {
     /// Returns when refreshing would have the carrier called, unless it would change nothing.
-    pub fn refresh_at(&self, now: Timestamp) -> Option<Timestamp> {
+    pub fn refresh_at(&self, now: Timestamp, active_version: u32) -> Option<Timestamp> {
         let at = self.calls.refreshed_at.map_or(now, |last| now.max(last.plus_millis(GAP_MILLIS)));
-        (!self.is_final() && self.calls.due_at.is_none_or(|due| at < due)).then_some(at)
+        let may_change = !self.is_final() || self.may_still_return(active_version);
+        (may_change && self.calls.due_at.is_none_or(|due| at < due)).then_some(at)
     }
 }

@@ -67,6 +67,12 @@ impl Execute for ReportLabel {
             }
             Report::Cancellation(result) if is_bought && is_waiting => record.canceled(ctx, result)?,
             Report::Tracked(progress) if !is_waiting && !label.is_final() => record.tracked(ctx, progress)?,
+            Report::Tracked(progress) if label.may_still_return(ctx.active_version) => {
+                label.schedule(ctx.now);
+                if matches!(progress, Progress::Parcel { status: ParcelStatus::Returned, .. }) {
+                    record.alert(ctx, Reason::ReturnedAfterDelivery);
+                }
+            }
             Report::Error(error) => label.retry(ctx.now, Some(error)),
             Report::Disconnected if is_waiting => {
                 label.retry(ctx.now, Some("the account is not connected".into()))
@@ -165,6 +171,11 @@ impl Record {
     }
 
     fn canceled(&mut self, ctx: &mut Ctx<'_, '_>, result: Cancellation) -> Result<(), Halt> {
+        if ctx.active_version >= PROVIDER_DETAILS_SINCE {
+            self.label_mut()
+                .reason
+                .take_if(|it| matches!(it.reveal(), Reason::CancellationFailed | Reason::CancelRefused(_)));
+        }
         match result {
             Cancellation::Done => self.change(ctx, Change::Canceled),
             // The decision can take weeks, and is only about the postage. The order must not wait for it.

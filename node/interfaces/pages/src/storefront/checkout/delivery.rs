@@ -10,6 +10,8 @@ use super::fields::{self, MAIN};
 use crate::form::Form;
 use crate::storefront::visit::Visit;
 
+const MIN_PHONE_DIGITS: usize = 5;
+
 /// The value `page.delivery` of the checkout.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Delivery {
@@ -50,9 +52,10 @@ impl Delivery {
         self
     }
 
-    /// Returns the name of an empty field that the carrier needs.
+    /// Returns the name of a field that the carrier needs, and that has no usable value.
     pub fn missing(self, form: &Form) -> Option<String> {
-        (self.needs_phone && form.optional("phone").is_none()).then(|| "phone".to_owned())
+        let digits = form.text("phone").chars().filter(|c| c.is_numeric()).count();
+        (self.needs_phone && digits < MIN_PHONE_DIGITS).then(|| "phone".to_owned())
     }
 }
 

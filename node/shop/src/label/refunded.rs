@@ -1,0 +1,98 @@
+//! Turns refunded units that never left into canceled ones. No money moves: their refund becomes that of the cancellation.
+
+use crate::inventory::{Allocation, Outstanding};
+use crate::order::{Order, take_out};
+use crate::payment::{Purpose, RefundState, RefundedLine};
+use crate::pricing::half_up;
+
+/// A canceled label's units of one line.
+pub(super) struct Units {
+    pub line: u16,
+    pub refunded: u32,
+    /// The refunded ones that are back in stock. Only these still count as shipped.
+    pub restocked: u32,
+}
+
+impl Units {
+    /// Cancels them, and adds those that are committed to `released`. Returns their value.
+    pub fn cancel(&self, order: &mut Order, released: &mut Outstanding) -> Option<RefundedLine> {
+        let committed = self.refunded.checked_sub(self.restocked)?;
+        let paid_back = self.mark_removed(order);
+        let mut amount = 0;
+        if self.restocked > 0 {
+            self.unship_restocked(order);
+            amount += take_out(order, &[(self.line, self.restocked)]).ok()?.1.total();
+        }
+        if committed > 0 {
+            let (rows, value) = take_out(order, &[(self.line, committed)]).ok()?;
+            released.extend(rows);
+            amount += value.total();
+        }
+        // A refund rounds like a line's last units, and a cancellation like its first. Two payments may also share a unit.
+        let has_others = !order.lines[usize::from(self.line)].allocations.is_empty();
+        let rounding = if has_others { i64::from(self.refunded) } else { 0 };
+        let missing = (amount - paid_back).min(order.refunded_amount(self.line) + rounding);
+        if missing != 0 {
+            let purpose = purposes(order).find(|it| it.lines.iter().any(|part| part.line == self.line))?;
+            for (amount, is_removed) in [(missing, true), (-missing, false)] {
+                purpose.lines.push(RefundedLine { line: self.line, quantity: 0, amount, is_removed });
+            }
+        }
+        Some(RefundedLine { line: self.line, quantity: self.refunded, amount, is_removed: true })
+    }
+
+    /// Marks the units in their refunds as canceled. Returns what those have paid for them.
+    fn mark_removed(&self, order: &mut Order) -> i64 {
+        let mut left = self.refunded;
+        let mut paid_back = 0;
+        for purpose in purposes(order) {
+            let is_ours =
+                |part: &RefundedLine| part.line == self.line && !part.is_removed && part.quantity > 0;
+            let Some(at) = purpose.lines.iter().position(is_ours).filter(|_| left > 0) else { continue };
+            let whole = purpose.lines[at];
+            let quantity = whole.quantity.min(left);
+            let amount = half_up(whole.amount, i64::from(quantity), i64::from(whole.quantity));
+            purpose.lines[at] = RefundedLine { quantity, amount, is_removed: true, ..whole };
+            if quantity < whole.quantity {
+                purpose.lines.push(RefundedLine {
+                    quantity: whole.quantity - quantity,
+                    amount: whole.amount - amount,
+                    ..whole
+                });
+            }
+            left -= quantity;
+            paid_back += amount;
+        }
+        paid_back
+    }
+
+    /// Moves the restocked units to the end of the line's allocations, from where a cancellation takes.
+    fn unship_restocked(&self, order: &mut Order) {
+        let allocations = &mut order.lines[usize::from(self.line)].allocations;
+        let mut left = self.restocked;
+        let mut moved = Vec::new();
+        for from in allocations.iter_mut() {
+            let quantity = from.shipped.min(left);
+            from.shipped -= quantity;
+            from.quantity -= quantity;
+            left -= quantity;
+            moved.push(Allocation { location: from.location, quantity, shipped: 0 });
+        }
+        allocations.extend(moved);
+        let mut left = self.restocked;
+        for purpose in order.refunds.iter_mut().filter_map(|refund| refund.purpose.as_mut()) {
+            for (_, units) in purpose.restocked.iter_mut().filter(|(line, _)| *line == self.line) {
+                let taken = left.min(*units);
+                *units -= taken;
+                left -= taken;
+            }
+            purpose.restocked.retain(|(_, units)| *units > 0);
+        }
+    }
+}
+
+/// Returns the purposes of the refunds that have not failed, newest first.
+fn purposes(order: &mut Order) -> impl Iterator<Item = &mut Purpose> {
+    let counted = order.refunds.iter_mut().rev().filter(|refund| refund.state != RefundState::Failed);
+    counted.filter_map(|refund| refund.purpose.as_mut())
+}
