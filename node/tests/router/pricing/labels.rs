@@ -300,6 +300,7 @@ async fn the_refunded_units_of_a_canceled_label_are_canceled_and_not_refunded_ag
             shop.cancel_label(&label, true).await.expect(200);
         }
         assert_eq!(shop.shipping_state().await, json!(["canceled", 0, 10, 0]));
+        assert!(shop.emails().iter().all(|email| !email.text.contains("Your order now")));
 
         shop.ship_for(490).await;
         shop.order(json!({})).await;

@@ -75,10 +75,17 @@ pub fn only_failed_refunds(
 /// Returns whether the customer gets a notification that follows from one of these events.
 pub(super) fn is_due(view: &View<'_>, kind: Kind, order: OrderId, events: &[Event]) -> Result<bool, Fault> {
     Ok((kind != Kind::Canceled || was_confirmed(view, order, events)?)
+        && !follows_label(kind, events)
         && !is_said_elsewhere(view, kind, order)?
         && !is_said_for_exchange(view, kind, order, events)?
         && !is_spent_again(view, kind, order, events)?
         && !is_muted(view, kind, order, events)?)
+}
+
+/// A canceled label cancels only units that are refunded, and their refund has its own email.
+fn follows_label(kind: Kind, events: &[Event]) -> bool {
+    kind == Kind::PartlyCanceled
+        && events.iter().any(|event| matches!(event, Event::Order(order::Event::FulfilmentCanceled(_))))
 }
 
 fn failed_refund(event: &Event) -> Option<FailedRefund> {
