@@ -94,6 +94,9 @@ async fn screen(page: Page, id: WithdrawalId, number: Option<String>) -> Result<
                     json!({"left": units, "image": if sees_images { image_of(view, line)? } else { None }}),
                 );
             }
+            let mut all =
+                withdrawal::queries::of_order(view, id)?.into_iter().filter_map(|(_, it)| it.resolved);
+            content["was_declined"] = json!(all.any(|end| end.resolution == Resolution::Declined));
             (content["order"], content["lines"]) = (json!(OrderView::for_staff(id, &order)), json!(lines));
         }
         Ok(content)
