@@ -6,6 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::ids::PaymentId;
+use crate::ledger::Subject;
 use crate::order::Order;
 use crate::order::record::Draft;
 use crate::payment::settle::{append, check_room, owed_for};
@@ -49,8 +50,12 @@ impl Refund {
     }
 }
 
+/// Items for which too little money was left have used such refunds already, so only the ledger's goodwill can be deducted.
 pub(super) fn deductible(order: &Order) -> i64 {
-    order.refunds.iter().map(Refund::deductible).sum()
+    let classified: i64 = order.refunds.iter().map(Refund::deductible).sum();
+    let postings = order.ledger.iter().flat_map(|entry| &entry.postings);
+    let goodwill: i64 = postings.filter(|it| it.subject == Subject::Goodwill).map(|it| -it.total()).sum();
+    classified.min(goodwill).max(0)
 }
 
 /// Lets classified refunds pay for `purpose`. The caller has checked that they suffice.
