@@ -36,9 +36,9 @@ async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
     shop.act(&order, "fulfilments", json!({})).await;
     let payment: shop::ids::PaymentId = id(&shop.get(&order).await["payment_attempt"]).parse().unwrap();
     for object in ["re_1", "re_2"] {
-        let payment_object = format!("pi_{payment}");
+        let refunded = Some((payment, format!("pi_{payment}")));
         shop.hear(Report::Refund(RefundReport {
-            payment_object,
+            payment: refunded,
             ..dashboard_refund(payment, object, 2_000)
         }));
     }
