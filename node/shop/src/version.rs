@@ -209,6 +209,8 @@ pub const WITHDRAWAL_REVIEW_SINCE: u32 = 11;
 pub const PROVIDER_DETAILS_SINCE: u32 = 11;
 /// Canceling a label gives its units back after a refund too.
 pub const REFUNDED_LABELS_SINCE: u32 = 11;
+/// Subscribers and suppression lists can be imported.
+pub const SUBSCRIBER_IMPORTS_SINCE: u32 = 11;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

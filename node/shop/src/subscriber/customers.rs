@@ -25,10 +25,17 @@ pub(super) fn set_consent(ctx: &mut Ctx<'_, '_>, email: &str, is_given: bool) ->
     Ok(has_any)
 }
 
-/// Returns whether the owner of an address is subscribed, or `None` if they have never confirmed a sign-up.
+/// Returns whether the owner of an address is subscribed, or `None` if they have not decided.
 pub fn decision(read: &dyn ReadBytes, email: &str) -> Result<Option<bool>, Fault> {
     let status = queries::subscriber(read, &EmailKey::of(email))?.map(|(_, found)| found.status());
     Ok(status.filter(|status| *status != Status::Pending).map(|status| status == Status::Subscribed))
+}
+
+/// Returns the subscriber's decision, or else the consent of the customers with the address. Among those, a no wins.
+pub fn accepts_marketing(read: &dyn ReadBytes, email: &str) -> Result<Option<bool>, Fault> {
+    let accounts = queries::customers_of(read, email)?.into_iter().filter_map(|(_, found)| found.personal);
+    let consent = accounts.filter_map(|account| account.reveal().internal.marketing.email).min();
+    Ok(decision(read, email)?.or(consent))
 }
 
 /// Gives a customer the decision for their address. A subscription stays with `old_email`.

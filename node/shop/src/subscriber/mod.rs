@@ -15,7 +15,7 @@ mod record;
 mod reminder;
 
 pub use commands::*;
-pub use customers::decision;
+pub use customers::{accepts_marketing, decision};
 pub(crate) use customers::{align_customer, edit_customer};
 pub use event::Event;
 pub(crate) use limits::Limits;

@@ -82,9 +82,9 @@ pub enum Status {
 impl Subscriber {
     pub fn status(&self) -> Status {
         match (self.confirmed_at, self.unsubscribed_at) {
-            (None, _) => Status::Pending,
+            (None, None) => Status::Pending,
             (Some(_), None) => Status::Subscribed,
-            (Some(_), Some(_)) => Status::Unsubscribed,
+            (_, Some(_)) => Status::Unsubscribed,
         }
     }
 

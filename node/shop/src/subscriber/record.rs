@@ -6,9 +6,22 @@ use super::{
     Content, EmailKey, Event, Notice, NoticeQueues, Notices, NoticesByEmail, State, Status, StockWaitlist,
     Subscriber, Subscribers, SubscribersByEmail, queries,
 };
-use crate::ids::NoticeId;
+use crate::ids::{NoticeId, SubscriberId};
 use crate::tables::Present;
 use crate::{Ctx, Private};
+
+/// Stores a subscriber under the id that their address has, or else under a new one.
+pub(super) fn store_subscriber(
+    ctx: &mut Ctx<'_, '_>,
+    subscriber: &Subscriber,
+) -> Result<SubscriberId, Fault> {
+    let address = EmailKey::of(subscriber.email.reveal()).address;
+    let known = ctx.tx.get::<SubscribersByEmail>(&address)?;
+    let id = known.unwrap_or_else(|| SubscriberId::fresh(&mut ctx.ids));
+    ctx.tx.put::<SubscribersByEmail>(&address, &id)?;
+    ctx.tx.put::<Subscribers>(&id, subscriber)?;
+    Ok(id)
+}
 
 pub(crate) fn add_notice(
     ctx: &mut Ctx<'_, '_>,

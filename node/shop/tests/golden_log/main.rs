@@ -77,6 +77,7 @@ mod staff_ways;
 mod stock_forms;
 mod storefront;
 mod stripe;
+mod subscriber_imports;
 mod subscribers;
 mod tax_transactions;
 mod upgrade;
@@ -175,6 +176,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_manual_refunds", manual_refunds::play),
     ("from7_services", services::play),
     ("from7_receivables", receivables::play),
+    ("from7_subscriber_imports", subscriber_imports::play),
     ("from7_payment_corrections", payment_corrections::play),
     ("from7_languages", languages::play),
     ("from7_labels", labels::play),

@@ -1,10 +1,12 @@
 mod confirm;
 mod erase;
+mod import;
 mod release;
 mod report;
 mod request_stock_notice;
 mod send_message;
 mod sign_up;
+mod suppress;
 mod trim;
 mod unsubscribe;
 
@@ -19,4 +21,6 @@ crate::commands! {
     "release" => release::ReleaseStockNotices { adds_data: false, audited: false, restore: Discard, since: 10 },
     "report" => report::ReportNotices { adds_data: false, audited: false, restore: Discard, since: 10 },
     "trim" => trim::TrimNotices { adds_data: false, audited: false, restore: Discard, since: 10 },
+    "import" => import::ImportSubscriber { adds_data: true, audited: true, restore: Discard, since: 11, summary: "imported a subscriber" },
+    "suppress" => suppress::SuppressAddress { adds_data: true, audited: true, restore: Repeat, since: 11, summary: "suppressed an address" },
 }
