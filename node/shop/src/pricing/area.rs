@@ -111,6 +111,11 @@ impl Area {
         !self.0.postal.is_empty() && !postal::is_possible(self.country(), &self.0.postal, &self.0.extent)
     }
 
+    /// Returns whether the area has a region that the checkout does not offer.
+    pub fn has_unknown_region(&self) -> bool {
+        !self.0.region.is_empty() && !regions::is_offered(self.country(), self.region())
+    }
+
     pub fn is_everywhere(&self) -> bool {
         self.0.country == [0; 2]
     }

@@ -31,6 +31,7 @@ mod territories;
 #[cfg(test)]
 mod tests;
 mod unit_price;
+mod unmatched;
 
 pub(crate) use addition::add_lines;
 pub use area::Area;
@@ -47,3 +48,4 @@ pub(crate) use requote::Change;
 pub(crate) use rules::changed as rules_changed;
 pub use rules::{Rules, RulesCache, RulesChanged, RulesStamp};
 pub use unit_price::{PriceRule, group_price, public_price};
+pub(crate) use unmatched::check_areas;

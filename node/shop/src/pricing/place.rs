@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 
 use super::territories::{self, Territory, Vat};
-use super::{Area, postal};
-use crate::version::STRUCTURED_ADDRESSES_SINCE;
+use super::{Area, postal, regions};
+use crate::version::{REGION_NAMES_SINCE, STRUCTURED_ADDRESSES_SINCE};
 
 /// Where goods go, where a buyer lives, or where the shop is.
 #[derive(Debug, Clone, Copy)]
@@ -14,6 +14,8 @@ pub(super) struct Place<'a> {
     /// For a territory, the country whose postal codes it uses.
     country: &'a str,
     region: &'a str,
+    /// See [`regions::names`].
+    region_names: Option<&'a str>,
     postal_code: &'a str,
     territory: Option<&'static Territory>,
     /// Whether the area that is just `country` contains it. `GB` contains `XI`, and not `JE`.
@@ -39,7 +41,11 @@ pub(super) enum Missing {
 
 impl<'a> Place<'a> {
     pub fn new(area: &'a Area, active_version: u32) -> Self {
-        Self::of(area, active_version >= STRUCTURED_ADDRESSES_SINCE)
+        let mut place = Self::of(area, active_version >= STRUCTURED_ADDRESSES_SINCE);
+        if active_version >= REGION_NAMES_SINCE {
+            place.region_names = regions::names(place.country, place.region);
+        }
+        place
     }
 
     fn of(area: &'a Area, is_structured: bool) -> Self {
@@ -48,6 +54,7 @@ impl<'a> Place<'a> {
             area,
             country,
             region: area.region(),
+            region_names: None,
             postal_code: postal::bare(country, area.postal_code()),
             territory: None,
             is_in_country: true,
@@ -93,6 +100,12 @@ impl<'a> Place<'a> {
         self.region
     }
 
+    /// Returns whether this is a name of the place's region.
+    pub fn has_region(&self, name: &str) -> bool {
+        name == self.region
+            || self.region_names.is_some_and(|names| regions::names(self.country, name) == Some(names))
+    }
+
     pub fn is_structured(&self) -> bool {
         self.is_structured
     }
@@ -127,7 +140,7 @@ impl<'a> Place<'a> {
         if territory.is_none() && !area.has_country(self.country) {
             return area.is_everywhere().then_some(u128::MAX);
         }
-        if !area.region().is_empty() && area.region() != self.region {
+        if !area.region().is_empty() && !self.has_region(area.region()) {
             return None;
         }
         match territory {
@@ -144,7 +157,7 @@ impl<'a> Place<'a> {
         if !self.is_structured {
             return None;
         }
-        if !area.region().is_empty() && area.region() != self.region {
+        if !area.region().is_empty() && !self.has_region(area.region()) {
             let is_open = self.region.is_empty() && area.has_country(self.area.country());
             return is_open.then_some(Missing::Region);
         }
@@ -176,7 +189,7 @@ impl<'a> Place<'a> {
         let of_areas = areas.filter_map(move |area| {
             let missing = self.missing_for(area)?;
             let region = if area.region().is_empty() { self.region } else { area.region() };
-            Some((missing, Place { region, ..Place::of(area, true) }))
+            Some((missing, Place { region, region_names: self.region_names, ..Place::of(area, true) }))
         });
         let is_open = self.is_structured && !self.has_complete_code && self.named_territory().is_none();
         // `3500` begins like the Canary Islands, and may be `03500` on the mainland.

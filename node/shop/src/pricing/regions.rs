@@ -1,5 +1,24 @@
-//! The states and provinces that have taxes of their own, with their postal abbreviations. Apply reads these lists, so a
-//! change needs a new active version.
+//! States and provinces, with their codes and names. Apply reads these lists, so a change needs a new active version.
+//!
+//! Those of the USA and Canada have taxes of their own, and an area stores their code. Elsewhere it stores what was typed.
+//! `regions.txt` has the other regions that the checkout offers, each with its names and its ISO 3166-2 code. It is derived from
+//! Google's Address Data Service (CC BY 4.0), as `google-i18n-address` 3.1.1 distributes it.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+/// The countries in which shoppers type their region.
+const TYPED: [&str; 11] = ["AS", "CR", "FM", "HN", "IQ", "MH", "MP", "PF", "PG", "PW", "VI"];
+
+static NAMES: LazyLock<BTreeMap<(&str, &str), &str>> = LazyLock::new(|| {
+    let mut all = BTreeMap::new();
+    for (country, regions) in include_str!("regions.txt").lines().filter_map(|line| line.split_once(' ')) {
+        for names in regions.split(' ') {
+            all.extend(names.split(':').map(|name| ((country, name), names)));
+        }
+    }
+    all
+});
 
 const US: &str = "\
     AL:ALABAMA AK:ALASKA AZ:ARIZONA AR:ARKANSAS CA:CALIFORNIA CO:COLORADO CT:CONNECTICUT DE:DELAWARE \
@@ -29,4 +48,18 @@ pub(super) fn code(country: &str, region: &str) -> Option<&'static str> {
         [*code, *name].contains(&region) || region.strip_prefix(country) == Some(code)
     };
     regions.find(is_meant).map(|(code, _)| code)
+}
+
+/// Returns all names of a region in `regions.txt`, such as `OKINAWA:47:沖縄県`.
+pub(super) fn names<'a>(country: &'a str, region: &'a str) -> Option<&'a str> {
+    if region.is_empty() || are_listed(country) {
+        return None;
+    }
+    let find = |name: &'a str| NAMES.get(&(country, name)).copied();
+    find(region).or_else(|| find(region.strip_prefix(country)?))
+}
+
+/// Returns whether an address from the checkout can have this region.
+pub(super) fn is_offered(country: &str, region: &str) -> bool {
+    are_listed(country) || TYPED.contains(&country) || names(country, region).is_some()
 }

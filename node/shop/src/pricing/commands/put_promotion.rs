@@ -8,7 +8,7 @@ use crate::outcome::Outcome;
 use crate::pricing::promotion::{
     AutomaticPromotions, MAX_AUTOMATIC, Promotion, PromotionName, Promotions, PromotionsByCode,
 };
-use crate::pricing::rules;
+use crate::pricing::{check_areas, rules};
 use crate::rejection::{Halt, Rejection};
 use crate::tables::Present;
 
@@ -21,7 +21,9 @@ pub struct PutPromotion {
 impl Execute for PutPromotion {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let Promotion { name, code, paused, single_use_codes, .. } = &self.promotion;
-        if let Some(before) = ctx.tx.get::<Promotions>(name)? {
+        let before = ctx.tx.get::<Promotions>(name)?;
+        check_areas(ctx, "/areas", &self.promotion.areas, &before.iter().flat_map(|before| &before.areas))?;
+        if let Some(before) = before {
             if before == self.promotion {
                 return Ok(Outcome::Done);
             }

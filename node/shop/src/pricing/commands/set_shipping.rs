@@ -4,8 +4,8 @@ use storage::Read;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::outcome::Outcome;
-use crate::pricing::rules;
 use crate::pricing::shipping::{Shipping, ShippingTable};
+use crate::pricing::{check_areas, rules};
 use crate::providers::connection;
 use crate::rejection::Halt;
 use crate::{Code, Rejection, detail};
@@ -23,6 +23,10 @@ impl Execute for SetShipping {
         if table != before {
             table.revision = super::next_revision(before.revision, self.table.revision)?;
             check_services(ctx, &table, &before)?;
+            let stored = before.methods.iter().flat_map(|method| &method.zone);
+            for (at, method) in table.methods.iter().enumerate() {
+                check_areas(ctx, format_args!("/methods/{at}/zone"), &method.zone, &stored)?;
+            }
             ctx.tx.put::<Shipping>(&(), &table)?;
             rules::changed(ctx)?;
         }

@@ -4,8 +4,8 @@ use storage::Read;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::outcome::Outcome;
-use crate::pricing::rules;
 use crate::pricing::tax::{Tax, TaxTable};
+use crate::pricing::{check_areas, rules};
 use crate::rejection::Halt;
 
 /// Replaces the tax table. Orders keep their tax.
@@ -24,6 +24,13 @@ impl Execute for SetTax {
         }
         if let Some(table) = &self.table {
             let revision = super::next_revision(current, table.revision)?;
+            let stored = before.iter().flat_map(TaxTable::areas);
+            for (at, rate) in table.rates.iter().enumerate() {
+                check_areas(ctx, format_args!("/rates/{at}/area"), [&rate.area], &stored)?;
+            }
+            for (at, registration) in table.registrations.iter().enumerate() {
+                check_areas(ctx, format_args!("/registrations/{at}/area"), [&registration.area], &stored)?;
+            }
             ctx.tx.put::<Tax>(&(), &TaxTable { revision, ..table.clone() })?;
         } else {
             ctx.tx.delete::<Tax>(&())?;

@@ -114,7 +114,8 @@ impl<'a> Treatments<'a> {
         let table = self.table;
         let [place, home] =
             [self.place(is_goods), &table.home].map(|area| table.locate(area, self.basket.active_version));
-        let rates = |place| table.rates(self.basket, place, category, is_goods);
+        let rates =
+            |place| table.rates(self.basket.now, self.basket.active_version, place, category, is_goods);
         let mut reason = match category.map(Slug::as_str) {
             Some("exempt") => TaxReason::ExemptGoods,
             Some("zero") => TaxReason::ZeroRated,

@@ -4,6 +4,7 @@ use super::{TaxRate, TaxReason, TaxTable, VatResult};
 use crate::catalog::Slug;
 use crate::pricing::place::{Missing, Place};
 use crate::pricing::{Area, Basket};
+use crate::time::Timestamp;
 use crate::version::VERSIONS;
 
 impl TaxTable {
@@ -11,6 +12,32 @@ impl TaxTable {
     pub fn has_standard_rate(&self, area: &Area, active_version: u32) -> bool {
         let place = self.locate(area, active_version);
         self.rates.iter().any(|rate| rate.category.is_none() && place.fit(&rate.area).is_some())
+    }
+
+    /// Returns the areas of the rates and the registrations.
+    pub fn areas(&self) -> impl Iterator<Item = &Area> + Clone {
+        self.rates.iter().map(|rate| &rate.area).chain(self.registrations.iter().map(|at| &at.area))
+    }
+
+    /// Returns the standard rates at the shop's own place.
+    pub fn home_rates(&self, now: Timestamp) -> Vec<&TaxRate> {
+        self.rates(now, VERSIONS.most, &self.locate(&self.home, VERSIONS.most), None, true)
+    }
+
+    /// Returns whether the shop is registered for a rate's tax.
+    pub fn charges(&self, rate: &TaxRate) -> bool {
+        let place = self.locate(&rate.area, VERSIONS.most);
+        let covers = |seat: &Area, is_nationwide: bool| {
+            let seat = self.locate(seat, VERSIONS.most);
+            let overlaps = is_nationwide || seat.region().is_empty() || place.region().is_empty();
+            seat.country() == place.country()
+                && (seat.has_region(place.region()) || (overlaps && !rate.regional))
+        };
+        let has_one_stop_shop = self.one_stop_shop && self.is_in_eu(&self.home, true);
+        let members = self.eu.members.iter().chain(&self.eu.for_goods).filter(|_| has_one_stop_shop);
+        rate.area.is_everywhere()
+            || covers(&self.home, self.home.country() != "US")
+            || self.registrations.iter().map(|at| &at.area).chain(members).any(|area| covers(area, false))
     }
 
     /// Returns a place as VAT sees it.
@@ -120,19 +147,19 @@ impl TaxTable {
     /// Returns the rates of a category at a place, or else the standard rates.
     pub(super) fn rates(
         &self,
-        basket: &Basket<'_>,
+        now: Timestamp,
+        active_version: u32,
         place: &Place<'_>,
         category: Option<&Slug>,
         is_goods: bool,
     ) -> Vec<&TaxRate> {
-        let now = basket.now;
         let counts =
             |rate: &&TaxRate| place.fit(&rate.area).is_some() && rate.from.is_none_or(|from| from <= now);
         let mut rates: Vec<&TaxRate> = self.rates.iter().filter(counts).collect();
         // Where the Canary Islands have a standard rate of their own, Spain's reduced rates do not count there.
         if place.is_structured() && self.is_outside(place, is_goods) {
             let is_own =
-                |rate: &&TaxRate| self.is_outside(&self.locate(&rate.area, basket.active_version), is_goods);
+                |rate: &&TaxRate| self.is_outside(&self.locate(&rate.area, active_version), is_goods);
             if rates.iter().any(|rate| rate.category.is_none() && is_own(rate)) {
                 rates.retain(is_own);
             }
@@ -144,8 +171,8 @@ impl TaxTable {
         let registered =
             self.registrations.iter().filter(|at| at.from.is_none_or(|from| from <= now)).map(|at| &at.area);
         let is_here = |area: &Area| {
-            let at = self.locate(area, basket.active_version);
-            (at.country(), at.region()) == (place.country(), place.region())
+            let at = self.locate(area, active_version);
+            at.country() == place.country() && place.has_region(at.region())
         };
         rates.retain(|rate| !rate.regional || registered.clone().chain([&self.home]).any(is_here));
         rates.sort_by(|a, b| a.name.cmp(&b.name).then(b.from.cmp(&a.from)));
