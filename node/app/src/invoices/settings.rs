@@ -4,8 +4,8 @@ use serde_json::Value;
 use shop::calendar::{Date, UtcOffsets};
 use shop::ids::OrderId;
 use shop::invoice::{
-    Buyer, Invoice, Kind, Line, LineKind, Note, Rendering, Series, SetUtcOffsets, Tax, TaxGroup, invoicing,
-    next_number, seller,
+    Buyer, Invoice, Kind, Line, LineKind, Note, Rendering, Series, SetUtcOffsets, Tax, TaxGroup,
+    add_local_tax, invoicing, next_number, seller,
 };
 use shop::payment::Provider;
 use shop::pricing::tax::{self, TaxReason};
@@ -82,18 +82,15 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
     let (own, date) = (invoicing(view)?.settings, UtcOffsets::read(view)?.date(now));
     let (seller, language) = seller(view, &own)??;
     let table = view.get::<tax::Tax>(&())?;
-    let rate = table.as_ref().and_then(|table| {
-        let rates = table.rates.iter().filter(|rate| rate.area == table.home && rate.category.is_none());
-        rates.filter(|rate| rate.from.is_none_or(|from| from <= now)).max_by_key(|rate| rate.from)
-    });
-    let taxes = Vec::from_iter(rate.map(|rate| Tax {
+    let rates = table.as_ref().map(|table| table.home_rates(now)).unwrap_or_default();
+    let taxes = Vec::from_iter(rates.iter().map(|rate| Tax {
         name: rate.name.clone(),
         percent: rate.percent,
         area: rate.area.clone(),
         amount: rate.percent.of(NET),
     }));
     let group = TaxGroup {
-        reason: rate.map(|_| TaxReason::Destination),
+        reason: rates.first().map(|_| TaxReason::Destination),
         net: NET,
         taxes,
         services: Default::default(),
@@ -158,11 +155,12 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
         replaces: Vec::new(),
         exchange_rate: None,
         prepaid_on: None,
-        rendering: Rendering::Second,
+        rendering: Rendering::Third,
         reason: None,
         warnings: Vec::new(),
         notes: Vec::new(),
     };
+    add_local_tax(&mut invoice, None, table.as_ref(), &own.exchange_rates);
     // The merchant should see all that a document can say.
     invoice.add_national(true, || Ok::<_, Problem>(Note::Goods))?;
     Ok(invoice)

@@ -15,7 +15,7 @@ use crate::payment::{CaptureMode, Operation, PaymentStatus};
 use crate::pricing::SetShipping;
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
 use crate::storefront::{StorefrontSettings, UpdateStorefront};
-use crate::version::INVOICE_DETAILS_SINCE;
+use crate::version::{INVOICE_DETAILS_SINCE, TAX_SYSTEMS_SINCE};
 
 const DAY: u64 = 86_400_000;
 
@@ -151,6 +151,24 @@ fn move_seller(desk: &mut Desk, country: &str, vat_id: &str) {
     moved.identity.address = Some(address("Tea Ltd", country, "69001"));
     moved.identity.vat_id = Some(vat_id.into());
     desk.harness.ok(UpdateStorefront { if_revision: None, settings: Box::new(moved), password: None });
+}
+
+#[test]
+fn australian_gst_in_another_currency_needs_an_exchange_rate() {
+    for (version, warnings) in
+        [(TAX_SYSTEMS_SINCE - 1, &[][..]), (TAX_SYSTEMS_SINCE, &[Warning::MissingExchangeRate])]
+    {
+        let mut desk = open(json!({"home": "AU", "prices_include_tax": false}));
+        desk.harness.active_version = version;
+        desk.harness.ok(SetShipping { table: Default::default() });
+        move_seller(&mut desk, "AU", "51824753556");
+        let mut command = to_berlin(&[("MUG", 1)]);
+        command.personal.0.shipping_address = Some(address("Ada", "AU", "2000"));
+        let order = desk.place(command);
+        desk.pay(order);
+        let invoice = desk.documents(order).remove(0);
+        assert_eq!((invoice.tax(), invoice.warnings.as_slice()), (149, warnings));
+    }
 }
 
 #[test]

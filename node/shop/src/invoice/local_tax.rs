@@ -70,7 +70,7 @@ pub enum Warning {
 }
 
 /// Adds the numbers and the exchange rate. `original` is the latest invoice that the document corrects or replaces.
-pub(super) fn add(
+pub fn add(
     invoice: &mut Invoice,
     original: Option<&Invoice>,
     table: Option<&TaxTable>,
@@ -102,8 +102,9 @@ pub(super) fn add(
             None => invoice.warnings = vec![Warning::MissingRegistrationNumber],
         }
     }
-    if let Some(currency) =
-        tax_currency(country).filter(|local| *local != invoice.currency.as_str() && invoice.tax() != 0)
+    let at_home = invoice.tax_system().filter(|system| system.country == country);
+    let required = at_home.map_or_else(|| tax_currency(country), |system| system.tax_currency);
+    if let Some(currency) = required.filter(|local| *local != invoice.currency.as_str() && invoice.tax() != 0)
     {
         add_rate(invoice, original, currency, rates);
     }

@@ -5,7 +5,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::invoice::{Buyer, Invoice, Kind, Warning};
+use crate::invoice::{Buyer, Invoice, Kind, Rendering, Warning};
+use crate::pricing::tax::TaxSystem;
 
 /// The countries that have a name for the company number, or notes. The overseas departments have France's commercial law.
 const COUNTRIES: [(&str, NumberKind, &[Note]); 4] = [
@@ -106,6 +107,11 @@ impl Buyer {
 }
 
 impl Invoice {
+    /// Returns the rules of the seller's country, if the document follows them.
+    pub fn tax_system(&self) -> Option<&'static TaxSystem> {
+        TaxSystem::of(&self.seller.address.country).filter(|_| self.rendering == Rendering::Third)
+    }
+
     /// Adds the kind of the seller's number and, for a business, the notes. `supply` says what is sold: it is the first note.
     pub fn add_national<E>(
         &mut self,

@@ -9,12 +9,14 @@ use crate::pricing::Area;
 const MEMBERS: &str = "AT=20 BE=21 BG=20 CY=19 CZ=21 DE=19 DK=25 EE=24 ES=21 FI=25.5 FR=20 GR=24 HR=25 HU=27 \
     IE=23 IT=22 LT=21 LU=17 LV=21 MC=20 MT=18 NL=21 PL=23 PT=23 RO=21 SE=25 SI=22 SK=23";
 
-const RATES: [(&str, &str); 8] = [
+const RATES: [(&str, &str); 9] = [
     ("VAT", MEMBERS),
     // Madeira and the Azores.
     ("VAT", "PT/9=22 PT/95=16 PT/96=16 PT/97=16 PT/98=16 PT/99=16"),
     ("VAT", "GB=20 CH=8.1"),
     ("Consumption tax", "JP=10"),
+    // Norfolk Island, Christmas Island and the Cocos Islands have Australian postcodes, and no GST (GST Act, section 195-1).
+    ("GST", "AU=10 AU/2899=0 AU/6798=0 AU/6799=0 NZ=15"),
     ("GST", "CA=5 CA-BC=5 CA-MB=5 CA-QC=5 CA-SK=5"),
     ("HST", "CA-NB=15 CA-NL=15 CA-NS=14 CA-ON=13 CA-PE=15"),
     ("PST", "CA-BC=7 CA-MB=7 CA-SK=6"),
@@ -53,7 +55,20 @@ fn areas(list: &str) -> Vec<Area> {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{from_value, json};
+
     use super::{OUTSIDE, RATES, eu, rates};
+    use crate::pricing::tax::TaxTable;
+
+    #[test]
+    fn a_province_s_own_tax_is_charged_only_with_a_seat_there() {
+        let table =
+            json!({"home": "CA-QC", "prices_include_tax": false, "registrations": [{"area": "CA-SK"}]});
+        let table: TaxTable = from_value(table).unwrap();
+        let charged = table.rates.iter().filter(|rate| table.charges(rate) && rate.name != "GST");
+        let areas = Vec::from_iter(charged.map(|rate| rate.area.region()));
+        assert_eq!(areas, ["NB", "NL", "NS", "ON", "PE", "SK", "QC"]);
+    }
 
     #[test]
     fn every_entry_is_read() {

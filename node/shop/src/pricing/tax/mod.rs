@@ -4,20 +4,24 @@ mod amounts;
 mod corrections;
 mod customs;
 mod defaults;
+mod id;
 mod model;
 mod outside;
 mod place;
 pub mod problems;
+mod system;
 pub mod transactions;
 
 pub use corrections::Correction;
 pub use customs::needs_customs;
+pub use id::{TaxId, TaxIdKind};
 pub use model::{
     Exemption, Registration, ShippingTax, Tax, TaxLine, TaxProvider, TaxRate, TaxReason, TaxTable, VatCheck,
     VatResult, VatTerritory,
 };
 pub use outside::{ExternalTax, TaxRequest, Taxable};
 pub use place::vat_country;
+pub use system::TaxSystem;
 
 use self::amounts::Part;
 use super::arithmetic::spread;

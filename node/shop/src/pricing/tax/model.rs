@@ -49,7 +49,7 @@ pub struct TaxTable {
     /// Additional areas in which the shop charges tax.
     #[serde(default)]
     pub registrations: Vec<Registration>,
-    /// The tax rates. Defaults to the standard rates of the EU, GB, CH, CA and JP.
+    /// The tax rates. Defaults to the standard rates of the EU, GB, CH, CA, AU, NZ and JP.
     #[serde(default = "defaults::rates")]
     pub rates: Vec<TaxRate>,
     /// The EU VAT territory. Defaults to the current territory.
