@@ -9,6 +9,7 @@ use crate::money::{Currency, Money};
 use crate::order::CancelUnits;
 use crate::order::testing::Desk;
 use crate::pricing::SetShipping;
+use crate::user::Address;
 use crate::version::BILL_SINCE;
 
 /// Sells 100 teas at 4.90, with 10 % off, to a place outside Germany.
@@ -79,4 +80,20 @@ fn a_refund_in_flight_is_not_refunded() {
     desk.harness.ok(goodwill(order, Some(500)));
     let expected = Balance { paid: 37_471, net_payment: 36_971, to_refund: 500, ..Balance::default() };
     assert_eq!(Balance::of(&desk.order(order)), expected);
+}
+
+#[test]
+fn two_taxes_stay_apart_after_a_cancellation() {
+    let mut desk = shop(IssueOn::Payment, json!({"home": "CA-QC", "prices_include_tax": false}));
+    let mut command = to_berlin(&[("MUG", 3), ("COFFEE", 1)]);
+    command.personal.0.shipping_address =
+        Some(Address { region: Some("QC".into()), ..address("Ada", "CA", "H3Z 2Y7") });
+    let id = buy(&mut desk, command);
+    desk.harness.ok(CancelUnits { order: id, lines: vec![(0, 1)] });
+    let (order, documents) = (desk.order(id), desk.documents(id));
+    let invoiced =
+        |at: usize| documents[0].groups[0].taxes[at].amount - documents[1].groups[0].taxes[at].amount;
+    let taxes = Bill::of_order(&order).taxes(order.pricing.as_deref());
+    let taxes = Vec::from_iter(taxes.into_iter().map(|(rate, amount)| (rate.unwrap().name.as_str(), amount)));
+    assert_eq!(taxes, [("GST", invoiced(0)), ("QST", invoiced(1))]);
 }

@@ -97,16 +97,40 @@ impl Bill {
         }
     }
 
-    /// Divides the tax by rate. It stays one sum after units were canceled.
+    /// Divides the tax by rate. It stays one sum if the order does not say at which rates its canceled units were taxed.
     pub fn taxes<'a>(&self, pricing: Option<&'a Breakdown>) -> Vec<(Option<&'a TaxLine>, i64)> {
-        let rates = pricing.into_iter().flat_map(|pricing| &pricing.taxes).filter(|rate| rate.amount != 0);
+        let rates = pricing.into_iter().flat_map(|pricing| &pricing.taxes);
+        let is_charged = |(_, amount): &(Option<&TaxLine>, i64)| *amount != 0;
         if self.tax == 0 {
             Vec::new()
         } else if rates.clone().map(|rate| rate.amount).sum::<i64>() == self.tax {
-            rates.map(|rate| (Some(rate), rate.amount)).collect()
+            rates.map(|rate| (Some(rate), rate.amount)).filter(is_charged).collect()
+        } else if let Some(amounts) = pricing.and_then(|pricing| self.remaining_taxes(pricing)) {
+            rates.map(Some).zip(amounts).filter(is_charged).collect()
         } else {
             vec![(None, self.tax)]
         }
+    }
+
+    /// Returns what cancellations have left of each tax. A line's tax is divided as in the ledger.
+    fn remaining_taxes(&self, pricing: &Breakdown) -> Option<Vec<i64>> {
+        // An external provider names no rates for a line, so all of them must apply to the whole order.
+        let have_one_base = pricing.taxes.windows(2).all(|pair| pair[0].net == pair[1].net);
+        if pricing.tax_calculation.is_some() && !have_one_base {
+            return None;
+        }
+        let mut amounts = vec![0; pricing.taxes.len()];
+        let mut of_shipping = Vec::from_iter(pricing.taxes.iter().map(|rate| rate.amount));
+        for (line, priced) in self.lines.iter().zip(&pricing.lines) {
+            let weights = Vec::from_iter(priced.taxes.iter().map(|share| share.amount));
+            for (share, left) in priced.taxes.iter().zip(spread(line.gross - line.net, &weights)) {
+                *amounts.get_mut(usize::from(share.tax))? += left;
+                *of_shipping.get_mut(usize::from(share.tax))? -= share.amount;
+            }
+        }
+        let rest = spread(self.tax - amounts.iter().sum::<i64>(), &of_shipping);
+        amounts.iter_mut().zip(rest).for_each(|(amount, rest)| *amount += rest);
+        (amounts.iter().sum::<i64>() == self.tax).then_some(amounts)
     }
 
     /// Returns what a shipping method with this price would cost the buyer. `is_net` says that the shop's shipping prices are net.
