@@ -24,10 +24,10 @@ async fn a_shop_has_no_notice_until_it_is_switched_on() {
         assert_eq!(browser.get(path).await.status, 404, "{path}");
     }
     shop.admin("PATCH /admin/v1/storefront", json!({"guarantee_notice": "on"})).await;
-    has(
-        between(&browser.page("/checkout").await, NOTICE, "class=\"summary\""),
-        &[LEAD, "/legal-guarantee/qr.svg"],
-    );
+    let checkout = browser.page("/checkout").await;
+    let (before_button, after_button) = checkout.split_once("id=\"place-order\"").unwrap();
+    has(between(before_button, "href=\"#legal-guarantee\"", "</a>"), &[LEAD]);
+    has(after_button, &[NOTICE, LEAD, "/legal-guarantee/qr.svg"]);
     has(&browser.page("/de").await, &["href=\"/de/legal-guarantee\""]);
     let german = ["GESETZLICHE GEWÄHRLEISTUNG", "href=\"https://europa.eu/youreurope/garantien\""];
     has(&browser.page("/de/legal-guarantee").await, &german);
