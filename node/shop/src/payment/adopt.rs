@@ -7,10 +7,12 @@
 use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::{PaymentId, RefundId};
+use crate::ledger::{self, Subject};
 use crate::money::Money;
 use crate::order::Order;
 use crate::order::record::Draft;
 use crate::payment::purpose::{self, Purpose};
+use crate::payment::refundable::Unassigned;
 use crate::payment::repetition::{self, Repeat};
 use crate::payment::settle::{append, check_room, give_back, refundable, refundable_of_all};
 use crate::payment::{
@@ -128,9 +130,10 @@ pub(crate) fn assign(
     cause: RefundCause,
     purpose: &mut Purpose,
 ) -> Result<i64, Halt> {
-    let amount = Refundable::of(&draft.order, ctx.active_version).deduct(owed);
+    let mut payments = Refundable::of(&draft.order, ctx.active_version);
+    let amount = payments.deduct(owed);
     if amount == 0 {
-        return assign_matching(ctx, draft, owed, cause, purpose);
+        return assign_matching(ctx, draft, payments.assign(owed), cause, purpose);
     }
     classification::deduct(ctx, draft, cause, purpose.take(amount))?;
     Ok(amount)
@@ -140,26 +143,43 @@ pub(crate) fn assign(
 pub(super) fn assign_matching(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
-    owed: i64,
+    found: Option<Unassigned>,
     cause: RefundCause,
     purpose: &mut Purpose,
 ) -> Result<i64, Halt> {
-    let Some((at, amount)) = Refundable::of(&draft.order, ctx.active_version).assign(owed) else {
-        return Ok(0);
-    };
+    let Some(Unassigned { position, amount, value, .. }) = found else { return Ok(0) };
     check_room(&draft.order, cause)?;
-    let adopted = replace(ctx, draft, at);
+    let adopted = replace(ctx, draft, position);
+    let mut purpose = purpose.take(value);
+    purpose.goodwill += amount - value;
     let refund = Refund {
         cause,
         created_at: ctx.now,
         updated_at: ctx.now,
-        purpose: Some(purpose.take(amount)),
+        purpose: Some(purpose),
         origin: RefundOrigin::Assigned,
         repeats: Some(Vec::new()),
         ..adopted
     };
     append(ctx, draft, refund);
-    Ok(amount)
+    Ok(value)
+}
+
+/// Records the tax in the refunds that wait for their items. Call it before the order's tax is corrected.
+pub(crate) fn set_tax_aside(order: &mut Order) {
+    let sold = ledger::balance(&order.ledger);
+    let goodwill = sold.iter().filter(|posting| posting.subject == Subject::Goodwill);
+    let (tax, total) = goodwill.fold((0, 0), |(tax, total), it| (tax - it.tax(), total - it.total()));
+    if tax <= 0 || total <= tax {
+        return;
+    }
+    for refund in &mut order.refunds {
+        let open =
+            if refund.is_unassigned() { refund.amount - refund.corrected_tax } else { refund.unused() };
+        // Rounding down keeps the sum within the ledger's goodwill.
+        let net = i128::from(open) * i128::from(total - tax) / i128::from(total);
+        refund.corrected_tax += open - net as i64;
+    }
 }
 
 /// Ends a refund, and returns it as it was. Reports and documents of past days keep it.

@@ -34,7 +34,7 @@ pub struct Classification {
 impl Refund {
     /// Returns the minor units of a classified refund that no items have used.
     pub fn unused(&self) -> i64 {
-        self.classification.map_or(0, |classification| self.amount - classification.used)
+        self.classification.map_or(0, |classification| self.amount - self.corrected_tax - classification.used)
     }
 
     /// Returns the minor units that are still to be deducted. A failed refund counts too, because it stays owed.

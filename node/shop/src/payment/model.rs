@@ -383,6 +383,10 @@ pub struct Refund {
     pub repeats: Option<Vec<(u8, Purpose)>>,
     #[serde(with = "Since::<11>")]
     pub classification: Option<Classification>,
+    /// The tax in an adopted refund without items, if the order's tax was corrected later. The correction has sent that much
+    /// less, so only the rest can pay for items.
+    #[serde(with = "Since::<11>")]
+    pub corrected_tax: i64,
 }
 
 /// Who made a refund. New releases may add values.
@@ -433,6 +437,7 @@ impl Refund {
             origin: RefundOrigin::Shop,
             repeats: (ctx.active_version >= REPEATED_REFUNDS_SINCE).then(Vec::new),
             classification: None,
+            corrected_tax: 0,
         }
     }
 

@@ -7,14 +7,23 @@ use crate::payment::{CurrencyRule, Provider, classification};
 /// What each payment of an order has left, and the refunds that were planned so far.
 pub(crate) struct Refundable {
     payments: Vec<(Provider, Option<CurrencyRule>, i64)>,
-    /// Of each adopted refund without items: its position, its amount, and the index of its payment in `payments`.
-    unassigned: Vec<(usize, i64, usize)>,
+    unassigned: Vec<Unassigned>,
     /// What is left of the adopted refunds that staff have classified as for items.
     deductible: i64,
     /// The minor units of the adopted refunds that were assigned. `planned` leaves them out.
     pub assigned: i64,
     /// The provider and the minor units of each refund.
     pub planned: Vec<(Provider, i64)>,
+}
+
+/// An adopted refund without items.
+pub(super) struct Unassigned {
+    pub position: usize,
+    pub amount: i64,
+    /// What it pays of items: its amount without the tax that was corrected since.
+    pub value: i64,
+    /// An index of `payments`.
+    payment: usize,
 }
 
 impl Order {
@@ -32,10 +41,15 @@ impl Refundable {
         };
         let sequence = refund_sequence(order);
         let adopted = order.refunds.iter().enumerate().filter(|(_, refund)| refund.is_unassigned());
-        let unassigned = Vec::from_iter(adopted.filter_map(|(at, refund)| {
-            let index =
+        let unassigned = Vec::from_iter(adopted.filter_map(|(position, refund)| {
+            let payment =
                 sequence.iter().position(|position| position + 1 == usize::from(refund.payment.ordinal()))?;
-            Some((at, refund.amount, index))
+            Some(Unassigned {
+                position,
+                amount: refund.amount,
+                value: refund.amount - refund.corrected_tax,
+                payment,
+            })
         }));
         Self {
             payments: sequence.into_iter().map(payment).collect(),
@@ -46,27 +60,34 @@ impl Refundable {
         }
     }
 
+    /// For staff who enter an amount instead of items. A refund of that amount counts whole.
+    pub fn by_amount(mut self) -> Self {
+        self.unassigned.iter_mut().for_each(|refund| refund.value = refund.amount);
+        self
+    }
+
     /// Finds an adopted refund that is just what the shop would have sent for `owed` minor units: that amount, or all that
-    /// its payment had left if another has the rest. Returns its position and its amount.
-    pub fn assign(&mut self, owed: i64) -> Option<(usize, i64)> {
+    /// its payment had left if another has the rest.
+    pub(super) fn assign(&mut self, owed: i64) -> Option<Unassigned> {
         if storage::planted!("refund-paid-twice") {
             return None;
         }
-        let is_equal = |&(_, amount, index): &(usize, i64, usize)| {
+        let is_equal = |&Unassigned { amount, value, payment, .. }: &Unassigned| {
             amount == owed
-                || self.payments[index].1.as_ref().is_some_and(|limits| amount == limits.round_up(owed))
+                || (value == owed && value > 0)
+                || self.payments[payment].1.as_ref().is_some_and(|limits| amount == limits.round_up(owed))
         };
-        let is_first_part = |&(_, amount, index): &(usize, i64, usize)| {
-            amount < owed && self.payments[index].2 == 0 && self.left() > 0
+        let is_first_part = |refund: &Unassigned| {
+            refund.value < owed && self.payments[refund.payment].2 == 0 && self.left() > 0
         };
         let found = self
             .unassigned
             .iter()
             .position(is_equal)
             .or_else(|| self.unassigned.iter().rposition(is_first_part))?;
-        let (at, amount, _) = self.unassigned.remove(found);
-        self.assigned += amount;
-        Some((at, amount))
+        let refund = self.unassigned.remove(found);
+        self.assigned += refund.value;
+        Some(refund)
     }
 
     /// Returns the part of `owed` minor units that classified refunds have paid.
@@ -87,7 +108,7 @@ impl Refundable {
 
     /// As [`Refundable::after_assigning`], without the classified refunds.
     pub(super) fn after_matching(&mut self, owed: i64) -> i64 {
-        self.assign(owed).map_or(owed, |(_, amount)| (owed - amount).max(0))
+        self.assign(owed).map_or(owed, |refund| (owed - refund.value).max(0))
     }
 
     pub fn left(&self) -> i64 {

@@ -99,6 +99,7 @@ pub fn refund() -> Refund {
         origin: Default::default(),
         repeats: None,
         classification: None,
+        corrected_tax: 0,
     }
 }
 
@@ -270,6 +271,7 @@ fn payments() {
             "refund that repeats",
             &Refund { repeats: Some(vec![(1, Purpose { goodwill: 5, ..Purpose::default() })]), ..refund() },
         ),
+        part("refund before a tax correction", &Refund { corrected_tax: 3, ..refund() }),
         part(
             "classified refunds",
             &[RefundClass::Items, RefundClass::Goodwill]

@@ -19,7 +19,7 @@ use crate::payment::{self, Provider, Purpose, RefundCause, RefundReason, Refunda
 use crate::pricing::tax::{Tax, TaxReason, VatCheck, VatResult};
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
-use crate::version::LEDGER_SINCE;
+use crate::version::{LEDGER_SINCE, PAYMENT_CORRECTIONS_SINCE};
 
 /// Lowers what the buyer pays for a confirmed order, and leaves its items as they are. The amount first comes off what is
 /// due, and the rest is refunded.
@@ -107,6 +107,9 @@ impl Execute for AdjustOrder {
         };
         let mut purpose = Purpose { reason: Some(label), ..Purpose::default() };
         payment::assign(ctx, &mut draft, plan.refunded_before, RefundCause::Requested, &mut purpose)?;
+        if reason == Reason::TaxCorrection && ctx.active_version >= PAYMENT_CORRECTIONS_SINCE {
+            payment::set_tax_aside(&mut draft.order);
+        }
         let owed = plan.amount - plan.credit - plan.refunded_before;
         give_back_of_all(ctx, &mut draft, owed, RefundCause::Requested, Some(purpose))?;
         // A write-off credits nothing: the buyer still owes the money, and may pay it.
@@ -153,7 +156,7 @@ impl AdjustOrder {
             AdjustmentKind::TaxCorrection(proof) => tax_correction(read, order, &sold, proof)?,
             AdjustmentKind::WriteOff => write_off(order)?,
         };
-        let mut payments = Refundable::of(order, LEDGER_SINCE);
+        let mut payments = Refundable::of(order, LEDGER_SINCE).by_amount();
         plan.credit = order.due().clamp(0, plan.amount - plan.refunded_before);
         let owed = plan.amount - plan.refunded_before - plan.credit;
         let to_send = payments.after_assigning(owed);
@@ -192,7 +195,7 @@ fn reduction(
 ) -> Result<AdjustmentPlan, Rejection> {
     let invalid = |detail: String| Err(Rejection::at(Code::InvalidValue, "/line", detail));
     // A refund from the provider's dashboard has lowered the sale already, and may be this very reduction.
-    let assigned = amount - Refundable::of(order, LEDGER_SINCE).after_assigning(amount);
+    let assigned = amount - Refundable::of(order, LEDGER_SINCE).by_amount().after_assigning(amount);
     let mut most = ledger::total(sold) + assigned;
     if let Some(position) = line {
         match order.lines.get(usize::from(position)) {

@@ -134,6 +134,7 @@ impl IssueRefund {
         let to_send = if has_items {
             payments.after_assigning(plan.requested)
         } else if amount.is_some() && order.has_unassigned_refund(plan.requested) {
+            payments = payments.by_amount();
             payments.after_matching(plan.requested)
         } else {
             plan.requested

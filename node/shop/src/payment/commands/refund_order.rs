@@ -11,6 +11,7 @@ use crate::order::Order;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::adopt::assign_matching;
+use crate::payment::refundable::Refundable;
 use crate::payment::repetition::{self, Repeat};
 use crate::payment::settle::{give_back_of_all, refundable_of_all};
 use crate::payment::{self, Purpose, RefundCause, RefundItems, assign};
@@ -38,7 +39,8 @@ impl Execute for RefundOrder {
         let assigned = match &mut items {
             Some(items) => assign(ctx, &mut draft, amount, RefundCause::Requested, items)?,
             None if self.amount.is_some() && draft.order.has_unassigned_refund(amount) => {
-                assign_matching(ctx, &mut draft, amount, RefundCause::Requested, &mut Purpose::default())?
+                let found = Refundable::of(&draft.order, ctx.active_version).by_amount().assign(amount);
+                assign_matching(ctx, &mut draft, found, RefundCause::Requested, &mut Purpose::default())?
             }
             None => 0,
         };

@@ -6,8 +6,11 @@ use super::ordered;
 use crate::actor::Caller;
 use crate::ids::{OrderId, PaymentId, RefundId};
 use crate::invoice::IssueOn;
+use crate::invoice::tests::{buy, german_tax, sell, shop, to_berlin};
 use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, refund, report};
-use crate::order::{CancelOrder, CancelUnits, FulfilOrder, scenario};
+use crate::order::{
+    AdjustOrder, AdjustmentKind, CancelOrder, CancelUnits, ExemptionProof, FulfilOrder, scenario,
+};
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
 use crate::payment::{
     CaptureMode, ClassifyRefund, OpenAttempt, Operation, PaymentStatus, Provider, RefundClass, RefundReport,
@@ -64,6 +67,29 @@ fn a_cancellation_refunds_what_a_lost_refund_has_left() {
         }
         hear(&mut desk, payment, Some(1), "re_1", 500);
         check(&desk, payment, &[(1_998, Failed), (500, Succeeded), (1_498, Created)], 0);
+    }
+}
+
+#[test]
+fn after_a_tax_correction_an_earlier_refund_pays_only_its_net_amount() {
+    // The refund of 11.90 is the first line's price with tax, and the second's without.
+    for (is_classified, line, sent) in [(false, 0, 0), (false, 1, 190), (true, 0, 0), (true, 1, 190)] {
+        let mut desk = shop(IssueOn::Payment, german_tax(false));
+        desk.harness.active_version = VERSIONS.most;
+        sell(&mut desk, "CUP", 1_000, None);
+        sell(&mut desk, "JUG", 1_190, None);
+        let order = buy(&mut desk, to_berlin(&[("CUP", 1), ("JUG", 1), ("MUG", 1)]));
+        hear(&mut desk, PaymentId::of(order, 1), None, "re_items", 1_190);
+        hear(&mut desk, PaymentId::of(order, 1), None, "re_other", 595);
+        if is_classified {
+            desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
+        }
+        let kind = AdjustmentKind::TaxCorrection(ExemptionProof::Certificate);
+        desk.harness.ok(AdjustOrder { order, kind, note: None, expected: None, if_revision: None });
+        let before = desk.order(order);
+        assert_eq!(before.refund_for_canceling(&[(line, 1)]), sent);
+        desk.harness.ok(CancelUnits { order, lines: vec![(line, 1)] });
+        assert_eq!(before.refundable() - desk.order(order).refundable(), sent, "{is_classified} {line}");
     }
 }
 
