@@ -1,5 +1,7 @@
 //! `shopctl invoice`: lists, downloads and issues invoices and credit notes, and sets them up.
 
+mod font;
+
 use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
@@ -84,6 +86,9 @@ pub enum Invoice {
         #[arg(long, value_name = "DAY")]
         from: String,
     },
+    /// Manage the fonts for Japanese, Arabic, Hindi and other scripts
+    #[command(subcommand)]
+    Font(font::Font),
     /// Download an invoice for an invented order, to check the settings
     Sample {
         /// File to write or replace (`-` for stdout)
@@ -214,6 +219,7 @@ impl Invoice {
             Self::Rate { currency, tax_currency, rate, from } => {
                 set_rate(context, ExchangeRate { currency, tax_currency, rate, valid_from: from }).await
             }
+            Self::Font(font) => font.run(context).await,
             Self::Sample { file } => save(context, file, &op::GetSampleInvoice.at([]), &()).await,
         }
     }

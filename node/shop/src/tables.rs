@@ -262,6 +262,7 @@ registry! {
         3 => email::pre_orders::PreOrders;
         4 => email::pre_orders::PreOrderChecks;
         5 => email::pre_orders::PreOrdersListed;
+        6 => invoice::FontsTable;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

@@ -57,6 +57,7 @@ pub fn mail(config: &Config, app: App) -> shopnode_workers::FindMail {
             guests: guests.clone(),
             downloads: Some(app.keys.guests.clone()),
             themes: Arc::clone(&themes),
+            fonts: Arc::new(app.files.reader()),
         }))
     })
 }

@@ -105,6 +105,8 @@ pub struct Mail {
     /// Signs the links to files.
     pub downloads: Option<GuestTokens>,
     pub themes: Arc<Themes>,
+    /// Reads the fonts of invoices.
+    pub fonts: Arc<shopnode_documents::ReadPiece>,
 }
 
 /// Running workers.

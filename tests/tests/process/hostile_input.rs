@@ -938,6 +938,7 @@ const WANT_NONE: &[&str] = &[
     // Equal bytes are the same image.
     "upload_image",
     "upload_media",
+    "add_invoice_font",
     "verify_backup",
     "test_restore",
     "userinfo_by_post",

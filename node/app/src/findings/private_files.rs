@@ -1,8 +1,10 @@
-//! Finds private files that cannot be downloaded, and products and pages whose images are lost.
+//! Finds private files that cannot be downloaded, lost fonts of invoices, and products and pages whose images are lost.
 
 use shop::catalog::incomplete_files;
+use shop::invoice::Fonts;
 use shopnode_api_types::cluster::FindingView;
 use shopnode_gateway::{App, Problem};
+use storage::BlobHash;
 
 use super::rules::finding;
 use crate::private_files::variants_of_each;
@@ -34,6 +36,17 @@ async fn lost_files(app: &App) -> Result<Vec<FindingView>, Problem> {
     if missing.is_empty() {
         return Ok(Vec::new());
     }
+    let mut fonts = app.read_now(|view| Ok(Fonts::read(view)?))?.value.0;
+    fonts.retain(|font| font.pieces.iter().any(|piece| missing.contains(&BlobHash(*piece))));
+    let fonts = fonts.into_iter().map(|font| {
+        let (name, hash) = (font.name, BlobHash(font.hash));
+        let cause =
+            format!("no reachable node has all of the font {name} (SHA-256 {hash}), which invoices need");
+        FindingView {
+            subject: Some(name),
+            ..finding("file_missing", None, cause, "shopctl invoice font add PATH")
+        }
+    });
     let keys =
         app.read_local(move |view| Ok(incomplete_files(view, &|hash| missing.contains(&hash))?)).await?.value;
     let keys = &keys[..keys.len().min(MAX_FINDINGS)];
@@ -48,5 +61,5 @@ async fn lost_files(app: &App) -> Result<Vec<FindingView>, Problem> {
         let command = format!("shopctl file upload PATH --key {key} --replace");
         FindingView { subject: Some(key.to_string()), ..finding("file_missing", None, cause, command) }
     });
-    Ok(findings.collect())
+    Ok(findings.chain(fonts).collect())
 }

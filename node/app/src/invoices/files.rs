@@ -37,7 +37,7 @@ pub(crate) async fn render<T: Send + 'static>(
     done.await.map_err(not_rendered)
 }
 
-/// Adds the texts that a record names. They never change, so any later state has them.
+/// Adds the texts and the fonts that a record names. They never change, so any later state has them.
 pub(super) fn document(app: &App, invoice: Invoice) -> Result<Document, Problem> {
     Ok(app.read_now(|view| Ok(Document::read(view, invoice)?))?.value)
 }
@@ -47,6 +47,14 @@ pub(crate) fn not_rendered(error: impl std::fmt::Display) -> Problem {
     Problem::new(Code::Internal, "the document cannot be rendered")
 }
 
+pub(super) fn problem(error: Error) -> Problem {
+    match error {
+        Error::NoXml(_) | Error::FontLost(_) => Problem::new(Code::Conflict, error.to_string()),
+        Error::FontUnavailable(..) => Problem::new(Code::NotReady, error.to_string()).retry_after(1),
+        Error::Pdf(_) => not_rendered(error),
+    }
+}
+
 /// Renders a document that the caller may see.
 ///
 /// # Errors
@@ -54,7 +62,8 @@ pub(crate) fn not_rendered(error: impl std::fmt::Display) -> Problem {
 pub async fn pdf_of(call: &Call, found: ReadResult<Invoice>) -> Result<File, Problem> {
     let ReadResult { value: invoice, index } = found;
     let (name, document) = (file_name(&invoice), document(&call.app, invoice)?);
-    let bytes = render(call, move || shopnode_documents::pdf(&document)).await?.map_err(not_rendered)?;
+    let fonts = call.app.files.reader();
+    let bytes = render(call, move || shopnode_documents::pdf(&document, &fonts)).await?.map_err(problem)?;
     Ok(File { content_type: "application/pdf", name, bytes, index })
 }
 
@@ -84,11 +93,8 @@ pub async fn invoice_xml(call: &Call, id: InvoiceId) -> Result<File, Problem> {
     let ReadResult { value: invoice, index } = call.read_records(|view| get(view, id)).await?;
     let name = format!("{}.xml", file_name(&invoice).trim_end_matches(".pdf"));
     let document = document(&call.app, invoice)?;
-    match render(call, move || shopnode_documents::xml(&document)).await? {
-        Ok(xml) => Ok(File { content_type: "application/xml", name, bytes: xml.into_bytes(), index }),
-        Err(error @ Error::NoXml(_)) => Err(Problem::new(Code::Conflict, error.to_string())),
-        Err(error) => Err(not_rendered(error)),
-    }
+    let xml = render(call, move || shopnode_documents::xml(&document)).await?.map_err(problem)?;
+    Ok(File { content_type: "application/xml", name, bytes: xml.into_bytes(), index })
 }
 
 /// A ZIP archive whose documents are chosen, and that has yet to be written.
@@ -156,7 +162,8 @@ fn write_archive(app: &App, ids: &[InvoiceId], out: BodyWriter) -> io::Result<()
         // Some readers cannot find the end of a streamed file unless it is deflated.
         let options = SimpleFileOptions::default().compression_method(CompressionMethod::Deflated);
         archive.start_file(name, options.last_modified_time(time))?;
-        archive.write_all(&shopnode_documents::pdf(&document).map_err(io::Error::other)?)?;
+        archive
+            .write_all(&shopnode_documents::pdf(&document, &app.files.reader()).map_err(io::Error::other)?)?;
     }
     archive.finish()?.into_inner().flush()
 }

@@ -1,6 +1,7 @@
 //! Reads, issues and sends invoices and credit notes. The state machine issues most of them by itself.
 
 pub mod files;
+pub mod fonts;
 pub mod list;
 pub mod retention;
 pub mod settings;
@@ -40,7 +41,7 @@ impl Nameable for InvoiceId {
     }
 }
 
-/// Returns the documents with the characters that their PDFs lack.
+/// Returns the documents with the characters that their PDFs lack. Those are unknown while a font cannot be read.
 async fn checked(
     call: &Call,
     found: ReadResult<Vec<(InvoiceId, Invoice)>>,
@@ -51,9 +52,11 @@ async fn checked(
     }
     let with_texts = |(id, invoice)| Ok((id, document(&call.app, invoice)?));
     let documents = documents.into_iter().map(with_texts).collect::<Result<Vec<_>, Problem>>()?;
-    let view = |(id, document): (InvoiceId, shopnode_documents::Document)| {
-        let missing = shopnode_documents::missing_characters(&document).into_iter().map(String::from);
-        InvoiceView { missing_characters: Some(missing.collect()), ..InvoiceView::of(id, &document.invoice) }
+    let fonts = call.app.files.reader();
+    let view = move |(id, document): (InvoiceId, shopnode_documents::Document)| {
+        let missing = shopnode_documents::missing_characters(&document, &fonts).ok();
+        let missing_characters = missing.map(|missing| missing.into_iter().map(String::from).collect());
+        InvoiceView { missing_characters, ..InvoiceView::of(id, &document.invoice) }
     };
     Ok(ReadResult { value: render(call, move || documents.into_iter().map(view).collect()).await?, index })
 }

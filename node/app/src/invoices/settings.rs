@@ -4,7 +4,7 @@ use serde_json::Value;
 use shop::calendar::{Date, UtcOffsets};
 use shop::ids::OrderId;
 use shop::invoice::{
-    Buyer, Invoice, Kind, Line, LineKind, Note, Rendering, Series, SetUtcOffsets, Tax, TaxGroup,
+    Buyer, Fonts, Invoice, Kind, Line, LineKind, Note, Rendering, Series, SetUtcOffsets, Tax, TaxGroup,
     add_local_tax, invoicing, next_number, seller,
 };
 use shop::payment::Provider;
@@ -77,7 +77,7 @@ pub async fn sample_pdf(call: &Call) -> Result<File, Problem> {
     Ok(File { name: "sample-invoice.pdf".to_owned(), ..pdf_of(call, found).await? })
 }
 
-fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
+pub(super) fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
     const NET: i64 = 10_000;
     let (own, date) = (invoicing(view)?.settings, UtcOffsets::read(view)?.date(now));
     let (seller, language) = seller(view, &own)??;
@@ -159,6 +159,7 @@ fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
         reason: None,
         warnings: Vec::new(),
         notes: Vec::new(),
+        fonts: Fonts::read(view)?.hashes(),
     };
     add_local_tax(&mut invoice, None, table.as_ref(), &own.exchange_rates);
     // The merchant should see all that a document can say.

@@ -24,6 +24,7 @@ use storage::{Fault, Read, View};
 use self::purchase::Purchase;
 pub use self::purchase::{Sample, sample};
 use crate::findings::has_recent_backup;
+use crate::invoices::fonts::missing_in_samples;
 
 /// Checks each step that applies to this shop.
 ///
@@ -31,10 +32,16 @@ use crate::findings::has_recent_backup;
 /// As [`Call::read`].
 pub async fn check_setup(call: &Call) -> Result<ReadResult<SetupView>, Problem> {
     let (app, cluster) = (call.app.clone(), call.app.cluster.view().await);
-    call.read(move |view| steps(&app, view, &cluster)).await
+    let in_samples = sample_invoices(call).await?;
+    call.read(move |view| steps(&app, view, &cluster, in_samples)).await
 }
 
-fn steps(app: &App, view: &View<'_>, cluster: &ClusterView) -> Result<SetupView, Problem> {
+fn steps(
+    app: &App,
+    view: &View<'_>,
+    cluster: &ClusterView,
+    in_samples: Vec<Gap>,
+) -> Result<SetupView, Problem> {
     let (settings, front) = (settings(view)?, storefront(view)?.settings);
     let address = front.identity.address.as_ref();
     let country = Country::of(&settings).or_else(|| Country::read(&address?.country).ok());
@@ -51,7 +58,7 @@ fn steps(app: &App, view: &View<'_>, cluster: &ClusterView) -> Result<SetupView,
         (SetupStep::Payments, purchase.payments(view)?),
         (SetupStep::Email, mail(app, view)?),
         (SetupStep::LegalPages, legal_pages(view, country)?),
-        (SetupStep::Invoices, invoices(app, view, address)?),
+        (SetupStep::Invoices, invoices(app, view, address)?.into_iter().chain(in_samples).collect()),
         (SetupStep::Backups, backups(app, view, cluster)?),
         (SetupStep::Order, unless(has_orders, detail!("no order has been placed"))),
         (SetupStep::Open, open(&front, &purchase, view)?),
@@ -210,6 +217,23 @@ fn invoices(app: &App, view: &View<'_>, address: Option<&Address>) -> Result<Vec
         detail!("the shop charges no tax, and its invoices do not say why"),
     ));
     Ok(gaps)
+}
+
+async fn sample_invoices(call: &Call) -> Result<Vec<Gap>, Problem> {
+    if call.read_records(|view| Ok(invoicing(view)?)).await?.value.settings.issue_on == IssueOn::Never {
+        return Ok(Vec::new());
+    }
+    Ok(match missing_in_samples(call).await {
+        Ok(characters) if characters.is_empty() => Vec::new(),
+        Ok(characters) => gap_at(
+            "/console/settings/fonts",
+            detail!(
+                "a sample invoice shows codes instead of {characters}: add a font that has them",
+                characters
+            ),
+        ),
+        Err(problem) => gap(problem.detail().clone()),
+    })
 }
 
 /// Returns whether a legal name ends in a common legal form. A sole trader may have no entry in a register.

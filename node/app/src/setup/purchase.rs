@@ -35,7 +35,7 @@ pub struct Sample {
     /// The storefront's path that starts an order of it.
     pub path: String,
     sku: Sku,
-    title: String,
+    pub(crate) title: String,
     needs_shipping: bool,
 }
 

@@ -248,6 +248,10 @@ const VIEWS: &[(TableId, View)] = &[
         catalog::PrivateFiles,
         |key, file| json!({"key": key, "name": file.name, "bytes": file.bytes, "uploaded_at": file.updated_at})
     ),
+    view!(
+        shop::invoice::FontsTable,
+        |(), fonts| json!({"fonts": Vec::from_iter(fonts.active().map(|font| &font.name))})
+    ),
     // The client's keys are records of their own.
     view!(user::Clients, |id, client| crate::user::ClientView::of(id, &client, &[], None)),
     view!(user::ApiKeys, |id, key| crate::user::ApiKeyView::of(id, &key)),

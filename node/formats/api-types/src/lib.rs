@@ -28,6 +28,7 @@ pub mod find;
 pub mod guard;
 pub mod inventory;
 pub mod invoice;
+pub mod invoice_font;
 pub mod job;
 pub mod label;
 pub mod language;

@@ -1,14 +1,18 @@
 //! Invoices and credit notes.
 
 use shop::ids::{InvoiceId, OrderId};
+use shop::invoice::MAX_FONT_BYTES;
 use shop::user::Scope::{OrdersPlace, OrdersRead, OrdersWrite, SettingsWrite};
 use shopnode_api_types::invoice::{InvoiceSettingsView, InvoiceView, InvoicesQuery, IssueInvoiceInput};
+use shopnode_api_types::invoice_font::InvoiceFontView;
+use shopnode_api_types::private_file::PrivateFileBytes;
 use shopnode_api_types::{Empty, Problem};
+use storage::BlobHash;
 
 use crate::declare::operations;
-use crate::input::{Id, MaybeJson, Named, Patch, Query};
-use crate::schema::{List, PDF, PROBLEM, XML, ZIP};
-use crate::{Field, Policy};
+use crate::input::{Id, MaybeJson, Named, Patch, Query, Unread};
+use crate::schema::{BYTES, List, PDF, PROBLEM, XML, ZIP};
+use crate::{Field, Media, Policy};
 
 operations! { "invoices":
     /// Lists invoices and credit notes, newest first.
@@ -62,6 +66,19 @@ operations! { "invoices":
     /// Returns the PDF of an invoice for an invented order. It uses up no number.
     GetSampleInvoice: GET "/admin/v1/invoice-settings/sample", Policy::only(SettingsWrite).download(),
         () -> 200 "The file": String as PDF, 409 "The seller's details are incomplete": Problem as PROBLEM;
+
+    /// Lists the fallback fonts of new invoices, in the order in which they are tried.
+    ListInvoiceFonts: GET "/admin/v1/invoice-fonts", Policy::only(SettingsWrite).whole_list(),
+        () -> 200 "The fonts": List<InvoiceFontView>;
+
+    /// Adds a fallback font for new invoices.
+    AddInvoiceFont: POST "/admin/v1/invoice-fonts", Policy::only(SettingsWrite).reads(Media::Any, Some(MAX_FONT_BYTES)),
+        (Unread<PrivateFileBytes> as BYTES = "A TrueType or OpenType file of at most 32 MiB")
+        -> 201 "The font, even if it was already added": InvoiceFontView;
+
+    /// Stops using a font for new invoices. Issued documents keep it.
+    RemoveInvoiceFont: DELETE "/admin/v1/invoice-fonts/{id}", Policy::only(SettingsWrite),
+        (Id<BlobHash, String> = "The SHA-256 of the file") -> 204 "The font was removed";
 }
 
 operations! { "store":

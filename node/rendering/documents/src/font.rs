@@ -1,18 +1,20 @@
-//! Measures and wraps text. Each character is one glyph: the fonts have no script that needs shaping.
+//! Measures and wraps text. In the built-in fonts, each character is one glyph. `shaping.rs` sets lines with other characters.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use skrifa::instance::{LocationRef, Size};
 use skrifa::raw::TableProvider;
 use skrifa::raw::tables::kern::SubtableKind;
 use skrifa::{FontRef, MetadataProvider};
 use unicode_normalization::{UnicodeNormalization, is_nfc};
+use unicode_segmentation::UnicodeSegmentation;
 
 use crate::Error;
+use crate::shaping::{Segment, Shaper, Typeface};
 
 const REGULAR: &[u8] = include_bytes!("../fonts/Inter-Regular.otf");
 const BOLD: &[u8] = include_bytes!("../fonts/Inter-SemiBold.otf");
@@ -27,7 +29,7 @@ pub struct Style {
     pub color: [u8; 3],
 }
 
-/// A line of text that has only characters of the font.
+/// A line of text that has only characters of the fonts.
 #[derive(Debug, Clone)]
 pub struct Run {
     /// Shared, because the layout copies a run several times.
@@ -122,13 +124,23 @@ impl Face {
 pub struct Fonts {
     /// Regular and bold.
     pub faces: &'static [Face; 2],
+    shaper: Option<Shaper>,
     missing: RefCell<BTreeSet<char>>,
 }
 
 impl Fonts {
     pub fn load() -> Result<Self, Error> {
-        let faces = FACES.as_ref().ok_or_else(|| Error::Pdf("a font is unreadable".into()))?;
-        Ok(Self { faces, missing: RefCell::default() })
+        Ok(Self { faces: FACES.as_ref().ok_or_else(unreadable)?, shaper: None, missing: RefCell::default() })
+    }
+
+    pub fn with_fallbacks(fallbacks: Vec<Arc<Typeface>>) -> Result<Self, Error> {
+        let [regular, bold] = [REGULAR, BOLD].map(|file| Typeface::new(file.to_vec()).ok_or_else(unreadable));
+        Ok(Self { shaper: Some(Shaper { built_in: [regular?, bold?], fallbacks }), ..Self::load()? })
+    }
+
+    /// Returns `None` for a line that needs no fallback font.
+    pub fn shaped<'a>(&'a self, line: &'a str, style: Style) -> Option<Vec<Segment<'a>>> {
+        self.shaper.as_ref().filter(|_| !has(line)).map(|shaper| shaper.shape(line, style.is_bold))
     }
 
     pub fn face(&self, style: Style) -> &Face {
@@ -164,7 +176,7 @@ impl Fonts {
                 if needed <= width {
                     add(&whole, needed, true);
                 } else {
-                    for (at, letter) in word.nfc().map(|c| self.shown(c, style)).enumerate() {
+                    for (at, letter) in self.letters(word, style).into_iter().enumerate() {
                         add(&letter, self.width(&letter, style), at == 0);
                     }
                 }
@@ -189,8 +201,20 @@ impl Fonts {
         if text.chars().all(|c| self.face(style).id(c) != 0) && (text.is_ascii() || is_nfc(text)) {
             return text.into();
         }
+        self.letters(text, style).concat().into()
+    }
+
+    /// Returns the smallest parts between which a line may break, as they are shown.
+    fn letters(&self, text: &str, style: Style) -> Vec<String> {
         // Composing turns a letter and its combining marks into the character that the font has.
-        text.nfc().map(|c| self.shown(c, style)).collect()
+        let (composed, mut letters) = (String::from_iter(text.nfc()), Vec::new());
+        for grapheme in composed.graphemes(true) {
+            match self.shaper.as_ref().and_then(|shaper| shaper.font_for(grapheme, style.is_bold)) {
+                Some(_) => letters.push(grapheme.to_owned()),
+                None => letters.extend(grapheme.chars().map(|c| self.shown(c, style))),
+            }
+        }
+        letters
     }
 
     fn shown(&self, c: char, style: Style) -> String {
@@ -202,11 +226,19 @@ impl Fonts {
     }
 
     fn width(&self, text: &str, style: Style) -> f32 {
-        self.face(style).glyphs(text).map(|glyph| glyph.advance).sum::<f32>() * style.size
+        let width: f32 = match self.shaped(text, style) {
+            Some(segments) => segments.iter().map(Segment::width).sum(),
+            None => self.face(style).glyphs(text).map(|glyph| glyph.advance).sum(),
+        };
+        width * style.size
     }
 }
 
-/// Returns whether both fonts have every character of a text.
+pub fn unreadable() -> Error {
+    Error::Pdf("a font is unreadable".into())
+}
+
+/// Returns whether both built-in fonts have every character of a text.
 pub fn has(text: &str) -> bool {
     FACES.iter().flatten().all(|face| text.chars().all(|c| face.id(c) != 0))
 }

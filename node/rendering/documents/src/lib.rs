@@ -1,13 +1,15 @@
 //! Renders invoices and credit notes. The same record gives the same bytes on every node.
 
 mod cii;
-mod first_writer;
+mod fallback;
 mod flow;
 mod font;
 mod french;
 mod join;
+mod krilla_writer;
 mod layout;
 mod prices;
+mod shaping;
 mod taxes;
 #[cfg(test)]
 mod tests;
@@ -15,13 +17,16 @@ mod wording;
 mod writer;
 mod xmp;
 
+use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use shop::invoice::{Invoice, Rendering};
+use shop::invoice::{Font, Fonts, Invoice, Rendering};
 use shopnode_languages::Texts;
 use storage::{Fault, ReadBytes};
 
 pub use cii::Obstacle;
+pub use fallback::{ReadPiece, check_font};
 pub use join::{Joined, NotJoined};
 
 #[derive(Debug, thiserror::Error)]
@@ -31,27 +36,37 @@ pub enum Error {
     NoXml(Obstacle),
     #[error("the PDF could not be written: {0}")]
     Pdf(String),
+    #[error("no reachable node has the font {0}: add the same file again")]
+    FontLost(String),
+    #[error("the font {0} cannot be read now: {1}")]
+    FontUnavailable(String, io::Error),
 }
 
-/// A record with the texts that it names.
+/// A record with the texts and the fonts that it names.
 #[derive(Debug, Clone)]
 pub struct Document {
     pub invoice: Invoice,
     texts: Arc<Texts>,
+    fonts: Vec<Font>,
 }
 
 impl Document {
     pub fn read(read: &dyn ReadBytes, invoice: Invoice) -> Result<Self, Fault> {
-        Ok(Self { texts: Texts::of_invoice(read, &invoice)?, invoice })
+        let stored = if invoice.fonts.is_empty() { Fonts::default() } else { Fonts::read(read)? };
+        let fonts = invoice.fonts.iter().filter_map(|hash| stored.get(hash).cloned()).collect();
+        Ok(Self { texts: Texts::of_invoice(read, &invoice)?, fonts, invoice })
     }
 }
 
 /// Returns the document as PDF/A-3, with [`xml`] embedded if there is one. Blocks while it computes.
-pub fn pdf(document: &Document) -> Result<Vec<u8>, Error> {
+pub fn pdf(document: &Document, read: &ReadPiece) -> Result<Vec<u8>, Error> {
     let (fonts, xml) = (font::Fonts::load()?, cii::write(document));
     let layout = layout::lay_out(document, &fonts, xml.as_ref().err().copied());
+    if let Some(rendered) = with_fallbacks(document, &layout.missing, read)? {
+        return Ok(rendered.pdf);
+    }
     match document.invoice.rendering {
-        Rendering::First => first_writer::write(document, &fonts, &layout, xml.ok()),
+        Rendering::First => krilla_writer::write(document, &fonts, &layout, xml.ok()),
         Rendering::Second => writer::write(document, &fonts, &layout, xml.as_deref().ok())
             .ok_or_else(|| Error::Pdf("a font is unreadable, or its time is invalid".into())),
     }
@@ -69,7 +84,33 @@ pub fn file_name(invoice: &Invoice) -> String {
 }
 
 /// Returns the characters that the PDF shows as codes, such as `[U+4E2D]`, in ascending order.
-pub fn missing_characters(document: &Document) -> Vec<char> {
-    // The fonts are part of the binary. If they were unreadable, `pdf` would report it.
-    font::Fonts::load().map(|fonts| layout::lay_out(document, &fonts, None).missing).unwrap_or_default()
+pub fn missing_characters(document: &Document, read: &ReadPiece) -> Result<Vec<char>, Error> {
+    let missing = layout::lay_out(document, &font::Fonts::load()?, None).missing;
+    Ok(with_fallbacks(document, &missing, read)?.map_or(missing, |rendered| rendered.missing))
+}
+
+struct Rendered {
+    pdf: Vec<u8>,
+    missing: Vec<char>,
+}
+
+/// Renders a document with the merchant's fonts, if it has any and the built-in ones lack characters.
+fn with_fallbacks(
+    document: &Document,
+    missing: &[char],
+    read: &ReadPiece,
+) -> Result<Option<Rendered>, Error> {
+    if missing.is_empty() || document.fonts.is_empty() {
+        return Ok(None);
+    }
+    let fallbacks = document.fonts.iter().map(|font| fallback::load(font, read));
+    let fonts = font::Fonts::with_fallbacks(fallbacks.collect::<Result<_, _>>()?)?;
+    let render = || {
+        let xml = cii::write(document);
+        let layout = layout::lay_out(document, &fonts, xml.as_ref().err().copied());
+        let pdf = krilla_writer::write(document, &fonts, &layout, xml.ok()).ok()?;
+        Some(Rendered { pdf, missing: layout.missing })
+    };
+    // A damaged glyph fails on every node and for good. The document then shows codes, and staff are warned of those.
+    Ok(catch_unwind(AssertUnwindSafe(render)).ok().flatten())
 }

@@ -1,3 +1,5 @@
+mod fonts;
+
 use serde_json::json;
 use sha2::{Digest, Sha256};
 use shop::calendar::Date;
@@ -112,6 +114,7 @@ fn invoice() -> Invoice {
         rendering: Rendering::Second,
         texts: Vec::new(),
         notes: Vec::new(),
+        fonts: Vec::new(),
         reason: None,
         warnings: Vec::new(),
     }
@@ -334,7 +337,7 @@ fn document(invoice: &Invoice) -> Document {
 }
 
 fn pdf(invoice: &Invoice) -> Result<Vec<u8>, Error> {
-    crate::pdf(&document(invoice))
+    crate::pdf(&document(invoice), &fonts::read)
 }
 
 fn xml(invoice: &Invoice) -> Result<String, Error> {
@@ -548,7 +551,7 @@ fn a_long_table_repeats_its_head_and_loses_nothing() {
 fn characters_that_the_font_lacks_are_shown_reported_and_kept_in_the_xml() {
     let invoice = example("hostile");
     assert_eq!(
-        crate::missing_characters(&document(&invoice)),
+        crate::missing_characters(&document(&invoice), &fonts::read).unwrap(),
         ['\u{1}', '\r', '\u{301}', '\u{202e}', '中', '\u{ffff}', '😀']
     );
     let shown = pages(&invoice).concat();

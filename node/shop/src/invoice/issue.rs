@@ -9,8 +9,8 @@ use crate::ctx::Ctx;
 use crate::ids::{InvoiceId, OrderId};
 use crate::invoice::billable::billable;
 use crate::invoice::{
-    Event, Invoice, InvoiceSettings, Invoiced, Invoices, InvoicesByNumber, InvoicingTable, IssueOn, Issued,
-    Kind, Ledgers, LineKind, Reference, Rendering, Series, content, local_tax, retention, settings,
+    Event, Fonts, Invoice, InvoiceSettings, Invoiced, Invoices, InvoicesByNumber, InvoicingTable, IssueOn,
+    Issued, Kind, Ledgers, LineKind, Reference, Rendering, Series, content, local_tax, retention, settings,
 };
 use crate::ledger::{self, Posting, Reason, Subject};
 use crate::order::{Order, Status};
@@ -220,6 +220,7 @@ impl Issuer<'_> {
             rendering: if has_details { Rendering::Second } else { Rendering::First },
             texts: Vec::new(),
             notes: Vec::new(),
+            fonts: Fonts::read(&*ctx.tx)?.hashes(),
             warnings: Vec::new(),
             reason: reason(order, ctx.now, total),
         };

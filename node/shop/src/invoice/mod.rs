@@ -11,6 +11,7 @@ mod content;
 #[cfg(test)]
 mod content_tests;
 mod event;
+mod fonts;
 mod invoiced;
 mod issue;
 mod local_tax;
@@ -29,6 +30,7 @@ pub(crate) mod tests;
 
 pub use commands::*;
 pub use event::{Event, Issued, Outcome};
+pub use fonts::{Font, Fonts, FontsTable, MAX_ACTIVE_FONT_BYTES, MAX_FONT_BYTES};
 pub use invoiced::{Invoiced, Ledgers};
 pub(crate) use issue::reconcile;
 pub use local_tax::{ExchangeRate, LocalNumber, Warning};

@@ -126,6 +126,9 @@ pub struct Invoice {
     /// What the seller's country requires on a document for a business.
     #[serde(with = "Since::<10>")]
     pub notes: Vec<Note>,
+    /// The merchant's fallback fonts when it was issued.
+    #[serde(with = "Since::<11>")]
+    pub fonts: Vec<FileHash>,
 }
 
 storage::versioned!(Invoice, 1);

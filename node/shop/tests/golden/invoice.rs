@@ -1,9 +1,9 @@
 use shop::calendar::{Date, UtcOffsets};
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{
-    Buyer, Company, Counter, Event, ExchangeRate, Invoice, InvoiceSettings, Invoiced, Invoicing, IssueOn,
-    Issued, Kind, Line, LineKind, LocalNumber, Note, NumberKind, Outcome, PaymentMeans, Reference, Rendering,
-    Seller, Tax, TaxGroup, Warning,
+    Buyer, Company, Counter, Event, ExchangeRate, Font, Fonts, Invoice, InvoiceSettings, Invoiced, Invoicing,
+    IssueOn, Issued, Kind, Line, LineKind, LocalNumber, Note, NumberKind, Outcome, PaymentMeans, Reference,
+    Rendering, Seller, Tax, TaxGroup, Warning,
 };
 use shop::ledger::{Class, Posting, Reason, Subject};
 use shop::payment::Provider;
@@ -99,6 +99,7 @@ fn credit_note() -> Invoice {
         rendering: Rendering::First,
         texts: Vec::new(),
         notes: Vec::new(),
+        fonts: Vec::new(),
         reason: None,
         warnings: Vec::new(),
     }
@@ -171,6 +172,14 @@ fn invoice() {
     detailed.seller.number_kind = Some(NumberKind::Siren);
     let with_rates = InvoiceSettings { company: detailed.seller.company.clone(), ..with_rates };
     detailed.buyer.as_mut().expect("a buyer").0.purchase_order = some("PO-7");
+    let font = Font {
+        hash: [8; 32],
+        name: "Sans".into(),
+        bytes: 9,
+        pieces: vec![[7; 32]],
+        is_active: false,
+        is_kept: true,
+    };
     let found = vec![
         issued(Kind::Invoice),
         issued(Kind::CreditNote),
@@ -196,6 +205,8 @@ fn invoice() {
         value("Invoice of version 10", &detailed),
         value("Invoice with a reason", &Invoice { reason: Some(Reason::Dispute), ..credit_note() }),
         value("Invoicing with exchange rates", &Invoicing { settings: with_rates, ..Invoicing::default() }),
+        value("Invoice with fonts", &Invoice { fonts: vec![font.hash], ..credit_note() }),
+        value("Fonts", &Fonts(vec![font])),
         part("subjects", &[Subject::Item(1), Subject::Shipping, Subject::Goodwill]),
     ];
     check("invoice", found);

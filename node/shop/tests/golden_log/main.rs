@@ -30,6 +30,7 @@ mod drafts;
 mod failed_refunds;
 mod fields;
 mod findings;
+mod fonts;
 mod gift_cards;
 mod guard;
 mod guests;
@@ -156,6 +157,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_imports", imports::play),
     ("from7_fields", fields::play),
     ("from7_private_files", private_files::play),
+    ("from7_fonts", fonts::play),
     ("from7_findings", findings::play),
     ("from7_preferred_zones", preferred_zones::play),
     ("from7_shared_config", shared_config::play),

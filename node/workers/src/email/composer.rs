@@ -9,8 +9,9 @@ use std::time::{Duration, Instant};
 use shop::broker::queries::last_seq;
 use shop::command::Trace;
 use shop::email::{Notification, Notifications, State, was_sent_before_restore};
+use shopnode_documents::Error;
 use shopnode_integrations::email::Mail as Letter;
-use storage::{Fault, Read, View};
+use storage::{Read, View};
 use tokio::sync::{mpsc, oneshot};
 
 use super::compose::{self, Common, Site};
@@ -34,7 +35,7 @@ pub struct Prepared {
     pub was_sent: bool,
 }
 
-type Request = (u64, oneshot::Sender<Result<Option<Prepared>, Fault>>);
+type Request = (u64, oneshot::Sender<Result<Option<Prepared>, WorkerError>>);
 
 /// Its task ends when it is dropped.
 pub struct Composer(mpsc::Sender<Request>);
@@ -71,7 +72,7 @@ impl Composer {
     pub async fn prepare(&self, seq: u64) -> Result<Option<Prepared>, WorkerError> {
         let (reply, prepared) = oneshot::channel();
         self.0.send((seq, reply)).await.map_err(|_| WorkerError::Interrupted)?;
-        Ok(prepared.await.map_err(|_| WorkerError::Interrupted)??)
+        prepared.await.map_err(|_| WorkerError::Interrupted)?
     }
 }
 
@@ -80,7 +81,7 @@ fn prepare(
     mail: &Mail,
     shared: &mut Option<Shared>,
     seq: u64,
-) -> Result<Option<Prepared>, Fault> {
+) -> Result<Option<Prepared>, WorkerError> {
     let query = |view: &View<'_>| {
         let found = view.get::<Notifications>(&seq)?;
         let Some(notification) = found.filter(|found| matches!(found.state, State::Pending { .. })) else {
@@ -110,10 +111,15 @@ fn prepare(
     };
     let Some((was_sent, notification, draft)) = context.read_blocking(query)? else { return Ok(None) };
     let (trace, index) = draft.as_ref().map(|draft| (draft.trace, draft.index)).unwrap_or_default();
+    let documents = draft.as_ref().map_or(&[][..], |draft| &draft.documents);
+    let attachments = match super::documents::render(documents, &*mail.fonts) {
+        // The email stays pending.
+        Err(Error::FontUnavailable(..)) => return Err(WorkerError::Interrupted),
+        Err(Error::FontLost(_)) => Err("no reachable node has a font of the invoice"),
+        rendered => rendered.map_err(|_| "the invoice could not be rendered"),
+    };
     let letter = draft.and_then(|draft| {
-        let attachments =
-            super::documents::render(&draft.documents).ok_or("the invoice could not be rendered")?;
-        Ok(Letter { attachments, ..draft.render(seq, &notification, &mail.domain)? })
+        Ok(Letter { attachments: attachments?, ..draft.render(seq, &notification, &mail.domain)? })
     });
     Ok(Some(Prepared { notification, letter, trace, index, was_sent }))
 }

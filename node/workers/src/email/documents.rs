@@ -10,7 +10,7 @@ use shop::event::{Batch, Event};
 use shop::ids::{InvoiceId, OrderId, RefundId};
 use shop::invoice::{self, Ledgers};
 use shop::{order, payment};
-use shopnode_documents::Document;
+use shopnode_documents::{Document, Error, ReadPiece};
 use shopnode_integrations::email::Attachment;
 use storage::{Fault, Read, View};
 
@@ -172,15 +172,16 @@ pub(super) fn attached(
     found.map(|invoice| Document::read(view, invoice?)).collect()
 }
 
-/// Renders the documents, which blocks. Returns `None` if one fails.
-pub(super) fn render(documents: &[Document]) -> Option<Vec<Attachment>> {
+/// Renders the documents, which blocks.
+pub(super) fn render(documents: &[Document], fonts: &ReadPiece) -> Result<Vec<Attachment>, Error> {
     let attach = |document: &Document| {
         let invoice = &document.invoice;
-        let pdf = shopnode_documents::pdf(document).inspect_err(
+        let pdf = shopnode_documents::pdf(document, fonts).inspect_err(
             |error| tracing::error!(%error, number = invoice.number, "a document cannot be rendered"),
         );
-        Some(Attachment { file_name: shopnode_documents::file_name(invoice), pdf: pdf.ok()? })
+        Ok(Attachment { file_name: shopnode_documents::file_name(invoice), pdf: pdf? })
     };
     // A panic would also interrupt the emails behind this one, at every try.
-    catch_unwind(AssertUnwindSafe(|| documents.iter().map(attach).collect::<Option<Vec<_>>>())).ok()?
+    catch_unwind(AssertUnwindSafe(|| documents.iter().map(attach).collect()))
+        .unwrap_or_else(|_| Err(Error::Pdf("its writer has panicked".into())))
 }

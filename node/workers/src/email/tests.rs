@@ -136,6 +136,7 @@ impl Harness {
             guests: None,
             downloads: None,
             themes: Arc::default(),
+            fonts: Arc::new(|_| Err(std::io::ErrorKind::NotFound.into())),
         };
         Notifications::new(Arc::new(move |_| Ok(Some(mail.clone()))), self.keys.clone())
     }

@@ -1,6 +1,7 @@
 //! What a node has for private files: their pieces, and the places for downloads.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Read};
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
@@ -44,6 +45,18 @@ impl PrivateFileStore {
 
     pub fn missing(&self) -> MutexGuard<'_, Missing> {
         self.missing.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns a function for blocking threads that reads a piece from any node. `NotFound` means that none has it.
+    pub fn reader(&self) -> impl Fn(BlobHash) -> io::Result<Vec<u8>> + Send + Sync + use<> {
+        let pieces = Arc::clone(&self.pieces);
+        move |hash| {
+            let runtime = tokio::runtime::Handle::try_current().map_err(io::Error::other)?;
+            let found = runtime.block_on(pieces.find(hash)).map_err(io::Error::other)?;
+            let mut bytes = Vec::new();
+            found.ok_or(io::ErrorKind::NotFound)?.file.read_to_end(&mut bytes)?;
+            Ok(bytes)
+        }
     }
 
     /// Takes a place for a download, until the result is dropped.

@@ -1,5 +1,6 @@
 //! Invoices and credit notes: their list, their files, and what an order's page does with them.
 
+mod fonts;
 mod settings;
 
 use axum::response::Response;
@@ -18,7 +19,7 @@ use crate::kit::{ConsoleRoutes, Form, Page, Screen, done};
 use crate::orders::order_screen;
 
 pub fn routes(routes: Routes) -> Routes {
-    routes
+    fonts::routes(routes)
         .get("/console/invoices", list, op::ListInvoices)
         .get("/console/exports/invoices", archive, op::ExportInvoices.rights().download())
         .get("/console/invoices/{id}/pdf", pdf, op::GetInvoicePdf.rights().download())

@@ -1,5 +1,7 @@
+mod add_font;
 mod erase_buyers;
 mod issue;
+mod remove_font;
 mod set_utc_offsets;
 mod update_settings;
 
@@ -9,4 +11,6 @@ crate::commands! {
     "set_utc_offsets" => set_utc_offsets::SetUtcOffsets { adds_data: false, audited: false, restore: Discard, since: 9 },
     "issue" => issue::IssueInvoice { adds_data: true, audited: true, restore: Discard, since: 9, summary: "issued an invoice" },
     "erase_buyers" => erase_buyers::EraseBuyers { adds_data: false, audited: false, restore: Repeat, erases: true, since: 9, summary: "erased buyers from invoices" },
+    "add_font" => add_font::AddFont { adds_data: true, audited: true, restore: Discard, since: 11, summary: "added a font for invoices" },
+    "remove_font" => remove_font::RemoveFont { adds_data: false, audited: true, restore: Discard, since: 11, summary: "removed a font from invoices" },
 }

@@ -1,4 +1,5 @@
-//! Writes pages as PDF/A-3b with krilla, for `Rendering::First`. Its dates and its id come from the record.
+//! Writes pages as PDF/A-3b with krilla, for `Rendering::First` and for documents with fallback fonts.
+//! Its dates and its id come from the record.
 
 use krilla::color::rgb;
 use krilla::configure::{Archival, ConfigurationBuilder};
@@ -16,6 +17,7 @@ use crate::cii::allowed_in_xml;
 use crate::flow::Mark;
 use crate::font::Fonts;
 use crate::layout::Layout;
+use crate::shaping::Typeface;
 use crate::wording::Wording;
 use crate::{Document as Record, Error, xmp};
 
@@ -80,13 +82,28 @@ fn draw(surface: &mut Surface<'_>, fonts: &Fonts, embedded: [&Font; 2], mark: &M
     };
     match mark {
         Mark::Text { x, y, run } => {
+            surface.set_fill(fill(run.style.color));
+            if let Some(segments) = fonts.shaped(&run.text, run.style) {
+                let (mut start, size) = (Point::from_xy(*x, *y), run.style.size);
+                for segment in segments {
+                    surface.draw_glyphs(
+                        start,
+                        &segment.glyphs,
+                        segment.font.clone(),
+                        segment.text,
+                        size,
+                        false,
+                    );
+                    start.x += segment.width() * size;
+                }
+                return;
+            }
             let glyphs = fonts.face(run.style).glyphs(&run.text).zip(run.text.char_indices());
             let glyphs = glyphs.map(|(glyph, (at, c))| {
                 let id = GlyphId::new(glyph.id.into());
                 KrillaGlyph::new(id, glyph.advance, 0.0, 0.0, 0.0, at..at + c.len_utf8(), None)
             });
             let font = embedded[usize::from(run.style.is_bold)].clone();
-            surface.set_fill(fill(run.style.color));
             let (start, glyphs) = (Point::from_xy(*x, *y), Vec::from_iter(glyphs));
             surface.draw_glyphs(start, &glyphs, font, &run.text, run.style.size, false);
         }
@@ -101,6 +118,21 @@ fn draw(surface: &mut Surface<'_>, fonts: &Fonts, embedded: [&Font; 2], mark: &M
             }
         }
     }
+}
+
+/// Returns whether a PDF can be written with these characters of a font.
+pub fn can_embed(typeface: &Typeface, text: &str) -> bool {
+    let Some(segment) = typeface.shape(text, false, false) else { return false };
+    let (mut document, start) = (Document::new(), Point::from_xy(0.0, 0.0));
+    document.start_page().surface().draw_glyphs(
+        start,
+        &segment.glyphs,
+        segment.font.clone(),
+        text,
+        9.0,
+        false,
+    );
+    document.finish().is_ok()
 }
 
 fn date_time(at: Timestamp) -> Option<DateTime> {
