@@ -11,6 +11,7 @@ mod email_spellings;
 mod erasure;
 mod gift_cards;
 mod internal;
+mod invoice_fonts;
 mod invoices;
 mod labels;
 mod large_order;
