@@ -9,7 +9,7 @@ use storage::{Decoded, Fault, Read, ReadBytes, Scope, Span, Txn};
 pub use self::gate::{level_too_low, not_to_be_proposed};
 use crate::broker::Events;
 use crate::codes::Code;
-use crate::command::{Command, Dedupe, Envelope, Execute};
+use crate::command::{Command, Dedupe, Envelope};
 use crate::ctx::Ctx;
 use crate::event::{Answer, Batch, Counters};
 use crate::idempotency::replies::{ReplySlot, kept};
@@ -21,6 +21,7 @@ use crate::payment::{self, TracedStep};
 use crate::pricing::RulesCache;
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
+use crate::storefront::execute_recording_edits;
 use crate::time::Timestamp;
 use crate::version::{AUDITED_SINCE, ERROR_ARGUMENTS_SINCE, MORE_KEYS_SINCE};
 use crate::{Actor, audit, staff};
@@ -238,7 +239,7 @@ impl Shop {
             settings: &mut self.settings,
             locations: &mut self.locations,
         };
-        let outcome = envelope.command.execute(&mut ctx).inspect_err(|_| {
+        let outcome = execute_recording_edits(&mut ctx, &envelope.command).inspect_err(|_| {
             if storage::planted!("rejection-takes-a-number") {
                 self.counters = Some(Counters { next_seq: counters.next_seq, ..ctx.counters });
             }

@@ -263,6 +263,7 @@ registry! {
         4 => email::pre_orders::PreOrderChecks;
         5 => email::pre_orders::PreOrdersListed;
         6 => invoice::FontsTable;
+        7 => storefront::EditedTextsTable;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

@@ -209,6 +209,8 @@ pub const WITHDRAWAL_REVIEW_SINCE: u32 = 11;
 pub const PROVIDER_DETAILS_SINCE: u32 = 11;
 /// Canceling a label gives its units back after a refund too.
 pub const REFUNDED_LABELS_SINCE: u32 = 11;
+/// An edited text of the storefront keeps its translations.
+pub const EDITED_TEXTS_SINCE: u32 = 11;
 /// A region matches under each of its names, and a new area that matches no address is refused.
 pub const REGION_NAMES_SINCE: u32 = 11;
 /// Documents follow the seller's `TaxSystem`, and show postal codes in their country's form.

@@ -4,10 +4,12 @@
 
 mod article;
 mod commands;
+mod edited_texts;
 mod event;
 mod language;
 mod outcome;
 mod page;
+mod placed_texts;
 mod redirect;
 mod service;
 mod settings;
@@ -20,6 +22,8 @@ pub use article::{
     article_listings,
 };
 pub use commands::*;
+pub(crate) use edited_texts::execute_recording_edits;
+pub use edited_texts::{EditedTexts, EditedTextsTable, OutdatedTranslation, edited_texts, live_edited_texts};
 pub use event::Event;
 pub use language::{
     InvoiceTexts, LanguageTexts, OwnLanguage, OwnLanguages, OwnLanguagesTable, OwnTexts, invoice_language,

@@ -112,3 +112,47 @@ fn old_drafts_are_trimmed_but_no_theme_that_can_be_rolled_back_to() {
     push(&mut harness, 15);
     assert_eq!([1, 2, 3, 4, 5, 6].map(|byte| has(&harness, byte)), [true, true, false, false, false, true]);
 }
+
+/// Publishes two translated headings, saves each of the drafts, and returns the last one's headings in German.
+fn german_after(version: u32, drafts: &[&[&str]]) -> String {
+    use crate::design::{Design, Section, SettingValue};
+    let save = |titles: &[&str]| {
+        let section = |title: &&str| Section {
+            settings: [("title".to_owned(), SettingValue::Text((*title).to_owned()))].into(),
+            ..Section::of_kind("banner")
+        };
+        let draft = Design { home: titles.iter().map(section).collect(), ..Design::default() };
+        SaveDesignDraft { if_revision: None, draft: Some(draft) }
+    };
+    let mut harness = harness();
+    harness.active_version = version;
+    let german =
+        [("Tea", "Tee"), ("2 cups", "2 Tassen")].map(|(text, other)| (text.to_owned(), other.to_owned()));
+    let translations = [("de".to_owned(), german.clone().into())].into();
+    let settings = Box::new(StorefrontSettings { translations, ..StorefrontSettings::default() });
+    harness.ok(UpdateStorefront { if_revision: None, settings, password: None });
+    harness.ok(save(&["Tea", "2 cups"]));
+    harness.ok(PublishDesign { if_revision: None });
+    for titles in drafts {
+        harness.ok(save(titles));
+    }
+    let edited = edited_texts(&harness.view()).unwrap();
+    let last = drafts.last().unwrap();
+    assert!(edited.0.keys().all(|text| last.contains(&text.as_str())), "{edited:?}");
+    let shown = edited.shown(&german.into());
+    Vec::from_iter(last.iter().map(|title| shown.get(*title).map_or(*title, String::as_str))).join(", ")
+}
+
+#[test]
+fn an_edited_text_keeps_its_translation() {
+    let check =
+        |drafts: &[&[&str]], expected: &str| assert_eq!(german_after(11, drafts), expected, "{drafts:?}");
+    check(&[&["Tea!", "2 cups"]], "Tee, 2 Tassen");
+    check(&[&["T", "2 cups"], &["Fine", "2 cups"], &["Fine teas", "2 cups"]], "Tee, 2 Tassen");
+    check(&[&["", "2 cups"], &["Fine teas", "2 cups"]], "Tee, 2 Tassen");
+    check(&[&["2 big cups", "New", "Tea!"]], "2 Tassen, New, Tee");
+    check(&[&["New", "Tea", "2 cups"]], "New, Tee, 2 Tassen");
+    check(&[&["2 cups"], &["2 cups", "New"]], "2 Tassen, New");
+    check(&[&["Tea", "3 cups"]], "Tee, 3 cups");
+    assert_eq!(german_after(10, &[&["Tea!", "2 cups"]]), "Tea!, 2 Tassen");
+}

@@ -163,6 +163,10 @@ fn languages() {
         event(shop::Event::Storefront(Event::LanguageUpdated { language: "sv".into() })),
         value("OwnLanguages", &OwnLanguages([("sv".to_owned(), language)].into())),
         value("OwnTexts", &OwnTexts { language: "sv".into(), texts }),
+        value(
+            "EditedTexts",
+            &shop::storefront::EditedTexts([("Hi!".to_owned(), vec!["Hi".to_owned()])].into()),
+        ),
     ];
     check("languages", found);
 }
