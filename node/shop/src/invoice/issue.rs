@@ -217,7 +217,7 @@ impl Issuer<'_> {
             replaces: Vec::new(),
             exchange_rate: None,
             prepaid_on: None,
-            rendering: if has_details { Rendering::Second } else { Rendering::First },
+            rendering: Rendering::at(ctx.active_version),
             texts: Vec::new(),
             notes: Vec::new(),
             fonts: Fonts::read(&*ctx.tx)?.hashes(),

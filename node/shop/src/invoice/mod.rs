@@ -33,7 +33,7 @@ pub use event::{Event, Issued, Outcome};
 pub use fonts::{Font, Fonts, FontsTable, MAX_ACTIVE_FONT_BYTES, MAX_FONT_BYTES};
 pub use invoiced::{Invoiced, Ledgers};
 pub(crate) use issue::reconcile;
-pub use local_tax::{ExchangeRate, LocalNumber, Warning};
+pub use local_tax::{ExchangeRate, LocalNumber, Warning, add as add_local_tax};
 pub use model::{
     Buyer, Invoice, Invoices, InvoicesByNumber, Kind, Line, LineKind, PaymentMeans, Reference, Rendering,
     Seller, Tax, TaxGroup,

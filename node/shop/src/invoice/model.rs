@@ -20,6 +20,7 @@ use crate::storefront::FileHash;
 use crate::table;
 use crate::time::Timestamp;
 use crate::user::Address;
+use crate::version::{INVOICE_DETAILS_SINCE, TAX_SYSTEMS_SINCE};
 
 table!(
     /// Invoices and credit notes, in the order in which they were issued.
@@ -140,6 +141,19 @@ pub enum Rendering {
     First,
     /// From active version 10 on. It takes less time, and can be in any language.
     Second,
+    /// From active version 11 on. It follows the seller's `TaxSystem`, and shows postal codes in their country's form.
+    Third,
+}
+
+impl Rendering {
+    /// Returns that of a new document.
+    pub const fn at(active_version: u32) -> Self {
+        match active_version {
+            TAX_SYSTEMS_SINCE.. => Self::Third,
+            INVOICE_DETAILS_SINCE => Self::Second,
+            _ => Self::First,
+        }
+    }
 }
 
 /// How an invoice is paid. Append-only.
