@@ -1,9 +1,10 @@
-//! Finds promotions and links that name something which the shop does not have.
+//! Finds promotions, areas and links that name something which the shop does not have.
 
 use shop::Timestamp;
 use shop::catalog::{Categories, OldSlugs, Products, ProductsBySlug, Skus, Slug};
 use shop::pricing::promotion::{Promotion, Promotions};
 use shop::pricing::shipping::{Shipping, ShippingTable};
+use shop::pricing::tax::{Tax, TaxTable};
 use shop::providers::{Connection, connections};
 use shop::storefront::{Pages, redirect, storefront};
 use shop::version::WHOLE_COLLECTIONS_SINCE;
@@ -13,7 +14,7 @@ use storage::{Fault, Read, Span, View};
 
 use super::pricing::{MAX_PROMOTIONS, finding};
 
-/// Returns the first such promotion, and the first such link.
+/// Returns the first such promotion, area and link.
 pub fn find(view: &View<'_>, now: Timestamp, active_version: u32) -> Result<Vec<FindingView>, Fault> {
     let broken = |subject: &str, cause| FindingView {
         subject: Some(subject.to_owned()),
@@ -30,6 +31,15 @@ pub fn find(view: &View<'_>, now: Timestamp, active_version: u32) -> Result<Vec<
                 name.as_str(),
                 format!("promotion {name} names {missing}, which does not exist"),
             ));
+            break;
+        }
+    }
+    let tax = view.get::<Tax>(&())?;
+    let zones = shipping.methods.iter().flat_map(|method| &method.zone);
+    for area in zones.chain(tax.iter().flat_map(TaxTable::areas)) {
+        if let Some(cause) = area.why_unmatched(view)? {
+            findings
+                .push(broken(area.to_string().as_str(), format!("in the shipping or tax settings, {cause}")));
             break;
         }
     }

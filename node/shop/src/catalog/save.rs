@@ -12,7 +12,7 @@ use crate::ctx::Ctx;
 use crate::ids::{ProductId, VariantId};
 use crate::metadata::{self, Holder};
 use crate::money::{MAX_AMOUNT_MINOR, Money};
-use crate::pricing::{collections, history};
+use crate::pricing::{check_areas, collections, history};
 use crate::rejection::{Halt, Rejection};
 use crate::tables::Present;
 use crate::version::STOREFRONT_SINCE;
@@ -31,6 +31,12 @@ pub fn save(
     pointer: &str,
 ) -> Result<Product, Halt> {
     check_product(&*ctx.tx, before, content, pointer)?;
+    let stored = before.iter().flat_map(|product| &product.variants).flat_map(|it| &it.details.price_rules);
+    let stored = stored.flat_map(|rule| &rule.areas);
+    for (at, variant) in content.variants.iter().enumerate() {
+        let areas = variant.details.price_rules.iter().flat_map(|rule| &rule.areas);
+        check_areas(ctx, format_args!("{pointer}/variants/{at}/details/price_rules"), areas, &stored)?;
+    }
     claim_slug(ctx, id, before, content, pointer)?;
     ensure_category(ctx, content, pointer)?;
     let product = build(ctx, before, content);

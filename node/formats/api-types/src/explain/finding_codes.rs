@@ -211,8 +211,8 @@ pub const FINDING_CODES: &[LocalCode] = &[
     ),
     page(
         "reference_broken",
-        "A promotion or a link names something that does not exist",
-        "Edit the promotion, the menu or the home page. If an import has replaced an excluded SKU, exclude the new one, or it is discounted. For a link, you can also add a redirect.",
+        "A promotion, an area or a link names something that does not exist",
+        "Edit the promotion, the shipping or tax settings, the menu or the home page. If an import has replaced an excluded SKU, exclude the new one, or it is discounted. For a link, you can also add a redirect.",
     ),
     page(
         "authorization_expires",

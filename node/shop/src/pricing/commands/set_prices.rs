@@ -8,7 +8,7 @@ use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::outcome::Outcome;
-use crate::pricing::PriceRule;
+use crate::pricing::{PriceRule, check_areas};
 use crate::rejection::{Halt, Rejection};
 
 /// A product that is changed travels whole, in a command of at most 256 KiB.
@@ -49,6 +49,13 @@ impl Execute for SetPrices {
             let variant =
                 content.variants.iter_mut().find(|variant| variant.sku == *sku).ok_or_else(missing)?;
             let kept = &mut variant.details.price_rules;
+            let areas = rules.iter().flat_map(|rule| &rule.areas);
+            check_areas(
+                ctx,
+                format_args!("/variants/{at}/rules"),
+                areas,
+                &kept.iter().flat_map(|rule| &rule.areas),
+            )?;
             kept.retain(|rule| self.list.as_ref().is_some_and(|list| rule.list != *list));
             kept.extend_from_slice(rules);
             kept.sort_by(|a, b| a.list.cmp(&b.list));

@@ -38,6 +38,9 @@ impl Execute for UpdateCustomer {
         if before == self.personal {
             return Ok(Outcome::Customer { id: self.id, revision: customer.revision }.into());
         }
+        let [stored, areas] = [&before, &self.personal]
+            .map(|it| it.reveal().terms.tax_exemptions.iter().map(|right| &right.area));
+        crate::pricing::check_areas(ctx, "/terms/tax_exemptions", areas, &stored)?;
         by_phone::check_free(ctx.tx, Some(self.id), self.personal.reveal())?;
         let (old, new) = (&before.reveal().email, &self.personal.reveal().email);
         if old != new {
