@@ -23,6 +23,8 @@ pub(crate) struct Key {
     pub names: Vec<(String, String)>,
     /// Whether the texts are for `Rendering::First`.
     pub is_first: bool,
+    /// The country whose `TaxSystem` names the tax and the tax ID.
+    pub tax_country: Option<&'static str>,
 }
 
 pub(crate) fn serial() -> u64 {

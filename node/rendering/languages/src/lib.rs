@@ -7,6 +7,7 @@ mod countries;
 pub mod file;
 mod format;
 mod offered;
+mod tax;
 #[cfg(test)]
 mod tests;
 mod texts;

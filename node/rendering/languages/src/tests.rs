@@ -70,7 +70,7 @@ fn the_texts_of_invoices_never_change() {
         }
     }
     let digest = String::from_iter(hash.finalize().iter().map(|byte| format!("{byte:02x}")));
-    assert_eq!(digest, "2cfe40ff159723c76754b5b687a5938feca69107d50c3b474cf751786415041f");
+    assert_eq!(digest, "f10d19d20e463160646d30ecbe645e8ed3a0509a4d365038e7ae2f8c6a56b8cf");
 }
 
 #[test]

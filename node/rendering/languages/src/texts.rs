@@ -6,7 +6,8 @@ use std::sync::{Arc, OnceLock};
 use icu_locale_core::{LanguageIdentifier, subtags};
 use icu_plurals::{PluralCategory, PluralRules};
 use shop::invoice::{Invoice, Rendering};
-use shop::storefront::{FileHash, InvoiceTexts, LanguageTexts, OwnTexts, own_languages};
+use shop::pricing::tax::TaxSystem;
+use shop::storefront::{FileHash, InvoiceTexts, LanguageTexts, OwnTexts, StorefrontSettings, own_languages};
 use storage::{Fault, Read, ReadBytes};
 
 use crate::cache::{self, Key};
@@ -48,12 +49,32 @@ impl Texts {
         cache::find(&key).unwrap_or_else(|| cache::keep(key, Texts::join(language, Vec::new())))
     }
 
-    /// Returns the texts that shoppers see now.
+    /// Returns the current texts of a language.
     pub fn read(read: &dyn ReadBytes, language: Language) -> Result<Arc<Texts>, Fault> {
+        Texts::read_for(read, language, None)
+    }
+
+    /// Returns the texts that shoppers see now. They name the tax and the tax ID as the seller's country does.
+    pub fn of_storefront(
+        read: &dyn ReadBytes,
+        language: Language,
+        storefront: &StorefrontSettings,
+    ) -> Result<Arc<Texts>, Fault> {
+        let system = storefront.identity.address.as_ref().and_then(|seller| TaxSystem::of(&seller.country));
+        Texts::read_for(read, language, system)
+    }
+
+    fn read_for(
+        read: &dyn ReadBytes,
+        language: Language,
+        system: Option<&TaxSystem>,
+    ) -> Result<Arc<Texts>, Fault> {
+        let tax_country = system.map(|system| system.country);
         let all = own_languages(read)?;
         let names = all.0.iter().filter_map(|(tag, own)| Some((tag.clone(), own.name.clone()?)));
         let hashes = all.fallbacks(language.tag()).map(|(_, own)| own.hash);
-        let key = Key { language, hashes: hashes.collect(), names: names.collect(), is_first: false };
+        let key =
+            Key { language, hashes: hashes.collect(), names: names.collect(), is_first: false, tax_country };
         if let Some(known) = cache::find(&key) {
             return Ok(known);
         }
@@ -61,6 +82,9 @@ impl Texts {
         let mut texts = Texts::join(language, own.collect::<Result<_, _>>()?);
         for (tag, name) in &key.names {
             texts.add_name(tag, name);
+        }
+        if let Some(system) = system {
+            texts.use_tax_system(system);
         }
         Ok(cache::keep(key, texts))
     }
@@ -72,7 +96,7 @@ impl Texts {
             language if !is_first => language,
             language => language.among(&Language::CONSOLE).unwrap_or_default(),
         };
-        let key = Key { language, hashes: invoice.texts.clone(), names: Vec::new(), is_first };
+        let key = Key { language, hashes: invoice.texts.clone(), is_first, ..Key::default() };
         if let Some(known) = cache::find(&key) {
             return Ok(known);
         }
@@ -119,7 +143,7 @@ impl Texts {
         texts
     }
 
-    fn add(&mut self, key: &str, text: String, origin: Origin) {
+    pub(crate) fn add(&mut self, key: &str, text: String, origin: Origin) {
         let (section, name) = key.rsplit_once('.').unwrap_or(("", key));
         self.sections.entry(section.to_owned()).or_default().insert(name.to_owned(), Text { text, origin });
     }

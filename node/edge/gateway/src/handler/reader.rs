@@ -110,7 +110,8 @@ impl Wishes {
     /// Opens a view of the state. If that fails, the texts are built-in ones, because an error page needs them too.
     pub fn texts(&self, app: &App) -> Arc<Texts> {
         let of_shop = |view: &View<'_>| {
-            Ok(Texts::read(view, choose(self.all(), &offered(&storefront(view)?.settings)))?)
+            let settings = storefront(view)?.settings;
+            Ok(Texts::of_storefront(view, choose(self.all(), &offered(&settings)), &settings)?)
         };
         let seen = (!self.is_for_staff).then(|| app.read_now(of_shop).ok()).flatten();
         seen.map_or_else(|| Texts::built_in(self.of_staff()), |seen| seen.value)

@@ -101,7 +101,5 @@ fn discount_title(visit: &Visit, promotion: Option<&PromotionResult>) -> String 
 
 fn tax_title(visit: &Visit, rate: Option<&TaxLine>) -> String {
     let Some(rate) = rate else { return visit.text("bill", "tax") };
-    let name = if rate.name == "VAT" { visit.text("bill", "vat") } else { visit.frame.translate(&rate.name) };
-    let percent = rate.percent.to_string().replace('.', &visit.text("bill", "decimal_point"));
-    visit.text("bill", "rate").replace("{percent}", &percent).replace("{name}", &name)
+    visit.frame.texts.tax_title(rate, |name| visit.frame.translate(name), |name| visit.text("bill", name))
 }

@@ -133,7 +133,9 @@ fn check_console(seed: u64, page: &str, order: &Order) {
 /// An email shows the order as it is when the email is sent, which here is after the last step.
 fn check_emails(seed: u64, shop: &Shop, order: &Order) {
     let bill = Bill::of_order(order);
-    let totals = [bill.subtotal, -bill.discount, bill.shipping, bill.tax, bill.total, -bill.balance.adjusted];
+    let mut totals = vec![bill.subtotal, -bill.discount, bill.shipping];
+    totals.extend(bill.taxes(order.pricing.as_deref()).iter().map(|(_, amount)| *amount));
+    totals.extend([bill.total, -bill.balance.adjusted]);
     let expected = decimals(unless_zero(bill.lines.iter().map(|line| line.subtotal).chain(totals)));
     let mut sent = emails(&shop.harness.core.store().view().in_scope(STORE), shop.harness.app.clock.now());
     sent.retain(|email| email.subject.contains(&order.number.to_string()));

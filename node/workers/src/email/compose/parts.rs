@@ -8,6 +8,7 @@ use shop::event::Event;
 use shop::inventory;
 use shop::ledger::Subject;
 use shop::order::{Delivery, Line};
+use shop::pricing::tax::TaxLine;
 use shopnode_integrations::email::templates::{harmless, one_line};
 use shopnode_theme::{Frame, address};
 use storage::Fault;
@@ -52,9 +53,6 @@ impl Facts<'_> {
             Delivery::Nothing if bill.shipping == 0 => {}
             Delivery::Shipping | Delivery::Nothing => rows.push(("shipping", bill.shipping)),
         }
-        rows.push((if bill.includes_tax { "included_tax" } else { "tax" }, bill.tax));
-        rows.push(("total", bill.total));
-        rows.extend((bill.balance.adjusted > 0).then_some(("adjusted", -bill.balance.adjusted)));
         let method =
             self.order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref()?.title.as_deref());
         let row = |(label, minor): (&str, i64)| {
@@ -65,7 +63,29 @@ impl Facts<'_> {
             row
         };
         page.totals = rows.into_iter().map(row).collect();
+        let mut taxes = bill.taxes(self.order.pricing.as_deref());
+        if taxes.is_empty() {
+            taxes.push((None, 0));
+        }
+        page.totals.extend(taxes.into_iter().map(|(rate, minor)| self.tax_row(&bill, rate, minor)));
+        page.totals.push(row(("total", bill.total)));
+        page.totals.extend((bill.balance.adjusted > 0).then(|| row(("adjusted", -bill.balance.adjusted))));
         Ok(())
+    }
+
+    fn tax_row(&self, bill: &Bill, rate: Option<&TaxLine>, minor: i64) -> Row {
+        let value = self.money(minor);
+        let Some(rate) = rate else {
+            return self.row(if bill.includes_tax { "included_tax" } else { "tax" }, value);
+        };
+        let texts = &self.frame.texts;
+        let title = texts.tax_title(
+            rate,
+            |name| self.frame.translate(name),
+            |name| texts.get("bill", name).to_owned(),
+        );
+        let label = if bill.includes_tax { texts.say("bill", "included", &[("tax", &title)]) } else { title };
+        Row { label: one_line(&label), value }
     }
 
     /// They are paragraphs, so that a theme's older copy of the template shows them too.
