@@ -14,6 +14,23 @@ static FORMATS: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| {
     include_str!("countries/addresses.txt").lines().filter_map(|line| line.split_once('|')).collect()
 });
 
+/// How countries write postal codes that have several parts: `9` is a digit, `A` a letter, and `?` either. Issued documents show
+/// them, so a change needs a new `shop::invoice::Rendering`.
+const POSTAL_FORMS: [(&[&str], &[&str]); 12] = [
+    (&["BR"], &["99999-999"]),
+    (&["CA"], &["A9A 9A9"]),
+    (&["CZ", "GR", "SE", "SK"], &["999 99"]),
+    (&["GB", "GG", "GI", "IM", "JE", "XI"], &["A9 9AA", "A?? 9AA", "AA9? 9AA"]),
+    (&["IE"], &["A9? ????"]),
+    (&["JP"], &["999-9999"]),
+    (&["LT", "LV"], &["AA-9999", "AA-99999"]),
+    (&["MT"], &["AAA 9999"]),
+    (&["NL"], &["9999 AA"]),
+    (&["PL"], &["99-999"]),
+    (&["PT"], &["9999-999"]),
+    (&["US", "PR"], &["99999-9999"]),
+];
+
 /// The part of an address that follows the street.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AddressFormat {
@@ -60,11 +77,33 @@ impl AddressFormat {
     }
 }
 
+/// Returns a postal code in its country's form, if it fits one.
+fn postal_form(country: &str, typed: &str) -> Option<String> {
+    let (_, forms) = POSTAL_FORMS.iter().find(|(countries, _)| countries.contains(&country))?;
+    forms.iter().find_map(|form| {
+        let mut rest = typed.chars().filter(|c| c.is_alphanumeric()).map(|c| c.to_ascii_uppercase());
+        let fill = |model| match model {
+            '9' => rest.next().filter(char::is_ascii_digit),
+            'A' => rest.next().filter(char::is_ascii_alphabetic),
+            '?' => rest.next(),
+            sign => Some(sign),
+        };
+        let written = form.chars().map(fill).collect::<Option<String>>()?;
+        rest.next().is_none().then_some(written)
+    })
+}
+
 /// Returns the lines of an address as they stand on an envelope.
 pub fn lines(address: &Address, texts: &Texts) -> Vec<String> {
+    let typed = address.postal_code.as_deref();
+    let written = typed.and_then(|typed| postal_form(&address.country, typed));
+    lines_with_code(address, written.as_deref().or(typed), texts)
+}
+
+/// As [`lines`], with exactly this postal code.
+pub fn lines_with_code(address: &Address, code: Option<&str>, texts: &Texts) -> Vec<String> {
     let format = AddressFormat::of(&address.country);
-    let (city, region, code) =
-        (Some(address.city.as_str()), address.region.as_deref(), address.postal_code.as_deref());
+    let (city, region) = (Some(address.city.as_str()), address.region.as_deref());
     let is_code_first = format.fields.starts_with('Z');
     let place = if is_code_first { [code, city, region] } else { [city, region, code] };
     let place = place.into_iter().flatten().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
@@ -89,7 +128,42 @@ pub fn point_lines(point: &shop::order::PickupPoint, texts: &Texts) -> Vec<Strin
 
 #[cfg(test)]
 mod tests {
-    use super::AddressFormat;
+    use shop::pricing::Area;
+
+    use super::{AddressFormat, FORMATS, postal_form};
+
+    #[test]
+    fn a_postal_code_is_written_in_its_country_s_form() {
+        for (country, typed, written) in [
+            ("NL", "1012ab", Some("1012 AB")),
+            ("CA", "h3z-2y7", Some("H3Z 2Y7")),
+            ("GB", "sw1a1aa", Some("SW1A 1AA")),
+            ("JP", "〒9000001", Some("900-0001")),
+            ("GB", "BFPO 61", None),
+            ("PL", "009501", None),
+        ] {
+            assert_eq!(postal_form(country, typed).as_deref(), written);
+        }
+    }
+
+    #[test]
+    fn an_area_can_name_exactly_the_regions_of_the_checkout() {
+        for country in FORMATS.keys() {
+            let format = AddressFormat::of(country);
+            let is_known = |region: &str| {
+                let area = Area::place(country, Some(region), None);
+                !area.region().is_empty() && !area.has_unknown_region()
+            };
+            // The Pacific states that the US Postal Service serves are no regions of the USA.
+            let is_state = |region: &str| *country == "US" && ["FM", "MH", "PW"].contains(&region);
+            assert!(format.regions().all(|(region, _)| is_known(region) || is_state(region)), "{country}");
+            assert_eq!(
+                is_known("Atlantis"),
+                format.fields.contains('S') && format.regions.is_empty(),
+                "{country}"
+            );
+        }
+    }
 
     #[test]
     fn a_country_decides_the_fields_and_their_order() {

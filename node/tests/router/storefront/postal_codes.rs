@@ -34,6 +34,25 @@ async fn the_checkout_refuses_a_wrong_postal_code_at_its_field() {
 }
 
 #[tokio::test]
+async fn the_checkout_asks_once_for_a_dutch_house_number() {
+    let shop = Shop::open().await;
+    let post = json!({"name": "post", "zone": ["*"], "price": euros(490)});
+    shop.admin("PUT /admin/v1/shipping", json!({"methods": [post]})).await;
+    let mut browser = shop.browser();
+    browser.add_tea().await;
+    let place = [("country", "NL"), ("line1", "2e Jan Steenstraat"), ("postal_code", "1073vk")];
+    let page = browser.page("/checkout").await;
+    let page = browser.check_out("/checkout/update", &page, &place).await.text;
+    let asked = browser.check_out("/checkout", &page, &place).await.text;
+    has(
+        &asked,
+        &["id=\"line1-error\"", "Is the house number missing?", "name=\"house_number\" value=\"asked\""],
+    );
+    let again = [&place[..], &[("house_number", "asked")]].concat();
+    assert_eq!(browser.check_out("/checkout", &asked, &again).await.status, 303);
+}
+
+#[tokio::test]
 async fn the_account_refuses_a_wrong_postal_code() {
     let harness = harness_with(|_| {});
     let mut browser = Browser::signed_in(&harness, "ada@example.com").await;

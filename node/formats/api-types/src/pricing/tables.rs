@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use shop::detail;
+use shop::input::{line, refused};
 use shop::pricing::shipping::{ShippingBasis, ShippingMethod, ShippingTable};
 use shop::pricing::tax::{TaxProvider, TaxRate, TaxTable};
 use shop::pricing::{Area, SetShipping, SetTax};
@@ -26,7 +27,7 @@ pub fn set_tax(mut table: TaxTable, active_version: u32) -> Result<SetTax, Rejec
 
 pub(super) fn read_tax_table(table: &mut TaxTable, checks: &mut Checks, pointer: &str, active_version: u32) {
     let at = |name| member(pointer, name);
-    table.vat_id = read_vat_id(checks, &at("vat_id"), table.vat_id.as_deref());
+    read_own_id(table, checks, &at("vat_id"));
     if table.home.is_everywhere() || table.home.lacks_region() {
         checks.fail(
             at("home"),
@@ -61,6 +62,21 @@ pub(super) fn read_tax_table(table: &mut TaxTable, checks: &mut Checks, pointer:
     }
     for state in table.eu.members.iter().filter(|_| table.one_stop_shop) {
         check_has_rate(table, checks, at("one_stop_shop"), state, active_version);
+    }
+}
+
+/// Only VIES needs a country's prefix, so a shop outside the EU keeps any other number as it was typed.
+fn read_own_id(table: &mut TaxTable, checks: &mut Checks, pointer: &str) {
+    let Some(typed) = table.vat_id.take().filter(|typed| !typed.trim().is_empty()) else { return };
+    let is_in_eu = table.is_in_eu(&table.home, true);
+    let mut as_vat_id = Checks::new();
+    let id = read_vat_id(&mut as_vat_id, pointer, Some(&typed));
+    table.vat_id = id.filter(|id| as_vat_id.is_clean() && id.starts_with(char::is_alphabetic));
+    if table.vat_id.is_none() && is_in_eu {
+        checks
+            .fail(pointer, refused(&typed, "expected a VAT id with its country's prefix, like DE123456789"));
+    } else if table.vat_id.is_none() {
+        checks.line(pointer, table.vat_id.insert(line(&typed)), 1..=32);
     }
 }
 

@@ -48,6 +48,17 @@ pub(crate) fn read_recipient_address(
     address
 }
 
+/// Returns whether a street has no number in a country whose carriers find an address by it.
+pub fn lacks_house_number(address: &Address) -> bool {
+    if !matches!(country(&address.country), Some("NL" | "BE")) || address.line1.trim().is_empty() {
+        return false;
+    }
+    // `2e Jan Steenstraat` is the name of a street.
+    let is_ordinal = |word: &&str| matches!(word.trim_start_matches(char::is_numeric), "e" | "de" | "ste");
+    let street = address.line1.split_whitespace().skip_while(is_ordinal);
+    !street.chain(address.line2.as_deref()).any(|word| word.contains(char::is_numeric))
+}
+
 /// A phone number for display, with the digits and symbols that were typed. The sender parses it again, with
 /// the tables that are current then.
 pub fn read_phone(checks: &mut Checks, pointer: &str, typed: &str, country: Option<&str>) -> String {

@@ -1,6 +1,7 @@
 //! Checks the details and terms of buyers.
 
 use shop::input::{self, line};
+use shop::pricing::tax::TaxSystem;
 use shop::user::{BuyerDetails, CustomerTerms, InternalDetails};
 
 use crate::{Checks, item};
@@ -49,7 +50,13 @@ pub(super) fn check_terms(terms: &CustomerTerms, checks: &mut Checks) {
     }
 }
 
-/// Returns a VAT id in capitals, without the spaces and signs by which people group it.
+/// Returns whether a tax ID starts with the code of a country, or with that of the EU's own scheme.
+pub fn has_country_prefix(typed: &str) -> bool {
+    let id = input::code(typed).to_ascii_uppercase();
+    id.get(..2).is_some_and(|prefix| matches!(prefix, "EL" | "EU" | "XI") || input::country(prefix).is_some())
+}
+
+/// Returns a VAT id or a national tax ID in capitals, without the spaces and signs by which people group it.
 pub(crate) fn read_vat_id(checks: &mut Checks, pointer: &str, typed: Option<&str>) -> Option<String> {
     let typed = typed.filter(|typed| !typed.trim().is_empty())?;
     let id = input::code(typed).replace([' ', '.', '-'], "").to_ascii_uppercase();
@@ -58,10 +65,10 @@ pub(crate) fn read_vat_id(checks: &mut Checks, pointer: &str, typed: Option<&str
         && id.bytes().take(2).all(|byte| byte.is_ascii_alphabetic())
         && id.bytes().any(|byte| byte.is_ascii_digit())
         && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+*".contains(&byte));
-    if !is_id {
+    if !is_id && (id.len() > 20 || !TaxSystem::knows_id(&id)) {
         checks.fail(
             pointer,
-            input::refused(typed, "expected a VAT id with its country's prefix, like DE123456789"),
+            input::refused(typed, "expected a VAT id with its country's prefix, like DE123456789, or a valid tax ID of Canada, Australia or New Zealand"),
         );
     }
     Some(id)

@@ -16,6 +16,7 @@ pub use application::*;
 pub use buyer::*;
 pub use client::*;
 pub use customer::*;
+pub use details::has_country_prefix;
 pub(crate) use details::read_vat_id;
 pub(crate) use details::{check_internal_details, read_buyer_details};
 pub use email::*;

@@ -91,7 +91,7 @@ fn compact(typed: &str) -> String {
 /// A part of an address that is accepted, but is probably wrong.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddressWarning {
-    /// `postal_code_invalid` or `postal_code_region_mismatch`. More may be added.
+    /// `postal_code_invalid`, `postal_code_region_mismatch` or `house_number_missing`. More may be added.
     #[schema(example = "postal_code_invalid")]
     pub code: String,
     #[schema(value_type = String)]
@@ -103,7 +103,13 @@ pub struct AddressWarning {
 
 impl AddressWarning {
     fn of(pointer: &str, address: &Address) -> Option<Self> {
-        let error = PostalCodeError::of(address)?;
+        let Some(error) = PostalCodeError::of(address) else {
+            return super::lacks_house_number(address).then(|| Self {
+                code: "house_number_missing".to_owned(),
+                detail: detail!("this street has no house number").into(),
+                pointer: format!("{pointer}/line1"),
+            });
+        };
         let code = match error {
             PostalCodeError::Format { .. } => "postal_code_invalid",
             PostalCodeError::Region => "postal_code_region_mismatch",

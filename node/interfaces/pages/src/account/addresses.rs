@@ -55,19 +55,9 @@ async fn show(call: Call, uri: Uri) -> Result<Response, Problem> {
     let (customer, personal) = load_customer(&call, id).await?;
     let texts = entry_texts(&call, &uri);
     let shown = |address: Address| {
-        let town = [address.postal_code.as_deref().unwrap_or_default(), address.city.as_str()].join(" ");
-        let country = texts.country(&address.country).to_owned();
-        let lines = [
-            address.company.unwrap_or_default(),
-            address.line1,
-            address.line2.unwrap_or_default(),
-            address.district.unwrap_or_default(),
-            town.trim().to_owned(),
-            address.region.unwrap_or_default(),
-            country,
-            address.phone.unwrap_or_default(),
-        ];
-        Shown { name: address.name, lines: lines.into_iter().filter(|line| !line.is_empty()).collect() }
+        let below_name = shopnode_theme::address::lines(&address, &texts).into_iter().skip(1);
+        let phone = address.phone.filter(|phone| !phone.is_empty());
+        Shown { name: address.name, lines: below_name.chain(phone).collect() }
     };
     let addresses = personal.addresses.into_iter().map(shown).collect();
     entry_page(&call, &uri, "account/addresses.html", &List { addresses, revision: customer.revision })

@@ -18,7 +18,7 @@ use shopnode_gateway::Problem;
 
 use super::advice;
 use super::delivery::{self, Delivery};
-use super::fields::{self, BILLING, MAIN};
+use super::fields::{self, BILLING, HOUSE_NUMBER, MAIN};
 use super::points::{self, Points};
 use super::waiver::{self, Waiver};
 use crate::form::Form;
@@ -190,11 +190,15 @@ impl Draft {
     pub fn hidden(&self, cart: &OwnCart) -> Vec<(&'static str, String)> {
         let codes = self.code_values().join("\t");
         let totals = format!("{} {}", self.bill.total, self.bill.due);
-        vec![
+        let mut hidden = vec![
             ("cart", format!("{} {}", cart.view.id, cart.view.revision)),
             ("totals", totals),
             ("codes", codes),
-        ]
+        ];
+        if self.form.has(HOUSE_NUMBER) || self.errors.iter().any(|(_, text)| *text == HOUSE_NUMBER) {
+            hidden.push((HOUSE_NUMBER, "asked".to_owned()));
+        }
+        hidden
     }
 
     /// Returns the order and the payments that follow its first, if the form is complete and the shopper has seen all of it.
@@ -241,6 +245,8 @@ impl Draft {
             .collect();
         let (main, billing) =
             (fields::address(form, MAIN), has_billing.then(|| fields::address(form, BILLING)));
+        errors.extend(fields::doubtful_street(form, MAIN, &main));
+        errors.extend(billing.as_ref().and_then(|address| fields::doubtful_street(form, BILLING, address)));
         let (shipping_address, billing_address) =
             if self.is_delivered { (Some(main), billing) } else { (None, Some(main)) };
         let text = |name| form.optional(name).map(str::to_owned);
@@ -390,6 +396,9 @@ impl Question {
             has_details: true,
             errors: Vec::new(),
         };
+        if question.vat_id.take_if(|id| !fields::is_plausible_tax_id(visit, form, id)).is_some() {
+            question.errors.push(("vat_id".to_owned(), "vat_id"));
+        }
         let typed = form.text("codes").split('\t').chain([form.text("code")]).map(str::trim);
         for typed in typed.filter(|code| !code.is_empty() && *code != form.text("remove")).take(MAX_CODES + 1)
         {

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use serde::Serialize;
+use shop::pricing::tax::TaxSystem;
 use shop::user::Address;
-use shopnode_api_types::user::PostalCodeError;
+use shopnode_api_types::user::{PostalCodeError, has_country_prefix, lacks_house_number};
 use shopnode_theme::Prepared;
 use shopnode_theme::address::AddressFormat;
 use storage::Fault;
@@ -17,6 +18,8 @@ use crate::storefront::visit::{Dependencies, Visit};
 /// What the names of an address's fields start with.
 pub const MAIN: &str = "";
 pub const BILLING: &str = "billing_";
+/// The text that asks for a house number, and the hidden field which says that the shopper has been asked.
+pub const HOUSE_NUMBER: &str = "house_number";
 /// All fields of an address but the country.
 const TYPED: [&str; 9] =
     ["name", "line1", "line2", "company", "district", "city", "region", "postal_code", "phone"];
@@ -259,6 +262,22 @@ pub fn wrong_postal_code(form: &Form, prefix: &str) -> Option<(String, &'static 
         PostalCodeError::Region => "postal_code_region",
     };
     Some((format!("{prefix}postal_code"), text))
+}
+
+/// Asks only once for a missing house number, because a few addresses have none.
+pub fn doubtful_street(form: &Form, prefix: &str, address: &Address) -> Option<(String, &'static str)> {
+    (lacks_house_number(address) && !form.has(HOUSE_NUMBER)).then(|| (format!("{prefix}line1"), HOUSE_NUMBER))
+}
+
+/// Checks a tax ID against the seller's and the buyer's country. The API takes that of any country, and a VAT ID without its
+/// prefix can pass for one by chance.
+pub fn is_plausible_tax_id(visit: &Visit, form: &Form, typed: &str) -> bool {
+    let countries =
+        home_country(visit).into_iter().chain([form.text("country"), form.text("billing_country")]);
+    let mut systems = countries.filter_map(TaxSystem::of);
+    let is_foreign = has_country_prefix(typed)
+        && systems.clone().all(|system| !typed.to_ascii_uppercase().starts_with(system.country));
+    is_foreign || systems.any(|system| system.read_id(typed).is_some())
 }
 
 /// Returns the names of the required fields of an address that are empty, in the order of the page.
