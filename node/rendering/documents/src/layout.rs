@@ -4,7 +4,6 @@ mod table;
 
 use shop::invoice::{Buyer, Invoice, Kind};
 use shop::user::Address;
-use shopnode_theme::address;
 
 use crate::Document;
 use crate::cii::Obstacle;
@@ -90,7 +89,7 @@ impl Sheet<'_> {
     }
 
     fn address(&self, address: &Address) -> String {
-        address::lines(address, self.wording.texts).join("\n")
+        self.wording.address(address).join("\n")
     }
 
     fn paragraph(&self, text: &str, style: Style) -> Vec<Strip> {
@@ -104,7 +103,7 @@ impl Sheet<'_> {
 
     fn letterhead(&self) -> Vec<Strip> {
         let (seller, width) = (&self.invoice.seller, self.right - ASIDE);
-        let mut lines = address::lines(&seller.address, self.wording.texts);
+        let mut lines = self.wording.address(&seller.address);
         lines.retain(|line| *line != seller.trading_name);
         lines.push(
             [&seller.email, &seller.phone].into_iter().flatten().cloned().collect::<Vec<_>>().join(" · "),
@@ -125,7 +124,7 @@ impl Sheet<'_> {
         let value_x = ASIDE + 33.0 * MM;
         for (label, value) in self.details() {
             labels.resize(values.len(), self.fonts.fit("", LABEL, 0.0));
-            labels.push(self.fonts.fit(label, LABEL, value_x - ASIDE - 6.0));
+            labels.push(self.fonts.fit(&label, LABEL, value_x - ASIDE - 6.0));
             values.extend(self.fonts.wrap(&value, BODY, self.right - value_x));
         }
         let mut strips =
@@ -143,7 +142,7 @@ impl Sheet<'_> {
             return [runs, fonts.wrap(erased, LABEL, WINDOW_WIDTH)].concat();
         };
         let mut lines = match &buyer.address {
-            Some(address) => address::lines(address, wording.texts),
+            Some(address) => wording.address(address),
             None => vec![buyer.email.clone()],
         };
         if let Some(company) = buyer.company.as_ref().filter(|company| !lines.contains(company)) {
@@ -155,36 +154,54 @@ impl Sheet<'_> {
         runs
     }
 
-    fn details(&self) -> Vec<(&str, String)> {
+    fn details(&self) -> Vec<(String, String)> {
         let Self { invoice, wording, .. } = self;
-        let (seller, buyer) = (&invoice.seller, self.buyer());
+        let buyer = self.buyer();
         let shipped_to =
             buyer.and_then(|buyer| buyer.shipping_address.as_ref()).map(|address| self.address(address));
         let billed_to = buyer.and_then(|buyer| buyer.address.as_ref()).map(|address| self.address(address));
         let is_to_ship = invoice.kind == Kind::Invoice && shipped_to.is_some();
         let not_shipped = is_to_ship.then(|| wording.get("not_shipped").to_owned());
-        let local = seller.registrations.iter().map(|known| format!("{} ({})", known.number, known.area));
-        let details = [
-            (wording.get("number"), Some(invoice.number.clone())),
-            (wording.get("issued_on"), Some(wording.date(invoice.date))),
-            (wording.get("supplied_on"), invoice.supplied_on.map(|day| wording.date(day)).or(not_shipped)),
-            (wording.get("paid_on"), invoice.prepaid_on.map(|day| wording.date(day))),
-            (
-                wording.get("order"),
-                Some(format!("{} · {}", invoice.order_number, wording.date(invoice.ordered_on))),
-            ),
-            (wording.get("purchase_order"), buyer.and_then(|buyer| buyer.purchase_order.clone())),
-            (wording.get("our_vat_id"), seller.vat_id.clone()),
-            (wording.get("our_local_id"), Some(Vec::from_iter(local).join("\n"))),
-            (wording.get("our_tax_number"), seller.tax_number.clone()),
-            (wording.get("your_vat_id"), buyer.and_then(|buyer| buyer.vat_id.clone())),
-            (wording.get("your_siren"), French::of(invoice).and_then(|french| french.buyer_siren)),
-            (wording.get("ship_to"), shipped_to.filter(|address| Some(address) != billed_to.as_ref())),
+        let of_order = [
+            ("number", Some(invoice.number.clone())),
+            ("issued_on", Some(wording.date(invoice.date))),
+            ("supplied_on", invoice.supplied_on.map(|day| wording.date(day)).or(not_shipped)),
+            ("paid_on", invoice.prepaid_on.map(|day| wording.date(day))),
+            ("order", Some(format!("{} · {}", invoice.order_number, wording.date(invoice.ordered_on)))),
+            ("purchase_order", buyer.and_then(|buyer| buyer.purchase_order.clone())),
         ];
-        details
+        let of_buyer = [
+            ("your_siren", French::of(invoice).and_then(|french| french.buyer_siren)),
+            ("ship_to", shipped_to.filter(|address| Some(address) != billed_to.as_ref())),
+        ];
+        let row = |(name, value): (&str, Option<String>)| Some((wording.get(name).to_owned(), value?));
+        let rows = of_order
             .into_iter()
-            .filter_map(|(label, value)| Some((label, value.filter(|value| !value.is_empty())?)))
-            .collect()
+            .filter_map(row)
+            .chain(self.tax_ids())
+            .chain(of_buyer.into_iter().filter_map(row));
+        rows.filter(|(_, value)| !value.is_empty()).collect()
+    }
+
+    fn tax_ids(&self) -> Vec<(String, String)> {
+        let (seller, wording) = (&self.invoice.seller, self.wording);
+        let row = |name: &str, id: &str, is_sellers| {
+            wording
+                .national_id(id, is_sellers)
+                .unwrap_or_else(|| (wording.get(name).to_owned(), id.to_owned()))
+        };
+        let mut rows = Vec::from_iter(seller.vat_id.as_deref().map(|id| row("our_vat_id", id, true)));
+        let mut local = Vec::new();
+        for known in &seller.registrations {
+            match wording.national_id(&known.number, true) {
+                Some(national) => rows.push(national),
+                None => local.push(format!("{} ({})", known.number, known.area)),
+            }
+        }
+        rows.push((wording.get("our_local_id").to_owned(), local.join("\n")));
+        rows.extend(seller.tax_number.as_deref().map(|id| row("our_tax_number", id, true)));
+        rows.extend(self.buyer().and_then(|buyer| Some(row("your_vat_id", buyer.vat_id.as_deref()?, false))));
+        rows
     }
 
     /// The one sentence that the reader needs, and what follows from it.
@@ -202,7 +219,8 @@ impl Sheet<'_> {
             (_, Some(day)) => wording.say("headline_due_by", &[("amount", &open), ("day", &day)]),
             (_, None) => wording.say("headline_due", &[("amount", &open)]),
         };
-        let headline = wording.reason().map(|reason| wording.labelled(reason, &headline)).unwrap_or(headline);
+        let headline =
+            wording.headline_reason().map(|reason| wording.labelled(reason, &headline)).unwrap_or(headline);
         let run = self.fonts.fit(&headline, Style { size: 14.0, ..STRONG }, self.right - LEFT);
         let mut strips = columns(22.0, [Left(LEFT, vec![run])]);
         let (names, originals) = match invoice.kind {

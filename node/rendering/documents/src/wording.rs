@@ -3,11 +3,16 @@
 use shop::Money;
 use shop::bill::UnitPrice;
 use shop::calendar::Date;
-use shop::invoice::{ExchangeRate, Invoice, Kind, Line, LineKind, Note, PaymentMeans, Seller, Tax};
+use shop::invoice::{
+    ExchangeRate, Invoice, Kind, Line, LineKind, Note, PaymentMeans, Rendering, Seller, Tax,
+};
 use shop::ledger::Reason;
 use shop::payment::Provider;
 use shop::pricing::Percent;
+use shop::pricing::tax::TaxIdKind;
+use shop::user::Address;
 use shopnode_languages::Texts;
+use shopnode_theme::address;
 
 use crate::{Document, font};
 
@@ -38,7 +43,47 @@ impl<'a> Wording<'a> {
     }
 
     pub fn kind(self) -> &'a str {
-        self.get(self.invoice.kind.as_str())
+        // A sale without tax, such as by a seller who is not registered, has no tax invoice.
+        let has_tax = self.invoice.groups.iter().any(|group| group.tax() != 0);
+        self.get(match self.invoice.tax_system().filter(|_| has_tax) {
+            Some(system) => system.titles[usize::from(self.invoice.kind == Kind::CreditNote)],
+            None => self.invoice.kind.as_str(),
+        })
+    }
+
+    pub fn address(self, of: &Address) -> Vec<String> {
+        match self.invoice.rendering {
+            Rendering::First | Rendering::Second => {
+                address::lines_with_code(of, of.postal_code.as_deref(), self.texts)
+            }
+            Rendering::Third => address::lines(of, self.texts),
+        }
+    }
+
+    /// Returns the label and the written form of a number, if the seller's country has issued it.
+    pub fn national_id(self, typed: &str, is_sellers: bool) -> Option<(String, String)> {
+        let id = self.invoice.tax_system()?.read_id(typed)?;
+        let label = self.get(id.kind.label());
+        let is_registered = self.invoice.groups.iter().any(|group| group.reason.is_some());
+        Some(match id.kind {
+            _ if !is_sellers => (self.say("your_id", &[("name", label)]), id.written),
+            // The suffix says that the seller is registered for VAT (Swiss VAT Act, Article 26(2)(a)).
+            TaxIdKind::Uid if is_registered => {
+                (label.to_owned(), format!("{} {}", id.written, self.get("ch_id_suffix")))
+            }
+            TaxIdKind::Uid | TaxIdKind::Ird if !is_registered => {
+                (self.get("our_tax_number").to_owned(), id.written)
+            }
+            _ => (label.to_owned(), id.written),
+        })
+    }
+
+    /// As [`Wording::reason`]. Australia's adjustment note must explain a change of items too.
+    pub fn headline_reason(self) -> Option<&'a str> {
+        let must_explain = self.invoice.kind == Kind::CreditNote && self.invoice.tax_system().is_some();
+        let name =
+            if self.invoice.reason == Some(Reason::Return) { "reason_return" } else { "reason_cancellation" };
+        self.reason().or_else(|| must_explain.then(|| self.get(name)))
     }
 
     pub fn title(self) -> String {
@@ -143,17 +188,25 @@ impl<'a> Wording<'a> {
         let ExchangeRate { currency, tax_currency, rate, .. } = self.invoice.exchange_rate.as_ref()?;
         let amount = self.amount(self.invoice.local_tax()?);
         let rate = format!("1 {currency} = {} {tax_currency}", rate.replace('.', self.texts.decimal_point()));
+        let text = self
+            .say("local_tax", &[("currency", tax_currency.as_str()), ("amount", &amount), ("rate", &rate)]);
         Some(
-            self.say(
-                "local_tax",
-                &[("currency", tax_currency.as_str()), ("amount", &amount), ("rate", &rate)],
-            ),
+            match self
+                .invoice
+                .tax_system()
+                .filter(|system| system.tax_currency == Some(tax_currency.as_str()))
+            {
+                Some(system) => text.replace(self.get("vat"), system.tax),
+                None => text,
+            },
         )
     }
 
     /// Returns a tax with its rate: `VAT 19%`.
     pub fn tax(self, tax: &Tax) -> String {
         let name = if tax.name == "VAT" { self.get("vat") } else { &tax.name };
+        let national = self.texts.national_tax(tax.area.country(), &tax.name);
+        let name = national.filter(|_| self.invoice.rendering == Rendering::Third).unwrap_or(name);
         format!("{name} {}", self.percent(tax.percent))
     }
 
