@@ -2,6 +2,7 @@
 //! shopper needs.
 
 mod purchase;
+mod tax_ids;
 
 use shop::catalog::Slug;
 use shop::email::{self, email_settings};
@@ -205,7 +206,7 @@ fn invoices(app: &App, view: &View<'_>, address: Option<&Address>) -> Result<Vec
     }
     let is_european =
         |it: &&Address| it.country == "GB" || Country::read(&it.country).is_ok_and(|it| it.is_in_eea);
-    let Some(address) = address.filter(is_european) else { return Ok(Vec::new()) };
+    let Some(address) = address.filter(is_european) else { return tax_ids::gaps(view, &own) };
     let has_entry = own.company.number.is_some() || own.company.register.is_some() || own.footer.is_some();
     let needs_entry = is_company(&address.name) && app.health.active_version() >= INVOICE_DETAILS_SINCE;
     let mut gaps = unless(

@@ -4,6 +4,7 @@
 
 use std::str::FromStr;
 
+use shop::pricing::tax::TaxSystem;
 use shop::settings::{Settings, SetupStep, WeightUnit};
 use shop::storefront::{GuaranteeNotice, StorefrontSettings, WithdrawalFunction};
 use shop::{Currency, Detail, detail, input};
@@ -12,7 +13,7 @@ const DEFAULTS: &str = include_str!("defaults.txt");
 
 /// The other states of the EEA, and the parts of the EU that have codes of their own (Article 355 TFEU).
 const WITH_EU_LAW: [&str; 10] = ["IS", "LI", "NO", "AX", "GF", "GP", "MF", "MQ", "RE", "YT"];
-/// Where shops add sales tax at the checkout, and consumers expect a receipt instead of an invoice.
+/// Where shops add sales tax at the checkout.
 const WITH_SALES_TAX: [&str; 7] = ["US", "CA", "AS", "GU", "MP", "PR", "VI"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,8 +63,9 @@ impl Country {
         !WITH_SALES_TAX.contains(&self.code)
     }
 
+    /// A business needs an invoice to reclaim VAT or GST. For sales tax, a receipt is enough.
     pub fn expects_invoices(self) -> bool {
-        !WITH_SALES_TAX.contains(&self.code)
+        self.prices_include_tax() || TaxSystem::of(self.code).is_some()
     }
 
     /// Moves the shop to this country. A setting gets the country's default unless the merchant has changed it, so a wrong
@@ -163,6 +165,7 @@ mod tests {
             ("UK", "GBP Europe/London G en-GB Off []"),
             ("CH", "CHF Europe/Zurich G de-CH Off []"),
             ("NO", "NOK Europe/Oslo G en On []"),
+            ("CA", "CAD America/Toronto G en-CA Off []"),
             ("AU", "AUD Australia/Sydney G en-AU Off []"),
         ] {
             assert_eq!(

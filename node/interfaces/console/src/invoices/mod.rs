@@ -1,5 +1,6 @@
 //! Invoices and credit notes: their list, their files, and what an order's page does with them.
 
+pub mod country;
 mod fonts;
 mod settings;
 

@@ -12,6 +12,7 @@ use shopnode_app::storefront::update_storefront;
 use shopnode_gateway::{Call, File, Problem};
 use storage::Read;
 
+use crate::invoices::country::{check_tax_id, tax_rules};
 use crate::kit::{Form, Page, Screen, done};
 
 /// The checklist adds this parameter, which preselects invoices on payment.
@@ -33,6 +34,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     let country = settings["identity"]["address"]["country"].as_str().or(page.settings.country.as_deref());
     let content = json!({
         "settings": settings, "is_suggested": is_suggested, "country": country,
+        "tax_rules": tax_rules(&page, country),
         "number_name": country.and_then(NumberKind::of).map(NumberKind::name),
         "has_company": page.call.app.health.active_version() >= INVOICE_DETAILS_SINCE,
     });
@@ -42,7 +44,12 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
 pub async fn save(page: Page, form: Form) -> Response {
     let is_suggested = page.parameter(SUGGEST).is_some();
     let saved = async {
-        let mut patch = form.patch(&record(&form.call).await?)?;
+        let stored = record(&form.call).await?;
+        let mut patch = form.patch(&stored)?;
+        if patch["identity"]["vat_id"].is_string() {
+            let country = stored["identity"]["address"]["country"].as_str();
+            check_tax_id(&form, "identity/vat_id", country.unwrap_or(form.text("identity/address/country")))?;
+        }
         // The form may have suggested another choice than the stored one, which then counts as unchanged.
         if is_suggested && !form.text("issue_on").is_empty() {
             patch["issue_on"] = form.text("issue_on").into();

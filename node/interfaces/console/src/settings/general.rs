@@ -20,6 +20,7 @@ use shopnode_gateway::{Call, Problem};
 
 use super::prices::after_change;
 use super::{check_revision, unknown_action};
+use crate::invoices::country::{check_tax_id, tax_rules};
 use crate::kit::{Form, Page, Screen, done};
 
 /// The fields that belong to the settings. All others belong to the storefront.
@@ -70,10 +71,12 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     let mut zones: Vec<_> = TimeZoneDatabase::bundled().available().map(|name| name.to_string()).collect();
     zones.retain(|name| CONTINENTS.iter().any(|continent| name.starts_with(continent)));
     zones.sort_unstable();
+    let of_address = records.storefront.identity.address.as_ref().map(|address| address.country.as_str());
     let content = json!({
         "shop": records.joined(), "revision": records.revision(), "zones": zones,
         "has_country": page.call.app.health.active_version() >= COUNTRY_SINCE,
-        "has_vat": Country::of(&records.settings).is_none_or(Country::prices_include_tax),
+        "has_tax_id": Country::of(&records.settings).is_none_or(Country::expects_invoices),
+        "tax_rules": tax_rules(&page, of_address.or(records.settings.country.as_deref())),
         "is_built_in": page.call.app.storefront.is_none(), "shop_url": page.call.app.public_base,
     });
     Ok(page.show("settings/shop.html", content))
@@ -86,6 +89,9 @@ pub async fn save(page: Page, form: Form) -> Response {
         let Value::Object(mut patch) = form.patch(&records.joined())? else { return Err(unknown_action()) };
         if let Some(address) = patch.get_mut("identity").and_then(|identity| identity.get_mut("address")) {
             complete_address(&form, address)?;
+        }
+        if patch.get("identity").is_some_and(|identity| identity["vat_id"].is_string()) {
+            check_tax_id(&form, "identity/vat_id", form.text("identity/address/country"))?;
         }
         let own: Map<_, _> = OF_SETTINGS.iter().filter_map(|name| patch.remove_entry(*name)).collect();
         // The form's own fingerprint covers the password, and the log keeps it.

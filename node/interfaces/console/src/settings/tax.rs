@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use serde_json::json;
-use shop::pricing::tax::{ShippingTax, Tax, TaxRate, TaxTable};
+use shop::pricing::tax::{Registration, ShippingTax, Tax, TaxRate, TaxSystem, TaxTable};
 use shop::pricing::{Area, SetTax};
 use shop::storefront::storefront;
 use shop::{Code, Detail, detail};
@@ -13,6 +13,7 @@ use shopnode_gateway::{Call, Problem};
 use storage::Read;
 
 use super::{check_revision, is_saved};
+use crate::invoices::country::{check_tax_id, tax_rules};
 use crate::kit::{Form, Page, Screen, done};
 
 /// The most rates in the form. A table by postal code has thousands.
@@ -31,24 +32,20 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
         let known = country.and_then(|code| Country::read(code).ok());
         let content = json!({
             "table": null, "country": country, "region": region, "vat_id": identity.vat_id,
+            "has_tax_id": known.is_none_or(Country::expects_invoices), "tax_rules": tax_rules(&page, country),
             "has_vat": known.is_none_or(Country::prices_include_tax), "has_eu_rules": known.is_none_or(|it| it.is_in_eea),
         });
         return Ok(page.show("settings/tax.html", content));
     };
-    let is_charged = |rate: &TaxRate| {
-        let members = table.eu.members.iter().filter(|_| table.one_stop_shop);
-        let mut areas =
-            table.registrations.iter().map(|known| &known.area).chain([&table.home]).chain(members);
-        areas.any(|area| area.country() == rate.area.country())
-    };
     let (mut charged, mut others): (Vec<_>, Vec<_>) =
-        table.rates.iter().enumerate().partition(|(_, rate)| is_charged(rate));
+        table.rates.iter().enumerate().partition(|(_, rate)| table.charges(rate));
     charged.sort_by_key(|(_, rate)| (rate.area.country() != table.home.country(), rate.area.clone()));
     charged.truncate(MAX_SHOWN);
     others.truncate(MAX_SHOWN - charged.len());
     let content = json!({
         "table": table, "country": table.home.country(), "region": table.home.region(), "vat_id": null,
-        "has_vat": true, "has_eu_rules": true,
+        "has_vat": true, "has_tax_id": true, "tax_rules": tax_rules(&page, Some(table.home.country())),
+        "has_eu_rules": table.one_stop_shop || table.is_in_eu(&table.home, true),
         "lacks_vies": table.is_in_eu(&table.home, true) && !page.call.app.tax.has_vies(),
         "charged": charged, "others": others, "left_out": table.rates.len().saturating_sub(MAX_SHOWN),
     });
@@ -70,6 +67,9 @@ pub async fn save(page: Page, form: Form) -> Response {
             Some(current) => changed(&form, current)?,
             None => first(&form)?,
         };
+        if table.vat_id != current.and_then(|current| current.vat_id) {
+            check_tax_id(&form, "vat_id", table.home.country())?;
+        }
         let stored = put_tax_table(&form.call, table, form.fingerprint).await;
         stored.map_err(|problem| problem.renamed("/home", "/_country"))?;
         Ok(done(&form.call.path, "saved"))
@@ -105,6 +105,9 @@ fn first(form: &Form) -> Result<TaxTable, Problem> {
     (answers["home"], answers["revision"]) = (json!(area), json!(0));
     let mut table: TaxTable = from_value(answers)?;
     table.correct();
+    if let Some(system) = TaxSystem::of(area.country()) {
+        add_national(form, &mut table, system)?;
+    }
     let typed = form.text("_percent").trim_end_matches('%').trim().replace(',', ".");
     let refused = |detail: &str| Problem::at(Code::InvalidValue, "/_percent", detail);
     if typed.is_empty() {
@@ -141,4 +144,29 @@ fn first(form: &Form) -> Result<TaxTable, Problem> {
         }
     }
     Ok(table)
+}
+
+/// Adds the country's reduced rate, and the registration for a region's own tax.
+fn add_national(form: &Form, table: &mut TaxTable, system: &TaxSystem) -> Result<(), Problem> {
+    if let Some(percent) = system.reduced_rate {
+        let rate =
+            json!({"area": system.country, "category": "reduced", "name": system.tax, "percent": percent});
+        table.rates.push(from_value(rate)?);
+    }
+    let typed = form.text("_regional_id");
+    if let Some((region, kind)) = system.regional_id
+        && (table.home.region() == region || !typed.is_empty())
+    {
+        let number = kind.read(typed).map(|id| id.written);
+        if number.is_none() && !typed.is_empty() {
+            return Err(Problem::at(Code::InvalidValue, "/_regional_id", kind.refusal()));
+        }
+        // Without a number, the checklist and each invoice's warning ask for it.
+        table.registrations.push(Registration {
+            area: Area::place(system.country, Some(region), None),
+            number,
+            from: None,
+        });
+    }
+    Ok(())
 }
