@@ -15,8 +15,15 @@ pub fn check(placed: &Acknowledged, order: &Value) -> Result<()> {
     // A canceled label cancels its refunded units.
     let has_refunded_units = each(order, "refunds")
         .any(|refund| refund["reason"] == "requested" && refund["purpose"]["lines"][0].is_object());
-    let is_edited =
-        edits(order) > 0 || (has_refunded_units && each(order, "lines").any(|line| line["canceled"] != 0));
+    let has_canceled_label = each(order, "labels").any(|label| {
+        // A carrier can refuse a cancellation after it has queued it.
+        label["fulfilment_id"].is_null()
+            && matches!(text(label, "state"), "canceled" | "canceling" | "bought")
+    });
+    let is_edited = edits(order) > 0
+        || (has_canceled_label
+            && has_refunded_units
+            && each(order, "lines").any(|line| line["canceled"] != 0));
     let has_lost_units = |line: &Value| {
         is_edited && each(order, "lines").any(|now| now["line"] == line["line"] && now["canceled"] != 0)
     };
