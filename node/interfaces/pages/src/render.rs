@@ -3,7 +3,7 @@
 //! A template sees the members of its content, and besides them:
 //! - `t`: the section `customer` of the reader's language, and the texts for staff in `messages/`, by section and name, as `{{ t.error.title }}`. The filter `with` fills
 //!   in values: `{{ t.code.sent|with(email=email) }}`.
-//! - `lang`: the tag of that language. The filters `date` and `money` write a value in it.
+//! - `lang`: the tag of that language, and `direction`: `ltr` or `rtl`. The filters `date` and `money` write a value in it.
 //! - `shop`: the shop's name.
 //! - `frame`: the header and footer of the storefront, if the shop has one. `base.html` shows them.
 //! - `assets`: the path of each file in `assets/`, as `{{ assets.style }}`.
@@ -93,6 +93,7 @@ pub fn render(
         frame => Value::from(Serde(frame)),
         t => VALUES.get(texts, || text_values(texts)),
         lang => texts.language.tag(),
+        direction => texts.language.direction(),
         _formats => Value::from_object(Formats(texts.clone())),
         shop => shop,
         assets => assets::paths(),

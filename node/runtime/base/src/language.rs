@@ -9,6 +9,11 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 /// As in `yue-Hant-419`.
 const MAX_TAG_BYTES: usize = 12;
 
+/// The languages that are written from right to left unless their tag names another script, and the scripts that are.
+const RIGHT_TO_LEFT_LANGUAGES: [&str; 15] =
+    ["ar", "ary", "arz", "ckb", "dv", "fa", "he", "ks", "nqo", "ps", "sd", "syr", "ug", "ur", "yi"];
+const RIGHT_TO_LEFT_SCRIPTS: [&str; 8] = ["Adlm", "Arab", "Aran", "Hebr", "Nkoo", "Rohg", "Syrc", "Thaa"];
+
 /// A language with an optional script and region, such as `de`, `fr-CA` or `zh-Hant` (RFC 5646).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Language([u8; MAX_TAG_BYTES]);
@@ -42,6 +47,15 @@ impl Language {
     #[must_use]
     pub fn primary(self) -> Self {
         self.fallbacks().last().unwrap_or(self)
+    }
+
+    /// Returns the value of HTML's `dir`: `ltr` or `rtl`.
+    pub fn direction(self) -> &'static str {
+        let is_right_to_left = match self.tag().split('-').find(|subtag| subtag.len() == 4) {
+            Some(script) => RIGHT_TO_LEFT_SCRIPTS.contains(&script),
+            None => RIGHT_TO_LEFT_LANGUAGES.contains(&self.primary().tag()),
+        };
+        if is_right_to_left { "rtl" } else { "ltr" }
     }
 
     /// Returns this language, and then those with a shorter tag (RFC 4647, section 3.4).
@@ -128,6 +142,15 @@ mod tests {
 
     fn tags(list: &str) -> Vec<Language> {
         list.split(' ').map(|tag| tag.parse().unwrap()).collect()
+    }
+
+    #[test]
+    fn a_script_decides_the_direction_before_the_language() {
+        for (tag, expected) in
+            [("ar", "rtl"), ("he-IL", "rtl"), ("pa-Arab", "rtl"), ("sd-Deva", "ltr"), ("es-AR", "ltr")]
+        {
+            assert_eq!(tag.parse::<Language>().unwrap().direction(), expected, "{tag}");
+        }
     }
 
     #[test]
