@@ -1,21 +1,21 @@
 //! What every page and email shows of the shop. It has no data of the visitor, so pages made from it can be cached.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::Serialize;
-use shop::Currency;
 use shop::catalog::{Category, Slug, Translation, categories, image_size};
 use shop::ids::OrderId;
 use shop::settings::{Hidden, Settings};
 use shop::storefront::{
-    Access, Font, GuaranteeNotice, ImageFit, ImageRatio, MenuItem, POLICIES, Pages, StorefrontSettings,
-    WithdrawalFunction,
+    Access, ArticlesByTime, Font, GuaranteeNotice, ImageFit, ImageRatio, MenuItem, POLICIES, Pages,
+    StorefrontSettings, WithdrawalFunction, edited_texts,
 };
 use shop::subscriber::Forms;
+use shop::{Currency, Timestamp};
 use shopnode_api_types::catalog::image_srcset;
 use shopnode_languages::{Language, Texts};
-use storage::{Fault, Read, ReadBytes};
+use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::format::encoded;
 use crate::{Accent, Prepared, TemplateValues, address};
@@ -23,6 +23,9 @@ use crate::{Accent, Prepared, TemplateValues, address};
 /// The most collections in a menu that the merchant has not written, and the most links below each.
 const MENU_COLLECTIONS: usize = 6;
 const MENU_LINKS: usize = 12;
+/// The most blogs in that menu, and the newest articles among which they are looked for.
+const MENU_BLOGS: usize = 3;
+const MENU_ARTICLES: usize = 200;
 
 /// The language and currency that a visitor asks for. The shop's own apply where it does not offer them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -54,6 +57,8 @@ pub struct Frame {
     /// The official image of that notice in this language, if the merchant has uploaded it.
     pub guarantee_image: Option<Image>,
     pub language: Language,
+    /// `ltr` or `rtl`.
+    pub direction: &'static str,
     #[serde(skip)]
     pub texts: Arc<Texts>,
     /// What the paths of this language start with: nothing, or such as `/de`.
@@ -82,6 +87,9 @@ pub struct Frame {
     #[serde(skip)]
     pub(crate) look: Option<String>,
     pub menu: Vec<MenuLink>,
+    /// When a scheduled article may add its blog to the menu.
+    #[serde(skip)]
+    pub menu_changes_at: Option<Timestamp>,
     pub footer: Vec<MenuLink>,
     /// The slugs of the legal pages that exist.
     pub policies: Vec<&'static str>,
@@ -166,6 +174,7 @@ impl Frame {
                 .map(|url| Image::read(read, url, texts.get("guarantee", "title")))
                 .transpose()?,
             language,
+            direction: language.direction(),
             root: String::new(),
             languages,
             currency: locale
@@ -190,6 +199,7 @@ impl Frame {
             settings: TemplateValues::default(),
             look: None,
             menu: Vec::new(),
+            menu_changes_at: None,
             footer: Vec::new(),
             policies: policies(read)?,
             address: identity
@@ -200,7 +210,10 @@ impl Frame {
             email: identity.email.clone(),
             phone: identity.phone.clone(),
             vat_id: identity.vat_id.clone(),
-            translations: language.pick(&storefront.translations).cloned().unwrap_or_default(),
+            translations: match language.pick(&storefront.translations) {
+                Some(translations) => edited_texts(read)?.shown(translations),
+                None => BTreeMap::new(),
+            },
             texts,
             prepared: PreparedFrame(None),
         };
@@ -213,6 +226,38 @@ impl Frame {
             items => frame.links(items),
         };
         Ok(frame)
+    }
+
+    /// Adds the blogs to a menu that the merchant has not written.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn with_blogs(
+        mut self,
+        read: &dyn ReadBytes,
+        storefront: &StorefrontSettings,
+        now: Timestamp,
+    ) -> Result<Frame, Fault> {
+        if !storefront.menus.main.is_empty() {
+            return Ok(self);
+        }
+        let mut blogs = BTreeSet::new();
+        for entry in read.scan(Span::<ArticlesByTime>::all().reversed()).take(MENU_ARTICLES) {
+            let ((time, (blog, _)), listing) = entry?;
+            if listing.is_visible(time, now) {
+                blogs.insert(blog);
+            } else if !listing.hidden {
+                self.menu_changes_at = Some(time);
+            }
+        }
+        // Templates show this link only in an empty menu.
+        if self.menu.is_empty() && !blogs.is_empty() {
+            self.menu.push(self.all_products_link());
+        }
+        for blog in blogs.iter().take(MENU_BLOGS) {
+            self.menu.push(self.blog_link(blog));
+        }
+        Ok(self)
     }
 
     /// Returns the frame for use in many pages, which then share their header and footer.
@@ -294,6 +339,23 @@ impl Frame {
         MenuLink { title: title.unwrap_or(&category.title).clone(), url, links: Vec::new() }
     }
 
+    pub fn all_products_link(&self) -> MenuLink {
+        let title = self.texts.get("list", "all").to_owned();
+        MenuLink { title, url: Some(self.link("/collections/all")), links: Vec::new() }
+    }
+
+    /// A blog has the title of the menus' first link to it, or else its slug in words.
+    pub fn blog_link(&self, blog: &Slug) -> MenuLink {
+        let url = Some(self.path("blogs", blog));
+        let mut links =
+            self.menu.iter().chain(&self.footer).flat_map(|link| [link].into_iter().chain(&link.links));
+        let title = match links.find(|link| link.url == url) {
+            Some(link) => link.title.clone(),
+            None => self.translate(&blog_title(blog)),
+        };
+        MenuLink { title, url, links: Vec::new() }
+    }
+
     fn links(&self, items: &[MenuItem]) -> Vec<MenuLink> {
         let link = |title: &str, url: Option<&str>, links| MenuLink {
             title: self.translate(title),
@@ -329,6 +391,12 @@ impl Frame {
         }
         Ok(menu)
     }
+}
+
+/// Returns a blog's slug in words.
+pub fn blog_title(blog: &Slug) -> String {
+    let words = blog.as_str().replace(['-', '_'], " ");
+    words.chars().take(1).flat_map(char::to_uppercase).chain(words.chars().skip(1)).collect()
 }
 
 fn policies(read: &dyn ReadBytes) -> Result<Vec<&'static str>, Fault> {

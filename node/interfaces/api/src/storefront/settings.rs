@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 use shop::settings::settings;
-use shop::storefront::storefront;
+use shop::storefront::{live_edited_texts, storefront};
 use shopnode_api_types::storefront::{PublicStorefrontView, StorefrontView};
 use shopnode_app::services::{list_services, set_services};
 use shopnode_app::storefront::update_storefront;
@@ -33,7 +33,12 @@ pub fn routes(api: &mut Api) {
         call.catch_up().await?;
         let hidden = call.viewer()?.hidden;
         let seen = call.app.read_now(|view| {
-            Ok(PublicStorefrontView::of(settings(view)?, storefront(view)?.settings, hidden))
+            let edited = live_edited_texts(view)?;
+            let mut shown = storefront(view)?.settings;
+            for translations in shown.translations.values_mut() {
+                *translations = edited.shown(translations);
+            }
+            Ok(PublicStorefrontView::of(settings(view)?, shown, hidden))
         });
         seen?.answer_public(&call, STOREFRONT)
     });

@@ -19,7 +19,7 @@ use shop::{Code, Timestamp};
 use shopnode_api_types::catalog::Prices;
 use shopnode_app::pricing::members::prices;
 use shopnode_auth::Principal;
-use shopnode_cluster::replica::changes::{CATEGORIES, STOREFRONT};
+use shopnode_cluster::replica::changes::{ARTICLES, CATEGORIES, STOREFRONT};
 use shopnode_gateway::cookies::{self, cookie, set_cookie};
 use shopnode_gateway::steps::policy_host::path_sources;
 use shopnode_gateway::visit::{FORMS, currency, is_prefix, split_language};
@@ -224,7 +224,10 @@ impl Visit {
                 let drafted = drafted.inspect(|design| design.write_to(&mut storefront.settings));
                 let design = drafted.map_or_else(|| live_design(view, &storefront.settings), Ok)?;
                 let frame = Frame::read(view, &settings, &storefront.settings, locale, &app.public_base)?;
-                let frame = frame.hiding(hidden, &storefront.settings);
+                let frame =
+                    frame.with_blogs(view, &storefront.settings, now)?.hiding(hidden, &storefront.settings);
+                shows.add(ARTICLES);
+                shows.end_at(frame.menu_changes_at);
                 let policy = theme_policy(&frame);
                 Ok((
                     frame.with_design(view, &theme, &design)?.with_accounts(has_accounts).shared(),
@@ -414,6 +417,10 @@ impl Visit {
     pub fn cached(&self, mut response: Response, mut shows: Dependencies) -> Response {
         shows.add(STOREFRONT);
         shows.add(CATEGORIES);
+        if self.storefront.settings.menus.main.is_empty() {
+            shows.add(ARTICLES);
+            shows.end_at(self.frame.menu_changes_at);
+        }
         let tags = HeaderValue::try_from(Vec::from_iter(shows.tags).join(" "));
         let is_shared = self.is_open() && !self.is_preview && !self.sets_currency;
         let Some(tags) = tags.ok().filter(|_| is_shared) else { return response };
@@ -474,6 +481,7 @@ fn frame_of(app: &App, language: Language) -> Result<Option<Frame>, Problem> {
         let locale = Locale { language: Some(language), currency: None };
         let settings = settings(view)?;
         let frame = Frame::read(view, &settings, &storefront, locale, &app.public_base)?
+            .with_blogs(view, &storefront, app.clock.now())?
             .hiding(settings.hidden_from_public, &storefront);
         let frame = frame.with_design(view, &Theme::built_in(), &live_design(view, &storefront)?)?;
         Ok(Some(if storefront.access == Access::Open { frame } else { frame.without_content() }))
@@ -506,6 +514,7 @@ impl AccountFrame {
         let Some(mut frame) = frame_of(app, texts.language)? else { return Ok(None) };
         // These pages follow the reader's language, and show no prices of the catalogue.
         (frame.language, frame.texts) = (texts.language, texts.clone());
+        frame.direction = texts.language.direction();
         frame.currencies.truncate(1);
         let page = serde_json::json!({"head": Head::default()});
         let part = |name: &str| Theme::built_in().render(name, &frame, &page).map_err(|error| failed(&error));

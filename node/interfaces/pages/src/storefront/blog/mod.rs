@@ -58,18 +58,6 @@ fn visible(view: &View<'_>, blog: Option<&Slug>, now: Timestamp) -> Result<(List
     Ok((listed, shows))
 }
 
-/// A blog has the title of the menus' first link to it, or else its slug in words.
-fn title(visit: &Visit, blog: &Slug) -> String {
-    let (frame, url) = (&visit.frame, Some(visit.frame.link(&blog_path(blog))));
-    let mut links =
-        frame.menu.iter().chain(&frame.footer).flat_map(|link| [link].into_iter().chain(&link.links));
-    if let Some(link) = links.find(|link| link.url == url) {
-        return link.title.clone();
-    }
-    let words = blog.as_str().replace(['-', '_'], " ");
-    words.chars().take(1).flat_map(char::to_uppercase).chain(words.chars().skip(1)).collect()
-}
-
 /// The paths for the sitemap, each with the time of its last change.
 type Paths = Vec<(String, Option<Timestamp>)>;
 
@@ -107,7 +95,7 @@ async fn list(
         parameter(&uri, "page").and_then(|text| text.parse::<u16>().ok()).map_or(1, usize::from).max(1);
     let (skipped, size) =
         if feed.is_some() { (0, FEED_ARTICLES) } else { ((number - 1) * PAGE_ARTICLES, PAGE_ARTICLES) };
-    let (path, title, reader) = (blog_path(&blog), title(&visit, &blog), visit.clone());
+    let (path, title, reader) = (blog_path(&blog), visit.frame.blog_link(&blog).title, visit.clone());
     let found = call.read(move |view| {
         let (mut listed, shows) = visible(view, Some(&blog), reader.now)?;
         let names = listed.iter().flat_map(|(_, listing)| &listing.tags);
@@ -149,7 +137,7 @@ pub async fn show_article(
     let Some(key) = slug(&blog).zip(slug(&name)) else { return not_found(&visit).await };
     let (path, reader) = (article_path(&key), visit.clone());
     let url = Some(visit.frame.link(&blog_path(&key.0)));
-    let blog = MenuLink { title: title(&visit, &key.0), url, links: Vec::new() };
+    let blog = MenuLink { title: visit.frame.blog_link(&key.0).title, url, links: Vec::new() };
     let found = call.read(move |view| {
         let Some(found) = article(view, &key)?.filter(|found| found.is_visible(reader.now)) else {
             return Ok(None);
