@@ -12,6 +12,7 @@ from typing import NamedTuple
 from browser import ADA, ARGUMENTS, SHOP, Visitor, fetch, launch
 from merchant import Fields, Merchant, api
 from playwright.sync_api import Page, expect, sync_playwright
+from pypdf import PdfReader
 
 # From the first sign-in to a paid order, with tax and invoices. The legal pages are not counted.
 MOST_STEPS = 22
@@ -26,6 +27,10 @@ class Country(NamedTuple):
     # What the shopper reads on the order's page and in its email.
     number: str
     total: str
+    # The rows of tax on that page and in that email, the buyer's tax ID, and what the invoice must say.
+    taxes: tuple[str, ...] = ()
+    buyer_id: str = ""
+    invoice: tuple[str, ...] = ()
 
 
 IBAN = {"IBAN": "DE02 1203 0000 0000 2020 51"}
@@ -49,6 +54,54 @@ COUNTRIES = {
         {"Routing number": "021000021", "Account number": "000123456789"},
         "021000021",
         "$31.28",
+    ),
+    "CA": Country(
+        "Canada",
+        {"Postal code": "h3z2y7", "City": "Montréal", "State or province": "Quebec", "Time zone": "America/Montreal", "GST/HST number": "123456782RT0001"},
+        "500 g",
+        {"QST number": "1234567890TQ0001"},
+        {"Transit and institution number": "11000 001", "Account number": "1234567"},
+        "11000-001",
+        "CA$33.23",
+        ("TPS 5", "TVQ 9,975"),
+        "123026635 RT0001",
+        ("N° de TPS/TVH", "123456782 RT0001", "N° de TVQ", "1234567890 TQ0001", "TPS 5 % sur 28,90 $ 1,45 $", "TVQ 9,975 % sur 28,90 $ 2,88 $", "H3Z 2Y7"),
+    ),
+    "AU": Country(
+        "Australia",
+        {"Postal code": "3000", "City": "Melbourne", "State or province": "Victoria", "Time zone": "Australia/Melbourne", "ABN": "51824753556"},
+        "500 g",
+        {},
+        {"BSB": "062000", "Account number": "12345678"},
+        "062-000",
+        "A$28.90",
+        ("Including 10% GST",),
+        "83 914 571 673",
+        ("Tax invoice", "ABN 51 824 753 556", "GST 10% on $26.27 $2.63"),
+    ),
+    "NZ": Country(
+        "New Zealand",
+        {"Postal code": "6011", "City": "Wellington", "GST number": "123456785"},
+        "500 g",
+        {},
+        {"Account number": "11-0000-0000000-010"},
+        "11-0000-0000000-010",
+        "NZ$28.90",
+        ("Including 15% GST",),
+        "136-410-132",
+        ("Tax invoice", "GST number 123-456-785", "GST 15% on NZ$25.13 NZ$3.77"),
+    ),
+    "CH": Country(
+        "Switzerland",
+        {"Postal code": "8001", "City": "Zürich", "VAT number": "CHE123456788"},
+        "500 g",
+        {},
+        {"IBAN": "CH93 0076 2011 6238 5295 7"},
+        "CH93 0076",
+        "CHF 28.90",
+        ("8.1 % MWST",),
+        "CHE-107.787.577",
+        ("MWST-Nr. CHE-123.456.788 MWST", "MWST 8.1% auf CHF 26.73 CHF 2.17"),
     ),
 }
 REGISTERS = {"DE": "Amtsgericht Hamburg", "FR": "RCS Paris", "GB": "Registered in England and Wales"}
@@ -80,13 +133,17 @@ def set_up(merchant: Merchant) -> None:
     done = ["Enter your name and address", "Add your first product", "Set up shipping", "Set up tax", "Choose how you get paid"]
     merchant.click("Home")
     if CODE != "US":
-        step(merchant, "Set up invoices", {"Register": REGISTERS[CODE]}, "Save these settings")
+        step(merchant, "Set up invoices", {"Register": REGISTERS[CODE]} if CODE in REGISTERS else {}, "Save these settings")
         done.append("Set up invoices")
         merchant.click("Home")
     for title in done:
         expect(merchant.page.get_by_role("listitem").filter(has_text=title)).to_contain_text("Done")
+    assert ("does not know this country’s rules" in merchant.page.inner_text("main")) == (CODE == "US")
     merchant.click("Open your shop")
     merchant.send("Save", {"Everyone": True})
+    if CODE == "CA":
+        merchant.click("Languages of the shop: en-CA")
+        merchant.send("Save", {"Default language": "Français (Canada)"})
 
 
 def buy(page: Page, payment: str) -> None:
@@ -98,9 +155,12 @@ def buy(page: Page, payment: str) -> None:
     typed = {"email": ADA, "name": "Ada Lovelace", "line1": "Kai 9", "city": COUNTRY.details["City"], "postal_code": COUNTRY.details["Postal code"]}
     for name, text in typed.items():
         page.locator(f"#{name}").fill(text)
-    if CODE == "US":
-        page.locator("#region").select_option(label="Texas")
-        expect(page.locator("main")).to_contain_text(COUNTRY.total)
+    if COUNTRY.buyer_id:
+        page.locator("details:has(#vat_id) summary").click()
+        page.locator("#vat_id").fill(COUNTRY.buyer_id)
+    if region := COUNTRY.details.get("State or province"):
+        page.locator("#region").select_option(label=region)
+        expect(page.locator("main")).to_contain_text(COUNTRY.taxes[-1] if COUNTRY.taxes else COUNTRY.total)
     page.locator(f"input[name=payment][value^={payment}]").check()
     page.locator("button.order").click()
 
@@ -109,6 +169,18 @@ def is_mailed(text: str) -> bool:
     mails = (fetch(f"/mail/{mail['number']}") for mail in json.loads(fetch("/mail"))["data"])
     bodies = (email.message_from_bytes(mail, policy=email.policy.default).get_body(("plain",)) for mail in mails)
     return any(body and text in body.get_content() for body in bodies)
+
+
+def check_documents(shopper: Page) -> None:
+    shopper.reload()
+    for tax in COUNTRY.taxes:
+        expect(shopper.locator("main")).to_contain_text(tax)
+        assert is_mailed(tax), tax
+    with shopper.expect_download() as download:
+        shopper.get_by_role("link", name="INV-").click()
+    text = " ".join(PdfReader(download.value.path()).pages[0].extract_text().split())
+    for part in (*COUNTRY.invoice, COUNTRY.buyer_id, "Harbour Tea Ltd", "Ada Lovelace", "Teapot"):
+        assert part in text, f"no {part} in {text}"
 
 
 def go_on(merchant: Merchant, shopper: Page) -> None:
@@ -167,6 +239,8 @@ def main() -> None:
         merchant.send(f"Mark {COUNTRY.total} as paid")
         print(f"{CODE}: a paid order after {merchant.steps} steps")
         assert merchant.steps <= MOST_STEPS
+        if COUNTRY.invoice:
+            check_documents(shopper)
         if CODE == "US":
             go_on(merchant, shopper)
         if CODE == "FR":

@@ -62,7 +62,9 @@ async fn no_role_sees_or_changes_more_than_through_the_api() -> Result<()> {
 
 #[tokio::test]
 async fn an_empty_shop_gets_to_a_paid_order_in_the_browser_alone() -> Result<()> {
-    for country in ["US", "DE", "FR", "GB"] {
+    let is_long = std::env::var("SHOPNODE_TEST_LONG").is_ok_and(|value| value == "1");
+    let further = ["AU", "NZ", "CH"].into_iter().filter(|_| is_long);
+    for country in ["US", "DE", "FR", "GB", "CA"].into_iter().chain(further) {
         visit("console_first_sale_check.py", Content::Empty, &[country]).await?;
     }
     Ok(())

@@ -533,6 +533,27 @@ fn pages_say_what_the_directive_demands_in_the_language_of_the_record() {
 }
 
 #[test]
+fn only_new_documents_follow_the_seller_s_tax_system() {
+    let mut sold = Invoice { language: "en".into(), ..example("quebec") };
+    (sold.seller.address.country, sold.seller.vat_id) = ("AU".into(), Some("51824753556".into()));
+    assert_has(&pages(&sold)[0], &["Invoice|", "Our VAT ID", "51824753556"]);
+    sold.rendering = Rendering::Third;
+    assert_has(&pages(&sold)[0], &["Tax invoice|", "ABN", "51 824 753 556"]);
+    let returned =
+        Invoice { kind: Kind::CreditNote, reason: Some(shop::ledger::Reason::Return), ..sold.clone() };
+    assert_has(&pages(&returned)[0], &["Adjustment note|", "Return: "]);
+
+    let mut swiss = sold.clone();
+    (swiss.seller.address.country, swiss.seller.vat_id) = ("CH".into(), Some("CHE123456788".into()));
+    assert_has(&pages(&swiss)[0], &["CHE-123.456.788 MWST"]);
+    for mut unregistered in [sold, swiss] {
+        (unregistered.groups[0].reason, unregistered.groups[0].taxes) = (None, Vec::new());
+        let page = pages(&unregistered).remove(0);
+        assert!(!page.contains("Tax invoice") && !page.contains("MWST"), "{page}");
+    }
+}
+
+#[test]
 fn a_long_table_repeats_its_head_and_loses_nothing() {
     let pages = pages(&example("long"));
     assert!(pages.len() > 2);
