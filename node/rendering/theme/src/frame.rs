@@ -157,7 +157,7 @@ impl Frame {
         let further = storefront.currencies.iter().copied().filter(|currency| *currency != settings.currency);
         let currencies: Vec<_> = [settings.currency].into_iter().chain(further).collect();
         let language = locale.language.and_then(|wanted| wanted.among(&languages)).unwrap_or(languages[0]);
-        let texts = Texts::read(read, language)?;
+        let texts = Texts::of_storefront(read, language, storefront)?;
         let identity = &storefront.identity;
         let colour = identity.accent.as_deref().and_then(Accent::parse).unwrap_or_default();
         let mut frame = Frame {

@@ -22,6 +22,7 @@ mod payment_due;
 mod plain_text;
 mod samples;
 mod sandbox;
+mod starter;
 #[cfg(test)]
 mod tests;
 mod text_filters;
@@ -33,11 +34,12 @@ mod warnings;
 
 pub use accent::Accent;
 pub use error::ThemeError;
-pub use frame::{Frame, Image, Locale, MenuLink};
+pub use frame::{Frame, Image, Locale, MenuLink, blog_title};
 pub use look::look_hash;
 pub use once::Prepared;
 pub use payment_due::PaymentDue;
 pub use plain_text::plain_lines;
+pub use starter::Starter;
 pub use texts::text_value;
 pub use theme::Theme;
 pub use themes::Themes;

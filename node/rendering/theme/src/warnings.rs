@@ -4,16 +4,18 @@ use std::collections::BTreeSet;
 
 use shop::catalog::category;
 use shop::design::{Design, SHARED_SETTINGS, Section, Values};
-use shop::storefront::{Pages, storefront};
+use shop::storefront::{Pages, edited_texts, storefront};
 use shop::{Detail, detail};
 use shopnode_api_types::design::{
     DesignWarning, Setting, SettingType, ValueGroup, find_setting, placed_sections,
 };
 use shopnode_api_types::member;
+use shopnode_languages::{Texts, offered};
 use storage::{Fault, Read, ReadBytes};
 
 use crate::Theme;
 use crate::look::colour;
+use crate::starter::is_example;
 use crate::theme::STYLES;
 
 /// For text of normal size (WCAG 2.2, section 1.4.3).
@@ -95,6 +97,7 @@ impl Theme {
             let detail = detail!("this section is empty: fill it in, or remove it");
             found.push(DesignWarning::new(pointer, "incomplete", detail));
         }
+        self.check_texts(read, design, &mut found)?;
         let forms = storefront(read)?.settings.forms;
         for (pointer, section) in placed_sections(design) {
             let detail = match (section.kind.as_str(), forms.newsletter, forms.contact) {
@@ -138,6 +141,28 @@ impl Theme {
         }
         found.truncate(MAX_WARNINGS);
         Ok(found)
+    }
+
+    fn check_texts(
+        &self,
+        read: &dyn ReadBytes,
+        design: &Design,
+        found: &mut Vec<DesignWarning>,
+    ) -> Result<(), Fault> {
+        let settings = storefront(read)?.settings;
+        let texts = Texts::read(read, offered(&settings).first().copied().unwrap_or_default())?;
+        let edited = edited_texts(read)?;
+        let to_review = edited.to_review(&settings);
+        for (pointer, text) in self.declarations.texts(design) {
+            if is_example(&texts, text) {
+                let detail = detail!("this is an example: replace it, or empty the field");
+                found.push(DesignWarning::new(pointer, "incomplete", detail));
+            } else if to_review.contains(text) {
+                let detail = detail!("this text has changed: review it under Content > Translations");
+                found.push(DesignWarning::new(pointer, "outdated_translation", detail));
+            }
+        }
+        Ok(())
     }
 
     fn is_blank(&self, section: &Section) -> bool {

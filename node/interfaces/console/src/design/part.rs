@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use shop::catalog::Slug;
-use shop::design::{BODY, Design, Section, default_home};
+use shop::design::{BODY, Design, Section, Values, default_home};
 use shopnode_api_types::storefront::redirect_key;
 use shopnode_gateway::visit::split_language;
 
@@ -54,6 +54,16 @@ struct TypedSection {
     blocks: Vec<Map<String, Value>>,
 }
 
+impl From<Section> for TypedSection {
+    fn from(Section { kind, settings, blocks }: Section) -> Self {
+        Self { kind, settings: typed(&settings), blocks: blocks.iter().map(typed).collect() }
+    }
+}
+
+fn typed(values: &Values) -> Map<String, Value> {
+    values.iter().map(|(name, value)| (name.clone(), json!(value))).collect()
+}
+
 impl Part {
     /// Lists the sections that the page shows, also those that the design leaves implicit.
     pub fn of(design: &Design, place: &Place) -> Part {
@@ -66,15 +76,10 @@ impl Part {
         if matches!(place, Place::Content(_)) && sections.iter().all(|section| section.kind != BODY) {
             sections.insert(0, Section::of_kind(BODY));
         }
-        let typed = |values: &shop::design::Values| {
-            Map::from_iter(values.iter().map(|(name, value)| (name.clone(), json!(value))))
-        };
-        let section = |Section { kind, settings, blocks }| TypedSection {
-            kind,
-            settings: typed(&settings),
-            blocks: blocks.iter().map(typed).collect(),
-        };
-        Part { settings: typed(&design.settings), sections: sections.into_iter().map(section).collect() }
+        Part {
+            settings: typed(&design.settings),
+            sections: sections.into_iter().map(TypedSection::from).collect(),
+        }
     }
 
     /// Sets the value of a field. Returns `None` if its name leads nowhere.
@@ -109,9 +114,8 @@ impl Part {
     }
 
     /// Adds a section at the end, and returns its position.
-    pub fn add(&mut self, kind: &str, has_blocks: bool) -> usize {
-        let blocks = Vec::from_iter(has_blocks.then(Map::new));
-        self.sections.push(TypedSection { kind: kind.to_owned(), settings: Map::new(), blocks });
+    pub fn add(&mut self, section: Section) -> usize {
+        self.sections.push(section.into());
         self.sections.len() - 1
     }
 

@@ -8,11 +8,12 @@ use shop::Code;
 use shopnode_api_types::media::MediaKind;
 use shopnode_app::design::{self, Change};
 use shopnode_gateway::Problem;
+use shopnode_theme::Starter;
 use shopnode_theme::format::encoded;
 
 use super::PATH;
 use super::part::{Part, Place, previewed_path};
-use super::screen::{screen, with_frame};
+use super::screen::{newest_products, screen, with_frame};
 use crate::kit::{Form, Page, malformed};
 
 /// The URLs of the form's files, by the name of their field.
@@ -23,7 +24,7 @@ pub async fn submit(page: Page, form: Form) -> Result<Response, Problem> {
     let stored = Box::pin(upload(&form, &mut uploaded)).await;
     let saved = async {
         stored?;
-        let next = save(&form, &Place::of(&page), &base, &uploaded).await?;
+        let next = save(&page, &form, &base, &uploaded).await?;
         Ok(format!("{PATH}?page={}&{next}", encoded(previewed_path(&page))))
     };
     // Typed values belong to the sections as the form had them, whatever a colleague has moved since.
@@ -52,7 +53,8 @@ async fn upload(form: &Form, uploaded: &mut Uploaded) -> Result<(), Problem> {
 }
 
 /// Returns the query that tells the editor what to show next.
-async fn save(form: &Form, place: &Place, base: &Part, uploaded: &Uploaded) -> Result<String, Problem> {
+async fn save(page: &Page, form: &Form, base: &Part, uploaded: &Uploaded) -> Result<String, Problem> {
+    let place = &Place::of(page);
     let (verb, object) = form.action().split_once(':').unwrap_or((form.action(), ""));
     let mut draft = design::draft(&form.call).await?.value;
     // Nobody publishes or discards changes that they have not been shown.
@@ -70,8 +72,13 @@ async fn save(form: &Form, place: &Place, base: &Part, uploaded: &Uploaded) -> R
     let mut mine = if verb == "undo" { part(form, "_earlier")? } else { typed.clone() };
     let next = match (verb, object.split_once(':')) {
         ("add", _) => {
-            let has_blocks = declarations.sections.get(object).is_some_and(|kind| kind.blocks.is_some());
-            Some(format!("open={}", mine.add(object, has_blocks)))
+            let products = newest_products(page).await?;
+            let photo =
+                products.into_iter().flat_map(|product| product.images).find(|url| url.starts_with('/'));
+            let texts = page.shop_texts()?;
+            let starter = Starter { texts: &texts, photo };
+            let section = declarations.sections.get(object).map(|kind| starter.section(object, kind));
+            section.map(|section| format!("open={}", mine.add(section)))
         }
         ("arrange", Some((item, how @ ("new" | "copy")))) => {
             mine.arrange(item, how).map(|at| format!("open={at}"))

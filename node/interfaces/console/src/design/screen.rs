@@ -2,8 +2,8 @@
 
 use axum::response::{IntoResponse, Response};
 use http::header::{CONTENT_SECURITY_POLICY, HeaderValue};
-use serde_json::{Value, json};
-use shop::catalog::{Products, ProductsByStatus, Status};
+use serde_json::json;
+use shop::catalog::{Product, Products, ProductsByStatus, Status};
 use shop::user::Scope;
 use shop::version::DESIGN_SINCE;
 use shopnode_api_types::design::MAX_SECTIONS;
@@ -42,7 +42,8 @@ pub async fn screen(page: &Page, base: Option<Part>) -> Result<Screen, Problem> 
         return Ok(page.show("design/unavailable.html", json!({"themes": themes})));
     }
     let (draft, declared) = (design::draft(call).await?.value, design::declarations(call).await?.value);
-    let (place, targets, products) = (Place::of(page), targets(page).await?, products(page).await?);
+    let (place, targets, products) = (Place::of(page), targets(page).await?, newest_products(page).await?);
+    let products = Vec::from_iter(products.into_iter().map(|product| (product.slug, product.title)));
     let part = json!(base.unwrap_or_else(|| Part::of(&draft.design, &place)));
     let warnings =
         Vec::from_iter(draft.warnings.iter().map(|warning| with_keyed(warning, "detail", &warning.detail)));
@@ -63,13 +64,13 @@ fn preview(page: &Page) -> Option<String> {
     Some(path.unwrap_or(&url).to_owned())
 }
 
-async fn products(page: &Page) -> Result<Vec<Value>, Problem> {
+pub async fn newest_products(page: &Page) -> Result<Vec<Product>, Problem> {
     let most = if page.may(Scope::CatalogRead) { PRODUCTS } else { 0 };
     let seen = page.call.read(move |view| {
         let mut found = Vec::new();
         for entry in view.scan(Span::<ProductsByStatus>::prefix(&Status::Published).reversed()).take(most) {
             let ((_, id), _) = entry?;
-            found.extend(view.get::<Products>(&id)?.map(|product| json!([product.slug, product.title])));
+            found.extend(view.get::<Products>(&id)?);
         }
         Ok(found)
     });
