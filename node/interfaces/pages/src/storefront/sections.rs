@@ -2,7 +2,6 @@
 
 use shop::catalog::{Category, Slug, category};
 use shop::design::{BODY, Section, SettingValue};
-use shop::pagination::MAX_LIMIT;
 use shop::storefront::Link;
 use shopnode_api_types::Limit;
 use shopnode_api_types::catalog::SearchQuery;
@@ -47,12 +46,12 @@ impl Sections {
                 } else if setting.kind == SettingType::Products {
                     sections.add_products(visit, call, &mut shown, &setting.name, &wanted).await?;
                 } else {
-                    let reader = visit.clone();
                     let found = call.read(move |view| match wanted.is_empty() {
-                        true => Ok(tiles(&reader, view, children(view, None)?, TILES)?),
-                        false => Ok(tiles(&reader, view, existing(view, &wanted)?, MAX_LIMIT)?),
+                        true => Ok(Vec::from_iter(children(view, None)?.into_iter().take(TILES))),
+                        false => Ok(existing(view, &wanted)?),
                     });
-                    shown.set(&setting.name, &found.await?.value);
+                    let tiles = tiles(visit, call, found.await?.value, &mut sections.shows).await?;
+                    shown.set(&setting.name, &tiles);
                 }
             }
             sections.list.push(shown);
