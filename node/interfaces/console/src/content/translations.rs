@@ -6,11 +6,12 @@ use axum::response::Response;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 use shop::catalog::LineField;
-use shop::storefront::{StorefrontSettings, article_listings};
+use shop::storefront::{EditedTexts, StorefrontSettings, article_listings, edited_texts};
 use shop::user::Scope;
 use shopnode_api_types::member;
 use shopnode_app::design;
 use shopnode_gateway::Problem;
+use shopnode_theme::blog_title;
 
 use super::{read_storefront, save_storefront};
 use crate::kit::{Form, Page, Screen};
@@ -68,6 +69,8 @@ fn originals(page: &Page, settings: &StorefrontSettings) -> Result<Vec<(&'static
     let tags =
         articles.iter().flat_map(|(_, listing)| &listing.tags).filter(|_| page.may(Scope::CatalogRead));
     all.extend(tags.map(|tag| ("blog", tag)));
+    let blogs = BTreeSet::from_iter(articles.iter().map(|((_, (blog, _)), _)| blog_title(blog)));
+    all.extend(blogs.iter().filter(|_| page.may(Scope::CatalogRead)).map(|title| ("blog", title)));
     let translated = language(page, settings).and_then(|language| settings.translations.get(language));
     all.extend(translated.into_iter().flat_map(BTreeMap::keys).map(|text| ("other", text)));
     let mut seen = BTreeSet::new();
@@ -78,32 +81,68 @@ fn originals(page: &Page, settings: &StorefrontSettings) -> Result<Vec<(&'static
         .collect())
 }
 
+fn edited(page: &Page) -> Result<EditedTexts, Problem> {
+    Ok(page.call.app.read_now(|view| Ok(edited_texts(view)?))?.value)
+}
+
 pub async fn show(page: Page) -> Result<Screen, Problem> {
     let storefront = read_storefront(&page.call).await?;
-    let language = language(&page, &storefront.settings);
-    let translated = language.and_then(|language| storefront.settings.translations.get(language));
-    let record: BTreeMap<_, _> =
-        translated.into_iter().flatten().map(|(text, other)| (field(text), other)).collect();
-    let texts = originals(&page, &storefront.settings)?.into_iter();
-    let texts: Vec<_> =
-        texts.map(|(place, text)| json!({"place": place, "field": field(&text), "original": text})).collect();
+    let settings = &storefront.settings;
+    let language = language(&page, settings);
+    let translated = language.and_then(|tag| settings.translations.get(tag)).cloned().unwrap_or_default();
+    let edited = edited(&page)?;
+    let outdated = edited.outdated(&translated);
+    let mut record =
+        BTreeMap::from_iter(translated.iter().map(|(text, other)| (field(text), other.as_str())));
+    record.extend(outdated.iter().map(|it| (field(it.text), it.translation)));
+    let mut originals = originals(&page, settings)?;
+    let needs_review = |tag: &&String| {
+        let outdated = settings.translations.get(*tag).map(|it| edited.outdated(it)).unwrap_or_default();
+        outdated.iter().any(|it| originals.iter().any(|(_, text)| text == it.text))
+    };
+    let to_review = Vec::from_iter(further(settings).filter(needs_review));
+    // An earlier wording is shown with the text that has replaced it.
+    originals.retain(|(place, text)| *place != "other" || outdated.iter().all(|it| it.earlier != text));
+    let texts = Vec::from_iter(originals.iter().map(|(place, text)| {
+        let outdated = outdated.iter().find(|it| it.text == text);
+        let place = if outdated.is_some() { "review" } else { *place };
+        json!({"place": place, "field": field(text), "original": text, "outdated": outdated})
+    }));
     let content = json!({
-        "language": language, "further": Vec::from_iter(further(&storefront.settings)), "texts": texts, "record": record,
-        "revision": storefront.revision,
+        "language": language, "further": Vec::from_iter(further(settings)), "to_review": to_review, "texts": texts,
+        "record": record, "revision": storefront.revision,
     });
     Ok(page.show("content/translations.html", content))
+}
+
+/// Returns the merge patch for the translations that were changed or confirmed.
+fn changed_texts(
+    page: &Page,
+    form: &Form,
+    settings: &StorefrontSettings,
+) -> Result<Map<String, Value>, Problem> {
+    let changes = BTreeMap::from_iter(form.changes()?.into_iter().map(|change| (change.name, change.after)));
+    let edited = edited(page)?;
+    let mut texts = Map::new();
+    for (_, text) in originals(page, settings)? {
+        let name = field(&text);
+        let translation = match changes.get(name.as_str()) {
+            // Without a translation of its own, the text would get the outdated one back.
+            Some(Value::Null) if edited.0.contains_key(&text) => json!(text),
+            Some(typed) => typed.clone(),
+            None if changes.contains_key(format!("{name}-reviewed").as_str()) => json!(form.text(&name)),
+            None => continue,
+        };
+        texts.insert(text, translation);
+    }
+    Ok(texts)
 }
 
 pub async fn save(page: Page, form: Form) -> Response {
     let saved = async {
         let settings = read_storefront(&form.call).await?.settings;
         let language = language(&page, &settings).map_or("", String::as_str);
-        let changes: BTreeMap<_, _> =
-            form.changes()?.into_iter().map(|change| (change.name, change.after)).collect();
-        let changed =
-            |(_, text): (&str, String)| changes.get(field(&text).as_str()).map(|after| (text, after.clone()));
-        let texts: Map<String, Value> =
-            originals(&page, &settings)?.into_iter().filter_map(changed).collect();
+        let texts = changed_texts(&page, &form, &settings)?;
         let saved = save_storefront(&form, json!({"translations": {language: texts}})).await;
         let at = member("/translations", language);
         let at_field = |problem: Problem, text: &String| {

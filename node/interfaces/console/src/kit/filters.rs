@@ -8,7 +8,7 @@ use minijinja::value::{Kwargs, Serde, Value};
 use minijinja::{Environment, Error, ErrorKind, State};
 use shop::bill::UnitPrice;
 use shop::pricing::Area;
-use shop::storefront::storefront;
+use shop::storefront::{live_edited_texts, storefront};
 use shop::user::{Address, Scopes};
 use shop::{Currency, Detail, Money, Timestamp};
 use shopnode_languages::{Language, Texts, known, offered};
@@ -50,6 +50,7 @@ pub(super) fn add_to(templates: &mut Environment<'static>) {
         let seen = reader(state)?.page.call.app.read_now(|view| Ok(offered(&storefront(view)?.settings)));
         Ok::<_, Error>(Value::from(Serde(seen.map_err(|problem| invalid(problem.detail()))?.value)))
     });
+    templates.add_function("translations_to_review", translations_to_review);
     templates.add_filter("language", language_name);
     templates.add_filter("country", |state: &State, code: &str| {
         Ok::<_, Error>(texts(state)?.country(code).to_owned())
@@ -93,6 +94,15 @@ pub(super) fn invalid(error: impl ToString) -> Error {
 
 fn reader(state: &State) -> Result<Arc<Reader>, Error> {
     state.lookup("_reader").and_then(|reader| reader.downcast_object()).ok_or_else(|| invalid("no request"))
+}
+
+fn translations_to_review(state: &State) -> Result<usize, Error> {
+    let seen = reader(state)?.page.call.app.read_now(|view| {
+        let settings = storefront(view)?.settings;
+        let edited = live_edited_texts(view)?;
+        Ok(edited.to_review(&settings).len())
+    });
+    Ok(seen.map_err(|problem| invalid(problem.detail()))?.value)
 }
 
 fn language(state: &State) -> Result<Language, Error> {

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
-use shop::catalog::{Sku, Slug};
+use shop::catalog::{ProductDetails, Sku, Slug};
 use shop::detail;
 use shop::ids::LocationId;
 use shopnode_api_types::catalog::{ProductInput, ProductView, generated_sku, readable_slug};
@@ -41,7 +41,10 @@ pub(super) fn read(
         put(&mut body, &["slug"], json!(free_slug.or_else(|| readable_slug(&title))));
     }
     let mut variants = take_items(&mut body, "variants");
-    let names = options::apply(&take_items(&mut body, "options"), &mut variants)?;
+    let typed_options = take_items(&mut body, "options");
+    let names = options::apply(&typed_options, &mut variants)?;
+    let renamed_options =
+        Vec::from_iter(typed_options.iter().filter_map(|it| it["was"].as_str().zip(it["name"].as_str())));
     // The one SKU of a new product's form starts the SKU of each variant.
     let typed = variants
         .first_mut()
@@ -101,6 +104,9 @@ pub(super) fn read(
     crate::line_fields::add_keys(&mut body, "/details/line_fields")?;
     let mut input: ProductInput = from_value(body)?;
     input.details.image_texts.retain(|url, _| input.images.contains(url));
+    if let Some(current) = current {
+        keep_translations(&current.details, &mut input.details, renamed_options);
+    }
     // The form names the variants of an image by the SKUs that it showed.
     let now = BTreeMap::from_iter(
         input.variants.iter().filter_map(|variant| Some((variant.previous_sku.as_ref()?, &variant.sku))),
@@ -122,6 +128,33 @@ pub(super) fn read(
         });
     }
     Ok(input)
+}
+
+/// Translations are keyed by the text that the form showed. This copies them to the edited text.
+fn keep_translations(
+    before: &ProductDetails,
+    after: &mut ProductDetails,
+    renamed_options: Vec<(&str, &str)>,
+) {
+    let mut edits = renamed_options;
+    for (url, new) in &after.image_texts {
+        edits.extend(before.image_texts.get(url).map(|old| (old.as_str(), new.as_str())));
+    }
+    for new in after.line_fields.iter() {
+        let old = before.line_fields.iter().find(|old| old.key == new.key);
+        edits.extend(old.map(|old| (old.label.as_str(), new.label.as_str())));
+    }
+    // An outdated translation must not hide a new safety warning.
+    let words = |text: &str| text.to_lowercase().replace(|sign: char| !sign.is_alphanumeric(), "");
+    let warnings = before.safety.warnings.as_deref().zip(after.safety.warnings.as_deref());
+    edits.extend(warnings.filter(|(old, new)| words(old) == words(new)));
+    for translation in after.translations.values_mut() {
+        for (old, new) in &edits {
+            if let Some(kept) = translation.texts.get(*old).cloned() {
+                translation.texts.entry((*new).to_owned()).or_insert(kept);
+            }
+        }
+    }
 }
 
 /// Returns the title of a new product, and the option values of each variant whose SKU is made from the slug.
