@@ -16,6 +16,7 @@ use shopnode_app::articles::{Audience, delete_article, find_article, list_articl
 use shopnode_gateway::{Problem, expected_revision, parse_id};
 use shopnode_theme::format::encoded;
 
+use super::menus::unlinked_blogs;
 use super::pages::editable;
 use super::read_storefront;
 use crate::kit::{Form, Page, Screen, done};
@@ -39,7 +40,8 @@ pub async fn list(page: Page) -> Result<Screen, Problem> {
         let query = ArticlesQuery { limit: Limit::new(ROWS), ..page.query(&[])? };
         Ok::<_, Problem>(json!({"list": list_articles(&page.call, query, Audience::Staff).await?.value}))
     };
-    page.list("content/articles.html", found.await)
+    let unlinked = unlinked_blogs(&page).await?;
+    Ok(page.list("content/articles.html", found.await)?.and(json!({"unlinked": unlinked})))
 }
 
 pub async fn blank(page: Page) -> Result<Screen, Problem> {
@@ -65,7 +67,8 @@ async fn screen(page: &Page, key: Option<ArticleKey>) -> Result<Screen, Problem>
     let (languages, blogs) = (read_storefront(&page.call).await?.settings.languages, blogs(page).await?);
     let content =
         json!({"article": article, "is_scheduled": is_scheduled, "languages": languages, "blogs": blogs});
-    Ok(page.show("content/article.html", content))
+    let unlinked = unlinked_blogs(page).await?;
+    Ok(page.show("content/article.html", content).and(json!({"unlinked": unlinked})))
 }
 
 pub async fn create(page: Page, form: Form) -> Response {

@@ -1,21 +1,63 @@
 //! The menus in the storefront's header and footer.
 
+use std::collections::BTreeMap;
+
 use axum::response::Response;
 use serde_json::{Value, json};
-use shop::storefront::Storefront;
+use shop::catalog::Slug;
+use shop::storefront::{Link, MenuItem, Menus, StorefrontSettings};
 use shop::user::Scope;
-use shopnode_api_types::Limit;
-use shopnode_api_types::storefront::ContentQuery;
+use shopnode_api_types::storefront::{ContentQuery, redirect_key};
+use shopnode_api_types::{Limit, from_value};
 use shopnode_app::storefront::list_pages;
 use shopnode_gateway::Problem;
+use shopnode_languages::{Language, offered};
+use shopnode_theme::{Frame, Locale, MenuLink};
 
 use super::positions::{arranged, numbered};
 use super::{read_storefront, save_storefront};
 use crate::discounts::collections;
 use crate::kit::{Form, Page, Screen};
 
-fn record(storefront: &Storefront) -> Value {
-    numbered(json!({"menus": storefront.settings.menus}))
+fn record(menus: &Menus) -> Value {
+    numbered(json!({"menus": menus}))
+}
+
+/// Returns the merchant's menus. In the place of an empty one, it has what shoppers see in this language.
+fn shown(page: &Page, settings: &StorefrontSettings, language: Option<Language>) -> Result<Menus, Problem> {
+    let app = &page.call.app;
+    let read = app.read_now(|view| {
+        let frame = Frame::read(view, &page.settings, settings, Locale { language, currency: None }, "")?;
+        Ok(frame.with_blogs(view, settings, app.clock.now())?)
+    });
+    let frame = read?.value;
+    let all_products = item(&frame.all_products_link());
+    let mut menus = settings.menus.clone();
+    if menus.main.is_empty() {
+        menus.main = frame.menu.iter().map(item).collect();
+    }
+    if menus.footer.is_empty() {
+        let others = menus
+            .main
+            .iter()
+            .filter(|it| !it.url.as_ref().is_some_and(|url| url.ends_with("/collections/all")));
+        let links = others.chain([&all_products]).filter_map(|it| link(&it.title, it.url.as_deref()));
+        let title = frame.texts.get("frame", "shop").to_owned();
+        menus.footer.push(MenuItem { title, url: None, links: links.collect() });
+    }
+    if menus.main.is_empty() {
+        menus.main.push(all_products);
+    }
+    Ok(menus)
+}
+
+fn item(shown: &MenuLink) -> MenuItem {
+    let links = shown.links.iter().filter_map(|it| link(&it.title, it.url.as_deref())).collect();
+    MenuItem { title: shown.title.clone(), url: shown.url.clone(), links }
+}
+
+fn link(title: &str, url: Option<&str>) -> Option<Link> {
+    Some(Link { title: title.to_owned(), url: url?.to_owned() })
 }
 
 /// Returns the collections, pages and blogs that the field of a link suggests.
@@ -32,14 +74,62 @@ pub async fn targets(page: &Page) -> Result<Value, Problem> {
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
     let (storefront, targets) = (read_storefront(&page.call).await?, targets(&page).await?);
-    let content = json!({"record": record(&storefront), "revision": storefront.revision});
+    let menus = shown(&page, &storefront.settings, None)?;
+    let content =
+        json!({"record": record(&menus), "own": storefront.settings.menus, "revision": storefront.revision});
     Ok(page.show("content/menus.html", content).and(targets))
 }
 
 pub async fn save(page: Page, form: Form) -> Response {
     let saved = async {
         let current = read_storefront(&form.call).await?;
-        save_storefront(&form, arranged(&current, form.patch(&record(&current))?)?).await
+        let menus = shown(&page, &current.settings, None)?;
+        let mut patch = arranged(&current, form.patch(&record(&menus))?)?;
+        add_translations(&page, &current.settings, &menus, &mut patch)?;
+        save_storefront(&form, patch).await
     };
-    form.submit(saved, show(page)).await
+    form.submit(saved, show(page.clone())).await
+}
+
+/// An automatic menu is translated by its collections. Once it is the merchant's own, it needs those titles as translations.
+fn add_translations(
+    page: &Page,
+    settings: &StorefrontSettings,
+    menus: &Menus,
+    patch: &mut Value,
+) -> Result<(), Problem> {
+    let Ok(changed) = from_value::<Menus>(patch["menus"].clone()) else { return Ok(()) };
+    let tags: BTreeMap<_, _> = settings.translations.keys().map(|tag| (tag.clone(), tag.as_str())).collect();
+    for language in offered(settings).into_iter().skip(1) {
+        let translated = shown(page, settings, Some(language))?;
+        // A regional language may use the translations of a related one, which its own would hide.
+        let tag = language.pick(&tags).copied().unwrap_or(language.tag());
+        let known = settings.translations.get(tag);
+        for (title, translation) in titles(menus).zip(titles(&translated)) {
+            let is_known = known.is_some_and(|texts| texts.contains_key(title));
+            if title != translation && !is_known && titles(&changed).any(|saved| saved == title) {
+                patch["translations"][tag][title] = json!(translation);
+            }
+        }
+    }
+    Ok(())
+}
+
+fn titles(menus: &Menus) -> impl Iterator<Item = &String> {
+    let items = menus.main.iter().chain(&menus.footer);
+    items.flat_map(|item| [&item.title].into_iter().chain(item.links.iter().map(|link| &link.title)))
+}
+
+/// Returns the blogs that neither of the merchant's menus links to.
+pub async fn unlinked_blogs(page: &Page) -> Result<Vec<Slug>, Problem> {
+    let Menus { main, footer } = read_storefront(&page.call).await?.settings.menus;
+    let blogs = super::articles::blogs(page).await?;
+    let mut urls = Vec::new();
+    for item in main.iter().chain(&footer) {
+        urls.extend(
+            item.url.iter().chain(item.links.iter().map(|link| &link.url)).map(|url| redirect_key(url)),
+        );
+    }
+    let is_linked = |blog: &Slug| main.is_empty() || urls.contains(&redirect_key(&format!("/blogs/{blog}")));
+    Ok(blogs.into_iter().filter(|blog| !is_linked(blog)).collect())
 }
