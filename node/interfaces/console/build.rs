@@ -1,8 +1,10 @@
-//! Lists `files/`, so that a new file is compiled into the binary without further steps.
+//! Lists `files/` and the manual, so that a new file is compiled into the binary without further steps.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
+
+const MANUAL: &str = "../../../docs";
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo::rerun-if-changed=files");
@@ -13,7 +15,28 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         let name = path.strip_prefix("files")?;
         writeln!(list, r#"({name:?}, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/", {path:?}))),"#)?;
     }
-    Ok(fs::write(Path::new(&env::var("OUT_DIR")?).join("files.rs"), format!("&[{list}]"))?)
+    let out = PathBuf::from(env::var("OUT_DIR")?);
+    fs::write(out.join("files.rs"), format!("&[{list}]"))?;
+    list_manual(&out)
+}
+
+/// The binary includes copies, so that a change of the manual alone rebuilds a release, but not every test.
+fn list_manual(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
+    if env::var("PROFILE")? == "release" {
+        println!("cargo::rerun-if-changed={MANUAL}");
+    }
+    let (mut paths, mut list) = (Vec::new(), String::new());
+    find(Path::new(MANUAL), &mut paths)?;
+    paths.retain(|path| {
+        path.extension().is_some_and(|it| it == "md") || path.starts_with(Path::new(MANUAL).join("guide"))
+    });
+    paths.sort();
+    for (number, path) in paths.iter().enumerate() {
+        let name = path.strip_prefix(MANUAL)?;
+        fs::write(out.join(format!("manual-{number}")), fs::read(path)?)?;
+        writeln!(list, r#"({name:?}, include_bytes!(concat!(env!("OUT_DIR"), "/manual-{number}"))),"#)?;
+    }
+    Ok(fs::write(out.join("manual.rs"), format!("&[{list}]"))?)
 }
 
 fn find(directory: &Path, found: &mut Vec<PathBuf>) -> io::Result<()> {

@@ -13,6 +13,7 @@ mod invoices;
 mod kit;
 mod labels;
 mod line_fields;
+mod manual;
 mod order_changes;
 mod orders;
 mod products;
@@ -43,6 +44,7 @@ pub fn routes(routes: Routes) -> Routes {
         kit::routes,
         labels::routes,
         line_fields::routes,
+        manual::routes,
         order_changes::routes,
         orders::routes,
         products::routes,

@@ -28,8 +28,13 @@ pub fn routes(routes: Routes) -> Routes {
     routes
         .get("/console", show, Policy::any_staff())
         .post("/console", checklist::answer, op::PatchSettings)
+        .get("/console/settings", settings, Policy::any_staff())
         .get("/console/settings/next", checklist::next, op::PatchSettings)
         .get("/console/search", search::show, op::SearchEverything)
+}
+
+async fn settings(page: Page) -> Screen {
+    page.show("home/settings.html", json!({}))
 }
 
 async fn show(page: Page) -> Result<Screen, Problem> {
@@ -82,6 +87,7 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         "sales": sales?, "newest": newest?, "findings": findings?.map(crate::system::keyed_findings), "checklist": checklist?, "sample": sample?.flatten().map(|sample| sample.path),
         "returns": returns?, "shipping_problems": shipping_problems?, "has_sandbox": has_sandbox(&page),
         "withdrawals": withdrawals?, "restored_at": restored_at, "has_applications": has_applications?,
+        "tax_rules": crate::invoices::country::tax_rules(&page, page.settings.country.as_deref()),
         "can_skip": page.call.app.health.active_version() >= COUNTRY_SINCE,
         "hidden_from_public": page.settings.hidden_from_public,
         "outdated_files": outdated_files,

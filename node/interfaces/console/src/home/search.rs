@@ -1,4 +1,4 @@
-//! The search for everything. The template adds the console's own pages.
+//! The search for everything: records, and the console's own pages and settings.
 
 use axum::response::{IntoResponse, Response};
 use serde_json::json;
@@ -11,6 +11,7 @@ use shopnode_pages::see_other;
 use shopnode_theme::format::encoded;
 
 use crate::kit::Page;
+use crate::kit::directory::find_pages;
 
 const TEMPLATE: &str = "home/search.html";
 
@@ -20,14 +21,18 @@ pub async fn show(page: Page) -> Result<Response, Problem> {
     let is_brief = page.parameter("brief") == Some("true");
     let query = FindQuery { q: Private(words.to_owned()), limit: Limit::new(if is_brief { 4 } else { 10 }) };
     let found = find(&page.call, query).await.map(|found| found.value);
-    if let Some(meant) = found.as_ref().ok().filter(|_| !is_brief).and_then(meant) {
+    let theme = page.call.app.read_now(|view| Ok(page.call.app.themes.live(view)?))?.value;
+    let screens = find_pages(words, page.language, &theme.declarations.settings);
+    if let Some(meant) = found.as_ref().ok().filter(|_| !is_brief).and_then(meant)
+        && (meant.is_exact || screens.is_empty())
+    {
         return Ok(see_other(&address(meant)));
     }
     let content = found.map(|Matches { data, has_more, is_incomplete }| {
         let matches: Vec<_> = data.iter().map(|found| (address(found), found)).collect();
         json!({"matches": matches, "has_more": has_more, "is_incomplete": is_incomplete})
     });
-    Ok(page.list(TEMPLATE, content)?.into_response())
+    Ok(page.list(TEMPLATE, content)?.and(json!({"screens": screens})).into_response())
 }
 
 /// Returns the only exact match, or else the only match.

@@ -1,5 +1,6 @@
 //! What all pages of the console share. The crate's README shows how a page uses it.
 
+pub mod directory;
 mod files;
 mod filters;
 mod form;

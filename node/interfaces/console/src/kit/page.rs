@@ -219,28 +219,29 @@ impl Screen {
             is_explained: AtomicBool::new(false),
         };
         let frame = context! {
-            lang => page.language.tag(),
-            path => page.call.path.as_str(),
-            asked => Value::from(Serde(reader.asked())),
-            frame => context! {
-                shop => page.settings.store_name.as_str(),
-                currency => page.settings.currency.as_str(),
-                zone => page.zone.iana_name().unwrap_or("UTC"),
-                weight_unit => Value::from(Serde(page.settings.weight_unit.unwrap_or_default())),
-                member => name,
-                sends_email => app.sends_email(),
-                can_correct_payments => app.health.active_version() >= shop::version::PAYMENT_CORRECTIONS_SINCE,
-                has_carrier => app.connected().iter().any(|it| it.is_offered && it.shipping.is_some()),
-                is_rehearsal => app.backups.settings.is_rehearsal,
-                version => files.version.as_str(),
-                is_setting_up => is_setting_up,
-                done => page.parameter("done"),
-                undo => page.parameter("undo"),
-                count => page.parameter("count").and_then(|count| count.parse::<u64>().ok()),
-                wrong => Value::from(Serde(wrong)),
-            },
-            _reader => Value::from_object(reader),
-        };
+                   lang => page.language.tag(),
+                   path => page.call.path.as_str(),
+                   asked => Value::from(Serde(reader.asked())),
+                   frame => context! {
+                       shop => page.settings.store_name.as_str(),
+                       currency => page.settings.currency.as_str(),
+                       zone => page.zone.iana_name().unwrap_or("UTC"),
+                       weight_unit => Value::from(Serde(page.settings.weight_unit.unwrap_or_default())),
+                       member => name,
+        help => super::directory::help(&page.call.path),
+                       sends_email => app.sends_email(),
+                       can_correct_payments => app.health.active_version() >= shop::version::PAYMENT_CORRECTIONS_SINCE,
+                       has_carrier => app.connected().iter().any(|it| it.is_offered && it.shipping.is_some()),
+                       is_rehearsal => app.backups.settings.is_rehearsal,
+                       version => files.version.as_str(),
+                       is_setting_up => is_setting_up,
+                       done => page.parameter("done"),
+                       undo => page.parameter("undo"),
+                       count => page.parameter("count").and_then(|count| count.parse::<u64>().ok()),
+                       wrong => Value::from(Serde(wrong)),
+                   },
+                   _reader => Value::from_object(reader),
+               };
         let values = content.into_iter().fold(frame, |values, more| context! { ..values, ..more });
         let text = files.templates.get_template(template).and_then(|template| template.render(values));
         let text = text.map_err(|error| {
