@@ -19,6 +19,8 @@ MIN_PAGES = 90
 def kind(url: str) -> str:
     """Returns what two addresses share if they show the same page with other records."""
     steps = [re.sub(r"^(\w+_\w{26}|\d+)$", "*", step) for step in urlsplit(url).path.split("/")[2:]]
+    if steps[:1] == ["manual"]:
+        return "/".join(steps[:-1])
     if len(steps) > 1 and steps[0] not in NAMED and steps[1] not in ("new", "~new", "grid", "change", "delete", "print", "ship",
                                                                      "guests", "guest", "privacy", "item", "views", "images"):
         steps[1] = "*"
@@ -43,7 +45,7 @@ def starts() -> list[str]:
     for type_name in ("list", "number", "video"):
         api("POST", "/admin/v1/product-fields", {"key": f"{type_name}_{name[:8]}", "label": f"A {type_name}", "type": type_name})
     unwanted = api("POST", "/admin/v1/products", {"title": "Unwanted", "slug": name, "variants": [{"sku": name}]})
-    return ["", "/search?q=tea", "/search?q=zzzzzz", "/orders?q=zzzzzz", "/orders?view=to_ship", f"/orders/print?orders={some}",
+    return ["", "/settings", "/search?q=tea", "/search?q=zzzzzz", "/orders?q=zzzzzz", "/orders?view=to_ship", f"/orders/print?orders={some}",
             f"/orders/ship?orders={some}", f"/drafts/{draft['id']}/payment", f"/products/change?ids={guest['lines'][0]['product_id']}",
             f"/orders/{sent['id']}/return", "/orders/past", "/labels", "/customers/guest?email=gus@example.com", "/customers/privacy?email=gus@example.com",
             f"/products/delete?ids={unwanted['id']},{guest['lines'][0]['product_id']}",

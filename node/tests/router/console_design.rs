@@ -54,11 +54,13 @@ async fn sections_and_blocks_are_arranged_in_a_draft_and_then_published() {
         page = press(&mut browser, &page, action, typed.as_slice()).await;
         assert_eq!(page.status, 200, "{action}: {}", page.text);
     }
+    assert!(page.text.contains("is an example"), "{}", page.text);
     assert_eq!(design(&harness, "").await, before);
     page = press(&mut browser, &page, "publish", &[("pages/2027/0/settings/title", "Ask")]).await;
     let mut expected = before.clone();
+    let blocks = json!([{"question": "B?"}, {"question": "A?", "answer": "Write your answer here."}]);
     expected["pages"]["2027"] = json!([
-        {"kind": "questions", "settings": {"title": "Ask"}, "blocks": [{"question": "B?"}, {"question": "A?"}]},
+        {"kind": "questions", "settings": {"title": "Ask"}, "blocks": blocks},
         {"kind": "body", "settings": {}, "blocks": []},
     ]);
     assert_eq!(design(&harness, "").await, expected);

@@ -46,3 +46,46 @@ async fn the_home_page_ticks_its_checklist_and_hides_what_the_scopes_do_not_allo
     assert!(page.contains("Low stock"), "{page}");
     assert!(["19.98", "To ship", "Set up your shop"].iter().all(|hidden| !page.contains(hidden)), "{page}");
 }
+
+#[tokio::test]
+async fn the_console_finds_its_settings_in_both_languages() {
+    let harness = shop().await;
+    let results = async |scopes: &str, words: &str| {
+        let page =
+            harness.call(&format!("GET /console/search?q={words}"), &[&key(&harness, scopes)], "").await;
+        page.text.split_once("id=\"results\"").unwrap().1.replace("&#x2f;", "/")
+    };
+    for (words, path) in [
+        ("newsletter", "settings/forms"),
+        ("logo", "theme?open=group1"),
+        ("VAT", "settings/tax"),
+        ("MwSt.", "settings/tax"),
+        ("Stripe", "settings/payments"),
+        ("IBAN", "settings/payments"),
+        ("time+zone", "settings/shop"),
+        ("Waehrung", "settings/shop"),
+        ("Schrift", "settings/fonts"),
+        ("Impressum", "pages"),
+    ] {
+        let link = format!("href=\"/console/{path}\"");
+        assert!(results("*", words).await.contains(&link), "{words}");
+        assert!(!results("stock:read", words).await.contains(&link), "{words}");
+    }
+    let settings = harness.admin("GET /console/settings", &[], "").await.text;
+    assert!(settings.contains("<h2>Selling</h2>"), "{settings}");
+}
+
+#[tokio::test]
+async fn help_opens_the_guide_whose_links_and_images_work() {
+    let harness = shop().await;
+    let open = async |path: &str| harness.admin(&format!("GET /console/{path}"), &[], "").await;
+    let tax = open("settings/tax").await.text.replace("&#x2f;", "/");
+    assert!(tax.contains("href=\"/console/manual/guide/shipping-and-tax.md\""), "{tax}");
+    let guide = open("manual/guide/payments.md").await.text;
+    assert!(guide.contains("href=\"../paypal.md#connect-paypal\""), "{guide}");
+    assert!(guide.contains("src=\"images/bank-transfer.jpg\""), "{guide}");
+    assert!(open("manual/paypal.md").await.text.contains("id=\"connect-paypal\""));
+    assert_eq!(open("manual/guide/images/bank-transfer.jpg").await.header("content-type"), "image/jpeg");
+    assert!(!open("manual/contributing.md").await.text.contains("href=\"../"));
+    assert_eq!(open("manual/nothing.md").await.status, 404);
+}

@@ -13,6 +13,9 @@ def add_a_section_to_the_home_page(merchant: Merchant) -> None:
     merchant.click("Add a section")
     merchant.click("Promise", page.locator("#panel-add"))
     heading = page.get_by_role("textbox", name="Heading", exact=True)
+    expect(page.locator("iframe").first.content_frame.get_by_text("Your heading", exact=True)).to_be_visible()
+    page.get_by_role("textbox", name="Text", exact=True).clear()
+    heading.clear()
     # The shop stores the text without its last space. The field keeps that, and the focus.
     heading.press_sequentially("Packed by ")
     expect(page.locator("iframe").first.content_frame.get_by_text("Packed by", exact=True)).to_be_in_viewport()

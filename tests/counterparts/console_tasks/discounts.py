@@ -10,6 +10,7 @@ from typing import Any
 from zoneinfo import ZoneInfo
 
 from browser import fetch
+from browser import SHOP
 from merchant import Merchant, api, task
 from playwright.sync_api import expect
 
@@ -141,6 +142,24 @@ def put_a_link_first_in_the_main_menu(merchant: Merchant) -> None:
     api("PATCH", "/admin/v1/storefront", {"menus": before})
 
 
+@task(4)
+def add_a_link_to_the_automatic_menu(merchant: Merchant) -> None:
+    def german_menu() -> list[str]:
+        merchant.page.goto(f"{SHOP}/de")
+        return merchant.page.locator("#menu li a:not([lang])").all_text_contents()
+
+    before = api("GET", "/admin/v1/storefront")["menus"]
+    api("PATCH", "/admin/v1/storefront", {"menus": {"main": []}})
+    shown = german_menu()
+    merchant.start()
+    for control in ("Content", "Menus", "Add an entry"):
+        merchant.click(control)
+    merchant.fill({"Title": "Outlet", "Link": "/collections/all"}, merchant.page.get_by_role("group", name="New entry"))
+    merchant.send("Save")
+    assert german_menu() == [*shown, "Outlet"] and len(shown) > 1, shown
+    api("PATCH", "/admin/v1/storefront", {"menus": before})
+
+
 @task(3)
 def translate_the_announcement(merchant: Merchant) -> None:
     text, before = unique("Closed"), api("GET", "/admin/v1/storefront")
@@ -150,7 +169,14 @@ def translate_the_announcement(merchant: Merchant) -> None:
     merchant.click("Translations")
     merchant.send("Save", {text: "Geschlossen"})
     assert api("GET", "/admin/v1/storefront")["translations"]["de"] == {**before["translations"]["de"], text: "Geschlossen"}
-    api("PATCH", "/admin/v1/storefront", {"announcement": before["announcement"], "translations": {"de": {text: None}}})
+    assert merchant.steps == 3
+
+    api("PATCH", "/admin/v1/storefront", {"announcement": f"{text}!"})
+    merchant.start()
+    merchant.click("Review the translations of 1 changed text")
+    merchant.send("Save", {"The translation is still correct": True})
+    assert api("GET", "/admin/v1/storefront")["translations"]["de"][f"{text}!"] == "Geschlossen"
+    api("PATCH", "/admin/v1/storefront", {"announcement": before["announcement"], "translations": {"de": {text: None, f"{text}!": None}}})
 
 
 @task(5)

@@ -162,3 +162,37 @@ async fn an_issued_invoice_keeps_its_bytes_when_its_texts_change() {
         assert!(pdf(&download).await == bytes, "{download}");
     }
 }
+
+#[tokio::test]
+async fn a_right_to_left_language_sets_the_direction() {
+    let shop = Shop::open().await;
+    shop.admin("PUT /admin/v1/languages/ar", json!({"file": "[language]\nname = \"العربية\""})).await;
+    shop.admin("PATCH /admin/v1/storefront", json!({"languages": ["en", "ar"]})).await;
+    for path in ["/ar", "/ar/cart", "/login?language=ar"] {
+        has(&shop.browser().page(path).await, &["<html lang=\"ar\" dir=\"rtl\"", "/rtl.css"]);
+    }
+    assert!(!shop.browser().page("/").await.contains("dir=\"rtl\""));
+}
+
+#[tokio::test]
+async fn edited_texts_stay_translated_and_a_draft_stays_private() {
+    let shop = Shop::open().await;
+    let translations = json!({"de": {"Welcome": "Willkommen", "Express": "Eilpost"}});
+    shop.admin(
+        "PATCH /admin/v1/storefront",
+        json!({"announcement": "Welcome", "translations": translations}),
+    )
+    .await;
+    let express = json!({"name": "express", "title": "Express!", "zone": ["DE"], "price": super::euros(990)});
+    shop.admin("PUT /admin/v1/shipping", json!({"methods": [express]})).await;
+    let draft =
+        shop.admin("PATCH /admin/v1/design/draft", json!({"settings": {"announcement": "Welcome!"}})).await;
+    assert_eq!(draft["warnings"][0]["code"], "outdated_translation");
+    let public = shop.browser().get("/store/v1/storefront").await.json();
+    assert_eq!(
+        public["translations"]["de"],
+        json!({"Welcome": "Willkommen", "Express": "Eilpost", "Express!": "Eilpost"})
+    );
+    shop.admin("POST /admin/v1/design/publish", json!({})).await;
+    has(&shop.browser().page("/de").await, &["<p class=\"news\">Willkommen</p>"]);
+}

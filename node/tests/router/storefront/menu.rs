@@ -18,3 +18,30 @@ async fn every_collection_is_reachable_from_the_menu() {
         has(between(&page, "id=\"menu\"", "</nav>"), &["\"/collections\">All collections"]);
     }
 }
+
+#[tokio::test]
+async fn the_menu_links_to_the_languages_and_to_blogs_with_a_visible_article() {
+    let shop = Shop::open().await;
+    let menu = async || {
+        let page = shop.harness.call("GET /products/tea", &[], "").await.text;
+        between(&page, "id=\"menu\"", "</nav>").to_owned()
+    };
+    shop.write_article("hidden", json!({"title": "A", "hidden": true})).await;
+    shop.write_article("later", json!({"title": "B", "published_at": "2099-01-01T00:00:00Z"})).await;
+    assert!(!menu().await.contains("/blogs/"));
+    shop.write_article("first", json!({"title": "C"})).await;
+    has(&menu().await, &["\"/collections/goods\"", "\"/blogs/news\">News", "\"/de/products/tea\""]);
+}
+
+#[tokio::test]
+async fn every_kind_of_collection_shows_a_photo() {
+    let shop = Shop::open().await;
+    for (title, details) in [
+        ("Picked", json!({"products": [shop.tea["id"]]})),
+        ("Woven", json!({"conditions": [{"vendor": "Loom"}]})),
+    ] {
+        shop.admin("POST /admin/v1/categories", json!({"title": title, "details": details})).await;
+    }
+    let page = shop.browser().page("/collections").await;
+    assert_eq!(between(&page, "cards tiles", "</ul>").matches("<img").count(), 3, "{page}");
+}
