@@ -10,6 +10,7 @@ use shop::Code;
 use storage::{Raw, Watch};
 
 use crate::record::{self, Record, Statements, are_same};
+use crate::reports::daily;
 use crate::search::derived;
 use crate::tables::SOURCES;
 use crate::{Error, Lane, ReadModel, Replica, Snapshot, schema};
@@ -186,6 +187,9 @@ impl Comparison<'_> {
                 rows,
                 format!("{table}: {rows} rows differ from the tables that they are derived from"),
             );
+        }
+        if !daily::are_right(self.db)? {
+            self.note(1, "ledger_days: the sums differ from the ledger".to_owned());
         }
         let verdict: String = self.db.query_one("PRAGMA integrity_check(1)", [], |row| row.get(0))?;
         if verdict != "ok" {

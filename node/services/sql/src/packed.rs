@@ -1,6 +1,6 @@
 //! Lists of keys with numbers, packed into one value.
 //!
-//! A report reads every order of its period, and each row and column that it gets from SQLite costs more than decoding
+//! A report reads many entries or sums, and each row and column that it gets from SQLite costs more than decoding
 //! these bytes. An item is the length of its key, the key, and its numbers, which are zigzag varints like the length.
 
 use rusqlite::types::Value;

@@ -18,7 +18,7 @@ use shopnode_api_types::books::{
 use shopnode_api_types::report::TaxFigures;
 
 use super::{OrderFacts, add, get, parse, replacements};
-use crate::reports::sums::{Sold, damaged, sum};
+use crate::reports::entries::{self, Head, Sold, currency, damaged};
 use crate::tables::tax_group;
 use crate::{Error, packed};
 
@@ -91,7 +91,7 @@ pub fn one_stop_shop(
     }
 
     let mut derived = BTreeSet::new();
-    sum::<0>(db, &report.period, Sold::Here, invoicing, Some("taxes, services"), |entry, _| {
+    entries::each(db, &report.period, Sold::Here, invoicing, "taxes, services", |entry| {
         let (mut items, mut services) = (entry.items, entry.further_items()?);
         while !items.is_empty() || !services.is_empty() {
             let (key, amounts) = if items.is_empty() {
@@ -107,12 +107,13 @@ pub fn one_stop_shop(
             if group.percent.millionths() == 0 || country == home {
                 continue;
             }
-            let order: OrderId = parse(&entry.order_id()?)?;
+            let order: OrderId = parse(entry.order_id)?;
             if !counts_by_documents(&orders, order)?
                 && let Some(state) = places.member_state(&area, &country, order)?
             {
-                let of_sale = if entry.is_sale { quarter } else { Quarter::at(order.created_at(), zone) };
-                count((entry.currency()?, of_sale, state), group.percent, amounts)?;
+                let head = Head::unpack(entry.figures)?;
+                let of_sale = if head.is_sale() { quarter } else { Quarter::at(order.created_at(), zone) };
+                count((currency(head.currency)?, of_sale, state), group.percent, amounts)?;
                 derived.insert(order);
             }
         }

@@ -11,8 +11,9 @@ use storage::Raw;
 use super::hashes;
 use super::position::Position;
 use crate::record::{Record, Statements, are_same};
+use crate::reports::daily;
 use crate::schema::{self, Row, Table};
-use crate::search::derived::{self, Changes};
+use crate::search::derived;
 use crate::tables::{EXTRA, REVISION};
 use crate::{Error, checksums};
 
@@ -33,11 +34,19 @@ pub(super) struct Writer {
     statements: BTreeMap<&'static str, Statements>,
     /// When to empty the journal, if it may hold erased data.
     purge_at: Option<Instant>,
+    /// That of the daily sums, once it is known. An idle follower then reads no file.
+    zone: Option<String>,
 }
 
 /// New rows for full-text tables, by table and `rowid`. FTS5 writes a segment whenever a `rowid` is lower than the last, so
 /// they are written together and in order.
 type FullText = BTreeMap<(&'static str, i64), (Vec<Row>, Age)>;
+
+/// What a batch changes in the tables that depend on several records.
+struct Changes {
+    search: derived::Changes,
+    sums: Option<daily::Changes>,
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Age {
@@ -72,7 +81,7 @@ impl Writer {
         db.set_prepared_statement_cache_capacity(256);
         let statements = schema::tables().map(|table| (table.name, Statements::of(table))).collect();
         // The last run may have ended between an erasure and its purge.
-        Ok(Writer { db, statements, purge_at: Some(Instant::now()) })
+        Ok(Writer { db, statements, purge_at: Some(Instant::now()), zone: None })
     }
 
     /// Returns the stored position, unless the database has another layout.
@@ -131,6 +140,17 @@ impl Writer {
         written
     }
 
+    /// Makes the daily sums follow a time zone.
+    pub fn set_zone(&mut self, zone: &str) -> Result<(), Error> {
+        if self.zone.as_deref() != Some(zone) && daily::zone(&self.db)?.as_deref() != Some(zone) {
+            let transaction = self.db.transaction()?;
+            daily::fill(&transaction, zone)?;
+            transaction.commit()?;
+        }
+        self.zone = Some(zone.to_owned());
+        Ok(())
+    }
+
     /// Empties the journal after an erasure, because it holds earlier versions of pages.
     pub fn purge(&mut self) -> Result<(), Error> {
         if self.purge_at.is_some_and(|at| at <= Instant::now()) {
@@ -152,7 +172,12 @@ impl Writer {
     ) -> Result<(), Error> {
         let mut full_text = FullText::new();
         // A new database gets its derived tables at the end.
-        let mut changes = (age == Age::Stored).then(Changes::default);
+        let mut changes = match age {
+            Age::New => None,
+            Age::Stored => {
+                Some(Changes { search: derived::Changes::default(), sums: daily::Changes::new(&self.db)? })
+            }
+        };
         for (key, value) in records {
             let Some(record) = Record::of(key, value)? else { continue };
             if hashes::is_hashed(key) || value.is_none() {
@@ -167,7 +192,9 @@ impl Writer {
             let stored = if age == Age::New { Vec::new() } else { statements.stored(&self.db, &owner)? };
             replace(&self.db, statements, &owner, &stored, &rows)?;
         }
-        Ok(changes.map_or(Ok(()), |changes| changes.apply(&self.db))?)
+        let Some(Changes { search, sums }) = changes else { return Ok(()) };
+        search.apply(&self.db)?;
+        sums.map_or(Ok(()), |mut sums| sums.apply(&self.db))
     }
 
     /// Returns whether the record had rows before.
@@ -200,7 +227,8 @@ impl Writer {
                 rowid = Some(db.last_insert_rowid());
             }
             if let Some(changes) = changes {
-                changes.note(table, &stored, &rows);
+                changes.search.note(table, &stored, &rows);
+                changes.sums.iter_mut().try_for_each(|sums| sums.note(table, &stored, &rows))?;
             }
             if has_personal_data(table, &stored) && !has_personal_data(table, &rows) {
                 self.purge_at.get_or_insert_with(Instant::now);

@@ -1,8 +1,10 @@
 //! The reports of sales, tax and stock. `docs/reports.md` defines their figures.
 
+pub(crate) mod daily;
+pub(crate) mod entries;
 mod sales;
 mod stock;
-pub(crate) mod sums;
+mod sums;
 mod tax;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -1,20 +1,21 @@
 //! Sales by day, product, country and promotion.
 
 use std::cmp::Reverse;
-use std::collections::HashMap;
 
 use rusqlite::Connection;
 use shop::ids::ProductId;
 use shop::invoice::Invoicing;
 use shopnode_api_types::report::{Days, SalesFigures, SalesGrouping, SalesReport, SalesRow, SalesTotal};
 
-use super::sums::{Sold, add, damaged, sum};
+use super::entries::damaged;
+use super::sums::{Key, Part, sum, totals};
 use crate::Error;
 
-/// The title of a product, or else the one that it had in an order.
+/// The title of a product, or else the one that it had in an order. An imported order may have been replaced since.
 const TITLE: &str = "SELECT coalesce((SELECT title FROM products WHERE id = ?1),
     (SELECT title FROM order_lines WHERE order_id = ?2 AND product_id = ?1),
-    (SELECT title FROM past_order_lines WHERE order_id = ?2 AND product_id = ?1))";
+    (SELECT title FROM past_order_lines WHERE order_id = ?2 AND product_id = ?1),
+    (SELECT title FROM past_order_lines WHERE product_id = ?1), (SELECT title FROM order_lines WHERE product_id = ?1))";
 
 /// Returns the sales of a period, with at most `limit` rows for each currency.
 ///
@@ -27,50 +28,39 @@ pub fn sales(
     by: SalesGrouping,
     limit: usize,
 ) -> Result<SalesReport, Error> {
-    let column = match by {
-        SalesGrouping::Day | SalesGrouping::Country => None,
-        SalesGrouping::Product => Some("products"),
-        SalesGrouping::Promotion => Some("promotions"),
+    let part = match by {
+        SalesGrouping::Day | SalesGrouping::Country => Part::Country,
+        SalesGrouping::Product => Part::Product,
+        SalesGrouping::Promotion => Part::Promotion,
     };
-    let dates: Vec<String> = days.starts.iter().map(|(date, _)| date.to_string()).collect();
-    let mut sold_in: HashMap<Vec<u8>, String> = HashMap::new();
-    let currencies = sum(db, &days.period, Sold::Anywhere, invoicing, column, |entry, sums| {
-        add(&mut sums.total, entry.figures.values())?;
-        let key: &[u8] = match by {
-            SalesGrouping::Day => {
-                let later = days.starts.partition_point(|(_, start)| *start <= entry.at);
-                dates.get(later.wrapping_sub(1)).ok_or_else(damaged)?.as_bytes()
-            }
-            SalesGrouping::Country => entry.country,
-            SalesGrouping::Promotion if entry.items.is_empty() => &[],
-            SalesGrouping::Promotion => return sums.add_items(entry.items, |_| Ok(())),
-            SalesGrouping::Product => {
-                return sums.add_items(entry.items, |product| {
-                    sold_in.insert(product.to_vec(), entry.order_id()?);
-                    Ok(())
-                });
-            }
-        };
-        sums.add(key, entry.figures.values()).map(drop)
+    let dates = Vec::from_iter(days.starts.iter().map(|(date, _)| Key::from(date.to_string().as_bytes())));
+    let currencies = sum(db, &days.period, invoicing, part, &|item| match by {
+        SalesGrouping::Day => {
+            let later = days.starts.partition_point(|(_, start)| *start <= item.at);
+            dates.get(later.saturating_sub(1)).cloned().unwrap_or_default()
+        }
+        _ => item.key.into(),
     })?;
+    let totals = totals(db, &days.period, invoicing, Part::Country)?;
+    let totals =
+        totals.map(|(currency, sums)| SalesTotal { currency, figures: SalesFigures::of(sums) }).collect();
 
     let mut title = db.prepare(TITLE)?;
-    let mut report =
-        SalesReport { by, period: days.period, data: Vec::new(), has_more: false, totals: Vec::new() };
+    let mut report = SalesReport { by, period: days.period, data: Vec::new(), has_more: false, totals };
     for (currency, sums) in currencies {
-        report.totals.push(SalesTotal { currency, figures: SalesFigures::of(sums.total) });
-        let mut rows: Vec<_> =
-            sums.by_key.iter().map(|(key, sums)| (&**key, SalesFigures::of(*sums))).collect();
-        rows.sort_unstable_by_key(|&(key, figures)| {
-            (key.is_empty(), (by != SalesGrouping::Day).then_some(Reverse(figures.net)), key)
-        });
+        let rank = |figures| (by != SalesGrouping::Day).then(|| Reverse(SalesFigures::of(figures).net));
+        let mut rows =
+            Vec::from_iter(sums.iter().map(|(key, sum)| (key.is_empty(), rank(sum.figures), &**key)));
+        rows.sort_unstable();
         report.has_more |= rows.len() > limit;
-        for (key, figures) in rows.into_iter().take(limit) {
+        for (_, _, key) in rows.into_iter().take(limit) {
+            let (figures, order) =
+                (SalesFigures::of(sums[key].figures), String::from_utf8_lossy(&sums[key].order_id));
             let (key, title) = if key.is_empty() {
                 (None, None)
             } else if by == SalesGrouping::Product {
                 let id = ProductId(key.try_into().map_err(|_| damaged())?).to_string();
-                let title = title.query_one((&id, sold_in.get(key)), |row| row.get(0))?;
+                let title = title.query_one((&id, &*order), |row| row.get(0))?;
                 (Some(id), title)
             } else {
                 (Some(String::from_utf8_lossy(key).into_owned()), None)

@@ -1,154 +1,132 @@
-//! Reads the ledger's entries of a period, and sums them by key. `GROUP BY` would sort every row first.
+//! Sums a period by key, from the daily sums and the entries that those lack. `GROUP BY` would sort every row first.
 
 use std::collections::{BTreeMap, HashMap};
 
 use foldhash::fast::RandomState;
-use rusqlite::{Connection, Row, ffi, params};
-use shop::ids::OrderId;
+use rusqlite::Connection;
 use shop::invoice::Invoicing;
 use shop::{Currency, Timestamp};
-use shopnode_api_types::report::{Period, SalesFigures};
+use shopnode_api_types::report::{Period, SalesFigures, TaxFigures};
 use smallvec::SmallVec;
 
-use super::too_large;
+use super::entries::{self, Head, Sold, currency, damaged};
+use super::{daily, too_large};
 use crate::{Error, packed};
 
-/// An entry of the ledger.
-pub(crate) struct Entry<'a> {
-    pub at: Timestamp,
-    pub is_sale: bool,
-    /// Empty if the order has none.
-    pub country: &'a [u8],
-    pub figures: SalesFigures,
-    /// The packed items of the column that was asked for.
-    pub items: &'a [u8],
-    currency: &'a [u8; 3],
-    row: &'a Row<'a>,
+/// The values of [`SalesFigures`], or those of [`TaxFigures`] followed by zeros.
+pub(super) type Figures = [i64; 10];
+
+/// A way to divide an entry into items.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Part {
+    Country,
+    Product,
+    Promotion,
+    Tax,
+    /// One item, in which an amount with several taxes counts once.
+    TaxTotal,
 }
 
-impl Entry<'_> {
-    pub fn order_id(&self) -> rusqlite::Result<String> {
-        self.row.get("order_id")
-    }
-
-    /// Returns the packed items of a second column that was asked for.
-    pub fn further_items(&self) -> Result<&[u8], Error> {
-        self.row.get_ref(3).ok().and_then(|value| value.as_blob().ok()).ok_or_else(damaged)
-    }
-
-    pub fn currency(&self) -> Result<Currency, Error> {
-        currency(*self.currency)
-    }
-}
-
-/// The sums of one currency.
-pub(crate) struct Sums<const N: usize> {
-    pub total: [i64; N],
-    /// A product's id is stored inline, which saves a cache miss for each line of an order.
-    pub by_key: HashMap<SmallVec<[u8; 16]>, [i64; N], RandomState>,
-}
-
-impl<const N: usize> Sums<N> {
-    /// Returns whether the key is new.
-    pub fn add(&mut self, key: &[u8], values: [i64; N]) -> Result<bool, Error> {
-        match self.by_key.get_mut(key) {
-            Some(sums) => add(sums, values).map(|()| false),
-            None => Ok(self.by_key.insert(key.into(), values).is_none()),
+impl Part {
+    fn column(self) -> &'static str {
+        match self {
+            Self::Country | Self::TaxTotal => "x''",
+            Self::Product => "products",
+            Self::Promotion => "promotions",
+            Self::Tax => "taxes",
         }
     }
 
-    /// Adds packed items, and calls `on_new` with each new key.
-    pub fn add_items(
-        &mut self,
+    /// Calls `visit` with the currency, the key and the figures of each item of an entry. `items` is this part's column.
+    pub fn split(
+        self,
+        figures: &[u8],
         mut items: &[u8],
-        mut on_new: impl FnMut(&[u8]) -> Result<(), Error>,
+        mut visit: impl FnMut([u8; 3], &[u8], Figures) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        while !items.is_empty() {
-            let (key, values) = packed::take(&mut items).ok_or_else(damaged)?;
-            if self.add(key, values)? {
-                on_new(key)?;
+        let head = Head::unpack(figures)?;
+        let padded = |values: [i64; 6]| std::array::from_fn(|at| values.get(at).copied().unwrap_or(0));
+        match self {
+            Self::Country => visit(head.currency, head.country, head.figures.values())?,
+            Self::Promotion if items.is_empty() => visit(head.currency, &[], head.figures.values())?,
+            Self::TaxTotal => {
+                let SalesFigures { sales, shipping, refunds, net, tax, .. } = head.figures;
+                let (sales_tax, refunds_tax) = if head.is_sale() { (tax, 0) } else { (0, -tax) };
+                let total = TaxFigures { sales: sales + shipping, sales_tax, refunds, refunds_tax, net, tax };
+                visit(head.currency, &[], padded(total.values()))?;
             }
+            Self::Product | Self::Promotion | Self::Tax => {}
+        }
+        while !items.is_empty() {
+            let item = match self {
+                Self::Tax => packed::take(&mut items).map(|(key, values)| (key, padded(values))),
+                _ => packed::take(&mut items),
+            };
+            let (key, figures) = item.ok_or_else(damaged)?;
+            visit(head.currency, key, figures)?;
         }
         Ok(())
     }
 }
 
-pub(super) fn add<const N: usize>(sums: &mut [i64; N], values: [i64; N]) -> Result<(), Error> {
-    for (sum, value) in sums.iter_mut().zip(values) {
-        *sum = sum.checked_add(value).ok_or_else(too_large)?;
-    }
-    Ok(())
+/// An item of an entry, or the sum of a day's items with one key.
+pub(super) struct Item<'a> {
+    pub at: Timestamp,
+    pub currency: [u8; 3],
+    pub key: &'a [u8],
+    pub figures: Figures,
+    pub order_id: &'a [u8],
 }
 
-/// The orders that a sum covers.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Sold {
-    Here,
-    /// Also those that were imported from another system.
-    Anywhere,
+/// A product's id is stored inline, which saves a cache miss for each item.
+pub(super) type Key = SmallVec<[u8; 16]>;
+
+pub(super) struct Sum {
+    pub figures: Figures,
+    /// One of the orders that were summed.
+    pub order_id: SmallVec<[u8; 32]>,
 }
 
-/// Calls `count` with each entry of a period and the sums of its currency. `column` names the items that it needs.
-pub(crate) fn sum<const N: usize>(
+pub(super) type Sums = HashMap<Key, Sum, RandomState>;
+
+/// Sums a part of a period for each currency, under the key that `group` gives to an item.
+pub(super) fn sum(
     db: &Connection,
     period: &Period,
-    sold: Sold,
     invoicing: &Invoicing,
-    column: Option<&'static str>,
-    mut count: impl FnMut(&Entry<'_>, &mut Sums<N>) -> Result<(), Error>,
-) -> Result<BTreeMap<Currency, Sums<N>>, Error> {
-    let mut currencies: BTreeMap<[u8; 3], Sums<N>> = BTreeMap::new();
-    let [first, end] = [period.starts_at, period.ends_at].map(|at| OrderId::least_at(at).to_string());
-    let column = column.unwrap_or("x''");
-    let past = format!("SELECT at, figures, {column}, order_id FROM past_ledger WHERE at >= ?3 AND at < ?4");
-    for query in queries(column, invoicing.settings.separate_test_orders)
-        .into_iter()
-        .chain((sold == Sold::Anywhere).then_some(past))
-    {
-        let mut select = db.prepare(&query)?;
-        let mut rows =
-            select.query(params![first, end, period.starts_at.millis(), period.ends_at.millis()])?;
-        while let Some(row) = rows.next()? {
-            let blob =
-                |at: usize| row.get_ref(at).ok().and_then(|value| value.as_blob().ok()).ok_or_else(damaged);
-            let (market, figures) = packed::take(&mut blob(1)?).ok_or_else(damaged)?;
-            let (currency, country) = market.split_first_chunk().ok_or_else(damaged)?;
-            let (at, figures) = (Timestamp::from_millis(row.get(0)?), SalesFigures::of(figures));
-            let entry = Entry {
-                at,
-                is_sale: figures.orders > 0 || figures.units > 0,
-                country,
-                figures,
-                items: blob(2)?,
-                currency,
-                row,
-            };
-            let new = || Sums { total: [0; N], by_key: HashMap::default() };
-            count(&entry, currencies.entry(*currency).or_insert_with(new))?;
+    part: Part,
+    group: &dyn Fn(&Item<'_>) -> Key,
+) -> Result<BTreeMap<Currency, Sums>, Error> {
+    let mut currencies = BTreeMap::<[u8; 3], Sums>::new();
+    let mut count = |item: Item<'_>| {
+        let new = || Sum { figures: Figures::default(), order_id: item.order_id.into() };
+        let sum = currencies.entry(item.currency).or_default().entry(group(&item)).or_insert_with(new);
+        for (sum, figure) in sum.figures.iter_mut().zip(item.figures) {
+            *sum = sum.checked_add(figure).ok_or_else(too_large)?;
         }
+        Ok(())
+    };
+    // The daily sums follow a new time zone a little later.
+    let has_days = daily::zone(db)?.is_some_and(|zone| zone == period.time_zone);
+    if has_days {
+        daily::each(db, period, part, &mut count)?;
     }
+    let rest = if has_days { Sold::InTests } else { Sold::Anywhere };
+    entries::each(db, period, rest, invoicing, part.column(), |entry| {
+        part.split(entry.figures, entry.items, |currency, key, figures| {
+            count(Item { at: entry.at, currency, key, figures, order_id: entry.order_id.as_bytes() })
+        })
+    })?;
     currencies.into_iter().map(|(code, sums)| Ok((currency(code)?, sums))).collect()
 }
 
-fn currency(code: [u8; 3]) -> Result<Currency, Error> {
-    str::from_utf8(&code).ok().and_then(|code| code.parse().ok()).ok_or_else(damaged)
-}
-
-/// Returns the queries for the entries of the period's own orders, and for the later entries of earlier ones.
-/// As in the books, a test order is left out if its documents are tests. Without any, `separate_test_orders` decides.
-pub(super) fn queries(column: &str, separate_test_orders: bool) -> [String; 2] {
-    let select = format!(
-        "SELECT at, figures, {column}, order_id FROM ledger WHERE (NOT is_test OR NOT coalesce(
-            (SELECT min(is_test) FROM invoices WHERE order_id = ledger.order_id), {separate_test_orders}))"
-    );
-    [
-        format!("{select} AND order_id >= ?1 AND order_id < ?2 AND +at < ?4"),
-        format!("{select} AND entry > 0 AND at >= ?3 AND at < ?4 AND +order_id < ?1"),
-    ]
-}
-
-/// Returns the error that makes the node rebuild its read model.
-pub(crate) fn damaged() -> Error {
-    let detail = Some("an entry of the ledger cannot be read".to_owned());
-    rusqlite::Error::SqliteFailure(ffi::Error::new(ffi::SQLITE_CORRUPT), detail).into()
+/// Returns the sum of all items of each currency.
+pub(super) fn totals(
+    db: &Connection,
+    period: &Period,
+    invoicing: &Invoicing,
+    part: Part,
+) -> Result<impl Iterator<Item = (Currency, Figures)> + use<>, Error> {
+    let currencies = sum(db, period, invoicing, part, &|_| Key::new())?.into_iter();
+    Ok(currencies.flat_map(|(currency, sums)| sums.into_values().map(move |sum| (currency, sum.figures))))
 }

@@ -4,9 +4,10 @@ use std::cmp::Reverse;
 
 use rusqlite::Connection;
 use shop::invoice::Invoicing;
-use shopnode_api_types::report::{Period, SalesFigures, TaxFigures, TaxGroup, TaxReport, TaxRow, TaxTotal};
+use shopnode_api_types::report::{Period, TaxFigures, TaxGroup, TaxReport, TaxRow, TaxTotal};
 
-use super::sums::{Sold, add, damaged, sum};
+use super::entries::damaged;
+use super::sums::{Figures, Part, sum, totals};
 use crate::Error;
 use crate::tables::tax_group;
 
@@ -15,20 +16,16 @@ use crate::tables::tax_group;
 /// # Errors
 /// `query_limit_exceeded` if a sum overflows, and when the database cannot be read.
 pub fn tax(db: &Connection, invoicing: &Invoicing, period: Period, limit: usize) -> Result<TaxReport, Error> {
-    let currencies = sum(db, &period, Sold::Anywhere, invoicing, Some("taxes"), |entry, sums| {
-        let SalesFigures { sales, shipping, refunds, net, tax, .. } = entry.figures;
-        let (sales_tax, refunds_tax) = if entry.is_sale { (tax, 0) } else { (0, -tax) };
-        let total = TaxFigures { sales: sales + shipping, sales_tax, refunds, refunds_tax, net, tax };
-        add(&mut sums.total, total.values())?;
-        sums.add_items(entry.items, |_| Ok(()))
-    })?;
-    let mut report = TaxReport { period, data: Vec::new(), has_more: false, totals: Vec::new() };
+    let figures = |[values @ .., _, _, _, _]: Figures| TaxFigures::of(values);
+    let currencies = sum(db, &period, invoicing, Part::Tax, &|item| item.key.into())?;
+    let totals = totals(db, &period, invoicing, Part::TaxTotal)?;
+    let totals = totals.map(|(currency, sums)| TaxTotal { currency, figures: figures(sums) }).collect();
+    let mut report = TaxReport { period, data: Vec::new(), has_more: false, totals };
     for (currency, sums) in currencies {
-        report.totals.push(TaxTotal { currency, figures: TaxFigures::of(sums.total) });
         let mut rows = Vec::new();
-        for (key, sums) in sums.by_key {
+        for (key, sum) in sums {
             let group = tax_group(&key).ok_or_else(damaged)?;
-            rows.push(TaxRow { group, currency, figures: TaxFigures::of(sums) });
+            rows.push(TaxRow { group, currency, figures: figures(sum.figures) });
         }
         rows.sort_by_cached_key(|row| {
             let TaxGroup { country, area, name, percent, reason } = row.group.clone();

@@ -15,6 +15,8 @@ use shopnode_api_types::report::{Days, SalesGrouping, SalesReport};
 use shopnode_api_types::settings::time_zone;
 use shopnode_files::reports::ToCsv;
 
+use super::daily;
+use super::entries::{Sold, queries};
 use crate::testing::Bench;
 
 fn from<T: serde::de::DeserializeOwned>(value: Value) -> T {
@@ -25,7 +27,9 @@ fn from<T: serde::de::DeserializeOwned>(value: Value) -> T {
 pub(crate) fn open_shop(desk: &mut Desk, prices_include_tax: bool) {
     desk.harness.active_version = VERSIONS.most;
     desk.mix_test_money();
-    desk.settings(|settings| settings.manual_payments = true);
+    desk.settings(|settings| {
+        (settings.manual_payments, settings.time_zone) = (true, Some("Europe/Berlin".into()))
+    });
     let goods = [
         ("TEA", 999, None),
         ("POT", 4_500, None),
@@ -286,16 +290,63 @@ async fn untaxed_sales_are_listed_by_us_state() {
 }
 
 #[tokio::test]
+async fn daily_sums_give_the_same_reports_as_the_entries() {
+    let mut bench = Bench::new();
+    open_shop(&mut bench.desk, true);
+    let mut earlier = None;
+    // Around midnight, and on the day on which the clocks change.
+    for (step, time) in
+        ["09-30T21:59", "09-30T22:00", "10-25T22:59", "10-25T23:00", "10-31T23:00"].iter().enumerate()
+    {
+        let desk = &mut bench.desk;
+        at(desk, &format!("2026-{time}:00Z"));
+        let mut order = order_to(["DE/10115", "CA-BC/V6B 1A1"][step % 2], &[("POT", 2), ("BOOK", 1)]);
+        order.checkout.codes = Vec::from_iter((step > 1).then(|| "TEN".into()));
+        let test = desk.place(order.clone());
+        desk.pay(test);
+        if let Some(order) = earlier.replace(desk.place(PlaceOrder { payment: Some(by_invoice()), ..order }))
+        {
+            desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
+        }
+        assert!(bench.read(|db| daily::are_right(db)).await.unwrap());
+    }
+    // With the days of another zone, a report reads the entries.
+    let mut reports = Vec::new();
+    for zone in ["Europe/Berlin", "Asia/Kathmandu", "Europe/Berlin"] {
+        bench.desk.settings(|settings| settings.time_zone = Some(zone.into()));
+        assert_eq!(bench.read(|db| daily::zone(db)).await.unwrap().unwrap(), zone);
+        let mut all = vec![json!(tax(&bench, "2026-10").await)];
+        for by in
+            [SalesGrouping::Day, SalesGrouping::Product, SalesGrouping::Country, SalesGrouping::Promotion]
+        {
+            all.push(json!(sales(&bench, "2026-10", by, 100).await));
+        }
+        reports.push(all);
+    }
+    assert_eq!([&reports[0], &reports[2]], [&reports[1]; 2]);
+
+    let orders = async || sales(&bench, "2026-10", SalesGrouping::Day, 1).await.totals[0].figures.orders;
+    assert_eq!(orders().await, 6);
+    crate::testing::connect(&bench.model.shared.file()).execute("DELETE FROM ledger_days", []).unwrap();
+    assert_eq!((orders().await, bench.read(|db| daily::are_right(db)).await.unwrap()), (3, false));
+}
+
+#[tokio::test]
 async fn a_report_reads_only_its_period() {
     let plans = Bench::new()
         .read(|db| {
             let plan = |query| {
                 db.query_row(&format!("EXPLAIN QUERY PLAN {query}"), [0; 4], |row| row.get::<_, String>(3))
             };
-            Ok(super::sums::queries("taxes", true).map(|query| plan(query).unwrap()))
+            let queries = [Sold::Here, Sold::InTests].map(|sold| queries(sold, "taxes", true)).concat();
+            Ok(Vec::from_iter(queries.into_iter().map(|query| plan(query).unwrap())))
         })
         .await;
-    let expected = ["PRIMARY KEY (order_id>? AND order_id<?)", "INDEX ledger_0 (at>? AND at<?)"];
+    let expected = [
+        "PRIMARY KEY (order_id>? AND order_id<?)",
+        "INDEX ledger_0 (at>? AND at<?)",
+        "INDEX ledger_1 (at>? AND at<?)",
+    ];
     assert_eq!(plans.unwrap(), expected.map(|way| format!("SEARCH ledger USING {way}")));
 }
 

@@ -50,6 +50,14 @@ pub(crate) static SOURCES: &[Source] = &[
     Source::of::<Events>(),
 ];
 
+/// What the catalogue search needs. Without orders, it knows no best sellers.
+pub(crate) static CATALOG: &[Source] =
+    &[Source::of::<Products>(), Source::of::<Categories>(), Source::of::<Locations>(), Source::of::<Stock>()];
+
 /// Statements that complete a new database once its tables are filled and indexed.
-pub(crate) const EXTRA: &[&str] =
-    &[crate::search::derived::CREATE, crate::search::listings::CREATE, lists::VOCABULARIES];
+pub(crate) const EXTRA: &[&str] = &[
+    crate::search::derived::CREATE,
+    crate::search::listings::CREATE,
+    lists::VOCABULARIES,
+    crate::reports::daily::CREATE,
+];

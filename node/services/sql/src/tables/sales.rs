@@ -36,7 +36,12 @@ pub(super) fn add_all(rows: &mut Rows, id: OrderId, order: &Order) {
 
 table! {
     /// The entries of each order's ledger. Ids sort by time, so the primary key finds the sales of a period.
-    LEDGER { name: "ledger", owner: &["order_id"], key: &["order_id", "entry"], indexes: &["(at) WHERE entry > 0"] }
+    LEDGER {
+        name: "ledger",
+        owner: &["order_id"],
+        key: &["order_id", "entry"],
+        indexes: &["(at) WHERE entry > 0", "(at) WHERE is_test"],
+    }
     fn add_entry(id: OrderId, order: &Order, position: usize, entry: &Entry<'_>, market: &str, groups: &[TaxGroup]) {
         order_id TEXT = id,
         /// 0 for the sale
