@@ -40,7 +40,7 @@ pub async fn find_products(call: &Call, mut query: SearchQuery) -> Result<ReadRe
         collection = Some(found.await?.value);
     }
     let listings = call.app.read_model.listings();
-    call.query(Lane::Quick, move |db| {
+    call.query(Lane::Catalog, move |db| {
         search(db, &listings, &query, collection.as_ref(), &settings, &languages, now)
     })
     .await

@@ -40,6 +40,8 @@ pub struct Status {
     pub behind_since: Option<Instant>,
     /// Whether the follower is searching the state for changes that it has missed.
     pub is_catching_up: bool,
+    /// During a rebuild: the log index of the catalogue that [`Lane::Catalog`](crate::Lane::Catalog) reads meanwhile.
+    pub catalog_index: Option<u64>,
     /// The number of rebuilds that this process has started.
     pub rebuilds: u64,
 }
@@ -212,6 +214,7 @@ impl Shared {
                 index: 0,
                 behind_since: None,
                 is_catching_up: false,
+                catalog_index: None,
                 rebuilds: 0,
             }),
             readers: Readers::default(),
@@ -230,6 +233,18 @@ impl Shared {
 
     pub fn file(&self) -> PathBuf {
         self.directory.join("shop.db")
+    }
+
+    pub fn catalog_file(&self) -> PathBuf {
+        self.directory.join("catalog.db")
+    }
+
+    pub fn remove_catalog(&self) -> io::Result<()> {
+        let _no_reader_connects = self.readers.idle();
+        match std::fs::remove_file(self.catalog_file()) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            _ => Ok(()),
+        }
     }
 
     pub fn wish(&self, change: impl FnOnce(&mut Wishes)) {

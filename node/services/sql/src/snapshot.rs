@@ -1,6 +1,7 @@
 //! Reading: each request gets a connection that sees one moment of the database.
 
 use std::any::Any;
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -24,6 +25,8 @@ pub(crate) const STEPS_PER_CHECK: i32 = 2_000;
 pub enum Lane {
     /// Lists and searches. The connection is reused, so it must be left as it was.
     Quick,
+    /// As `Quick`, for the catalogue search, which works again early in a rebuild.
+    Catalog,
     /// Reports, exports and the SQL of users. The connection is new, and is closed afterwards.
     Long,
 }
@@ -76,7 +79,7 @@ pub struct Snapshot {
     index: u64,
     /// The file that the connection reads, by the number of rebuilds before it.
     rebuilds: u64,
-    lane: Lane,
+    is_reusable: bool,
     shared: Arc<Shared>,
     _place: OwnedSemaphorePermit,
 }
@@ -88,7 +91,7 @@ impl ReadModel {
     /// `read_model_unavailable` during a rebuild, and `overloaded` if no connection is free.
     pub async fn snapshot(&self, lane: Lane, deadline: Instant) -> Result<Snapshot, Error> {
         let (shared, readers) = (self.shared.clone(), &self.shared.readers);
-        let places = if lane == Lane::Quick { &readers.quick } else { &readers.long };
+        let places = if lane == Lane::Long { &readers.long } else { &readers.quick };
         let Ok(Ok(place)) = tokio::time::timeout_at(deadline.into(), places.clone().acquire_owned()).await
         else {
             return Err(Error::rejected(
@@ -98,17 +101,20 @@ impl ReadModel {
         };
         let mut idle = readers.idle();
         let status = self.status();
-        status.check_ready()?;
-        let reused = if lane == Lane::Quick { idle.pop() } else { None };
-        let db = reused.map_or_else(|| connect(&shared), Ok).and_then(begin);
+        let (file, index, is_reusable) = match status.catalog_index.filter(|_| lane == Lane::Catalog) {
+            Some(index) => (shared.catalog_file(), index, false),
+            None => status.check_ready().map(|()| (shared.file(), status.index, lane != Lane::Long))?,
+        };
+        let reused = if is_reusable { idle.pop() } else { None };
+        let db = reused.map_or_else(|| connect(&file), Ok).and_then(begin);
         let db = db.map_err(|error| damaged(&shared, &error.into()))?;
-        Ok(Snapshot { db, index: status.index, rebuilds: status.rebuilds, lane, shared, _place: place })
+        Ok(Snapshot { db, index, rebuilds: status.rebuilds, is_reusable, shared, _place: place })
     }
 }
 
-fn connect(shared: &Shared) -> rusqlite::Result<Connection> {
+fn connect(file: &Path) -> rusqlite::Result<Connection> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-    let db = checksums::open(&shared.file(), flags)?;
+    let db = checksums::open(file, flags)?;
     db.set_prepared_statement_cache_capacity(64);
     Ok(db)
 }
@@ -177,7 +183,7 @@ impl Snapshot {
             _ => error,
         });
         *self.shared.readers.used_at() = Some(Instant::now());
-        if self.lane == Lane::Quick
+        if self.is_reusable
             && self.db.progress_handler(0, None::<fn() -> bool>).is_ok()
             && self.db.execute_batch("COMMIT").is_ok()
         {

@@ -23,9 +23,10 @@ impl Call {
         let (core, model) = (&self.app.core, &self.app.read_model);
         core.barrier(self.consistency, self.min_index, self.read_deadline()).await?;
         let is_local = self.consistency == Consistency::Local;
-        model
-            .reach(if is_local { self.min_index.unwrap_or(0) } else { core.applied() }, self.read_deadline())
-            .await?;
+        let index = if is_local { self.min_index.unwrap_or(0) } else { core.applied() };
+        if lane != Lane::Catalog || model.status().catalog_index < Some(index) {
+            model.reach(index, self.read_deadline()).await?;
+        }
         Ok(model.snapshot(lane, self.read_deadline()).await?)
     }
 

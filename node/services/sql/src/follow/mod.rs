@@ -19,7 +19,10 @@ use std::time::{Duration, Instant};
 
 use rusqlite::ErrorCode;
 use shop::order::Orders;
+use shop::settings::settings;
+use shopnode_api_types::settings::time_zone;
 use shopnode_base::c_heap::trim_heap;
+use shopnode_base::terms::STORE;
 use storage::{Raw, ReadBytes, Table, View, Watch};
 
 use self::pace::Pace;
@@ -171,6 +174,7 @@ impl Follower {
     }
 
     fn follow(&mut self, mut writer: Writer) -> Result<std::convert::Infallible, Exit> {
+        self.shared.remove_catalog()?;
         let mut changed_at = Some(Instant::now());
         loop {
             let (began, taken) = (Instant::now(), self.watch.position().taken);
@@ -187,6 +191,7 @@ impl Follower {
             if self.shared.readers.free_unused(began) {
                 trim_heap();
             }
+            self.follow_time_zone(&mut writer)?;
             writer.purge()?;
             self.publish(position.index);
             self.check_wishes(is_last && position.is_exact())?;
@@ -197,6 +202,11 @@ impl Follower {
                 self.shared.sleep(if is_selling { POLL_WHILE_SELLING } else { POLL });
             }
         }
+    }
+
+    fn follow_time_zone(&self, writer: &mut Writer) -> Result<(), Error> {
+        let name = settings(&self.shared.replica.store.view().in_scope(STORE))?.time_zone;
+        writer.set_zone(time_zone(name.as_deref()).iana_name().unwrap_or("UTC"))
     }
 
     /// Reads the records of the oldest changed keys, and returns what the rows will reflect with them.
@@ -285,7 +295,7 @@ impl Follower {
 
     fn publish(&self, index: u64) {
         self.shared.status.send_modify(|status| {
-            (status.phase, status.index) = (Phase::Ready, index);
+            (status.phase, status.index, status.catalog_index) = (Phase::Ready, index, None);
             status.behind_since = self.marks.front().map(|mark| mark.at);
         });
     }

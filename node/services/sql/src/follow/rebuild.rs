@@ -8,9 +8,10 @@ use std::time::Instant;
 
 use storage::Raw;
 
+use super::position::Position;
 use super::writer::Writer;
 use super::{Exit, Follower};
-use crate::tables::SOURCES;
+use crate::tables::{CATALOG, SOURCES};
 use crate::{Phase, record};
 
 /// The records between two flushes, and between two checks of the free disk space.
@@ -23,18 +24,23 @@ impl Follower {
         }
         let (began, store) = (Instant::now(), self.shared.replica.store.clone());
         self.marks.clear();
-        let total = {
+        let (index, digests) = {
             let view = store.view();
             self.watch.reset();
-            self.mark(&view)?;
-            record::digests(&view).count()
+            (self.mark(&view)?, record::digests(&view))
         };
+        let total = digests.count();
         tracing::info!(reason, records = total, "building the read model");
         self.discard(Phase::Rebuilding { done: 0, total })?;
         self.shared.wishes().rebuild = None;
         self.check_room()?;
         DirBuilder::new().mode(0o700).create(&self.shared.directory)?;
         let mut writer = Writer::create(&self.shared.file())?;
+        // It is built twice, which pays only if the other records take longer.
+        if CATALOG.iter().map(|source| digests.table(source.id.prefix).count).sum::<u64>() * 2 < total {
+            self.build_catalog(index)?;
+            self.check_room()?;
+        }
         let (mut done, mut flushed) = (0, 0);
         for source in SOURCES {
             let mut after: Option<Raw> = None;
@@ -63,10 +69,31 @@ impl Follower {
         }
         let position = self.current_position()?;
         writer.finish(&position)?;
-        let writer = Writer::open(&self.shared.file())?;
+        let mut writer = Writer::open(&self.shared.file())?;
+        self.follow_time_zone(&mut writer)?;
         self.publish(position.index);
         tracing::info!(records = done, took = ?began.elapsed(), "built the read model");
         Ok(writer)
+    }
+
+    /// Builds a small database in which shoppers search until the rebuild ends. It gets no later changes.
+    fn build_catalog(&self, index: u64) -> Result<(), Exit> {
+        let mut writer = Writer::create(&self.shared.catalog_file())?;
+        for source in CATALOG {
+            let mut after: Option<Raw> = None;
+            loop {
+                let records = source.scan(&self.shared.replica.store.view(), after.as_deref())?;
+                let Some((last, _)) = records.last() else { break };
+                after = Some(last.clone());
+                writer.load(&records)?;
+                self.check_wishes(true)?;
+            }
+            source.tables.iter().try_for_each(|table| writer.create_indexes(table))?;
+        }
+        writer.finish(&Position { index, newest: index, digest: None })?;
+        self.shared.status.send_modify(|status| status.catalog_index = Some(index));
+        tracing::info!("the catalogue can be searched again");
+        Ok(())
     }
 
     /// Deletes the database. Open snapshots keep reading the deleted file.
@@ -75,7 +102,7 @@ impl Follower {
         idle.clear();
         self.shared.status.send_modify(|status| {
             (status.phase, status.rebuilds) = (phase, status.rebuilds + 1);
-            status.is_catching_up = false;
+            (status.is_catching_up, status.catalog_index) = (false, None);
             status.behind_since.get_or_insert_with(Instant::now);
         });
         drop(idle);

@@ -331,6 +331,38 @@ async fn a_full_disk_fails_requests_until_there_is_room() {
 }
 
 #[tokio::test]
+async fn the_catalogue_can_be_searched_before_the_orders_are_rebuilt() {
+    let (mut desk, directory) = (Desk::new(), tempfile::tempdir().unwrap());
+    for _ in 0..8 {
+        desk.place(lines(&[("CUP-1", 1)]));
+    }
+    // The rebuild waits at each look at the disk: before the catalogue, and after it.
+    let (go_on, gate) = std::sync::mpsc::channel();
+    let gate = std::sync::Mutex::new(gate);
+    let has_room =
+        Arc::new(move || gate.lock().unwrap().recv_timeout(std::time::Duration::from_secs(60)).is_ok());
+    let model =
+        ReadModel::start(directory.path().join("sql"), Replica { has_room, ..replica(&desk.harness.store) })
+            .unwrap();
+    let listed = async |lane| {
+        let count = |db: &mut Connection| {
+            Ok(db.query_one("SELECT count(*) FROM catalog_listings", [], |row| row.get::<_, u32>(0))?)
+        };
+        model.snapshot(lane, patience()).await.ok()?.run(patience(), count).await.ok()
+    };
+    assert_eq!(listed(Lane::Catalog).await, None);
+    go_on.send(()).unwrap();
+    let mut status = model.shared.status.subscribe();
+    status.wait_for(|status| status.catalog_index.is_some() || status.phase == Phase::Ready).await.unwrap();
+    assert_eq!((listed(Lane::Catalog).await, listed(Lane::Quick).await), (Some(3), None));
+    go_on.send(()).unwrap();
+    assert_eq!(assert_matches(&model).await, 1);
+    assert_eq!((listed(Lane::Catalog).await, listed(Lane::Quick).await), (Some(3), Some(3)));
+    model.stop(std::time::Duration::ZERO);
+    assert!(!model.shared.catalog_file().exists());
+}
+
+#[tokio::test]
 async fn a_file_that_is_deleted_in_use_is_rebuilt() {
     let mut bench = Bench::new();
     bench.catch_up().await;
