@@ -4,6 +4,7 @@
 use crate::support::{Canned, FakeShop, Ran, User, json, problem};
 
 const UPGRADE: &str = "GET /admin/v1/cluster/upgrade";
+const CLUSTER: &str = "GET /admin/v1/cluster";
 const DRAIN: &str = "POST /admin/v1/cluster/nodes/2/drain";
 const UNDRAIN: &str = "POST /admin/v1/cluster/nodes/2/undrain";
 
@@ -49,6 +50,12 @@ fn view(second: &Moment) -> Canned {
     told(&BACK, second)
 }
 
+fn read_models(state: &str) -> Canned {
+    let node =
+        |id| format!(r#"{{"id":{id},"levels":{{}},"read_model":{{"state":"{state}","percent_built":40}}}}"#);
+    json(200, &format!(r#"{{"nodes":[{},{}]}}"#, node(1), node(2)))
+}
+
 fn done() -> Canned {
     json(200, "{}")
 }
@@ -85,12 +92,15 @@ fn the_command_runs_once_between_draining_and_coming_back() {
         problem(503, "not_ready"),
         view(&NEW),
         view(&caught_up),
+        read_models("rebuilding"),
+        read_models("ready"),
         done(),
         view(&BACK),
     ]);
     let (ran, left) = upgrade(&shop, "true");
     assert_eq!((ran.code, left.as_str()), (0, "ran\n"), "{ran:?}");
-    let expect = [UPGRADE, DRAIN, UPGRADE, UPGRADE, UPGRADE, UPGRADE, UNDRAIN, UPGRADE, UPGRADE];
+    let expect =
+        [UPGRADE, DRAIN, UPGRADE, UPGRADE, UPGRADE, UPGRADE, CLUSTER, CLUSTER, UNDRAIN, UPGRADE, UPGRADE];
     assert_eq!(asked(&shop), expect, "{ran:?}");
     // stdout is for the table.
     assert!(ran.stdout.contains("NODE") && !ran.stdout.contains("installing"), "{ran:?}");
@@ -130,6 +140,7 @@ fn nothing_is_installed_twice_or_while_another_node_is_away() {
         view(&NEW),
         view(&NEW),
         view(&caught_up),
+        read_models("ready"),
         done(),
         view(&BACK),
     ]);
@@ -158,6 +169,7 @@ fn all_are_upgraded_one_after_the_other_the_leader_last() {
         told(&BEFORE, &DRAINING),
         told(&BEFORE, &caught_up),
         told(&BEFORE, &caught_up),
+        read_models("ready"),
         done(),
         told(&BEFORE, &BACK),
         told(&BEFORE, &BACK),
@@ -167,6 +179,7 @@ fn all_are_upgraded_one_after_the_other_the_leader_last() {
         led_by(2, &DRAINING, &BACK),
         led_by(2, &caught_up, &BACK),
         led_by(2, &caught_up, &BACK),
+        read_models("ready"),
         done(),
         led_by(2, &BACK, &BACK),
         led_by(2, &BACK, &BACK),
@@ -199,6 +212,7 @@ fn the_others_stay_as_they_are_when_one_does_not_get_the_wanted_program() {
         told(&BEFORE, &DRAINING),
         told(&BEFORE, &caught_up),
         told(&BEFORE, &caught_up),
+        read_models("ready"),
         done(),
         told(&BEFORE, &BACK),
         told(&BEFORE, &BACK),
@@ -219,6 +233,7 @@ fn a_node_that_was_left_in_the_middle_is_brought_back() {
         told(&BACK, &NEW),
         told(&BACK, &NEW),
         told(&BACK, &caught_up),
+        read_models("ready"),
         done(),
         told(&BACK, &BACK),
         told(&BACK, &BACK),

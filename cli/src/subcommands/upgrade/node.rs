@@ -148,11 +148,41 @@ impl Step<'_> {
         say(format!("the new release is up; node {id} is catching up to index {reach}"));
         self.until(context, "the node to catch up", |node| node.answers() && node.applied_index >= reach)
             .await?;
+        self.await_read_model(context).await?;
 
         context.client.change(&op::UndrainNode.at([&id]), Payload::Nothing).await?;
         self.until(context, "the node to return to service", NodeView::is_in_service).await?;
         say(format!("node {id} is back in service"));
         Ok(())
+    }
+
+    /// Waits until the node can search and report again. The time limit starts over while its rebuild advances.
+    async fn await_read_model(&self, context: &Context) -> Result<(), Failure> {
+        let (id, mut built, mut since) = (self.node, None, Instant::now());
+        loop {
+            let cluster: Value = match context.client.get(&op::GetCluster.at([]), &()).await {
+                Ok(answer) => output::read(&answer.body)?,
+                Err(failure) if failure.may_pass() => Value::Null,
+                Err(failure) => return Err(failure),
+            };
+            let mut nodes = cluster["nodes"].as_array().into_iter().flatten();
+            // A node that has not responded has no `levels`.
+            if let Some(node) = nodes.find(|node| node["id"] == id && !node["levels"].is_null()) {
+                let (model, percent) = (&node["read_model"], node["read_model"]["percent_built"].as_u64());
+                if model.is_null() || model["state"] == "ready" {
+                    return Ok(());
+                }
+                if built.is_none() {
+                    context.output.say(&format!(
+                        "waiting for node {id}'s read model: `shopctl status` shows its progress"
+                    ));
+                }
+                if percent > built {
+                    (built, since) = (percent, Instant::now());
+                }
+            }
+            self.pause(since, "the read model's rebuild to advance").await?;
+        }
     }
 
     /// Polls until the node is as wanted. Lost responses are not errors, because the polled server may be this
@@ -163,7 +193,7 @@ impl Step<'_> {
         what: &str,
         wanted: impl Fn(&NodeView) -> bool,
     ) -> Result<NodeView, Failure> {
-        let end = Instant::now() + Duration::from_secs(self.how.wait);
+        let since = Instant::now();
         loop {
             match read_upgrade(context).await {
                 Ok(view) => match view.node(self.node) {
@@ -174,16 +204,22 @@ impl Step<'_> {
                 Err(failure) if failure.may_pass() => {}
                 Err(failure) => return Err(failure),
             }
-            if Instant::now() >= end {
-                return Err(Failure::Failed(format!(
-                    "waited {} s for {what}; if node {id} was drained, it stays out of service: retry this command, or \
-                     run `shopctl node undrain {id}`",
-                    self.how.wait,
-                    id = self.node
-                )));
-            }
-            tokio::time::sleep(LOOK_EVERY).await;
+            self.pause(since, what).await?;
         }
+    }
+
+    /// Sleeps until the next look, unless the time limit has passed.
+    async fn pause(&self, since: Instant, what: &str) -> Result<(), Failure> {
+        if since.elapsed().as_secs() >= self.how.wait {
+            return Err(Failure::Failed(format!(
+                "waited {} s for {what}; if node {id} was drained, it stays out of service: retry this command, or \
+                 run `shopctl node undrain {id}`",
+                self.how.wait,
+                id = self.node
+            )));
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
+        Ok(())
     }
 }
 
