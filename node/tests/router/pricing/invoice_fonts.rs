@@ -1,7 +1,5 @@
 //! The merchant's fonts on invoices.
 
-use std::sync::atomic::Ordering;
-
 use axum::body::Body;
 use http::Request;
 use serde_json::json;
@@ -15,7 +13,6 @@ const FONT: &[u8] = include_bytes!("../../../rendering/documents/fonts/samples/j
 async fn a_document_keeps_the_fonts_with_which_it_was_issued() {
     let shop = open("payment").await;
     let harness = &shop.harness;
-    harness.core.active_version.store(11, Ordering::Relaxed);
     shop.change("PATCH /admin/v1/invoice-settings", json!({"footer": "山田"})).await;
     let is_warned = async || shop.get("/admin/v1/setup").await.to_string().contains("codes instead of 山 田");
     let issue = async || {
