@@ -32,7 +32,7 @@ PARTS = [
     (r"invoices", "GET invoices", None),
     (r"customers/privacy$", "GET privacy/export", "GET privacy/export"),
     (r"(exports/)?customers", "GET customers", "POST customers"),
-    (r"(exports/)?products|collections|fields|files", "GET products", "POST products"),
+    (r"(exports/)?(products|collections)|fields|files", "GET products", "POST products"),
     (r"imports", "GET imports", "POST imports"),
     (r"(exports/)?stock|locations|reports/stock", "GET stock", "POST stock/set"),
     (r"discounts", "GET promotions", "PUT promotions/{name}"),

@@ -8,8 +8,10 @@ use shopnode_api_types::Page;
 use shopnode_api_types::subscriber::{
     NoticeKind, NoticeView, NoticesQuery, SubscriberView, SubscribersQuery,
 };
+use shopnode_files::import::ContentKind;
 use shopnode_operations::{self as op, Operation};
 
+use super::product::ImportContent;
 use super::words::word;
 use crate::client::Payload;
 use crate::context::Context;
@@ -41,6 +43,14 @@ pub enum Subscriber {
         /// Email address
         email: String,
     },
+    /// Import subscribers from a file with the columns email and status. This cannot be undone
+    Import {
+        #[command(flatten)]
+        file: ImportContent,
+        /// The file is a suppression list: unsubscribe all of its addresses. It needs only the column email
+        #[arg(long)]
+        unsubscribed: bool,
+    },
     /// List the emails that visitors have asked for, newest first. `-o json` has the text of messages
     Notices {
         /// contact_message, back_in_stock, checkout_reminder or confirmation
@@ -69,6 +79,10 @@ impl Subscriber {
                     .change(&op::Unsubscribe.at([]), Payload::json(&json!({"email": email}))?)
                     .await?;
                 context.ended(&answer, &format!("unsubscribed {email}"))
+            }
+            Self::Import { file, unsubscribed } => {
+                let kind = if unsubscribed { ContentKind::Unsubscribed } else { ContentKind::Subscribers };
+                file.run(context, kind).await
             }
             Self::Notices { kind, paging } => {
                 let query = |limit, cursor| NoticesQuery { limit, cursor, kind };

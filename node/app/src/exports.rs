@@ -5,6 +5,7 @@ use std::io;
 use std::sync::Arc;
 
 use shop::Code;
+use shop::catalog::Categories;
 use shop::settings::settings;
 use shopnode_api_types::catalog::ProductsQuery;
 use shopnode_api_types::inventory::StockQuery;
@@ -17,6 +18,7 @@ use shopnode_sql::{Connection, Error, Lane, lists};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::lists::{authorize_filters, authorize_stock_filters};
+use crate::table_search::search_table;
 
 /// A CSV file whose records are chosen, and that has yet to be written.
 pub struct CsvExport {
@@ -63,6 +65,18 @@ pub async fn export_products(call: &Call, query: ProductsQuery) -> Result<CsvExp
     refuse_paging(query.limit.is_some() || query.cursor.is_some() || query.count.is_some())?;
     authorize_filters(call, &query)?;
     export_csv(call, &export::PRODUCTS, move |db, add| lists::each_product(db, &query, add)).await
+}
+
+/// Begins an export of collections.
+///
+/// # Errors
+/// `overloaded` if too many exports are running, and as [`Call::read`].
+pub async fn export_collections(call: &Call) -> Result<CsvExport, Problem> {
+    let place = take(&call.app.csv_exports, "this node is running too many exports")?;
+    let index = call.read_records(|_| Ok(())).await?.index;
+    let mut slugs = search_table::<Categories, _>(call, |_, slug, _| Ok(Some(slug))).await?;
+    slugs.reverse();
+    csv_of(call, &export::COLLECTIONS, ReadResult { value: slugs, index }, place)
 }
 
 /// Begins an export of stock.

@@ -116,9 +116,9 @@ async fn a_gift_card_cannot_become_a_pre_order() {
 }
 
 #[tokio::test]
-async fn a_later_row_can_only_repeat_the_rule_of_its_product() {
+async fn the_rows_of_a_product_cannot_have_different_rules() {
     let shop = in_berlin().await;
-    for (first, second, errors) in [("", "1", 1), ("2", "1", 1), ("1", "1", 0), ("1", "", 0)] {
+    for (first, second, errors) in [("", "1", 0), ("2", "1", 1), ("1", "1", 0), ("1", "", 0)] {
         let header = "Handle,Title,Option1 Name,Option1 Value,Price,Shopnode Max Per Customer";
         let file = format!("{header}\nbowl,Bowl,Size,S,9,{first}\nbowl,,,L,9,{second}\n");
         assert_eq!(import_file(&shop, &file).await, vec!["Shopnode Max Per Customer"; errors], "{file}");

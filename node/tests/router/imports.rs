@@ -329,7 +329,12 @@ async fn stock_is_what_the_file_says_unless_it_is_kept() {
         found["data"][0]["on_hand"].clone()
     };
     let job = import_of(file, &harness, "?keep_stock=true", "idempotency-key: a").await;
-    assert_eq!(job["detail"], "the stock of 1 variant was set, 7 units in total", "{job:#}");
+    let noticed = "products that get published: 1 (cup); products that get cheaper: 1 (tea)";
+    assert_eq!(
+        job["detail"],
+        format!("{noticed}; the stock of 1 variant was set, 7 units in total"),
+        "{job:#}"
+    );
     assert_eq!((stock("CUP-1").await, stock("TEA-1").await), (json!(7), json!(10)));
     let job = import_of(file, &harness, "", "idempotency-key: b").await;
     assert_eq!(job["detail"], "the stock of 1 variant was set, 12 units in total", "{job:#}");

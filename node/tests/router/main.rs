@@ -24,6 +24,7 @@ mod content;
 mod conventions;
 mod credentials;
 mod document;
+mod editing;
 mod emails;
 mod errors;
 mod exports;

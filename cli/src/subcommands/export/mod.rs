@@ -58,6 +58,11 @@ pub enum Export {
         #[command(flatten)]
         filters: ProductFilters,
     },
+    /// Export collections as CSV, to edit them for `shopctl category import`
+    Collections {
+        #[command(flatten)]
+        to: Destination,
+    },
     /// The images of all products. `product image DIR/*` uploads them to another shop
     Images {
         /// Directory to write them to
@@ -117,6 +122,7 @@ impl Export {
             Self::Products { to, filters } => {
                 to.download(context, &op::ExportProducts.at([]), &filters.query()).await
             }
+            Self::Collections { to } => to.download(context, &op::ExportCollections.at([]), &()).await,
             Self::Images { directory } => images::run(context, &directory).await,
             Self::Stock { to, filters } => {
                 to.download(context, &op::ExportStock.at([]), &filters.query()).await

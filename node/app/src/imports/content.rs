@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use shop::job::Progress;
 use shop::settings::settings;
 use shop::user::Scope;
-use shop::version::STOREFRONT_SINCE;
+use shop::version::{STOREFRONT_SINCE, SUBSCRIBER_IMPORTS_SINCE};
 use shop::{Code, detail};
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_base::terms::Consistency;
@@ -32,18 +32,22 @@ pub(super) fn check(call: &Call, kind: ContentKind) -> Result<(), Problem> {
     if kind == ContentKind::Menus && !call.principal.has(Scope::SettingsWrite) {
         return Err(Problem::new(Code::Forbidden, "importing menus requires the scope settings:write"));
     }
-    if matches!(kind, ContentKind::Customers | ContentKind::Orders) {
+    if kind.has_personal_data() {
         // An order creates its customer.
         call.require(Scope::CustomersWrite)?;
         if !call.principal.is_staff() {
-            return Err(Problem::new(Code::Forbidden, "only staff can import customers and orders"));
+            return Err(Problem::new(
+                Code::Forbidden,
+                "only staff can import customers, subscribers and orders",
+            ));
         }
     }
     if kind == ContentKind::Orders {
         call.require(Scope::OrdersWrite)?;
     }
-    if call.app.health.active_version() < STOREFRONT_SINCE {
-        let detail = format!("this import needs active version {STOREFRONT_SINCE}: finish the upgrade first");
+    let since = if kind.is_mailing_list() { SUBSCRIBER_IMPORTS_SINCE } else { STOREFRONT_SINCE };
+    if call.app.health.active_version() < since {
+        let detail = format!("this import needs active version {since}: finish the upgrade first");
         return Err(Problem::new(Code::LevelTooLow, detail));
     }
     Ok(())
@@ -102,8 +106,13 @@ async fn import(
         let _ = job.app.core.barrier(Consistency::Linearizable, None, Instant::now() + LATEST_WITHIN).await;
         let (read, base) = (Arc::clone(&file), job.app.public_base.clone());
         let active_version = job.app.health.active_version();
+        let now = job.app.clock.now();
         let plan = job.app.read_local(move |view| {
-            Ok(read.plan(view, &Shop { currency: settings(view)?.currency, base, active_version }, first)?)
+            Ok(read.plan(
+                view,
+                &Shop { currency: settings(view)?.currency, base, active_version, now },
+                first,
+            )?)
         });
         let Plan { steps, unchanged, has_foreign_images: has_more, mut notes } = plan.await?.value;
         has_foreign_images |= has_more;

@@ -1,4 +1,4 @@
-//! Deletes the dry runs of customers and past orders when somebody is erased. Their files can name anybody in any encoding,
+//! Deletes the dry runs with personal data when somebody is erased. Their files can name anybody in any encoding,
 //! so all of them go.
 
 use shop::Code;
@@ -19,7 +19,7 @@ const MAX_STEPS: usize = 100;
 pub(crate) async fn personal_previews(call: &Call) -> Result<Vec<JobId>, Problem> {
     search_table::<Imports, _>(call, |view, id, import| {
         let is_personal = job(view, id)?.is_some_and(|job| job.dry_run)
-            && matches!(ImportOptions::of(&import)?.kind, Some(ContentKind::Customers | ContentKind::Orders));
+            && ImportOptions::of(&import)?.kind.is_some_and(ContentKind::has_personal_data);
         Ok(is_personal.then_some(id))
     })
     .await

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::mem::take;
 
-use shop::catalog::{self, Backorder, Content, CreateCategory, FieldDefinition, Safety, Slug, Status};
+use shop::catalog::{Backorder, Content, CreateCategory, FieldDefinition, Safety, Slug, Status};
 use shop::inventory::SetStock;
 use shop::money::Currency;
 use shop::{Rejection, detail};
@@ -24,8 +24,6 @@ pub struct Merged {
     pub skipped: u32,
     /// The row and column of each new variant that is sold out, because the file has no quantity for it.
     pub uncounted: Vec<(u32, &'static str)>,
-    /// Variants that the shop has and the file has not. The import removes them.
-    pub gone: u32,
     /// Categories that the products need and the shop lacks.
     pub categories: Vec<CreateCategory>,
 }
@@ -42,22 +40,20 @@ pub fn products(
     for mut found in batch {
         let known = found.identify(view, claimed, &mut merged.notes)?;
         if let Some(known) = &known {
-            survey.keep_unsaid(&mut found, known, currency);
+            found.keep_unsaid(known);
         }
-        if !survey.fill_fields(&mut found, known.as_ref(), new_fields, view, &mut merged.notes)? {
+        if !found.check_command(known.is_some(), &mut merged.notes)
+            || !survey.fill_fields(&mut found, known.as_ref(), new_fields, view, &mut merged.notes)?
+        {
             merged.skipped += 1;
             continue;
-        }
-        if let Some(known) = &known {
-            let stays = |sku: &catalog::Sku| found.content.variants.iter().any(|variant| variant.sku == *sku);
-            merged.gone += known.variants.iter().filter(|known| !stays(&known.sku)).count() as u32;
         }
         found.drop_unused_swatches(known.as_ref(), &mut merged.notes);
         if let Err(rejection) = found.check_sale_rules() {
             merged.refused.push((found, rejection));
             continue;
         }
-        if survey.lacks_options() {
+        if found.is_partial() {
             let mut checks = Checks::new();
             check_content(&found.content, &mut checks);
             for (at, variant) in found.content.variants.iter().enumerate() {

@@ -7,6 +7,7 @@
 //! A dry run can leave its file in the replicated state, so that any node can start the import without another upload.
 
 mod content;
+mod effects;
 pub(crate) mod erasure;
 mod fields;
 mod images;

@@ -51,8 +51,12 @@ pub async fn list_changes(
     id: JobId,
     query: JobsQuery,
 ) -> Result<ReadResult<Page<RecordChange>>, Problem> {
-    let guarded =
-        [("stock", Scope::StockRead), ("customer", Scope::CustomersRead), ("past_order", Scope::OrdersRead)];
+    let guarded = [
+        ("stock", Scope::StockRead),
+        ("customer", Scope::CustomersRead),
+        ("subscriber", Scope::CustomersRead),
+        ("past_order", Scope::OrdersRead),
+    ];
     let may_see = |kind, scope| call.principal.has(scope) && (kind == "stock" || call.principal.is_staff());
     let hidden = Vec::from_iter(
         guarded.into_iter().filter(|&(kind, scope)| !may_see(kind, scope)).map(|(kind, _)| kind),

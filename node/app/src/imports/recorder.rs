@@ -37,7 +37,7 @@ impl Recorder {
     pub async fn write(&self, command: impl Into<Command>) -> Result<Result<Outcome, Rejection>, Problem> {
         let command = command.into();
         // The previous values of customers would outlast their erasure.
-        match self.is_on && !matches!(command, Command::User(_)) {
+        match self.is_on && !matches!(command, Command::User(_) | Command::Subscriber(_)) {
             true => self.job.submit(Step { id: self.job.id, command: Box::new(command) }).await,
             false => self.job.submit(command).await,
         }

@@ -23,6 +23,7 @@ use shopnode_gateway::Problem;
 use shopnode_gateway::state::spool::About;
 use storage::{BlobHash, Fault, View};
 
+use super::effects::ProductEffects;
 use super::fields::field_support;
 use super::images::copy_after;
 use super::merge::{self, Compared, Matched, Merged};
@@ -204,6 +205,7 @@ impl Run {
             products.push(content);
         }
         let products = self.with_their_images(products).await?;
+        let (products, effects) = self.with_effects(products).await?;
         if self.dry_run {
             self.preview(products.clone()).await?;
             let products =
@@ -214,6 +216,7 @@ impl Run {
                 self.products(chunk).await?;
             }
         }
+        self.note_effects(effects);
         stock.retain(|(slug, _)| !self.refused.contains(slug));
         self.summary.refused += self.refused.len() as u32;
         let stock = stock.into_iter().map(|(_, counted)| counted).collect();
@@ -258,6 +261,7 @@ impl Run {
             self.places.insert(content.slug.clone(), places);
             contents.push(content);
         }
+        let (contents, effects) = self.with_effects(contents).await?;
         if self.dry_run {
             self.recorder.preview(vec![UpsertProducts { products: contents }.into()]).await?;
         } else {
@@ -265,6 +269,7 @@ impl Run {
                 self.products(chunk).await?;
             }
         }
+        self.note_effects(effects);
         let mut changed = self.count(stock, about).await?;
         changed.extend(repriced.iter().filter(|(_, slug)| !self.refused.contains(slug)).map(|(row, _)| *row));
         let (changed, failed) = (changed.len() as u32, self.progress.failed - before.failed);
@@ -299,6 +304,25 @@ impl Run {
             self.stock(commands).await?;
         }
         Ok(rows)
+    }
+
+    /// Compares products with the shop's, before they are written.
+    async fn with_effects(
+        &self,
+        products: Vec<Content>,
+    ) -> Result<(Vec<Content>, Vec<ProductEffects>), Problem> {
+        let look = move |view: &View<'_>| {
+            let effects: Result<Vec<_>, Fault> =
+                products.iter().map(|it| ProductEffects::of(view, it)).collect();
+            Ok((products, effects?))
+        };
+        Ok(self.job.app.read_local(look).await?.value)
+    }
+
+    fn note_effects(&mut self, effects: Vec<ProductEffects>) {
+        for product in effects.into_iter().filter(|product| !self.refused.contains(&product.slug)) {
+            self.summary.effects.add(product);
+        }
     }
 
     fn note_images(&mut self, products: &[Found]) {
@@ -343,7 +367,7 @@ impl Run {
             Ok((merge::products(view, &survey, currency, products, &fields, &mut claimed)?, claimed))
         };
         let (merged, claimed) = self.job.app.read_local(look).await?.value;
-        let Merged { mut products, refused, mut notes, uncounted, gone, mut categories, skipped } = merged;
+        let Merged { mut products, refused, mut notes, uncounted, mut categories, skipped } = merged;
         self.summary.refused += skipped;
         for category in categories.iter_mut().filter(|_| version < STOREFRONT_SINCE) {
             if category.details.parent.take().is_some() {
@@ -370,7 +394,6 @@ impl Run {
             }
         }
         self.claimed = claimed;
-        self.summary.gone += gone;
         if !self.dry_run {
             for category in categories {
                 // If the category is still missing after this, its products are rejected with that reason.

@@ -7,6 +7,7 @@ use shop::job::JobError;
 use shop::{Detail, detail};
 use shopnode_files::import::Notes;
 
+use super::effects::Effects;
 use super::repeated::Repeated;
 
 /// The number of warnings that are reported, so that there is room for errors.
@@ -24,8 +25,7 @@ const MAX_LOCATIONS: usize = 20;
 pub struct Summary {
     /// Products that the import leaves out.
     pub refused: u32,
-    /// Variants that the shop has and the file has not. The import removes them.
-    pub gone: u32,
+    pub effects: Effects,
     /// New variants that are sold out, because the file has no quantity for them.
     pub uncounted: usize,
     /// Counts that are older than the shop's, and that nobody has edited.
@@ -98,20 +98,14 @@ impl Summary {
 
     /// Returns the summary as text.
     pub fn words(&self, dry_run: bool, source: Source<'_>) -> Option<Detail> {
-        let mut words: Vec<Detail> = Vec::from_iter(source.read_as.cloned());
+        let mut words = self.effects.words(dry_run);
+        words.extend(source.read_as.cloned());
         words.extend(match (self.refused, source.is_list) {
             (0, _) => None,
             (1, true) => Some(Detail::from(detail!("1 row is skipped"))),
             (1, false) => Some(Detail::from(detail!("1 product is skipped"))),
             (count, true) => Some(detail!("{count} rows are skipped", count)),
             (count, false) => Some(detail!("{count} products are skipped", count)),
-        });
-        words.extend(match (self.gone, dry_run) {
-            (0, _) => None,
-            (1, true) => Some(Detail::from(detail!("1 variant not in the file would be removed"))),
-            (1, false) => Some(Detail::from(detail!("1 variant not in the file was removed"))),
-            (count, true) => Some(detail!("{count} variants not in the file would be removed", count)),
-            (count, false) => Some(detail!("{count} variants not in the file were removed", count)),
         });
         let units = self.units;
         words.extend(match (self.counted, dry_run) {

@@ -31,7 +31,7 @@ macro_rules! product_columns {
             $(=> $(@$scope:ident)? $cell:expr)?;
         )*
     ) => {
-        /// The import ignores all other columns, and names them in a warning.
+        /// The import lists all other columns as unused. `qualifiers.rs` has those that it must not ignore.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub(crate) enum Column { $($column,)* }
 
@@ -43,6 +43,11 @@ macro_rules! product_columns {
             /// The names of the column in headers, in upper or lower case.
             pub const fn names(self) -> &'static [&'static str] {
                 match self { $(Column::$column => &[$($name),+],)* }
+            }
+
+            /// Returns whether the column alone holds a field of the product's details.
+            pub fn has_product_field(self) -> bool {
+                [$($((Column::$column, stringify!($of_product)),)?)*].iter().any(|(column, _)| *column == self)
             }
 
             pub fn of_field(field: &str) -> Option<Column> {
@@ -201,6 +206,8 @@ product_columns! {
         => first(&|| json(&product.details.line_fields));
     Downloads: "Shopnode Downloads", variant.downloads = own::slugs(cell)?
         => @CatalogWrite each(&|variant| slugs(&variant.details.downloads));
+    VariantPosition: "Variant Position" => each(&|_| Cell::plain(shown.at + 1));
+    ImagePosition: "Image Position" => plain(image.map(|_| shown.at + 1));
 
     // `export/fields.rs` writes these after the custom fields.
     FieldTranslations: "Shopnode Field Translations", product.field_translations = own::json(cell)?;
@@ -219,10 +226,15 @@ product_columns! {
     WeightUnit: "Variant Weight Unit";
     Command: "Command";
     VariantCommand: "Variant Command";
-    Currency: "Currency";
+    ImageCommand: "Image Command";
+    TagsCommand: "Tags Command";
+    Currency: "Currency" | "Currency code";
     ListCompareAt: "Compare at price" | "Compare at" | "Compare-at";
     ListCost: "Cost";
     ListUnits: "Stock" | "Quantity" | "Qty" | "On_hand";
+    Held: "Held";
+    Safety: "Safety";
+    LowAt: "Low at";
 }
 
 /// In Shopify's format, the option `Title` with the value `Default Title` stands for no options.

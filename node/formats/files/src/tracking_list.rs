@@ -7,6 +7,8 @@ use shop::order::Tracking;
 use shop::{Detail, detail};
 use shopnode_api_types::order::MAX_BATCH;
 
+use crate::import::Notes;
+use crate::import::qualifiers::{Qualifiers, Topic, is_among};
 use crate::spreadsheet::Spreadsheet;
 
 /// The names of the columns of the order, the tracking number and the carrier, in lower case and with only their letters.
@@ -25,6 +27,10 @@ const NAMES: [&[&str]; 3] = [
     &["carrier", "trackingcompany", "versanddienst", "paketdienst"],
 ];
 
+/// The statuses of a parcel that does not go to the buyer.
+const NOT_SHIPPED: &str =
+    "*void* *cancel* *return* *refund* *deleted error failed *storn* *retour* *gelöscht";
+
 /// Returns each order's number and its tracking. A list without a header has the columns order, tracking number and,
 /// optionally, carrier. `carrier` is for rows that name none.
 ///
@@ -42,10 +48,28 @@ pub fn tracking_list(file: &[u8], carrier: &str) -> Result<Vec<(u64, Tracking)>,
                 .into(),
         );
     }
+    let header = Vec::from_iter(sheet.header.iter().filter(|_| named.is_some()).map(shop::input::line));
+    let read = Vec::from_iter(named.into_iter().flatten().flatten());
+    let qualifiers = Qualifiers::of(&header, &read, &[Topic::Parcels]);
     let mut found = Vec::<(u64, Tracking)>::new();
     let mut is_on_data = named.is_none();
     while std::mem::take(&mut is_on_data) || rows.advance().map_err(|error| error.to_string())? {
         let (row, cells) = (rows.number, cells(&rows.record));
+        let mut notes = Notes::default();
+        qualifiers.check(&rows.record, row, &mut notes);
+        for (name, cell) in header.iter().zip(&cells) {
+            if is_among(name, "*status *type") && is_among(cell, NOT_SHIPPED) {
+                notes.fail(row, name, detail!("this parcel does not go to the buyer: remove the row"));
+            }
+        }
+        if let Some(error) = notes.errors.pop() {
+            return Err(detail!(
+                "row {row}, column {column}: {cause}",
+                row,
+                column = error.column,
+                cause = error.detail
+            ));
+        }
         let [order, number, own] = named
             .unwrap_or([Some(0), Some(1), Some(2)])
             .map(|column| column.and_then(|at| cells.get(at).copied()).unwrap_or_default());
@@ -138,6 +162,8 @@ mod tests {
             ("1001,3.40434E+17", "DHL", "row 1 has a tracking number that"),
             ("1001,A", "", "row 1 has no carrier"),
             ("1001,Ada,Berlin,A", "DHL", "row 1 has more than"),
+            ("Order,Tracking,Status\n1,A,In transit\n2,B,Voided", "DHL", "row 3, column Status"),
+            ("Order,Tracking,SKU,Quantity\n1,A,MUG,1", "DHL", "row 2, column SKU"),
             ("Order,Tracking\n", "DHL", "the list has no rows"),
         ] {
             assert!(read(text, carrier).starts_with(fault), "{text}: {}", read(text, carrier));

@@ -34,7 +34,7 @@ operations! { "orders":
 }
 
 operations! { "customers":
-    /// Exports customers as CSV.
+    /// Exports customers as CSV. The file can be edited and imported.
     ///
     /// It accepts the filters of the list, without `limit`, `cursor` and `count`.
     ExportCustomers: GET "/admin/v1/exports/customers", Policy::staff(CustomersRead).download(),
@@ -49,14 +49,18 @@ operations! { "catalog":
     ExportProducts: GET "/admin/v1/exports/products", Policy::only(CatalogRead).download(),
         (Query<ProductsQuery>) -> 200 "The file": String as CSV;
 
+    /// Exports collections as CSV, with a row for each rule and picked product. The file can be edited and imported.
+    ExportCollections: GET "/admin/v1/exports/collections", Policy::only(CatalogRead).download(),
+        () -> 200 "The file": String as CSV;
+
     /// Imports products and stock from an export of this shop, Shopify or WooCommerce, as CSV, zipped CSV or an `.xlsx` workbook.
     ///
     /// Poll the job for progress and for errors by row and column. Values that have no column in the file are left
     /// unchanged. Variants that are missing from a product file are removed, unless the file has no option columns. An
     /// inventory file only sets stock. A file with a SKU column and no handles sets the prices or the stock of those SKUs.
     ///
-    /// With `kind`, the file has redirects, pages, collections, menus, customers or past orders instead, and at most 32 MiB. Menus
-    /// also require the scope `settings:write`, customers `customers:write`, and orders both that and `orders:write`.
+    /// With `kind`, the file has other records instead, and at most 32 MiB. Menus also require the scope `settings:write`,
+    /// customers, subscribers and suppression lists `customers:write`, and orders both that and `orders:write`.
     ///
     /// Quantities require `stock:write`, except with a key or a client from before active version 10.
     ImportProducts: POST "/admin/v1/imports",

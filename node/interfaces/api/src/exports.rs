@@ -5,8 +5,8 @@ use std::io::{self, Write};
 use axum::response::Response;
 use http::header::CONTENT_LENGTH;
 use shopnode_app::exports::{
-    CsvExport, SqliteExport, export_csv, export_customers, export_order_lines, export_orders,
-    export_products, export_sqlite, export_stock,
+    CsvExport, SqliteExport, export_collections, export_csv, export_customers, export_order_lines,
+    export_orders, export_products, export_sqlite, export_stock,
 };
 use shopnode_files::export::{self, CSV, SQLITE};
 use shopnode_gateway::download;
@@ -20,6 +20,7 @@ pub fn routes(api: &mut Api) {
     api.add(op::ExportOrderLines, async |call, query| Ok(csv(export_order_lines(&call, query).await?)));
     api.add(op::ExportCustomers, async |call, query| Ok(csv(export_customers(&call, query).await?)));
     api.add(op::ExportProducts, async |call, query| Ok(csv(export_products(&call, query).await?)));
+    api.add(op::ExportCollections, async |call, ()| Ok(csv(export_collections(&call).await?)));
     api.add(op::ExportStock, async |call, query| Ok(csv(export_stock(&call, query).await?)));
     api.add(op::ExportPayments, async |call, query| {
         Ok(csv(

@@ -2,7 +2,8 @@
 
 use axum::response::Response;
 use shopnode_app::exports::{
-    CsvExport, export_customers, export_order_lines, export_orders, export_products, export_stock,
+    CsvExport, export_collections, export_customers, export_order_lines, export_orders, export_products,
+    export_stock,
 };
 use shopnode_files::export::CSV;
 use shopnode_gateway::{Problem, Routes, download};
@@ -19,6 +20,7 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/console/exports/order-lines", order_lines, op::ExportOrderLines.rights().download())
         .get("/console/exports/customers", customers, op::ExportCustomers.rights().download())
         .get("/console/exports/products", products, op::ExportProducts.rights().download())
+        .get("/console/exports/collections", collections, op::ExportCollections.rights().download())
         .get("/console/exports/stock", stock, op::ExportStock.rights().download())
 }
 
@@ -36,6 +38,10 @@ async fn customers(page: Page) -> Result<Response, Problem> {
 
 async fn products(page: Page) -> Result<Response, Problem> {
     export_products(&page.call, page.query(PAGING)?).await.map(csv)
+}
+
+async fn collections(page: Page) -> Result<Response, Problem> {
+    export_collections(&page.call).await.map(csv)
 }
 
 async fn stock(page: Page) -> Result<Response, Problem> {

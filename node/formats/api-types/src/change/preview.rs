@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use shop::user::{InternalDetails, Personal};
-use shop::{Command, Private, catalog, inventory, past_order, storefront, user};
+use shop::{Command, Private, catalog, inventory, past_order, storefront, subscriber, user};
 use storage::{Fault, ReadBytes};
 
 use super::difference::RecordChange;
@@ -77,16 +77,37 @@ pub fn preview(read: &dyn ReadBytes, command: &Command) -> Result<Vec<RecordChan
                 update.personal.reveal(),
             ));
         }
+        Command::Subscriber(subscriber::Command::ImportSubscriber(import)) => {
+            changes.push(consent(read, import.email.reveal(), true)?)
+        }
+        Command::Subscriber(subscriber::Command::SuppressAddress(suppress)) => {
+            changes.push(consent(read, suppress.email.reveal(), false)?)
+        }
         _ => {}
     }
     Ok(changes)
 }
 
+fn consent(read: &dyn ReadBytes, email: &str, is_given: bool) -> Result<RecordChange, Fault> {
+    let document = |is_given: bool| json!({"marketing": is_given});
+    let before = subscriber::accepts_marketing(read, email)?.map_or(Value::Null, document);
+    Ok(RecordChange::new(
+        "subscriber",
+        "subscribers".to_owned(),
+        email.to_owned(),
+        &before,
+        &document(is_given),
+    ))
+}
+
 fn customer(object: String, before: Option<&Personal>, after: &Personal) -> RecordChange {
-    let document = |Personal { email, name, phone, addresses, details, internal, .. }: &Personal| {
+    let document = |Personal { email, name, phone, addresses, details, terms, internal }: &Personal| {
         let InternalDetails { tags, note, marketing, .. } = internal;
         let email = (!email.is_empty()).then_some(email);
-        json!({"email": email, "name": name, "phone": phone, "addresses": addresses, "company": details.company, "tags": tags, "note": note, "marketing": marketing})
+        json!({
+            "email": email, "name": name, "phone": phone, "addresses": addresses, "tags": tags, "note": note, "marketing": marketing,
+            "company": details.company, "vat_id": details.vat_id, "language": details.language, "group": terms.group,
+        })
     };
     RecordChange::new(
         "customer",

@@ -40,6 +40,10 @@ columns! {
     "erased_at" => customer.erased_at.map(|at| Cell::time(at, &context.zone)).unwrap_or_default(),
     "accepts_email_marketing" => consent(personal.and_then(|personal| personal.internal.marketing.email)),
     "accepts_sms_marketing" => consent(personal.and_then(|personal| personal.internal.marketing.sms)),
+    "address_name" => text(address.map(|address| &address.name)),
+    "address_company" => text(address.and_then(|address| address.company.as_ref())),
+    "address_phone" => text(address.and_then(|address| address.phone.as_ref())),
+    "note" => text(personal.and_then(|personal| personal.internal.note.as_ref())),
 }
 
 fn consent(answer: Option<bool>) -> Cell {

@@ -1,5 +1,6 @@
 //! Writes the files that merchants download: CSV that a spreadsheet shows as it is meant, and that the import reads back.
 
+mod collections;
 mod customers;
 mod fields;
 mod orders;
@@ -12,6 +13,7 @@ mod tests;
 mod text;
 mod writer;
 
+pub use collections::COLLECTIONS;
 pub use customers::CUSTOMERS;
 pub use fields::FieldColumns;
 pub(crate) use fields::field_text;

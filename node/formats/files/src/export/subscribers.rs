@@ -5,7 +5,7 @@ use shop::subscriber::{Status, Subscriber, Subscribers};
 use shop::user::Customers;
 use storage::{Fault, Read, View};
 
-use super::sheet::{Rows, columns, json, text};
+use super::sheet::{Rows, columns, json, text, truth};
 use super::{Cell, Context, Sheet};
 
 pub const SUBSCRIBERS: Sheet<Recipient> = Sheet { name: "subscribers", header: RECIPIENT, rows };
@@ -55,4 +55,5 @@ columns! {
     "unsubscribed_at" => time(found.and_then(|found| found.unsubscribed_at)),
     "wording" => text(found.map(|found| &found.consent.wording)),
     "id" => json(&key.record),
+    "allows_reminders" => found.map(|found| truth(found.consent.allows_reminders)).unwrap_or_default(),
 }

@@ -62,7 +62,7 @@ fn import(shop: &mut Harness, file: &str) -> Vec<(u32, String)> {
         let mut stock = edits.stock;
         if let Some(mut found) = part.product {
             let known = found.identify(&shop.view(), &mut claimed, &mut notes).unwrap();
-            known.iter().for_each(|known| survey.keep_unsaid(&mut found, known, Currency::EUR));
+            known.iter().for_each(|known| found.keep_unsaid(known));
             let missing = found.missing_categories(&shop.view()).unwrap();
             missing.into_iter().for_each(|category| drop(shop.ok(category)));
             stock.extend(

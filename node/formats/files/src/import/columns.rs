@@ -5,6 +5,7 @@ use shop::{Detail, input};
 use super::amount::is_rounded;
 use super::metafields::Metafield;
 use super::notes::Notes;
+use super::qualifiers::{Qualifiers, Topic};
 use crate::export::unprotect;
 pub(super) use crate::product_columns::Column;
 
@@ -26,7 +27,41 @@ const TOGETHER: [&[Column]; 4] = [
 ];
 
 /// The columns that are read only from lists of SKUs.
-const LIST_ONLY: [Column; 4] = [Column::Currency, Column::ListCompareAt, Column::ListCost, Column::ListUnits];
+const LIST_ONLY: [Column; 6] =
+    [Column::ListCompareAt, Column::ListCost, Column::ListUnits, Column::Held, Column::Safety, Column::LowAt];
+
+/// The figures in this shop's stock export that an import only compares.
+const COMPARED: [Column; 5] =
+    [Column::Held, Column::Committed, Column::Safety, Column::Available, Column::LowAt];
+
+/// The columns that hold for a whole product, besides option names, companies and those that declare a field of its details.
+const OF_PRODUCT: [Column; 12] = [
+    Column::Title,
+    Column::Body,
+    Column::Vendor,
+    Column::Type,
+    Column::Tags,
+    Column::Status,
+    Column::Published,
+    Column::GiftCard,
+    Column::Categories,
+    Column::CategoryTitles,
+    Column::Warnings,
+    Column::FieldDefinitions,
+];
+
+/// The columns that any row can fill, with or without a variant.
+const OF_ROW: [Column; 9] = [
+    Column::Handle,
+    Column::ImageSrc,
+    Column::ImageAltText,
+    Column::ImagePosition,
+    Column::Collection,
+    Column::Command,
+    Column::ImageCommand,
+    Column::TagsCommand,
+    Column::OwnCurrency,
+];
 
 /// The columns with the amounts of a list of SKUs.
 pub(super) const AMOUNTS: [Column; 5] =
@@ -58,6 +93,17 @@ pub(super) const OPTIONS: [(Column, Column); 5] = [
     (Column::Option5Name, Column::Option5Value),
 ];
 
+impl Column {
+    fn is_option_name(self) -> bool {
+        OPTIONS.iter().any(|(name, _)| *name == self)
+    }
+
+    fn is_of_product(self) -> bool {
+        let is_of_company = MANUFACTURER.contains(&self) || RESPONSIBLE.contains(&self);
+        OF_PRODUCT.contains(&self) || self.is_option_name() || is_of_company || self.has_product_field()
+    }
+}
+
 /// The place and the name of each column in this file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Columns {
@@ -76,6 +122,9 @@ pub struct Columns {
     /// In an inventory export with a column for each location: their places and names.
     pub(super) locations: Vec<(usize, String)>,
     pub(super) metafields: Vec<Metafield>,
+    pub(super) qualifiers: Qualifiers,
+    /// In the columns of one product: the empty cell which shows that its first row is missing.
+    pub(super) left_blank: Option<&'static str>,
 }
 
 impl Columns {
@@ -100,10 +149,14 @@ impl Columns {
         ];
         for column in Column::ALL {
             let is_read = match columns.is_list {
+                true if COMPARED.contains(column) => columns.has(Column::ExportedQty),
                 true => listed.contains(column) || AMOUNTS.contains(column),
                 false => !LIST_ONLY.contains(column) && (columns.is_own || !OWN_ONLY.contains(column)),
             };
             columns.places[*column as usize].take_if(|_| !is_read);
+        }
+        if columns.has(Column::OwnCurrency) {
+            columns.places[Column::Currency as usize] = None;
         }
         for together in TOGETHER {
             if !together.iter().all(|column| columns.has(*column)) {
@@ -112,8 +165,12 @@ impl Columns {
         }
 
         let is_option = |column: &Column| OPTIONS.iter().any(|(name, value)| [name, value].contains(&column));
-        let is_of_inventory =
-            |column: &Column| INVENTORY.contains(column) || NAMING.contains(column) || is_option(column);
+        let is_of_inventory = |column: &Column| {
+            INVENTORY.contains(column)
+                || NAMING.contains(column)
+                || is_option(column)
+                || *column == Column::Currency
+        };
         let has_states = INVENTORY.iter().any(|column| columns.has(*column));
         // The export of available units alone names each location in a column after the country of origin.
         let origin = find("COO").filter(|_| !has_states);
@@ -159,6 +216,61 @@ impl Columns {
             }
         }
         self
+    }
+
+    /// Finds the unused columns that must not be ignored.
+    pub(super) fn with_qualifiers(mut self, header: &StringRecord) -> Self {
+        let has_prices = self.has(Column::VariantPrice) || (self.is_list && self.has_amounts());
+        let has_stock = self.is_inventory || self.has(self.units());
+        let topics = [
+            (Topic::Prices, has_prices),
+            (Topic::PriceList, has_prices && self.is_list),
+            (Topic::Stock, has_stock),
+            (Topic::StockList, has_stock && self.is_list),
+            (Topic::Content, !self.is_list && !self.is_inventory),
+        ];
+        let topics =
+            Vec::from_iter(topics.into_iter().filter_map(|(topic, applies)| applies.then_some(topic)));
+        let mut read = Vec::from_iter(self.places.iter().flatten().map(|(at, _)| *at));
+        read.extend(self.locations.iter().map(|(at, _)| *at));
+        self.qualifiers = Qualifiers::of(&Vec::from_iter(header.iter().map(input::line)), &read, &topics);
+        self
+    }
+
+    /// Returns the columns as if the file lacked those of the product that are empty in this row.
+    pub(super) fn without_empty_cells(&self, row: &Row<'_>, blank: Column) -> Self {
+        let mut stated = Self { left_blank: Some(self.name(blank)), ..self.clone() };
+        for column in self.present().filter(|column| column.is_of_product() && !column.is_option_name()) {
+            stated.places[column as usize].take_if(|_| row.text(column).is_empty());
+        }
+        stated.metafields.retain(|column| !row.field(column.at).is_empty());
+        stated
+    }
+
+    fn present(&self) -> impl Iterator<Item = Column> {
+        Column::ALL.iter().copied().filter(|column| self.has(*column))
+    }
+
+    /// Returns the place and the name of each column that holds for a whole product.
+    pub(super) fn of_product(&self) -> Vec<(usize, &str)> {
+        let mut named =
+            Vec::from_iter(self.metafields.iter().map(|column| (column.at, column.header.as_str())));
+        for column in self.present().filter(|column| !self.is_inventory && column.is_of_product()) {
+            if let Some(place) = self.place(column) {
+                named.push(place);
+            }
+        }
+        named
+    }
+
+    /// Returns the file's columns that describe a variant.
+    pub(super) fn of_variant(&self) -> impl Iterator<Item = Column> {
+        self.present().filter(|column| !column.is_of_product() && !OF_ROW.contains(column))
+    }
+
+    /// Returns the column with the currency of a row's amounts.
+    pub(super) fn currency(&self) -> Column {
+        if self.has(Column::OwnCurrency) { Column::OwnCurrency } else { Column::Currency }
     }
 
     /// Describes converted rows, which have a field for each of [`Column::ALL`]. `named` has those that the file fills, with its
@@ -219,7 +331,7 @@ impl Columns {
 #[derive(Debug)]
 pub(super) struct Row<'a> {
     pub(super) columns: &'a Columns,
-    record: &'a StringRecord,
+    pub(super) record: &'a StringRecord,
     /// The line of the file on which it begins, from 1.
     pub(super) line: u32,
 }

@@ -1,7 +1,7 @@
 //! Shopify's columns with details. An unreadable cell causes a warning, and the product is still
 //! imported.
 
-use shop::catalog::{ProductDetails, Slug, VariantDetails};
+use shop::catalog::{ProductDetails, QuantityRule, VariantDetails};
 use shop::money::{Currency, Money};
 use shop::settings::WeightUnit;
 use shop::{Detail, detail};
@@ -9,10 +9,11 @@ use shop::{Detail, detail};
 use super::amount::{Decimal, ROUNDED, is_rounded, minor_units, whole_part};
 use super::columns::{Column, Columns};
 use super::group::Numbers;
-use super::truth;
 use super::woocommerce::SALE_LIST;
+use super::{sale_rules, truth};
 
-pub(super) const COLUMNS: [Column; 6] = [
+pub(super) const COLUMNS: [Column; 7] = [
+    Column::MaxQuantity,
     Column::Grams,
     Column::Barcode,
     Column::CompareAt,
@@ -60,6 +61,10 @@ pub(super) fn read(
         Column::Cost => details.cost = Some(money()?),
         Column::RequiresShipping => details.needs_shipping = is_true()?,
         Column::Taxable if !is_true()? => details.tax_category = EXEMPT.parse().ok(),
+        Column::MaxQuantity => {
+            let max_quantity = Some(sale_rules::quantity(text, numbers.decimal)?);
+            details.quantity_rules = vec![QuantityRule { max_quantity, ..QuantityRule::default() }];
+        }
         _ => {}
     }
     Ok(())
@@ -102,6 +107,13 @@ pub(super) fn merge(
             .price_rules
             .extend(said.price_rules.iter().filter(|rule| !known.price_rules.contains(rule)).cloned());
     }
+    // WooCommerce knows only the maximum 1, so its files leave any other alone.
+    let is_single =
+        |details: &VariantDetails| sale_rules::split(&details.quantity_rules).0.max_quantity == Some(1);
+    if is_single(said) != is_single(known) {
+        merged.quantity_rules.clone_from(&said.quantity_rules);
+        sale_rules::merge_variant(columns, &mut merged, known);
+    }
     if columns.has(Column::VariantInventoryTracker) {
         merged.tracks_stock = said.tracks_stock;
     }
@@ -129,7 +141,7 @@ pub(super) fn merge_product(details: &mut ProductDetails, known: &ProductDetails
     details.categories = joined(&known.categories, said.categories);
 }
 
-/// Returns the shop's categories, then the file's new ones.
-pub(super) fn joined(known: &[Slug], said: Vec<Slug>) -> Vec<Slug> {
-    known.iter().cloned().chain(said.into_iter().filter(|slug| !known.contains(slug))).collect()
+/// Returns the shop's items, then the file's new ones.
+pub(super) fn joined<T: Clone + PartialEq>(known: &[T], said: Vec<T>) -> Vec<T> {
+    known.iter().cloned().chain(said.into_iter().filter(|item| !known.contains(item))).collect()
 }

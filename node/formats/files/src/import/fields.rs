@@ -66,7 +66,7 @@ pub(super) struct FieldCell {
 }
 
 impl FieldCell {
-    /// Returns the cells of a product's first row. Only this shop's export says everything, so only its empty cells count.
+    /// Returns a product's cells. Only this shop's export says everything, so only its empty cells count.
     pub fn all(row: &Row<'_>) -> Vec<Self> {
         let said = row
             .columns
@@ -105,9 +105,8 @@ impl FieldCell {
             (FieldType::Date, [text])
                 if read_field_value(field, &FieldValue::Text(text.clone())).is_err() =>
             {
-                *text = Dates::of(survey.date_order, Default::default(), std::iter::empty())
-                    .read(text)?
-                    .to_string();
+                let examples = survey.date_examples.iter().map(String::as_str);
+                *text = Dates::of(survey.date_order, Default::default(), examples).read(text)?.to_string();
                 text.truncate("2027-01-31".len());
             }
             (FieldType::Boolean, [text]) => {

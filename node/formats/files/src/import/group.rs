@@ -16,14 +16,15 @@ use super::columns::{Column, Columns, OPTIONS, Row};
 use super::fit::Cell;
 use super::handle::Handle;
 use super::inventory::{self, Level};
+use super::matrixify::Commands;
 use super::notes::Notes;
 use super::origin::RowSku;
-use super::own::{OwnProduct, OwnVariant};
+use super::own::{OwnProduct, OwnVariant, parse};
 use super::places::Places;
 use super::rows::hashed;
 use super::sku::{read_sku, unique_sku};
 use super::stock::count;
-use super::{Counted, Found, Inventory, Origin, Part, details, matrixify, net_content, sale_rules, truth};
+use super::{Counted, Found, Inventory, Origin, Part, details, matrixify, net_content, truth};
 use crate::rule_sheet::Dates;
 
 /// In this shop's exports: an option that is really named `Title`, although it has the value `Default Title`.
@@ -35,7 +36,7 @@ pub(super) struct Group {
     handle: Handle,
     columns: Arc<Columns>,
     numbers: Numbers,
-    /// The line of its first row.
+    /// The line of the row with its title.
     line: u32,
     title: String,
     description: String,
@@ -45,16 +46,13 @@ pub(super) struct Group {
     published: String,
     status: String,
     gift_card: String,
-    /// The cells of [`sale_rules::OF_PRODUCT`].
-    sale_rules: [String; 4],
+    commands: Commands,
     options: Vec<String>,
     variants: Vec<VariantRow>,
     images: Vec<String>,
     own: OwnProduct,
     /// In place of variants, if the file is an inventory export.
     levels: Vec<Level>,
-    /// Rows with a quantity, as [`Survey::items`](super::Survey::items) counts them.
-    quantities: u32,
     notes: Notes,
 }
 
@@ -66,6 +64,7 @@ struct VariantRow {
     is_sku_rounded: bool,
     values: Vec<String>,
     price: String,
+    currency: Currency,
     quantity: String,
     policy: String,
     is_tracked: bool,
@@ -86,13 +85,14 @@ pub(crate) struct Numbers {
 }
 
 impl Group {
-    /// Begins a product with its first row.
+    /// Begins a product with its own cells.
     pub(super) fn begin(
         handle: Handle,
         columns: Arc<Columns>,
         numbers: Numbers,
         dates: &mut Dates,
         row: &Row<'_>,
+        mut notes: Notes,
     ) -> Self {
         let text = |column| row.text(column).to_owned();
         let names = OPTIONS.iter().map(|(name, _)| text(*name)).take_while(|name| !name.is_empty());
@@ -106,7 +106,6 @@ impl Group {
         {
             "Title".clone_into(name);
         }
-        let mut notes = Notes::default();
         Self {
             handle: if columns.is_own { handle.exact() } else { handle },
             own: OwnProduct::read(row, numbers, dates, &mut notes),
@@ -121,12 +120,11 @@ impl Group {
             published: text(Column::Published),
             status: text(Column::Status),
             gift_card: text(Column::GiftCard),
-            sale_rules: sale_rules::OF_PRODUCT.map(text),
+            commands: Commands::default(),
             options,
             variants: Vec::new(),
             images: Vec::new(),
             levels: Vec::new(),
-            quantities: 0,
             notes,
         }
     }
@@ -134,35 +132,24 @@ impl Group {
     /// Adds a row to the product, including the first one.
     pub(super) fn add(&mut self, row: &Row<'_>) {
         let quantity = row.text(Column::VariantInventoryQty);
-        self.quantities += u32::from(!quantity.is_empty());
-        if row.is_too_long() {
-            let detail = "the row has more fields than the header: check for an unquoted comma";
-            return self.notes.fail(row.line, "", detail);
-        }
+        self.columns.qualifiers.check(row.record, row.line, &mut self.notes);
         if self.columns.is_inventory {
             return inventory::read(row, self.numbers.decimal, &mut self.levels, &mut self.notes);
         }
-        matrixify::check_commands(row, &mut self.notes);
-        if self.notes.error_count == 0 {
-            sale_rules::check_same(row, &self.sale_rules, &mut self.notes);
-        }
-        let image = row.text(Column::ImageSrc);
-        // One image more than allowed is kept, so that the excess is reported.
-        if !image.is_empty()
-            && self.images.len() <= MAX_IMAGES
-            && !self.images.iter().any(|known| known == image)
-        {
-            self.images.push(image.to_owned());
-            self.own.add_image_text(row, &mut self.notes);
-        }
+        self.commands.read(row, &mut self.notes);
         self.own.add_collection(row, &mut self.notes);
         let speaks = [Column::Option1Value, Column::VariantSku, Column::VariantPrice];
         let is_first = row.line == self.line && !self.columns.is_converted;
         let has_variant = is_first || speaks.iter().any(|column| !row.text(*column).is_empty());
+        if self.columns.is_own {
+            self.check_stray_cells(row, has_variant);
+        }
         if has_variant && self.variants.len() <= MAX_VARIANTS {
             let value = |(_, value): &(Column, Column)| row.text(*value).to_owned();
             let tracker = Column::VariantInventoryTracker;
-            let (numbers, is_own) = (self.numbers, self.columns.is_own);
+            let is_own = self.columns.is_own;
+            let currency = row.read(self.columns.currency(), &mut self.notes, parse);
+            let numbers = Numbers { currency: currency.unwrap_or(self.numbers.currency), ..self.numbers };
             let image = self.lenient(row, variant_image(row));
             let net_content = self.lenient(row, net_content::read(row, numbers.decimal));
             let grams = self.lenient(row, matrixify::grams(row, numbers.decimal));
@@ -176,6 +163,7 @@ impl Group {
                 own: is_own.then(|| OwnVariant::read(row, numbers, &mut self.notes)),
                 values: OPTIONS.iter().take(self.options.len()).map(value).collect(),
                 price: code(row.text(Column::VariantPrice)),
+                currency: numbers.currency,
                 quantity: code(quantity),
                 details: details::COLUMNS
                     .into_iter()
@@ -186,6 +174,45 @@ impl Group {
                 policy: row.text(Column::VariantInventoryPolicy).to_owned(),
                 is_tracked: !self.columns.has(tracker) || !row.text(tracker).is_empty(),
             });
+        }
+    }
+
+    pub(super) fn add_image(&mut self, row: &Row<'_>) {
+        let image = row.text(Column::ImageSrc);
+        // One image more than allowed is kept, so that the excess is reported.
+        if !image.is_empty()
+            && self.images.len() <= MAX_IMAGES
+            && !self.images.iter().any(|known| known == image)
+        {
+            self.images.push(image.to_owned());
+            self.own.add_image_text(row, &mut self.notes);
+        }
+    }
+
+    /// Notes the cells that have no effect without another one.
+    fn check_stray_cells(&mut self, row: &Row<'_>, has_variant: bool) {
+        let columns = row.columns;
+        let is_filled = |column: Column| !row.text(column).is_empty();
+        for (name, value) in OPTIONS.into_iter().skip(self.options.len()) {
+            if !["", "Default Title"].contains(&row.text(value)) {
+                let detail =
+                    detail!("this option has values but no name: enter its name, or clear its values");
+                self.notes.fail(row.line, columns.name(name), detail);
+            }
+        }
+        let mut needs = vec![
+            (Column::ImageAltText, Column::ImageSrc),
+            (Column::VariantInventoryQty, Column::VariantInventoryTracker),
+        ];
+        if !has_variant {
+            needs.extend(columns.of_variant().map(|column| (column, Column::VariantSku)));
+        }
+        for (column, needed) in needs {
+            if is_filled(column) && columns.has(needed) && !is_filled(needed) {
+                let other = columns.name(needed);
+                let detail = detail!("this cell is ignored, because the row has no {other}", other);
+                self.notes.warn(row.line, columns.name(column), detail);
+            }
         }
     }
 
@@ -202,44 +229,10 @@ impl Group {
         })
     }
 
-    /// Leaves the product out, because its rows are too far apart to be kept in memory.
-    pub(super) fn give_up(&mut self) {
-        if self.notes.error_count == 0 {
-            let detail = "too many products have non-consecutive rows: sort the file by handle";
-            self.notes.fail(self.line, self.columns.name(Column::Handle), detail);
-        }
-        (self.description, self.variants, self.images, self.levels, self.own, self.sale_rules) =
-            Default::default();
-    }
-
-    /// Leaves the product out, because a row after it has no handle. It may belong to it, and the import
-    /// would delete variants that it does not find in the file.
-    pub(super) fn break_off(&mut self) {
-        let detail =
-            "the row after this product has no handle and may belong to this product: add its handle";
-        self.notes.fail(self.line, "", detail);
-    }
-
-    /// Returns an estimate of the memory that the product takes.
-    pub(super) fn bytes(&self) -> usize {
-        let images: usize = self.images.iter().map(String::len).sum();
-        let translations = self.own.details.translations.values();
-        let translated: usize =
-            translations.map(|texts| texts.description.as_ref().map_or(0, String::len) + 500).sum();
-        let fields: usize = self.own.fields.iter().map(|cell| cell.text.len() + 200).sum();
-        self.description.len()
-            + self.sale_rules.iter().map(String::len).sum::<usize>()
-            + translated
-            + fields
-            + images
-            + 600 * (self.variants.len() + self.levels.len())
-            + 500
-    }
-
     /// Returns the product or its inventory, unless it has errors. `repeated` has the hashes of the SKUs that the file
     /// has more than once, and `seen` those of the products before this one.
     pub(super) fn finish(mut self, repeated: &BTreeSet<u64>, seen: &mut BTreeSet<u64>) -> Part {
-        let mut part = Part { items: 1 + self.quantities, ..Part::default() };
+        let mut part = Part::default();
         // The errors of the rows themselves are reported already.
         if self.notes.error_count == 0 {
             if self.columns.is_inventory {
@@ -268,7 +261,7 @@ impl Group {
                 sku: variant.sku.clone(),
                 is_given: !row.sku.is_empty(),
                 is_shared,
-                currency: row.own.as_ref().map(|own| own.currency),
+                currency: row.currency,
                 image: row.image.clone(),
                 more_images: row.own.as_ref().map(|own| own.more_images.clone()).unwrap_or_default(),
             });
@@ -313,6 +306,7 @@ impl Group {
                 category_titles: std::mem::take(&mut self.own.category_titles),
                 fields: std::mem::take(&mut self.own.fields),
                 source: None,
+                commands: self.commands,
             },
         })
     }
@@ -337,8 +331,7 @@ impl Group {
     }
 
     fn variant(&mut self, row: &VariantRow) -> Option<VariantContent> {
-        let currency = row.own.as_ref().map_or(self.numbers.currency, |own| own.currency);
-        let (before, numbers) = (self.notes.error_count, Numbers { currency, ..self.numbers });
+        let (before, numbers) = (self.notes.error_count, Numbers { currency: row.currency, ..self.numbers });
         let sku = self.sku(row);
         let values = row.values.iter().zip(OPTIONS);
         let options = values

@@ -5,21 +5,26 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use shop::Detail;
 use shop::catalog::{self, Content, Sku, Slug, VariantContent};
 use shop::input::{self, code};
-use shop::inventory::{LocationBook, queries};
+use shop::inventory::{Levels, LocationBook, Stock, StockRow, queries};
 use shop::money::{Currency, Money};
-use storage::{Fault, ReadBytes};
+use shop::{Detail, detail};
+use storage::{Fault, Read, ReadBytes};
 
-use super::amount::{ROUNDED, minor_units};
+use super::amount::{ROUNDED, minor_units, units};
 use super::columns::{Column, Columns, Row};
 use super::details::merge_amounts;
 use super::group::Numbers;
 use super::own::{cost, parse};
+use super::qualifiers::is_among;
 use super::rows::hashed;
 use super::stock::count;
 use super::{Counted, Notes, Part, Place, Places, Survey};
+
+/// The columns that only tell a person which variant a row is about.
+const DESCRIPTIVE: &str =
+    "id *title *name option* *description *barcode ean gtin upc vendor brand note notes bezeichnung";
 
 /// One row. `None` stands for an empty cell.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,6 +38,9 @@ pub struct Listed {
     on_hand: Option<i64>,
     exported: Option<i64>,
     location: Option<String>,
+    /// Only in this shop's stock export.
+    safety: Option<i64>,
+    low_at: Option<i64>,
 }
 
 /// What some rows change in the shop.
@@ -52,13 +60,34 @@ pub struct Edits {
 pub(super) fn key(row: &Row<'_>) -> u64 {
     // A price holds at every location, and stock in every currency.
     let location = if row.columns.has_amounts() { "" } else { row.text(Column::Location) };
-    let currency =
-        if row.columns.has(row.columns.units()) { "" } else { row.text(currency_column(row.columns)) };
+    let currency = if row.columns.has(row.columns.units()) { "" } else { row.text(row.columns.currency()) };
     hashed(&format!("{}\n{}", row.sku(), [location, currency].join("\n").to_lowercase()))
 }
 
-fn currency_column(columns: &Columns) -> Column {
-    if columns.has(Column::OwnCurrency) { Column::OwnCurrency } else { Column::Currency }
+/// Warns of each column that may have been meant to change something.
+pub(super) fn ignored_columns(columns: &Columns) -> Notes {
+    let mut notes = Notes::default();
+    for name in columns.unused() {
+        if !is_among(name, DESCRIPTIVE) && !columns.qualifiers.has(name) {
+            notes.warn(
+                0,
+                name,
+                detail!(
+                    "this column is ignored: a list of SKUs sets only the stock and the prices for everyone"
+                ),
+            );
+        }
+    }
+    notes
+}
+
+/// Returns whether `Available` in this shop's stock export differs from what the row's other figures gave.
+fn is_available_edited(row: &Row<'_>, numbers: Numbers) -> Option<bool> {
+    let number =
+        |column| row.columns.has(column).then(|| units(row.text(column), numbers.decimal).ok()).flatten();
+    let levels = Levels::new(number(Column::ExportedQty)?, number(Column::Held)?, number(Column::Committed)?);
+    let exported = StockRow { levels, safety: number(Column::Safety)?, ..StockRow::default() };
+    Some(number(Column::Available)? != exported.available())
 }
 
 /// Reads a row. `repeated` has the [keys](key) that the file has more than once.
@@ -77,7 +106,17 @@ pub(super) fn read(row: &Row<'_>, numbers: Numbers, repeated: &BTreeSet<u64>) ->
     };
     let sku =
         sku.map_err(|detail: Detail| notes.fail(row.line, columns.name(Column::VariantSku), detail)).ok();
-    let currency = row.read(currency_column(columns), &mut notes, parse).unwrap_or(numbers.currency);
+    columns.qualifiers.check(row.record, row.line, &mut notes);
+    if is_available_edited(row, numbers) == Some(true) {
+        let detail =
+            detail!("this figure does not match the row's others, and is not imported: edit On hand instead");
+        notes.warn(row.line, columns.name(Column::Available), detail);
+    }
+    if !columns.has(columns.units()) && !row.text(Column::Location).is_empty() {
+        let detail = detail!("a price applies at every location: delete this column");
+        notes.fail(row.line, columns.name(Column::Location), detail);
+    }
+    let currency = row.read(columns.currency(), &mut notes, parse).unwrap_or(numbers.currency);
     let numbers = Numbers { currency, ..numbers };
     let amount = |text: &str| {
         minor_units(&code(text), currency, numbers.decimal).map(|amount| Money::new(amount, currency))
@@ -93,6 +132,8 @@ pub(super) fn read(row: &Row<'_>, numbers: Numbers, repeated: &BTreeSet<u64>) ->
         on_hand: row.read(columns.units(), &mut notes, |text| count(text, numbers.decimal)),
         exported: row.read(Column::ExportedQty, &mut notes, |text| count(text, numbers.decimal)),
         location: row.read(Column::Location, &mut notes, parse),
+        safety: row.read(Column::Safety, &mut notes, |text| count(text, numbers.decimal)),
+        low_at: row.read(Column::LowAt, &mut notes, |text| count(text, numbers.decimal)),
     });
     Part { listed: listed.filter(|_| notes.error_count == 0), notes, items: 1, ..Part::default() }
 }
@@ -111,6 +152,31 @@ impl Listed {
         details.compare_at =
             merge_amounts(compare_at, &details.compare_at, |of| of != self.currency || lacks_compare_at);
         details.cost = self.cost.or(details.cost);
+    }
+
+    fn compare_thresholds(
+        &self,
+        read: &dyn ReadBytes,
+        book: &LocationBook,
+        notes: &mut Notes,
+    ) -> Result<(), Fault> {
+        let counted = self.safety.or(self.low_at).and_then(|_| self.counted(0, book).ok());
+        let Some(location) = counted.and_then(|it| it.location.or(book.default_location())) else {
+            return Ok(());
+        };
+        let stock = read.get::<Stock>(&(self.sku.clone(), location))?.unwrap_or_default();
+        for (column, said, known) in
+            [(Column::Safety, self.safety, stock.safety), (Column::LowAt, self.low_at, stock.low_at)]
+        {
+            if said.is_some_and(|said| said != known) {
+                let detail = detail!(
+                    "this column is not imported, so the shop keeps {known}: change it on the stock page",
+                    known
+                );
+                notes.warn(self.line, column.names()[0], detail);
+            }
+        }
+        Ok(())
     }
 
     fn counted(&self, on_hand: i64, book: &LocationBook) -> Result<Counted, Detail> {
@@ -152,6 +218,7 @@ impl Survey {
                 }
                 None => {}
             }
+            row.compare_thresholds(read, &book, &mut edits.notes)?;
             edits.accepted += 1;
             let Some(record) = record.filter(|_| columns.has_amounts()) else { continue };
             let content = match products.entry(record.product) {

@@ -5,7 +5,7 @@
 //! handles and SKUs it repeats. [`Products`] then reads product by product, so memory does not grow with the
 //! file.
 //!
-//! A product has several rows with the same handle. The first row has the product's own data: title,
+//! A product has several rows with the same handle. Any of them can have the product's own data: title,
 //! description, vendor, type, tags, status. Each row with an option value, a SKU or a price has a variant.
 //! Other rows have only a further image. A product with an error is left out whole, and the others are
 //! imported. Data without a column in the file stays as it is.
@@ -30,9 +30,12 @@ mod notes;
 mod origin;
 pub(crate) mod own;
 mod places;
+mod product_rows;
 mod products;
+pub(crate) mod qualifiers;
 mod rows;
 pub(crate) mod sale_rules;
+mod shared_cells;
 mod sku;
 mod stock;
 mod survey;
@@ -61,7 +64,7 @@ use shopnode_api_types::catalog::{HasImages, short_hash};
 pub use stock::{Counted, StockChange};
 pub use survey::{Hints, Survey};
 pub(crate) use variant_images::images_by_sku;
-pub use view::{ImportOptions, ImportQuery, ImportView, MAX_KEPT_BYTES};
+pub use view::{ImportOptions, ImportQuery, ImportView, ListedKind, MAX_KEPT_BYTES};
 pub use weight::{grams, weight_text};
 
 /// The largest file: 256 MiB.
@@ -101,8 +104,10 @@ impl Found {
 /// Reads truth values as Shopify writes them, and as spreadsheets in other languages save them.
 pub(crate) fn truth(text: &str) -> Option<bool> {
     match text.to_lowercase().as_str() {
-        "true" | "yes" | "1" | "wahr" | "vrai" | "verdadero" | "vero" | "waar" | "verdadeiro" => Some(true),
-        "false" | "no" | "0" | "falsch" | "faux" | "falso" | "onwaar" => Some(false),
+        "true" | "yes" | "ja" | "1" | "wahr" | "vrai" | "verdadero" | "vero" | "waar" | "verdadeiro" => {
+            Some(true)
+        }
+        "false" | "no" | "nein" | "0" | "falsch" | "faux" | "falso" | "onwaar" => Some(false),
         _ => None,
     }
 }

@@ -11,6 +11,7 @@ use storage::{Fault, ReadBytes};
 use super::columns::Column;
 use super::fields::FieldCell;
 use super::handle::Handle;
+use super::matrixify::Commands;
 use super::sku::{came_from, unique_sku};
 use super::woocommerce::Source;
 use super::{Found, Notes};
@@ -23,6 +24,7 @@ pub struct Origin {
     pub(super) skus: Vec<RowSku>,
     pub(super) category_titles: BTreeMap<Slug, String>,
     pub(super) fields: Vec<FieldCell>,
+    pub(super) commands: Commands,
     /// Only in a file from WooCommerce.
     pub(super) source: Option<Arc<Source>>,
 }
@@ -35,8 +37,8 @@ pub(super) struct RowSku {
     pub is_given: bool,
     /// Whether another row of the file has it too.
     pub is_shared: bool,
-    /// The currency of the row's amounts, if the file can name one.
-    pub currency: Option<Currency>,
+    /// The currency of the row's amounts.
+    pub currency: Currency,
     /// The first image that shows the variant, and the others.
     pub image: Option<String>,
     pub more_images: Vec<String>,
@@ -93,6 +95,12 @@ impl Found {
                 notes.warn(self.places.line, self.places.columns.name(Column::Handle), detail);
             }
             None => {}
+        }
+        if let Some(column) = self.places.columns.left_blank.filter(|_| known.is_some()) {
+            let detail = detail!(
+                "this cell is empty, as if the product's first row was deleted, so the product keeps the values of its empty cells"
+            );
+            notes.warn(self.places.line, column, detail);
         }
         self.settle_skus(read, known.as_ref(), notes)?;
         if let Some(source) = source {

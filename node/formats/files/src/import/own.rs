@@ -40,8 +40,6 @@ pub(super) struct OwnProduct {
 /// The further data of a variant.
 #[derive(Debug)]
 pub(super) struct OwnVariant {
-    /// The currency of the amounts in Shopify's columns.
-    pub currency: Currency,
     pub other_prices: Vec<Money>,
     pub more_images: Vec<String>,
     pub details: VariantDetails,
@@ -130,8 +128,6 @@ fn company(row: &Row<'_>, columns: [Column; 3], notes: &mut Notes) -> Option<Com
 
 impl OwnVariant {
     pub(super) fn read(row: &Row<'_>, numbers: Numbers, notes: &mut Notes) -> Self {
-        let currency = row.read(Column::OwnCurrency, notes, parse).unwrap_or(numbers.currency);
-        let numbers = Numbers { currency, ..numbers };
         let barcode =
             |text: &str| if row.is_rounded(Column::Barcode) { Err(ROUNDED.into()) } else { parse(text) };
         let amounts = |text: &str| -> Result<Vec<Money>, Detail> { text.split('|').map(money).collect() };
@@ -152,7 +148,6 @@ impl OwnVariant {
         let details = read_variant_details(details, &mut checks, "");
         report(checks, row, notes);
         Self {
-            currency,
             other_prices: row.read(Column::OtherPrices, notes, amounts).unwrap_or_default(),
             more_images: row.read(Column::MoreVariantImages, notes, json).unwrap_or_default(),
             details,

@@ -8,8 +8,9 @@ use shop::money::Currency;
 use shopnode_api_types::pricing::ShopZone;
 
 use super::columns::Column;
-use super::group::{Group, Numbers};
+use super::group::Numbers;
 use super::notes::Notes;
+use super::product_rows::ProductRows;
 use super::rows::{Next, Rows};
 use super::{Found, Inventory, Listed, Survey, list};
 use crate::rule_sheet::Dates;
@@ -35,15 +36,15 @@ pub struct Part {
 pub struct Products<R> {
     /// `None` if the survey has errors.
     rows: Option<Rows<R>>,
-    /// What the conversion of the file has noted. It is the first part.
+    /// What the survey has noted. It is the first part.
     notes: Option<Notes>,
     survey: Arc<Survey>,
     numbers: Numbers,
     dates: Dates,
     /// The product whose rows are being read.
-    current: Option<(u64, Group)>,
+    current: Option<(u64, ProductRows)>,
     /// Products that continue further down, by the key of the handle, and the memory that they take.
-    parked: BTreeMap<u64, Group>,
+    parked: BTreeMap<u64, ProductRows>,
     parked_bytes: usize,
     /// For products with non-consecutive rows: the number of runs of rows still to come.
     to_come: BTreeMap<u64, u32>,
@@ -61,7 +62,7 @@ impl<R: Read> Products<R> {
         let rows = survey.errors.is_empty().then(|| Rows::of(file, &survey));
         Ok(Self {
             rows: rows.transpose()?,
-            notes: survey.converted.as_ref().map(|converted| converted.notes.clone()),
+            notes: survey.notes(),
             numbers: Numbers { currency, decimal: survey.decimal },
             dates: Dates::of(survey.date_order, zone, survey.date_examples.iter().map(String::as_str)),
             current: None,
@@ -93,19 +94,10 @@ impl<R: Read> Products<R> {
                     let before = self.current.take();
                     let mut group = match self.parked.remove(&key) {
                         Some(group) => {
-                            self.parked_bytes -= group.bytes();
+                            self.parked_bytes -= group.bytes;
                             group
                         }
-                        None => {
-                            let handle = handle.clone().apart_from(&self.survey.clashes);
-                            Group::begin(
-                                handle,
-                                Arc::clone(&self.survey.columns),
-                                self.numbers,
-                                &mut self.dates,
-                                &row,
-                            )
-                        }
+                        None => ProductRows::new(handle.clone().apart_from(&self.survey.clashes), row.line),
                     };
                     group.add(&row);
                     self.current = Some((key, group));
@@ -118,7 +110,9 @@ impl<R: Read> Products<R> {
                 }
                 Next::Nameless { line } => {
                     if let Some((_, group)) = &mut self.current {
-                        group.break_off();
+                        // The import would remove the variants that it does not find in the file.
+                        let detail = "the row after this product has no handle and may belong to this product: add its handle";
+                        group.give_up("", detail);
                     }
                     let mut notes = Notes::default();
                     notes.fail(line, self.survey.columns.name(Column::Handle), "each row needs a handle");
@@ -133,7 +127,7 @@ impl<R: Read> Products<R> {
     }
 
     /// Ends a run of a product's rows. The product may continue further down.
-    fn end_run(&mut self, key: u64, mut group: Group) -> Option<Part> {
+    fn end_run(&mut self, key: u64, mut group: ProductRows) -> Option<Part> {
         let to_come = self.to_come.get_mut(&key).map_or(0, |left| {
             *left -= 1;
             *left
@@ -141,16 +135,22 @@ impl<R: Read> Products<R> {
         if to_come == 0 {
             return Some(self.finish(group));
         }
-        if self.parked_bytes + group.bytes() > MAX_PARKED_BYTES {
-            group.give_up();
+        if self.parked_bytes + group.bytes > MAX_PARKED_BYTES {
+            let detail = "too many products have non-consecutive rows: sort the file by handle";
+            group.give_up(self.survey.columns.name(Column::Handle), detail);
         }
-        self.parked_bytes += group.bytes();
+        self.parked_bytes += group.bytes;
         self.parked.insert(key, group);
         None
     }
 
-    fn finish(&mut self, group: Group) -> Part {
-        let mut part = group.finish(&self.survey.repeated_skus, &mut self.seen);
+    fn finish(&mut self, rows: ProductRows) -> Part {
+        let items = rows.items;
+        let mut part = match rows.read(&self.survey.columns, self.numbers, &mut self.dates) {
+            Ok(group) => group.finish(&self.survey.repeated_skus, &mut self.seen),
+            Err(notes) => Part { notes, ..Part::default() },
+        };
+        part.items = items;
         if let (Some(converted), Some(found)) = (&self.survey.converted, &mut part.product) {
             converted.complete(found, self.numbers, &mut part.notes);
         }

@@ -12,20 +12,9 @@ use super::columns::{Column, Columns, Row};
 use super::notes::Notes;
 use super::own::{json, keep};
 
-/// The columns that are read from a product's first row.
+/// The columns that hold for all variants.
 pub(super) const OF_PRODUCT: [Column; 4] =
     [Column::MaxPerCustomer, Column::AvailableFrom, Column::ShipsFrom, Column::LineFields];
-
-/// Rejects a value that differs from the first row's. If it were ignored, the variant would be sold without its rule.
-pub(super) fn check_same(row: &Row<'_>, first: &[String; 4], notes: &mut Notes) {
-    for (column, first) in OF_PRODUCT.into_iter().zip(first) {
-        if !["", first.as_str()].contains(&row.text(column)) {
-            let detail =
-                detail!("this value applies to all variants: enter it in the first row of the product");
-            notes.fail(row.line, row.columns.name(column), detail);
-        }
-    }
-}
 
 pub(super) fn read(row: &Row<'_>, decimal: Option<Decimal>, notes: &mut Notes) -> Vec<QuantityRule> {
     let [min_quantity, max_quantity, step] = [Column::MinQuantity, Column::MaxQuantity, Column::QuantityStep]

@@ -14,7 +14,7 @@ use super::fields::{FieldSupport, Proposed};
 use super::handle::Clashes;
 use super::rows::{Next, Rows, hashed};
 use super::woocommerce::{Converted, Layout};
-use super::{list, systems};
+use super::{Notes, list, systems};
 use crate::rule_sheet::{DateOrder, Dates};
 use crate::spreadsheet::{Encoding, Spreadsheet, Unreadable, unreadable};
 
@@ -78,11 +78,14 @@ impl Survey {
             (is_foreign, columns.missing().is_empty(), layout.refusal().is_some(), columns.known())
         })?;
         let has_fields = support != FieldSupport::Unavailable;
+        let header = &self.sheet.header;
         self.columns =
-            Arc::new(Columns::of(&self.sheet.header).with_metafields(&self.sheet.header, has_fields));
-        // A file with handles is in Shopify's layout, whatever other columns it has.
-        let foreign = Some(&self.sheet.header).filter(|_| !self.columns.has(Column::Handle));
-        if let Some(refusal) = foreign.and_then(|header| systems::refusal(header, None)) {
+            Arc::new(Columns::of(header).with_metafields(header, has_fields).with_qualifiers(header));
+        // A file with handles is in Shopify's layout, whatever other columns it has. Without prices, it may have collections.
+        let foreign = Some(header).filter(|_| !self.columns.has(Column::Handle));
+        if let Some(refusal) = systems::refusal(header, None)
+            && (foreign.is_some() || !self.columns.has_amounts())
+        {
             return Err(unreadable(0, refusal));
         }
         let layout = foreign.map(Layout::of);
@@ -111,12 +114,12 @@ impl Survey {
         loop {
             match rows.next()? {
                 Next::Row { row, handle, begins } => {
-                    if begins {
-                        self.fields.add(&row);
-                        for date in [row.text(Column::AvailableFrom), row.text(Column::ShipsFrom)] {
-                            if let Some(order) = Dates::order_of(date) {
-                                date.clone_into(&mut self.date_examples[order as usize]);
-                            }
+                    self.fields.add(&row);
+                    let fields = row.columns.metafields.iter().map(|column| row.field(column.at));
+                    let dates = fields.chain([row.text(Column::AvailableFrom), row.text(Column::ShipsFrom)]);
+                    for date in dates.filter(|text| text.starts_with(char::is_numeric)) {
+                        if let Some(order) = Dates::order_of(date) {
+                            date.clone_into(&mut self.date_examples[order as usize]);
                         }
                     }
                     runs.extend(begins.then(|| (handle.plain_key(), handle.key())));
@@ -167,6 +170,14 @@ impl Survey {
         runs.dedup();
         for handles in runs.chunk_by(|one, other| one.0 == other.0).filter(|handles| handles.len() > 1) {
             self.clashes.insert(handles[0].0, handles.iter().any(|(plain, key)| plain == key));
+        }
+    }
+
+    /// Returns the errors and warnings that belong to no part of the file.
+    pub(super) fn notes(&self) -> Option<Notes> {
+        match &self.converted {
+            Some(converted) => Some(converted.notes.clone()),
+            None => self.is_list().then(|| list::ignored_columns(&self.columns)),
         }
     }
 

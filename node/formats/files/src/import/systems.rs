@@ -30,6 +30,27 @@ const KNOWN: &[(&[&str], &str, Use)] = &[
         detail!("a customer export from Shopify"),
         Use::Import(Some(ContentKind::Customers)),
     ),
+    (&["accepts_email_marketing"], detail!("a list of customers"), Use::Import(Some(ContentKind::Customers))),
+    (
+        &["email", "status", "unsubscribed_at"],
+        detail!("a list of subscribers"),
+        Use::Import(Some(ContentKind::Subscribers)),
+    ),
+    (
+        &["Email Address", "UNSUB_TIME"],
+        detail!("a suppression list"),
+        Use::Import(Some(ContentKind::Unsubscribed)),
+    ),
+    (
+        &["Handle", "Must Match"],
+        detail!("a list of collections"),
+        Use::Import(Some(ContentKind::Collections)),
+    ),
+    (
+        &["Handle", "Product: Handle"],
+        detail!("a list of collections"),
+        Use::Import(Some(ContentKind::Collections)),
+    ),
     (&["Title", "Option1 Name"], detail!("a product export from Shopify"), Use::Import(None)),
     (&["Value Type", "Times Used In Total"], detail!("a discount export from Shopify"), Use::Nothing),
     (&["Type", "Name", "Regular price"], detail!("a product export from WooCommerce"), Use::Import(None)),
@@ -53,6 +74,18 @@ pub(super) fn refusal(header: &StringRecord, kind: Option<ContentKind>) -> Optio
         Use::Import(own) if *own == kind => return None,
         Use::Import(None) => detail!("this is {what}: import it as products", what),
         Use::Import(Some(ContentKind::Orders)) => detail!("this is {what}: import it as orders", what),
+        Use::Import(Some(ContentKind::Subscribers)) if kind == Some(ContentKind::Unsubscribed) => {
+            return None;
+        }
+        Use::Import(Some(ContentKind::Subscribers)) => {
+            detail!("this is {what}: import it as subscribers", what)
+        }
+        Use::Import(Some(ContentKind::Unsubscribed)) => {
+            detail!("this is {what}: import it as unsubscribed addresses", what)
+        }
+        Use::Import(Some(ContentKind::Collections)) => {
+            detail!("this is {what}: import it as collections", what)
+        }
         Use::Import(Some(_)) => detail!("this is {what}: import it as customers", what),
         Use::Nothing => detail!(
             "this is {what}: this import cannot read it, so copy its data into Shopify's columns",

@@ -2,19 +2,20 @@
 //! stock changes stock only.
 
 use shop::catalog::{Backorder, Content, VariantContent};
-use shop::money::Currency;
 
 use super::columns::{Column, Columns};
 use super::details::merge_amounts;
-use super::survey::Survey;
 use super::{Found, own};
 
-impl Survey {
-    /// Copies into the found product what the file does not say. Its prices are in `currency`, unless it names
-    /// another one. Prices in the remaining currencies stay.
-    pub fn keep_unsaid(&self, found: &mut Found, product: &Content, currency: Currency) {
-        found.keep_copies(product);
-        let (columns, content) = (&*self.columns, &mut found.content);
+impl Found {
+    /// Copies from the shop's product what the file does not say, including prices in other currencies.
+    pub fn keep_unsaid(&mut self, product: &Content) {
+        self.keep_copies(product);
+        let (columns, content) = (&*self.places.columns, &mut self.content);
+        self.origin.commands.merge(content, product);
+        if columns.of_variant().next().is_none() && columns.lacks_options() {
+            content.variants.clear();
+        }
         let lacks = |column| !columns.has(column);
         let is_gift_card =
             if lacks(Column::GiftCard) { product.details.is_gift_card } else { content.details.is_gift_card };
@@ -42,12 +43,12 @@ impl Survey {
         if lacks(Column::Published) && lacks(Column::Status) {
             content.status = product.status;
         }
-        let lacks_options = self.lacks_options();
+        let lacks_options = columns.lacks_options();
         if lacks_options {
             content.options.clone_from(&product.options);
         }
-        for (variant, row) in content.variants.iter_mut().zip(&found.origin.skus) {
-            let currency = row.currency.unwrap_or(currency);
+        for (variant, row) in content.variants.iter_mut().zip(&self.origin.skus) {
+            let currency = row.currency;
             let Some(known) = known(columns, variant, product) else { continue };
             if lacks(Column::VariantSku) {
                 variant.sku = known.sku.clone();
@@ -72,25 +73,20 @@ impl Survey {
                 lacks(if of == currency { Column::VariantPrice } else { Column::OtherPrices })
             });
         }
-        for counted in &mut found.stock {
+        for counted in &mut self.stock {
             if let Some(variant) = content.variants.get(counted.variant) {
                 counted.sku = variant.sku.clone();
             }
         }
-        found.assign_images(Some(product));
-        if lacks_options {
-            keep_variants(found, product);
+        self.assign_images(Some(product));
+        if self.keeps_variants() {
+            keep_variants(self, product);
         }
-    }
-
-    /// Returns whether the file has no option columns. Variants of an existing product are then recognised by
-    /// their SKUs.
-    pub fn lacks_options(&self) -> bool {
-        self.columns.lacks_options()
     }
 }
 
 impl Columns {
+    /// Without option columns, the variants of an existing product are recognised by their SKUs.
     pub(super) fn lacks_options(&self) -> bool {
         !self.has(Column::Option1Name) && !self.has(Column::Option1Value)
     }

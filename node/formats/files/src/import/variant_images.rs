@@ -27,6 +27,7 @@ pub(crate) fn images_by_sku<'a>(
 impl Found {
     /// Sets `image_variants` from the rows, once their SKUs are settled. `known` provides what the file does not say.
     pub(super) fn assign_images(&mut self, known: Option<&Content>) {
+        let keeps_variants = self.keeps_variants();
         let (columns, content) = (&self.places.columns, &mut self.content);
         let mut stored = known
             .map(|known| images_by_sku(&known.images, &known.details.image_variants))
@@ -57,8 +58,7 @@ impl Found {
             }
             kept.into_iter().skip(usize::from(replaces_first)).for_each(|url| assign(url, &variant.sku));
         }
-        // Without option columns, the variants that the file omits stay.
-        for (sku, urls) in stored.into_iter().filter(|_| columns.lacks_options()) {
+        for (sku, urls) in stored.into_iter().filter(|_| keeps_variants) {
             urls.into_iter().for_each(|url| assign(url, sku));
         }
         assigned.retain(|url, _| content.images.contains(url));

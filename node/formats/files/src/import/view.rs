@@ -69,6 +69,33 @@ impl ImportOptions {
     }
 }
 
+/// What a file contains, if not products.
+// Released clients know only these values.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = ContentKind)]
+pub enum ListedKind {
+    Redirects,
+    Pages,
+    Collections,
+    Menus,
+    Customers,
+    Orders,
+}
+
+impl From<ContentKind> for ListedKind {
+    fn from(kind: ContentKind) -> Self {
+        match kind {
+            ContentKind::Redirects => Self::Redirects,
+            ContentKind::Pages => Self::Pages,
+            ContentKind::Collections => Self::Collections,
+            ContentKind::Menus => Self::Menus,
+            ContentKind::Customers | ContentKind::Subscribers | ContentKind::Unsubscribed => Self::Customers,
+            ContentKind::Orders => Self::Orders,
+        }
+    }
+}
+
 /// A dry run or an import.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ImportView {
@@ -77,7 +104,10 @@ pub struct ImportView {
     /// The name of the file.
     pub name: Option<String>,
     /// What the file contains. Null for products, prices and stock.
-    pub kind: Option<ContentKind>,
+    pub kind: Option<ListedKind>,
+    /// Whether the file has subscribers or a suppression list. Its `kind` is then `customers`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_mailing_list: bool,
     /// The id of the staff member, client or API key that started it.
     pub actor: String,
     pub actor_name: Option<String>,
@@ -113,9 +143,11 @@ impl ImportView {
             && next.as_ref().is_none_or(|next| next.status == JobStatus::Failed);
         let has_file =
             own.status == JobStatus::Completed && queries::item(read, id, Part::File, 0)?.is_some();
+        let kind = ImportOptions::of(&import)?.kind;
         Ok(Some(Self {
             id,
-            kind: ImportOptions::of(&import)?.kind,
+            kind: kind.map(ListedKind::from),
+            is_mailing_list: kind.is_some_and(ContentKind::is_mailing_list),
             name: import.name,
             actor: import.actor.to_string(),
             actor_name: name_of(read, import.actor)?,

@@ -1,3 +1,4 @@
+use proptest::strategy::Strategy;
 use serde_json::{Value, json};
 use shop::pricing::promotion::Promotion;
 use shop::pricing::shipping::ShippingMethod;
@@ -59,4 +60,44 @@ fn errors_name_row_and_column() {
     let places: Vec<_> = errors.iter().map(|error| error.split(':').next().unwrap()).collect();
     assert_eq!(places, [2, 4, 5, 6].map(|row| format!("row {row}, column amounts")));
     assert!(read::<Promotion>(b"name,kind,max_use\n").unwrap_err()[0].contains("\"max_use\" is unknown"));
+}
+
+/// Shuffles an export, deletes rows and a column, and edits one cell. The rest stays, or an error names that column.
+fn check_edits<T: Row + PartialEq + std::fmt::Debug>(file: &str, old: &str, new: &str) {
+    let stored = read::<T>(file.as_bytes()).unwrap();
+    let edited = read::<T>(file.replace(old, new).as_bytes()).unwrap();
+    let export = write(&stored, &ShopZone::default()).unwrap().replace(old, new);
+    let lines = Vec::from_iter(export.lines().map(|line| Vec::from_iter(line.split(','))));
+    let kept =
+        proptest::sample::subsequence(Vec::from_iter(0..stored.len()), 1..=stored.len()).prop_shuffle();
+    let check = |(kept, column): (Vec<usize>, usize)| {
+        let line = |at: usize| [&lines[at][..column], &lines[at][column + 1..]].concat().join(",") + "\n";
+        let file = String::from_iter([0].into_iter().chain(kept.iter().map(|at| at + 1)).map(line));
+        let expected = if file.contains(new) { &edited } else { &stored };
+        match super::read(file.as_bytes(), Hints::default(), &stored) {
+            Ok(sheet) => assert!(
+                sheet.rows.iter().map(|(_, row)| row).eq(kept.iter().map(|at| &expected[*at])),
+                "{file}"
+            ),
+            Err(errors) => assert!(errors[0].contains(lines[0][column]), "{errors:?}"),
+        }
+        Ok(())
+    };
+    proptest::test_runner::TestRunner::deterministic().run(&(kept, 0..T::COLUMNS.len()), check).unwrap();
+}
+
+#[test]
+fn exactly_the_edit_happens_or_an_error_names_the_column() {
+    check_edits::<PriceRow>(
+        "sku,list,price,group\nA,b2b,9.50 EUR,trade\nA,b2b,8 EUR,club\nB,b2b,7 EUR,",
+        "9.50",
+        "6.25",
+    );
+    check_edits::<TaxRate>("area,category,name,percent\nFR,,TVA,20\nFR,reduced,TVA,5.5", "5.5", "2.1");
+    check_edits::<ShippingMethod>("name,zone,price\npost,DE,4.90 EUR\npost,AT,8 EUR", "4.90", "5.25");
+    check_edits::<Promotion>(
+        "name,code,kind,amounts\na,AAA,order_amount,5.50 EUR\nb,BBB,order_amount,9 EUR",
+        "5.50",
+        "6.25",
+    );
 }

@@ -10,6 +10,7 @@ mod menus;
 mod orders;
 mod pages;
 mod redirects;
+mod subscribers;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -17,13 +18,14 @@ mod tests;
 use serde::{Deserialize, Serialize};
 use shop::job::JobError;
 use shop::money::Currency;
-use shop::{Command, Detail};
+use shop::{Command, Detail, Timestamp};
 use storage::{Fault, View};
 use utoipa::ToSchema;
 
 use self::table::Column;
 pub use self::table::ContentFile;
 use super::Notes;
+use super::qualifiers::Topic;
 
 /// The largest file. It is read into memory.
 pub const MAX_CONTENT_BYTES: u64 = 32 << 20;
@@ -31,6 +33,7 @@ pub const MAX_CONTENT_BYTES: u64 = 32 << 20;
 /// What a file contains, if not products.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
+#[schema(as = ImportKind)]
 pub enum ContentKind {
     Redirects,
     Pages,
@@ -39,9 +42,31 @@ pub enum ContentKind {
     Customers,
     /// Past orders, which are only history.
     Orders,
+    /// Email addresses, each with its `status`. Requires active version 11.
+    Subscribers,
+    /// A suppression list: email addresses that must get no marketing. Requires active version 11.
+    Unsubscribed,
 }
 
 impl ContentKind {
+    pub fn is_mailing_list(self) -> bool {
+        matches!(self, Self::Subscribers | Self::Unsubscribed)
+    }
+
+    pub fn has_personal_data(self) -> bool {
+        matches!(self, Self::Customers | Self::Orders) || self.is_mailing_list()
+    }
+
+    fn topics(self) -> &'static [Topic] {
+        match self {
+            Self::Redirects => &[Topic::Redirects],
+            Self::Pages | Self::Collections | Self::Menus => &[Topic::Content],
+            Self::Customers | Self::Subscribers => &[Topic::People],
+            Self::Orders => &[Topic::Orders],
+            Self::Unsubscribed => &[],
+        }
+    }
+
     /// Returns the columns that are read, and how many of the first ones a file must have.
     fn columns(self) -> (&'static [Column], usize) {
         match self {
@@ -51,6 +76,8 @@ impl ContentKind {
             Self::Menus => (menus::COLUMNS, 2),
             Self::Customers => (customers::COLUMNS, 1),
             Self::Orders => (orders::COLUMNS, orders::REQUIRED),
+            Self::Subscribers => (subscribers::COLUMNS, 2),
+            Self::Unsubscribed => (subscribers::COLUMNS, 1),
         }
     }
 }
@@ -62,6 +89,7 @@ pub struct Shop {
     /// The shop's own URL.
     pub base: String,
     pub active_version: u32,
+    pub now: Timestamp,
 }
 
 /// What importing some items does.
@@ -101,7 +129,10 @@ impl ContentFile {
         match self.kind {
             ContentKind::Redirects => shop::storefront::MAX_REDIRECTS_PER_COMMAND,
             ContentKind::Pages | ContentKind::Collections => 20,
-            ContentKind::Customers | ContentKind::Orders => 100,
+            ContentKind::Customers
+            | ContentKind::Orders
+            | ContentKind::Subscribers
+            | ContentKind::Unsubscribed => 100,
             // All menus are in one record.
             ContentKind::Menus => 1,
         }
@@ -120,6 +151,9 @@ impl ContentFile {
                 ContentKind::Redirects => {}
                 ContentKind::Customers => customers::plan(self, view, shop, item, &mut plan)?,
                 ContentKind::Orders => orders::plan(self, view, item, &mut plan)?,
+                ContentKind::Subscribers | ContentKind::Unsubscribed => {
+                    subscribers::plan(self, view, shop, item, &mut plan)?
+                }
                 ContentKind::Pages => pages::plan(self, view, item, &mut plan)?,
                 ContentKind::Collections => collections::plan(self, view, shop, item, &mut plan)?,
                 ContentKind::Menus => menus::plan(self, view, item, &mut plan)?,

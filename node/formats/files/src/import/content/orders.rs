@@ -227,7 +227,8 @@ pub(super) fn dates(file: &ContentFile, order: Option<DateOrder>, zone: ShopZone
     let cells = file
         .items
         .iter()
-        .flat_map(|item| [CREATED_AT, CANCELED_AT].map(|column| file.text(&item.first, column)));
+        .flat_map(Item::rows)
+        .flat_map(|row| [CREATED_AT, CANCELED_AT].map(|column| file.text(row, column)));
     let mut dates = Dates::of(order, zone, cells.clone());
     // This shows whether a time needs the shop's zone. Errors are reported with their orders.
     for cell in cells.filter(|cell| !cell.is_empty()) {

@@ -26,6 +26,9 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
         return Ok(());
     };
     let known = page(view, &slug)?;
+    if !file.check_command(row, known.is_some(), &mut plan.notes) {
+        return Ok(());
+    }
     let revision = known.as_ref().map_or(0, |page| page.revision);
     let known = known.map(|page| page.content);
     let mut content = known.clone().unwrap_or_default();

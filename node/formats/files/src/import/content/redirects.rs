@@ -35,6 +35,7 @@ pub(super) fn plan(
             Err(rejection) => file.refuse(row, rejection, &[("/from", FROM), ("/to", TO)], &mut plan.notes),
             Ok((key, target)) => match redirect(view, &key)? {
                 Some(known) if known == target => plan.unchanged += 1,
+                known if !file.check_command(row, known.is_some(), &mut plan.notes) => {}
                 known => {
                     patch.0.insert(from.to_owned(), Some(to.to_owned()));
                     rows.insert(member("", from), (row.line, from, known.is_none()));

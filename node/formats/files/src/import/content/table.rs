@@ -13,11 +13,13 @@ use shop::{Detail, detail};
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_api_types::storefront::redirect_key;
 
-use super::{ContentKind, customers, error, orders};
+use super::{ContentKind, collections, customers, error, orders, subscribers};
 use crate::export::unprotect;
 use crate::import::amount::is_rounded;
 use crate::import::handle::Handle;
-use crate::import::{Decimal, Hints, Notes, systems};
+use crate::import::qualifiers::Qualifiers;
+use crate::import::shared_cells::SharedCells;
+use crate::import::{Decimal, Hints, Notes, matrixify, systems};
 use crate::rule_sheet::Dates;
 use crate::spreadsheet::{Spreadsheet, Unreadable, unreadable};
 
@@ -26,7 +28,7 @@ const MAX_ROWS: usize = 100_000;
 /// The most cells, including empty ones, because each takes memory.
 const MAX_CELLS: usize = 5_000_000;
 
-/// The names that a column can have.
+/// The names that a column can have. If a file has several, the first is read.
 pub(super) type Column = &'static [&'static str];
 
 /// Declares `COLUMNS`, with the required ones first, and a constant for each that has its names here.
@@ -50,6 +52,7 @@ pub(super) const SEO_DESCRIPTION: Column = &["SEO Description", "Metafield: desc
 pub struct ContentFile {
     pub(super) kind: ContentKind,
     header: Vec<String>,
+    qualifiers: Qualifiers,
     pub(super) items: Vec<Item>,
     pub(super) decimal: Option<Decimal>,
     pub(super) dates: Dates,
@@ -72,15 +75,22 @@ pub(super) struct Row {
 }
 
 impl Item {
-    pub fn rows(&self) -> impl Iterator<Item = &Row> {
+    pub fn rows(&self) -> impl Iterator<Item = &Row> + Clone {
         std::iter::once(&self.first).chain(&self.more)
     }
 }
 
 /// Matrixify writes the type of a metafield after its name: `Metafield: title_tag [string]`.
 fn place(header: &[String], column: Column) -> Option<usize> {
-    let is_it = |name: &str| column.iter().any(|known| known.eq_ignore_ascii_case(name));
-    header.iter().position(|name| is_it(name.split(" [").next().unwrap_or_default()))
+    let find = |known: &&str| {
+        header.iter().position(|name| {
+            let parts = name.split_at_checked(known.len());
+            parts.is_some_and(|(start, rest)| {
+                start.eq_ignore_ascii_case(known) && (rest.is_empty() || rest.starts_with(" ["))
+            })
+        })
+    };
+    column.iter().find_map(find)
 }
 
 fn names(header: &StringRecord) -> Vec<String> {
@@ -91,13 +101,18 @@ impl ContentFile {
     /// # Errors
     /// If the disk fails.
     pub fn of(file: impl Read + Seek, kind: ContentKind, hints: Hints, zone: ShopZone) -> io::Result<Self> {
-        let (header, items, dates, errors) = Default::default();
-        let mut read = Self { kind, header, items, decimal: hints.decimal, dates, read_as: None, errors };
+        let (header, qualifiers, items, dates, errors) = Default::default();
+        let mut read =
+            Self { kind, header, qualifiers, items, decimal: hints.decimal, dates, read_as: None, errors };
         if let Err(cause) = read.read(file, hints) {
             let Unreadable { row, detail } = cause.downcast::<Unreadable>()?;
             (read.items, read.errors) = (Vec::new(), vec![error(row, "", detail)]);
         }
-        if kind == ContentKind::Orders {
+        if kind == ContentKind::Collections {
+            collections::sort_parents_first(&mut read);
+        } else if kind.is_mailing_list() {
+            read.dates = subscribers::dates(&read, hints.date_order, zone);
+        } else if kind == ContentKind::Orders {
             read.dates = orders::dates(&read, hints.date_order, zone);
             let note = read.dates.note().map(Detail::from);
             read.read_as = Detail::list(read.read_as.take().into_iter().chain(note));
@@ -115,6 +130,7 @@ impl ContentFile {
             return Err(unreadable(0, refusal));
         }
         (self.header, self.read_as) = (names(&sheet.header), sheet.read_as.clone());
+        self.qualifiers = Qualifiers::of(&self.header, &self.places(columns), self.kind.topics());
         if sheet.is_workbook() {
             self.decimal = Some(Decimal::Point);
         }
@@ -137,8 +153,12 @@ impl ContentFile {
                 (ContentKind::Redirects, from) if !from.is_empty() && !from.contains('?') => {
                     redirect_key(from)
                 }
+                // The customers of several API clients can have one address.
+                (ContentKind::Customers, _) if customers::id(self, &row).is_some() => {
+                    self.text(&row, customers::ID).to_owned()
+                }
                 (ContentKind::Customers, "") => customers::number(self, &row).unwrap_or_default(),
-                (ContentKind::Customers, typed) => {
+                (ContentKind::Customers | ContentKind::Subscribers | ContentKind::Unsubscribed, typed) => {
                     normalize_email(typed).map_or_else(|_| typed.to_lowercase(), |email| ascii_email(&email))
                 }
                 (_, handle) => handle.to_lowercase(),
@@ -161,11 +181,40 @@ impl ContentFile {
 
     /// Returns the names of the columns that the import does not read.
     pub fn unused(&self) -> Vec<String> {
-        let used: Vec<_> =
-            self.kind.columns().0.iter().filter_map(|column| place(&self.header, column)).collect();
+        let used = self.places(self.kind.columns().0);
         let unused =
             self.header.iter().enumerate().filter(|(at, name)| !name.is_empty() && !used.contains(at));
         unused.map(|(_, name)| name.clone()).collect()
+    }
+
+    fn places(&self, columns: &[Column]) -> Vec<usize> {
+        columns.iter().filter_map(|column| place(&self.header, column)).collect()
+    }
+
+    /// Returns whether the file is this shop's export of collections.
+    pub(super) fn is_own(&self) -> bool {
+        self.header.iter().any(|name| name.starts_with("Shopnode "))
+    }
+
+    /// Returns a row with the cells that any of an item's rows has in these columns.
+    pub(super) fn shared(&self, item: &Item, columns: &[Column], notes: &mut Notes) -> Row {
+        let main = item.rows().find(|row| !self.text(row, TITLE).is_empty()).unwrap_or(&item.first);
+        let rows = Vec::from_iter(item.rows().map(|row| (row.line, &row.record)));
+        let shared = SharedCells::of((main.line, &main.record), &rows, &self.places(columns));
+        for (line, at, detail) in shared.conflicts {
+            notes.fail(line, &self.header[at], detail);
+        }
+        Row { line: main.line, record: shared.record }
+    }
+
+    /// Returns whether a row's command applies, and notes an error if not.
+    pub(super) fn check_command(&self, row: &Row, exists: bool, notes: &mut Notes) -> bool {
+        matrixify::check_existence(matrixify::must_exist(self.text(row, COMMAND)), exists, row.line, notes)
+    }
+
+    /// Returns whether the file has a column, with another text than `known`. Spreadsheets change line ends.
+    pub(super) fn differs(&self, row: &Row, column: Column, known: &str) -> bool {
+        self.has(column) && !self.text(row, column).trim().lines().eq(known.trim().lines())
     }
 
     pub(super) fn has(&self, column: Column) -> bool {
@@ -198,22 +247,23 @@ impl ContentFile {
         shopnode_api_types::phone(&typed, country).number()
     }
 
-    /// Sets a value from its cell, if the file has the column. An empty cell removes the value.
+    /// Sets a line of text from its cell, if the file has the column. An empty cell removes the value.
     pub(super) fn set(&self, value: &mut Option<String>, row: &Row, column: Column) {
-        if self.has(column) {
-            *value = Some(self.text(row, column).to_owned()).filter(|text| !text.is_empty());
+        if self.differs(row, column, value.as_deref().unwrap_or_default()) {
+            *value = Some(input::line(self.text(row, column))).filter(|text| !text.is_empty());
         }
     }
 
     /// Returns the slug for the handle in a cell, as the product import makes it.
     pub(super) fn slug(&self, row: &Row, column: Column) -> Option<Slug> {
-        Handle::of(self.text(row, column)).map(|handle| handle.slug)
+        Handle::of(self.text(row, column))
+            .map(|handle| if self.is_own() { handle.exact().slug } else { handle.slug })
     }
 
     /// Returns the rows in the order of the numbers in a column. Those without one come last.
     pub(super) fn sorted<'a>(&self, item: &'a Item, column: Column) -> Vec<&'a Row> {
         let mut rows: Vec<_> = item.rows().collect();
-        rows.sort_by_cached_key(|row| self.text(row, column).parse().unwrap_or(u32::MAX));
+        rows.sort_by_cached_key(|row| crate::import::units(self.text(row, column), None).unwrap_or(i64::MAX));
         rows
     }
 
@@ -236,6 +286,8 @@ impl ContentFile {
                     self.name(COMMAND),
                     refused(command, "the import only creates and updates: remove the row"),
                 );
+            } else {
+                self.qualifiers.check(&row.record, row.line, notes);
             }
         }
         notes.error_count == before

@@ -24,6 +24,7 @@ fn import(harness: &mut Harness, kind: ContentKind, text: &str) -> (u32, Vec<Str
         currency: Currency::EUR,
         base: "https://shop.example".to_owned(),
         active_version: harness.active_version,
+        now: Default::default(),
     };
     let (mut written, mut notes) = (0, file.errors.clone());
     for first in (0..file.count()).step_by(file.batch_size()) {

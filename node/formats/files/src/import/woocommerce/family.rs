@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use shop::detail;
 use shop::input::refused;
 
 use super::Converted;
@@ -26,6 +27,15 @@ impl Converted {
                 parents.entry(key).or_default().push(families.len());
             }
             families.push(Family { product, name: product.plain(Field::Name), variations: Vec::new() });
+        }
+        if let Some(line) = lines.iter().find(|line| line.is("variation") && !line.layout.has(Field::Parent))
+        {
+            let detail = detail!(
+                "the column Parent is missing, so products with variations are skipped: export all columns"
+            );
+            self.fail(line.number, Field::Parent.name(), detail);
+            families.retain(|family| !family.product.is("variable"));
+            return families;
         }
         let mut unclear = BTreeSet::new();
         for variation in lines.iter().filter(|line| line.is("variation")) {

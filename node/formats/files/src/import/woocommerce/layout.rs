@@ -8,6 +8,7 @@ use shop::input;
 use super::names;
 use crate::import::amount::clipped;
 use crate::import::columns::{Column, Columns, OPTIONS};
+use crate::import::qualifiers::{Qualifiers, Topic};
 use crate::import::weight::grams_per;
 
 macro_rules! fields {
@@ -47,6 +48,7 @@ fields! {
     Tags: "Tags" at 28 => [Tags];
     Images: "Images" at 30 => [ImageSrc, VariantImage];
     Parent: "Parent" at 33 => [];
+    Single: "Sold individually?" at 999 => [MaxQuantity];
     Brands: "Brands" at 999 => [Vendor];
     Cost: "Cost of goods" at 999 => [Cost];
     SeoTitle: "SEO title" at 999 => [SeoTitle];
@@ -111,6 +113,15 @@ impl Layout {
                 }
             }
         }
+        // In every language, only this column stands between these two.
+        if let (Some(before), Some(after)) =
+            (places[Field::Backorders as usize], places[Field::Weight as usize])
+            && before + 2 == after
+            && !places.contains(&Some(before + 1))
+            && header[before] != Field::Backorders.name()
+        {
+            places[Field::Single as usize].get_or_insert(before + 1);
+        }
         let unit = places[Field::Weight as usize].and_then(|at| names::unit(&header[at]));
         let grams = unit.and_then(names::english).and_then(grams_per);
         places[Field::Weight as usize].take_if(|_| grams.is_none());
@@ -143,6 +154,13 @@ impl Layout {
     /// Returns the file's name for a column.
     pub(super) fn written(&self, field: Field) -> &str {
         self.place(field).map_or("", |at| self.header[at].as_str())
+    }
+
+    pub(super) fn qualifiers(&self) -> Qualifiers {
+        // Some translations give two columns one name.
+        let names = Vec::from_iter(self.places.iter().flatten().map(|at| &self.header[*at]));
+        let read = Vec::from_iter((0..self.header.len()).filter(|at| names.contains(&&self.header[*at])));
+        Qualifiers::of(&self.header, &read, &[Topic::Prices, Topic::Stock])
     }
 
     /// `filled` has the places of the columns with any value. The others lose nothing, so they are not reported as unused.

@@ -51,7 +51,12 @@ impl Line<'_> {
     pub fn text(&self, field: Field) -> &str {
         let text = self.layout.place(field).map_or("", |at| self.cell(at));
         match field {
-            Field::Id | Field::Published | Field::InStock | Field::Backorders | Field::Stock => whole(text),
+            Field::Id
+            | Field::Published
+            | Field::InStock
+            | Field::Backorders
+            | Field::Stock
+            | Field::Single => whole(text),
             _ => text,
         }
     }

@@ -38,6 +38,7 @@ use self::sale::Sale;
 pub(super) use self::source::Source;
 pub(super) use self::text::escape;
 use super::columns::{Column, Columns};
+use super::qualifiers::Qualifiers;
 use super::{FieldSupport, MAX_KEPT_ITEMS, MAX_ROWS, Notes};
 use crate::rule_sheet::{DateOrder, Dates};
 use crate::spreadsheet::{Rows, unreadable};
@@ -56,6 +57,7 @@ pub(super) struct Converted {
     /// The custom fields for its attributes.
     pub fields: Vec<FieldDefinition>,
     support: FieldSupport,
+    qualifiers: Qualifiers,
     /// By the line of the product.
     sources: BTreeMap<u32, Arc<Source>>,
     /// By the line of the variant.
@@ -89,6 +91,7 @@ impl Layout {
     ) -> io::Result<(Converted, Columns)> {
         let (mut lines, mut converted, mut bytes) = (Vec::new(), Converted::default(), 0);
         converted.support = support;
+        converted.qualifiers = self.qualifiers();
         if !self.assumed.is_empty() {
             let detail = detail!(
                 "unknown columns are read by their position: {columns}",

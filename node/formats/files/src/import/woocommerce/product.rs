@@ -12,7 +12,7 @@ use super::text::{escape, html, plain};
 use super::variants::Variant;
 use super::{Cells, Converted, Source};
 use crate::import::columns::{Column, OPTIONS};
-use crate::import::truth;
+use crate::import::{Notes, truth};
 use crate::rule_sheet::Dates;
 
 /// The cells that decide whether a row is for sale, with their values besides yes and no.
@@ -28,6 +28,11 @@ impl Converted {
             return self.fail(product.number, Field::Name.name(), "this cell must not be empty");
         }
         for line in std::iter::once(product).chain(family.variations.iter().copied()) {
+            let mut notes = Notes::default();
+            self.qualifiers.check(&line.record, line.number, &mut notes);
+            if let Some(error) = notes.errors.pop() {
+                return self.fail(error.row, &error.column, error.detail);
+            }
             for (field, others, expected) in FLAGS {
                 let text = line.text(field);
                 if !text.is_empty() && truth(text).is_none() && !others.contains(&text) {
@@ -62,7 +67,8 @@ impl Converted {
             self.add_row(variant.line, handle, &cells);
         }
         let (category, categories) = self.categories(product);
-        self.sources.insert(product.number, Arc::new(Source::of(product, category, categories, fields)));
+        let source = Source::of(product, &variants, category, categories, fields);
+        self.sources.insert(product.number, Arc::new(source));
     }
 
     fn add_row(&mut self, line: &Line<'_>, handle: &str, cells: &[(Column, String)]) {

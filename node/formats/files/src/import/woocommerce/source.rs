@@ -3,18 +3,19 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use shop::catalog::{self, Content, CreateCategory, Slug, VariantContent};
+use shop::catalog::{self, Content, CreateCategory, Slug, Status, VariantContent};
 use shop::detail;
 use shop::ids::ProductId;
 use shop::metadata::{self, Holder, MetadataValue};
 use shop::settings::settings;
-use shopnode_api_types::catalog::derive_sku;
+use shopnode_api_types::catalog::{derive_sku, readable_slug};
 use shopnode_api_types::pricing::ShopZone;
 use storage::{Fault, ReadBytes};
 
 use super::Converted;
 use super::layout::Field;
 use super::line::Line;
+use super::variants::Variant;
 use crate::import::fields::FieldCell;
 use crate::import::group::Numbers;
 use crate::import::handle::with_hash;
@@ -37,6 +38,8 @@ pub(in crate::import) struct Source {
     /// Each parent comes before its children.
     pub categories: Vec<CreateCategory>,
     fields: Vec<FieldCell>,
+    /// For each variant, whether its buyers get files.
+    downloadable: Vec<bool>,
     /// Whether the file has these columns. Other columns fill in for them only in a new product.
     has_description: bool,
     has_status: bool,
@@ -80,6 +83,7 @@ impl Converted {
 impl Source {
     pub(super) fn of(
         product: &Line<'_>,
+        variants: &[Variant<'_>],
         category: Option<Slug>,
         categories: Vec<CreateCategory>,
         fields: Vec<FieldCell>,
@@ -91,6 +95,7 @@ impl Source {
             category,
             categories,
             fields,
+            downloadable: variants.iter().map(|variant| variant.line.is("downloadable")).collect(),
             has_description: product.layout.has(Field::Description),
             has_status: product.layout.has(Field::Published),
             has_stock: product.layout.has(Field::Stock),
@@ -105,10 +110,11 @@ impl Source {
         claimed: &mut BTreeSet<Slug>,
     ) -> Result<Option<Content>, Fault> {
         let mut known = self.find(found, read, claimed)?;
+        found.content.slug = without_accents(&found.content);
         let Content { slug, variants, .. } = &mut found.content;
         if let Some(known) = &known {
             slug.clone_from(&known.slug);
-        } else if catalog::product_id(read, slug)?.is_some() {
+        } else if claimed.contains(slug) || catalog::product_id(read, slug)?.is_some() {
             let sku = variants.first().map_or("", |variant| variant.sku.as_str());
             let mark = if self.id.is_empty() { sku } else { &self.id };
             *slug = with_hash(&format!("{slug} {mark}")).unwrap_or_else(|| slug.clone());
@@ -139,6 +145,7 @@ impl Source {
             candidates.extend(catalog::sku(read, &row.sku)?.map(|record| record.product));
         }
         candidates.extend(catalog::product_id(read, &found.content.slug)?);
+        candidates.extend(catalog::product_id(read, &without_accents(&found.content))?);
         candidates.dedup();
         for id in candidates {
             if let Some(known) = catalog::product(read, id)?.map(|product| product.content())
@@ -173,6 +180,19 @@ impl Source {
         }
     }
 
+    /// Returns whether a download would newly go on sale without a file.
+    fn lacks_files(&self, content: &Content, known: Option<&Content>) -> bool {
+        let is_ready = |variant: &VariantContent, known: &Content| {
+            let stored = known.variants.iter().find(|stored| stored.sku == variant.sku);
+            stored.is_some_and(|stored| {
+                known.status == Status::Published || !stored.details.downloads.is_empty()
+            })
+        };
+        let mut variants = content.variants.iter().zip(&self.downloadable);
+        variants
+            .any(|(variant, is_download)| *is_download && known.is_none_or(|known| !is_ready(variant, known)))
+    }
+
     /// Moves sales into the shop's time zone, and keeps the shop's values for which the file lacks the main column.
     pub fn settle(
         &self,
@@ -187,6 +207,12 @@ impl Source {
             for time in rule.from.iter_mut().chain(&mut rule.until) {
                 *time = zone.when_clocks_show(*time);
             }
+        }
+        if let Some(known) = known.filter(|_| !self.has_status) {
+            content.status = known.status;
+        }
+        if content.status == Status::Published && self.lacks_files(content, known) {
+            content.status = Status::Draft;
         }
         let Some(known) = known else { return Ok(()) };
         if known.title != content.title && known.slug != found.origin.handle.slug {
@@ -214,9 +240,6 @@ impl Source {
             }
             content.description.clone_from(&known.description);
         }
-        if !self.has_status {
-            content.status = known.status;
-        }
         // "In stock" without a quantity must not make counted stock unlimited.
         for stored in known.variants.iter().filter(|stored| !self.has_stock && stored.details.tracks_stock) {
             for variant in &mut content.variants {
@@ -227,4 +250,14 @@ impl Source {
         }
         Ok(())
     }
+}
+
+/// Returns the slug of a new product, which has no accents in WordPress either. The handle keeps them, because the SKUs of
+/// earlier imports depend on it.
+fn without_accents(content: &Content) -> Slug {
+    let plain = || {
+        let number = content.slug.as_str().strip_prefix(Slug::derive(&content.title)?.as_str())?;
+        format!("{}{number}", readable_slug(&content.title)?).parse().ok()
+    };
+    plain().unwrap_or_else(|| content.slug.clone())
 }

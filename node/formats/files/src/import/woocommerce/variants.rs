@@ -12,7 +12,7 @@ use super::line::Line;
 use super::text::split;
 use super::{Cells, Converted};
 use crate::import::columns::{Column, OPTIONS};
-use crate::import::truth;
+use crate::import::{FieldSupport, truth};
 use crate::rule_sheet::Dates;
 
 pub(super) struct Variant<'a> {
@@ -125,7 +125,7 @@ impl Converted {
         }
         if line.is("downloadable") {
             let detail = detail!(
-                "the product is imported without its files: upload them as downloads, and attach them to its variants"
+                "the product is imported without its files, so the import does not publish it: upload them as downloads, and attach them to its variants"
             );
             self.warn(line, Field::Type, detail);
         }
@@ -141,6 +141,14 @@ impl Converted {
             (Column::RequiresShipping, (!line.is("virtual")).to_string()),
             (Column::Taxable, is_taxable.to_string()),
         ];
+        if truth(product.text(Field::Single)) == Some(true) {
+            // Quantity rules came with the same active version as custom fields.
+            if self.support == FieldSupport::Unavailable {
+                self.warn(product, Field::Single, "this limit is not imported: finish the upgrade first");
+            } else {
+                cells.push((Column::MaxQuantity, "1".to_owned()));
+            }
+        }
         if variant.values.is_empty() {
             // This makes the row a variant even without a SKU or a price.
             cells.push((Column::Option1Value, "Default Title".to_owned()));

@@ -1,13 +1,18 @@
-//! Customers, from Shopify's export (<https://help.shopify.com/en/manual/customers/import-export-customers>).
+//! Customers, from this shop's export or Shopify's (<https://help.shopify.com/en/manual/customers/import-export-customers>).
 //!
-//! An empty cell keeps the shop's value. No message repeats a cell, because staff who may not see customers can read the job.
+//! A row adds to its customer, and an empty cell keeps the shop's value, except in `edit.rs`. No message repeats a cell, because
+//! staff who may not see customers can read the job.
+
+mod edit;
 
 use serde_json::{Value, json};
 use shop::catalog::Slug;
 use shop::ids::CustomerId;
 use shop::rejection::Rejection;
+use shop::subscriber::Status;
 use shop::user::{
-    Address, Customer, Customers, CustomersByPhone, Personal, holder_of, is_same_email, normalize_email,
+    Address, Customer, Customers, CustomersByPhone, MarketingConsent, Personal, holder_of, is_same_email,
+    normalize_email,
 };
 use shop::version::PHONE_CUSTOMERS_SINCE;
 use shop::{Detail, detail};
@@ -15,33 +20,44 @@ use shopnode_api_types::user::{CustomerPatch, NEEDS_PHONE, read_address, read_ph
 use shopnode_api_types::{Checks, from_value};
 use storage::{Fault, Read, View};
 
-use super::table::{Column, Item, Row, columns};
+use super::table::{COMMAND, Column, Item, Row, columns};
 use super::{ContentFile, Plan, Shop};
 use crate::import::amount::{ROUNDED, is_rounded};
 use crate::import::{Notes, truth};
 
 columns! {
     EMAIL = "Email" | "Email address" | "E-mail",
+    pub(super) ID = "id",
+    ERASED_AT = "erased_at",
+    COMMAND,
+    NAME = "name",
     FIRST_NAME = "First Name",
     LAST_NAME = "Last Name",
     pub(super) PHONE = "Phone",
-    BY_EMAIL = "Accepts Email Marketing" | "Accepts Marketing",
-    BY_SMS = "Accepts SMS Marketing",
+    BY_EMAIL = "Accepts Email Marketing" | "Accepts Marketing" | "accepts_email_marketing" | "Email Marketing: Status",
+    BY_SMS = "Accepts SMS Marketing" | "accepts_sms_marketing" | "SMS Marketing: Status",
+    VAT_ID = "vat_id",
+    LANGUAGE = "language",
     NOTE = "Note",
     TAGS = "Tags",
     TAX_EXEMPT = "Tax Exempt",
     GROUP = "Customer Group" | "customer_group",
     COMPANY = "Default Address Company" | "Company",
-    LINE1 = "Default Address Address1" | "Address1",
-    LINE2 = "Default Address Address2" | "Address2",
+    LINE1 = "Default Address Address1" | "Address1" | "line1",
+    LINE2 = "Default Address Address2" | "Address2" | "line2",
+    DISTRICT = "district",
     CITY = "Default Address City" | "City",
-    REGION = "Default Address Province Code" | "Province Code",
-    COUNTRY = "Default Address Country Code" | "Country Code",
-    ZIP = "Default Address Zip" | "Zip",
-    ADDRESS_PHONE = "Default Address Phone",
+    REGION = "Default Address Province Code" | "Province Code" | "region",
+    COUNTRY = "Default Address Country Code" | "Country Code" | "country",
+    ZIP = "Default Address Zip" | "Zip" | "postal_code",
+    ADDRESS_PHONE = "Default Address Phone" | "address_phone",
+    ADDRESS_NAME = "address_name",
+    ADDRESS_COMPANY = "address_company",
 }
 /// The columns by the pointers of errors.
-const FIELDS: [(&str, Column); 13] = [
+const FIELDS: [(&str, Column); 15] = [
+    ("/details/vat_id", VAT_ID),
+    ("/details/language", LANGUAGE),
     ("/name", LAST_NAME),
     ("/phone", PHONE),
     ("/details/company", COMPANY),
@@ -67,11 +83,30 @@ pub(super) fn plan(
     let row = &item.first;
     let typed = Some(file.text(row, EMAIL)).filter(|typed| !typed.is_empty());
     if let Some(other) = item.rows().nth(1) {
-        let (column, what) = if typed.is_some() { (EMAIL, "email address") } else { (PHONE, "phone number") };
+        let (column, what) = if id(file, row).is_some() {
+            (ID, "id")
+        } else if typed.is_some() {
+            (EMAIL, "email address")
+        } else {
+            (PHONE, "phone number")
+        };
         plan.notes.fail(
             other.line,
             file.name(column),
             format!("row {} has the same {what}: remove one of them", row.line),
+        );
+        return Ok(());
+    }
+    let exported = match id(file, row) {
+        Some(id) => view.get::<Customers>(&id)?.map(|customer| (id, customer)),
+        None => None,
+    };
+    if file.value(row, ERASED_AT).is_some() || exported.as_ref().is_some_and(|(_, it)| it.personal.is_none())
+    {
+        plan.notes.warn(
+            row.line,
+            file.name(ERASED_AT),
+            detail!("this row is skipped, because it is that of an erased customer"),
         );
         return Ok(());
     }
@@ -90,7 +125,11 @@ pub(super) fn plan(
     else {
         return Ok(());
     };
-    let known = find(file, view, shop, row, email.as_deref())?;
+    let is_edit = exported.is_some();
+    let known = if is_edit { exported } else { find(file, view, shop, row, email.as_deref())? };
+    if !file.check_command(row, known.is_some(), &mut plan.notes) {
+        return Ok(());
+    }
     let before = known.as_ref().and_then(|(_, customer)| customer.personal.clone());
     // Another spelling would count as a new address, and sign the customer out.
     let stored = before.as_ref().map(|before| before.reveal().email.clone());
@@ -100,11 +139,11 @@ pub(super) fn plan(
         None => None,
     };
     let errors = plan.notes.error_count;
-    let patch = Reader { file, row, notes: &mut plan.notes }.patch(
-        email,
-        before.as_ref().map(|before| before.reveal()),
-        decision,
-    );
+    let mut reader = Reader { file, row, notes: &mut plan.notes };
+    let patch = match before.as_ref().map(|before| before.reveal()) {
+        Some(before) if is_edit => reader.edit(email.as_deref(), before, decision),
+        before => reader.patch(email, before, decision),
+    };
     if plan.notes.error_count > errors {
         return Ok(());
     }
@@ -122,6 +161,10 @@ pub(super) fn plan(
     Ok(())
 }
 
+pub(super) fn id(file: &ContentFile, row: &Row) -> Option<CustomerId> {
+    file.text(row, ID).parse().ok()
+}
+
 /// Returns the number that identifies a customer without an email address.
 pub(super) fn number(file: &ContentFile, row: &Row) -> Option<String> {
     file.phone(row, PHONE, shop::input::country(file.text(row, COUNTRY)))
@@ -130,7 +173,7 @@ pub(super) fn number(file: &ContentFile, row: &Row) -> Option<String> {
 fn full_name(file: &ContentFile, row: &Row) -> Option<String> {
     let names =
         Vec::from_iter([FIRST_NAME, LAST_NAME].into_iter().filter_map(|column| file.value(row, column)));
-    Some(names.join(" ")).filter(|name| !name.is_empty())
+    Some(names.join(" ")).filter(|name| !name.is_empty()).or_else(|| file.value(row, NAME))
 }
 
 /// Finds a row's customer by email address, or else by phone number.
@@ -197,14 +240,7 @@ impl Reader<'_> {
         }
         internal.note =
             Some(self.file.text(self.row, NOTE).to_owned()).filter(|note| !note.is_empty()).or(internal.note);
-        let said = self.consent(BY_EMAIL, decision.or(internal.marketing.email));
-        // Shopify also writes "no" for those who were never asked, and staff cannot renew a subscription.
-        if (said, decision) == (Some(false), Some(true)) {
-            let detail = detail!("the customer has subscribed in this shop, which is kept");
-            self.warn(BY_EMAIL, detail);
-        }
-        internal.marketing.email = decision.or(said);
-        internal.marketing.sms = self.consent(BY_SMS, internal.marketing.sms);
+        internal.marketing = self.marketing(internal.marketing, decision);
         let has_exemption = before.is_some_and(|before| !before.terms.tax_exemptions.is_empty());
         if truth(self.file.text(self.row, TAX_EXEMPT)) == Some(true) && !has_exemption {
             self.warn(
@@ -217,22 +253,41 @@ impl Reader<'_> {
         for (member, value) in [("email", email), ("name", name), ("phone", phone)] {
             value.into_iter().for_each(|value| patch[member] = value.into());
         }
-        self.value(COMPANY).into_iter().for_each(|company| patch["details"] = json!({"company": company}));
-        match self.value(GROUP).map(|name| name.to_lowercase().replace(' ', "-").parse::<Slug>()) {
-            Some(Ok(group)) => patch["terms"] = json!({"group": group}),
-            Some(Err(_)) => {
-                let detail = detail!("expected a group's name, such as wholesale");
-                self.notes.fail(self.row.line, self.file.name(GROUP), detail);
-            }
-            None => {}
+        for (member, column) in [("company", COMPANY), ("vat_id", VAT_ID), ("language", LANGUAGE)] {
+            self.value(column).into_iter().for_each(|value| patch["details"][member] = value.into());
+        }
+        if let Some(group) = self.group() {
+            patch["terms"] = json!({"group": group});
         }
         patch
+    }
+
+    fn group(&mut self) -> Option<Slug> {
+        let group = self.value(GROUP)?.to_lowercase().replace(' ', "-").parse().ok();
+        if group.is_none() {
+            let detail = detail!("expected a group's name, such as wholesale");
+            self.notes.fail(self.row.line, self.file.name(GROUP), detail);
+        }
+        group
+    }
+
+    fn marketing(&mut self, known: MarketingConsent, decision: Option<bool>) -> MarketingConsent {
+        let said = self.consent(BY_EMAIL, decision.or(known.email));
+        // Shopify also writes "no" for those who were never asked, and staff cannot renew a subscription.
+        if (said, decision) == (Some(false), Some(true)) {
+            self.warn(BY_EMAIL, detail!("the customer has subscribed in this shop, which is kept"));
+        }
+        MarketingConsent { email: decision.or(said), sms: self.consent(BY_SMS, known.sms) }
     }
 
     /// An old file must not bring back a consent that was withdrawn.
     fn consent(&mut self, column: Column, known: Option<bool>) -> Option<bool> {
         let Some(text) = self.value(column) else { return known };
-        match (truth(&text), known) {
+        let said = match super::subscribers::status(&text) {
+            Some(Status::Pending) => return known,
+            status => status.map(|status| status == Status::Subscribed),
+        };
+        match (said, known) {
             (None, _) => self.notes.fail(self.row.line, self.file.name(column), "expected yes or no"),
             (Some(true), Some(false)) => {
                 self.warn(column, detail!("the customer has declined in this shop, which is kept"))
@@ -267,24 +322,29 @@ impl Reader<'_> {
     /// Shopify keeps addresses that have only a country. An address in this shop needs a street.
     fn address(&mut self, name: Option<String>) -> Option<Address> {
         if self.value(LINE1).is_none() {
-            let parts = [COUNTRY, REGION, CITY, ZIP, LINE2, ADDRESS_PHONE];
+            let parts =
+                [COUNTRY, REGION, CITY, ZIP, LINE2, DISTRICT, ADDRESS_PHONE, ADDRESS_NAME, ADDRESS_COMPANY];
             let stated = parts.into_iter().find(|column| self.value(column).is_some())?;
             self.warn(stated, detail!("the address is not imported, because it has no street"));
         }
         let typed = Address {
             line1: self.value(LINE1)?,
-            name: name.or(self.value(COMPANY)).unwrap_or_default(),
+            name: self.value(ADDRESS_NAME).or(name).or(self.value(COMPANY)).unwrap_or_default(),
             line2: self.value(LINE2),
             city: self.value(CITY).unwrap_or_default(),
             region: self.value(REGION),
             postal_code: self.value(ZIP),
             country: self.value(COUNTRY).unwrap_or_default(),
             phone: self.phone(ADDRESS_PHONE),
-            company: self.value(COMPANY),
-            district: None,
+            company: self.value(if self.file.has(ADDRESS_COMPANY) { ADDRESS_COMPANY } else { COMPANY }),
+            district: self.value(DISTRICT),
         };
+        self.checked(&typed)
+    }
+
+    fn checked(&mut self, typed: &Address) -> Option<Address> {
         let mut checks = Checks::new();
-        let address = read_address(&mut checks, "/address", &typed);
+        let address = read_address(&mut checks, "/address", typed);
         let Err(rejection) = checks.finish() else { return Some(address) };
         for at in without_values(rejection).errors {
             let column = FIELDS

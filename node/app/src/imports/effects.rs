@@ -1,0 +1,130 @@
+//! What shoppers will notice of an import. Its summary begins with this.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use shop::catalog::{self, Content, Slug, Status};
+use shop::{Detail, detail};
+use storage::{Fault, View};
+
+/// The number of products that are named for each effect.
+const MAX_NAMES: usize = 5;
+
+/// In the order of the summary.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Effect {
+    Published,
+    Hidden,
+    Cheaper,
+    MoreExpensive,
+    LessRestricted,
+    FewerImages,
+    Reordered,
+}
+
+/// What saving one product does.
+pub struct ProductEffects {
+    pub slug: Slug,
+    effects: Vec<Effect>,
+    removed_variants: usize,
+}
+
+impl ProductEffects {
+    pub fn of(view: &View<'_>, after: &Content) -> Result<Self, Fault> {
+        let before = catalog::product_by_slug(view, &after.slug)?.map(|(_, product)| product.content());
+        let mut found = Self { slug: after.slug.clone(), effects: Vec::new(), removed_variants: 0 };
+        let was_published = before.as_ref().is_some_and(|before| before.status == Status::Published);
+        let is_published = after.status == Status::Published;
+        found.note(Effect::Published, is_published && !was_published);
+        found.note(Effect::Hidden, was_published && !is_published);
+        if let Some(before) = before {
+            found.compare(&before, after, is_published);
+        }
+        Ok(found)
+    }
+
+    fn compare(&mut self, before: &Content, after: &Content, is_published: bool) {
+        let by_sku =
+            BTreeMap::from_iter(after.variants.iter().enumerate().map(|(at, it)| (&it.sku, (at, it))));
+        let mut positions = Vec::new();
+        for old in &before.variants {
+            let Some(&(at, new)) = by_sku.get(&old.sku) else {
+                self.removed_variants += 1;
+                continue;
+            };
+            positions.push(at);
+            for price in new.prices.iter().filter(|_| is_published) {
+                let earlier = old.prices.iter().find(|earlier| earlier.currency == price.currency);
+                self.note(Effect::Cheaper, earlier.is_some_and(|earlier| price.amount < earlier.amount));
+                self.note(
+                    Effect::MoreExpensive,
+                    earlier.is_some_and(|earlier| price.amount > earlier.amount),
+                );
+            }
+        }
+        let (old, new) = (&before.details, &after.details);
+        self.note(Effect::LessRestricted, old.available_from.is_some() && new.available_from.is_none());
+        self.note(Effect::LessRestricted, old.max_per_customer.is_some() && new.max_per_customer.is_none());
+        self.note(Effect::FewerImages, after.images.len() < before.images.len());
+        let images = before.images.iter().filter_map(|url| after.images.iter().position(|it| it == url));
+        self.note(
+            Effect::Reordered,
+            !positions.is_sorted() || (before.images != after.images && !images.is_sorted()),
+        );
+    }
+
+    fn note(&mut self, effect: Effect, applies: bool) {
+        if applies && !self.effects.contains(&effect) {
+            self.effects.push(effect);
+        }
+    }
+}
+
+/// The effects of a whole import.
+#[derive(Debug, Default)]
+pub struct Effects {
+    /// A list of SKUs can name a product in several batches. The limit on a file's rows bounds these sets.
+    products: BTreeMap<Effect, BTreeSet<Slug>>,
+    removed_variants: usize,
+}
+
+impl Effects {
+    pub fn add(&mut self, product: ProductEffects) {
+        self.removed_variants += product.removed_variants;
+        for effect in product.effects {
+            self.products.entry(effect).or_default().insert(product.slug.clone());
+        }
+    }
+
+    pub fn words(&self, dry_run: bool) -> Vec<Detail> {
+        let mut words = Vec::from_iter(self.products.iter().map(|(effect, slugs)| describe(*effect, slugs)));
+        words.extend(match (self.removed_variants, dry_run) {
+            (0, _) => None,
+            (1, true) => Some(Detail::from(detail!("1 variant not in the file would be removed"))),
+            (1, false) => Some(Detail::from(detail!("1 variant not in the file was removed"))),
+            (count, true) => Some(detail!("{count} variants not in the file would be removed", count)),
+            (count, false) => Some(detail!("{count} variants not in the file were removed", count)),
+        });
+        words
+    }
+}
+
+fn describe(effect: Effect, slugs: &BTreeSet<Slug>) -> Detail {
+    let count = slugs.len();
+    let named = slugs.iter().take(MAX_NAMES).map(Slug::as_str);
+    let names = Vec::from_iter(named.chain((count > MAX_NAMES).then_some("\u{2026}"))).join(", ");
+    match effect {
+        Effect::Published => detail!("products that get published: {count} ({names})", count, names),
+        Effect::Hidden => detail!("products that get hidden: {count} ({names})", count, names),
+        Effect::Cheaper => detail!("products that get cheaper: {count} ({names})", count, names),
+        Effect::MoreExpensive => detail!("products that get more expensive: {count} ({names})", count, names),
+        Effect::LessRestricted => detail!(
+            "products that lose their release time or limit per customer: {count} ({names})",
+            count,
+            names
+        ),
+        Effect::FewerImages => detail!("products that lose images: {count} ({names})", count, names),
+        Effect::Reordered => {
+            detail!("products whose variants or images change order: {count} ({names})", count, names)
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! Subscribers and suppression lists, from this shop's exports or a mail tool's. An import never turns a no into a yes, and no
+//! message repeats an address.
+
+use shop::ids::SubscriberId;
+use shop::storefront::{language_tag, storefront};
+use shop::subscriber::{
+    Consent, EmailKey, ImportSubscriber, Source, Status, Subscriber, Subscribers, SuppressAddress,
+    accepts_marketing, queries,
+};
+use shop::user::{is_same_email, normalize_email};
+use shop::{Command, Detail, Private, detail};
+use shopnode_api_types::pricing::ShopZone;
+use storage::{Fault, Read, View};
+
+use super::table::{Column, Item, Row, columns};
+use super::{ContentFile, ContentKind, Plan, Shop};
+use crate::import::truth;
+use crate::rule_sheet::{DateOrder, Dates};
+
+columns! {
+    EMAIL = "email" | "Email address" | "E-mail" | "email_address" | "E-Mail-Adresse",
+    STATUS = "status" | "Email Marketing Consent",
+    ID = "id",
+    LANGUAGE = "language",
+    SOURCE = "source",
+    REQUESTED_AT = "requested_at" | "OPTIN_TIME",
+    CONFIRMED_AT = "confirmed_at" | "CONFIRM_TIME",
+    UNSUBSCRIBED_AT = "unsubscribed_at" | "UNSUB_TIME",
+    WORDING = "wording",
+    REMINDERS = "allows_reminders",
+}
+const MAX_WORDING_CHARS: usize = 2_000;
+
+pub(super) fn plan(
+    file: &ContentFile,
+    view: &View<'_>,
+    shop: &Shop,
+    item: &Item,
+    plan: &mut Plan,
+) -> Result<(), Fault> {
+    // Among several rows for one address, a no wins.
+    let refusal = item.rows().find(|row| status_of(file, row) == Ok(Status::Unsubscribed));
+    let row = refusal.unwrap_or(&item.first);
+    let language = storefront(view)?.settings.languages.into_iter().next().unwrap_or_else(|| "en".to_owned());
+    let said = match read(file, row, shop, language) {
+        Ok(said) => said,
+        Err((column, detail)) => {
+            plan.notes.fail(row.line, file.name(column), detail);
+            return Ok(());
+        }
+    };
+    if let Ok(id) = file.text(row, ID).parse::<SubscriberId>()
+        && view
+            .get::<Subscribers>(&id)?
+            .is_some_and(|it| !is_same_email(it.email.reveal(), said.email.reveal()))
+    {
+        let detail = detail!(
+            "the subscriber with this id has another address, and a consent cannot move: add a new row"
+        );
+        plan.notes.fail(row.line, file.name(EMAIL), detail);
+        return Ok(());
+    }
+    let accepts = accepts_marketing(view, said.email.reveal())?;
+    let known = queries::subscriber(view, &EmailKey::of(said.email.reveal()))?.map(|(_, known)| known);
+    let known = known.filter(|known| known.status() != Status::Pending);
+    let mut warn = |column: Column, detail: &str| plan.notes.warn(row.line, file.name(column), detail);
+    if let Some(Subscriber { consent, .. }) = &known {
+        for (column, text) in [(LANGUAGE, &consent.language), (WORDING, &consent.wording)] {
+            if file.value(row, column).is_some() && file.differs(row, column, text) {
+                warn(column, detail!("the shop's record of this consent is kept"));
+            }
+        }
+    }
+    // A file has only whole seconds. An imported consent without a wording may have the time of its import.
+    let confirmed_at =
+        known.filter(|known| !known.consent.wording.is_empty()).and_then(|known| known.confirmed_at);
+    let is_outdated = file.value(row, UNSUBSCRIBED_AT).is_some()
+        && confirmed_at > said.unsubscribed_at.map(|at| at.plus_millis(1_000));
+    match (said.status(), accepts) {
+        (Status::Pending, _) => {
+            warn(STATUS, detail!("this row is skipped, because it has neither a yes nor a no"))
+        }
+        (Status::Subscribed, Some(false)) => {
+            warn(STATUS, detail!("this address has unsubscribed: only its owner can sign up again"))
+        }
+        (Status::Unsubscribed, Some(true)) if is_outdated => {
+            warn(UNSUBSCRIBED_AT, detail!("this address has signed up again since, which is kept"));
+        }
+        (status, _) => {
+            plan.add(row.line, accepts, status == Status::Subscribed, command(said, shop));
+            return Ok(());
+        }
+    }
+    plan.unchanged += 1;
+    Ok(())
+}
+
+fn command(Subscriber { email, consent, confirmed_at, unsubscribed_at }: Subscriber, shop: &Shop) -> Command {
+    match unsubscribed_at {
+        Some(unsubscribed_at) => SuppressAddress { email, consent, confirmed_at, unsubscribed_at }.into(),
+        None => ImportSubscriber { email, consent, confirmed_at: confirmed_at.unwrap_or(shop.now) }.into(),
+    }
+}
+
+/// Reads a consent as shops and mail tools write it.
+pub(super) fn status(text: &str) -> Option<Status> {
+    match (text.to_lowercase().replace(['_', '-', ' '], "").as_str(), truth(text)) {
+        ("subscribed" | "active", _) | (_, Some(true)) => Some(Status::Subscribed),
+        ("unsubscribed" | "suppressed" | "cleaned" | "bounced" | "complained", _) | (_, Some(false)) => {
+            Some(Status::Unsubscribed)
+        }
+        (
+            "pending" | "unconfirmed" | "notsubscribed" | "nonsubscribed" | "neversubscribed" | "invalid"
+            | "redacted",
+            _,
+        ) => Some(Status::Pending),
+        _ => None,
+    }
+}
+
+fn status_of(file: &ContentFile, row: &Row) -> Result<Status, &'static str> {
+    let is_suppressed = file.kind == ContentKind::Unsubscribed;
+    match status(file.text(row, STATUS)) {
+        Some(Status::Subscribed) if is_suppressed => Err(detail!(
+            "this address is marked as subscribed: remove the row, or import the file as subscribers"
+        )),
+        Some(Status::Subscribed) if file.value(row, UNSUBSCRIBED_AT).is_some() => {
+            Err(detail!("this address has unsubscribed: only its owner can sign up again"))
+        }
+        _ if is_suppressed => Ok(Status::Unsubscribed),
+        status => status.ok_or(detail!("expected subscribed or unsubscribed")),
+    }
+}
+
+/// A time that the status needs and the row lacks is that of the import.
+fn read(
+    file: &ContentFile,
+    row: &Row,
+    shop: &Shop,
+    language: String,
+) -> Result<Subscriber, (Column, Detail)> {
+    let email =
+        normalize_email(file.text(row, EMAIL)).map_err(|error| (EMAIL, Detail::from(error.to_string())))?;
+    let status = status_of(file, row).map_err(|detail| (STATUS, Detail::from(detail)))?;
+    let time = |column: Column| {
+        let read = file.value(row, column).map(|text| file.dates.clone().read(&text));
+        read.transpose().map_err(|detail| (column, Detail::from(detail)))
+    };
+    let wording = file.text(row, WORDING).to_owned();
+    if wording.chars().count() > MAX_WORDING_CHARS {
+        return Err((
+            WORDING,
+            detail!("a wording can have at most {most} characters", most = MAX_WORDING_CHARS),
+        ));
+    }
+    let (confirmed_at, unsubscribed_at) = match status {
+        Status::Pending => (None, None),
+        Status::Subscribed => (time(CONFIRMED_AT)?.or(Some(shop.now)), None),
+        Status::Unsubscribed => (time(CONFIRMED_AT)?, time(UNSUBSCRIBED_AT)?.or(Some(shop.now))),
+    };
+    let consent = Consent {
+        requested_at: time(REQUESTED_AT)?.or(confirmed_at).or(unsubscribed_at).unwrap_or(shop.now),
+        source: serde_json::from_value(file.text(row, SOURCE).into()).unwrap_or(Source::Api),
+        language: language_tag(file.text(row, LANGUAGE)).unwrap_or(language),
+        allows_reminders: !wording.is_empty() && truth(file.text(row, REMINDERS)) == Some(true),
+        wording,
+    };
+    Ok(Subscriber { email: Private(email), consent, confirmed_at, unsubscribed_at })
+}
+
+/// Finds out how the file writes dates.
+pub(super) fn dates(file: &ContentFile, order: Option<DateOrder>, zone: ShopZone) -> Dates {
+    let rows = file.items.iter().flat_map(Item::rows);
+    let cells = rows
+        .flat_map(|row| [REQUESTED_AT, CONFIRMED_AT, UNSUBSCRIBED_AT].map(|column| file.text(row, column)));
+    Dates::of(order, zone, cells)
+}

@@ -1,0 +1,261 @@
+//! Exports each kind of record, edits or deletes a row, shuffles the rows, and imports them. Exactly that edit happens, or
+//! nothing does and a message names the column.
+
+use std::collections::BTreeSet;
+use std::io::Cursor;
+
+use shopnode_files::export::{Cell, Csv};
+use shopnode_files::spreadsheet::Spreadsheet;
+
+use super::{each, empty_shop, export, import, send};
+use crate::Harness;
+
+const SEEDS: u64 = 2;
+const DELETIONS: usize = 3;
+
+struct Kind {
+    exports: &'static [&'static str],
+    import: &'static str,
+    /// The file that creates the records.
+    records: &'static str,
+    /// The column that names a record.
+    key: &'static str,
+    /// For columns that begin with the first text, the second names the part of the record that they describe.
+    parts: &'static [(&'static str, &'static str)],
+    /// The columns that follow from others, or that each shop fills in itself.
+    derived: &'static [&'static str],
+    applied: &'static [(&'static str, &'static str)],
+    refused: &'static [(&'static str, &'static str)],
+}
+
+static KINDS: [Kind; 5] = [
+    Kind {
+        exports: &["products"],
+        import: "",
+        records: include_str!("products.csv"),
+        key: "Handle",
+        parts: &[("Variant", "Variant SKU"), ("Option1 Value", "Variant SKU"), ("Image", "Image Src")],
+        derived: &["Shopnode Exported Qty", "Shopnode Field Definitions"],
+        applied: &[
+            ("Title", "Renamed"),
+            ("Body (HTML)", ""),
+            ("Status", "archived"),
+            ("Tags", "new, sale"),
+            ("Shopnode Warnings", "Choking hazard"),
+            ("Shopnode Max Per Customer", ""),
+            ("Allergens (product.metafields.custom.allergens)", "Peanuts"),
+            ("Option1 Value", "XL"),
+            ("Variant Price", "1.50"),
+            ("Variant Inventory Qty", "77"),
+            ("Image Alt Text", "From above"),
+        ],
+        refused: &[("Status", ""), ("Option1 Name", ""), ("Variant Price", "free")],
+    },
+    Kind {
+        exports: &["stock"],
+        import: "",
+        records: "SKU,Stock\nB-S,1",
+        key: "SKU",
+        parts: &[],
+        derived: &["Available", "Shopnode Exported Qty"],
+        applied: &[("On hand", "41")],
+        refused: &[("Available", "99"), ("Safety", "2"), ("Low at", "17"), ("Location", "Attic")],
+    },
+    Kind {
+        exports: &["collections"],
+        import: "collections",
+        records: include_str!("collections.csv"),
+        key: "Handle",
+        parts: &[("Rule", "Rule: Product Column"), ("Product", "Product: Handle")],
+        derived: &[],
+        applied: &[
+            ("Title", "Renamed"),
+            ("Body HTML", ""),
+            ("Sort Order", "Best Selling"),
+            ("Shopnode Position", "7"),
+        ],
+        refused: &[("Title", ""), ("Must Match", "some"), ("Rule: Condition", "")],
+    },
+    Kind {
+        exports: &["customers"],
+        import: "customers",
+        records: include_str!("customers.csv"),
+        key: "email",
+        parts: &[],
+        derived: &["id", "created_at"],
+        applied: &[
+            ("name", "Cy Roe"),
+            ("phone", ""),
+            ("vat_id", ""),
+            ("customer_group", ""),
+            ("tags", "new"),
+            ("note", ""),
+            ("line1", "Ring 9"),
+            ("accepts_sms_marketing", "no"),
+        ],
+        refused: &[("email", "new@example.com"), ("accepts_email_marketing", "yes"), ("country", "Atlantis")],
+    },
+    Kind {
+        exports: &["subscribers", "subscribers?unsubscribed=true"],
+        import: "subscribers",
+        records: include_str!("subscribers.csv"),
+        key: "email",
+        parts: &[],
+        derived: &["id", "unsubscribe_url", "unsubscribed_at"],
+        applied: &[("status", "unsubscribed")],
+        refused: &[("email", "new@example.com"), ("status", "maybe"), ("wording", "Anything")],
+    },
+];
+
+/// A linear congruential generator, with Knuth's constants.
+struct Random(u64);
+
+impl Random {
+    fn below(&mut self, end: usize) -> usize {
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        (self.0 >> 33) as usize % end
+    }
+}
+
+#[derive(Clone)]
+struct Table {
+    kind: &'static Kind,
+    header: Vec<String>,
+    rows: Vec<Vec<String>>,
+}
+
+impl Table {
+    async fn of(shop: &Harness, kind: &'static Kind) -> Self {
+        let mut table = Self { kind, header: Vec::new(), rows: Vec::new() };
+        for what in kind.exports {
+            let file = export(shop, what).await;
+            let sheet = Spreadsheet::open(&mut Cursor::new(&file), None, None, |row| row.len()).unwrap();
+            let mut rows = sheet.rows(file.as_bytes()).unwrap();
+            table.header = rows.record.iter().map(str::to_owned).collect();
+            while rows.advance().unwrap() {
+                table.rows.push(rows.record.iter().map(str::to_owned).collect());
+            }
+        }
+        table
+    }
+
+    fn place(&self, column: &str) -> usize {
+        self.header.iter().position(|name| name == column).expect(column)
+    }
+
+    /// Returns the place of the column that names the part, if a column describes only a part of its record.
+    fn part(&self, column: &str) -> Option<usize> {
+        self.kind.parts.iter().find(|(start, _)| column.starts_with(start)).map(|(_, name)| self.place(name))
+    }
+
+    /// Returns the record, the part, the column and the text of each cell: what the table says, in whichever row.
+    fn facts(&self) -> BTreeSet<[&str; 4]> {
+        let mut facts = BTreeSet::new();
+        for row in &self.rows {
+            for (column, text) in self.header.iter().zip(row) {
+                if !text.is_empty() && !self.kind.derived.contains(&column.as_str()) {
+                    let part = self.part(column).map_or("", |at| row[at].as_str());
+                    facts.insert([
+                        row[self.place(self.kind.key)].as_str(),
+                        part,
+                        column.as_str(),
+                        text.as_str(),
+                    ]);
+                }
+            }
+        }
+        facts
+    }
+
+    /// Types a text into any row. A value of the whole record moves to that row.
+    fn edit(&mut self, column: &str, text: &str, random: &mut Random) {
+        let (at, key, part) = (self.place(column), self.place(self.kind.key), self.part(column));
+        let fitting = Vec::from_iter(
+            (0..self.rows.len()).filter(|row| !self.rows[*row][part.unwrap_or(key)].is_empty()),
+        );
+        let chosen = fitting[random.below(fitting.len())];
+        let record = self.rows[chosen][key].clone();
+        for row in self.rows.iter_mut().filter(|row| part.is_none() && row[key] == record) {
+            row[at].clear();
+        }
+        self.rows[chosen][at] = text.to_owned();
+    }
+
+    /// Deletes a row, and numbers the later rows of its record as the next export will.
+    fn delete(&mut self, at: usize) {
+        let deleted = self.rows.remove(at);
+        let key = self.place(self.kind.key);
+        for column in (0..deleted.len()).filter(|column| self.header[*column].ends_with("Position")) {
+            for row in self.rows[at..].iter_mut().filter(|row| row[key] == deleted[key]) {
+                if let Ok(position) = row[column].parse::<usize>() {
+                    row[column] = (position - usize::from(!deleted[column].is_empty())).to_string();
+                }
+            }
+        }
+    }
+
+    fn shuffled(&self, random: &mut Random) -> String {
+        let mut rows = self.rows.clone();
+        rows.sort_by_cached_key(|_| random.below(1 << 30));
+        let mut csv = Csv::new(Vec::new()).unwrap();
+        for row in std::iter::once(&self.header).chain(&rows) {
+            csv.row(row.iter().map(Cell::plain)).unwrap();
+        }
+        String::from_utf8(csv.finish().unwrap()).unwrap()
+    }
+}
+
+/// Imports a file, and checks the records and the column that the messages name. Returns the next export.
+async fn check(shop: &Harness, file: &str, expected: &Table, named: Option<&str>) -> Table {
+    let job = send(shop, expected.kind.import, file).await;
+    let columns =
+        BTreeSet::from_iter([each(&job["errors"], "column"), each(&job["warnings"], "column")].concat());
+    assert_eq!(columns, BTreeSet::from_iter(named), "{file}\n{job:#}");
+    let after = Table::of(shop, expected.kind).await;
+    let differences = &after.facts() ^ &expected.facts();
+    assert!(differences.is_empty(), "{differences:?}\n{file}\n{job:#}");
+    after
+}
+
+/// Stock and collections need products.
+async fn shop_for(kind: &Kind) -> Harness {
+    let shop = empty_shop().await;
+    if ["stock", "collections"].contains(&kind.exports[0]) {
+        import(&shop, "", KINDS[0].records).await;
+    }
+    shop
+}
+
+#[tokio::test]
+async fn exactly_the_edit_happens_or_a_message_names_the_cause() {
+    for (kind, seed) in KINDS.iter().flat_map(|kind| (0..SEEDS).map(move |seed| (kind, seed))) {
+        let mut random = Random(seed);
+        let shop = shop_for(kind).await;
+        import(&shop, kind.import, kind.records).await;
+        let mut table = Table::of(&shop, kind).await;
+        assert!(table.rows.len() > 1, "{:?}", kind.exports);
+        check(&shop_for(kind).await, &table.shuffled(&mut random), &table, None).await;
+        for &(column, text) in kind.refused {
+            let mut edited = table.clone();
+            edited.edit(column, text, &mut random);
+            table = check(&shop, &edited.shuffled(&mut random), &table, Some(column)).await;
+        }
+        for &(column, text) in kind.applied {
+            table.edit(column, text, &mut random);
+            table = check(&shop, &table.shuffled(&mut random), &table, None).await;
+        }
+        for _ in 0..DELETIONS {
+            let (at, key) = (random.below(table.rows.len()), table.place(kind.key));
+            let is_sibling =
+                |other: usize| table.rows.get(other).is_some_and(|row| row[key] == table.rows[at][key]);
+            let mut edited = table.clone();
+            edited.delete(at);
+            // A later row takes its part with it. A first row is missed, and a record without rows stays as it is.
+            let (expected, named) = match at > 0 && is_sibling(at - 1) {
+                true => (&edited, None),
+                false => (&table, is_sibling(at + 1).then_some("Title")),
+            };
+            table = check(&shop, &edited.shuffled(&mut random), expected, named).await;
+        }
+    }
+}
