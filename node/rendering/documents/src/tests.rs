@@ -388,6 +388,27 @@ fn a_record_always_gives_the_same_bytes() {
     assert_eq!(pdf(&example("due")).unwrap(), pdf(&example("due")).unwrap());
 }
 
+/// As above, for the tables of `TaxSystem`.
+#[test]
+fn a_national_document_always_gives_the_same_bytes() {
+    let mut hash = Sha256::new();
+    for (country, id, language) in [
+        ("CA", "123456782RT0001", "fr-CA"),
+        ("AU", "51824753556", "en-AU"),
+        ("NZ", "123456785", "en-GB"),
+        ("CH", "CHE123456788", "de-CH"),
+    ] {
+        let mut sold =
+            Invoice { rendering: Rendering::Third, language: language.into(), ..example("quebec") };
+        sold.seller.address = address("Tea Ltd", "Kai 7", "h3z2y7", "Town", country);
+        sold.seller.vat_id = Some(id.into());
+        sold.groups[0].taxes.iter_mut().for_each(|tax| tax.area = Area::place(country, None, None));
+        hash.update(pdf(&sold).unwrap());
+        hash.update(pdf(&Invoice { kind: Kind::CreditNote, ..sold }).unwrap());
+    }
+    assert_eq!(String::from_iter(hash.finalize().iter().map(|byte| format!("{byte:02x}"))), "DIGEST");
+}
+
 #[test]
 fn every_state_renders_and_no_text_leaves_the_page_or_covers_another() {
     for (name, invoice) in examples() {
