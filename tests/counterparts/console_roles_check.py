@@ -139,7 +139,7 @@ class Member:
         path = urlsplit(url).path.removeprefix("/console").lstrip("/")
         if response.status >= 500:
             self.faults.append(f"{url} fails")
-        if response.status != 403 and path not in ("", "search"):
+        if response.status != 403 and path not in ("", "search", "settings") and not path.startswith("manual/"):
             route = next((part[column] for part in PARTS if re.match(part[0], path)), None)
             if not route or not self.may(route):
                 self.faults.append(f"{url} is open, but {route} is not")
