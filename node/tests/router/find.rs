@@ -71,6 +71,8 @@ async fn the_console_finds_its_settings_in_both_languages() {
         assert!(results("*", words).await.contains(&link), "{words}");
         assert!(!results("stock:read", words).await.contains(&link), "{words}");
     }
+    let logo = results("*", "logo").await;
+    assert!(logo.find("/console/theme") < logo.find("/console/account"), "`logout` comes first: {logo}");
     let settings = harness.admin("GET /console/settings", &[], "").await.text;
     assert!(settings.contains("<h2>Selling</h2>"), "{settings}");
 }

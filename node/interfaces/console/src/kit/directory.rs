@@ -48,7 +48,7 @@ pub fn help(path: &str) -> String {
     format!("/console/manual/{page}")
 }
 
-/// Returns the pages that match in either language. Those that only have such a setting come last.
+/// Returns the pages that match in either language. Whole search words come first, and mere labels last.
 pub fn find_pages(query: &str, language: Language, theme: &[Setting]) -> Vec<FoundPage> {
     let wanted = Vec::from_iter(words(query).into_iter().take(MAX_WORDS));
     let files = Files::get();
@@ -58,8 +58,7 @@ pub fn find_pages(query: &str, language: Language, theme: &[Setting]) -> Vec<Fou
         let shown = if language == Language::GERMAN { german } else { english };
         (has_all(english, &wanted) || has_all(german, &wanted)).then(|| shown.to_owned())
     };
-    let mut named = Vec::new();
-    let mut others = Vec::new();
+    let mut found = Vec::new();
     for (path, entry) in PAGES.iter() {
         let (setting, panel) = match path.as_str() {
             THEME => theme_labels(theme)
@@ -68,13 +67,15 @@ pub fn find_pages(query: &str, language: Language, theme: &[Setting]) -> Vec<Fou
                 .unzip(),
             _ => (entry.templates.iter().flat_map(|name| labels(name)).find_map(matching), None),
         };
-        if has_all(&entry.words, &wanted) {
-            named.push(FoundPage { path, setting, panel });
-        } else if setting.is_some() {
-            others.push(FoundPage { path, setting, panel });
+        let known = words(&entry.words);
+        let is_whole = !wanted.is_empty() && wanted.iter().all(|word| known.contains(word));
+        let ways = [is_whole, has_all(&entry.words, &wanted), setting.is_some()];
+        if let Some(rank) = ways.iter().position(|matches| *matches) {
+            found.push((rank, FoundPage { path, setting, panel }));
         }
     }
-    named.into_iter().chain(others).collect()
+    found.sort_by_key(|(rank, _)| *rank);
+    found.into_iter().map(|(_, page)| page).collect()
 }
 
 fn file(name: &str) -> &'static str {
@@ -86,7 +87,7 @@ fn labels(template: &str) -> Vec<&'static str> {
     let calls = file(&format!("templates/{template}")).lines().flat_map(|line| line.split("ui."));
     let calls = calls.filter(|call| LABELLED.iter().any(|name| call.starts_with(name)));
     let labels = calls.filter_map(|call| call.split_once("_(\"")?.1.split('"').next());
-    labels.filter(|label| !label.contains('{')).collect()
+    labels.filter(|label| !label.contains('{') && !label.ends_with('.')).collect()
 }
 
 /// Returns the key of each group's and each setting's label, with its panel as `design/editor.html` numbers them.
