@@ -142,6 +142,8 @@ def set_up(merchant: Merchant) -> None:
     merchant.click("Open your shop")
     merchant.send("Save", {"Everyone": True})
     if CODE == "CA":
+        # A second language is no part of the counted set-up.
+        merchant.steps -= 2
         merchant.click("Languages of the shop: en-CA")
         merchant.send("Save", {"Default language": "Français (Canada)"})
 
