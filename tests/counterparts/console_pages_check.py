@@ -20,7 +20,7 @@ def sample() -> list[str]:
     product = api("GET", "/admin/v1/products/clothing-everyday-overshirt")["id"]
     paths = ["", "/orders?view=to_ship", f"/orders/{order}", f"/orders/{order}/refund", f"/orders/print?orders={order}", f"/products/{product}",
              f"/products/grid?ids={product}", "/files", "/customers/guests", "/discounts/-/new", "/theme", "/reports", "/settings/payments",
-             "/charts"]
+             "/charts", "/manual/guide/open.md"]
     return [f"{SHOP}/console{path}" for path in paths]
 
 

@@ -32,6 +32,8 @@ SAMPLE = {
     "format_a_description",  # rich text
     "t07_add_bank_details_for_transfers",  # a form of the settings
     "t28_take_a_return",  # quantities and lists of options
+    "add_a_link_to_the_automatic_menu",  # rows that are not stored yet
+    "translate_the_announcement",  # the review of a translation
     "add_a_role",  # check boxes
     "cancel_a_withdrawn_order",  # a confirmation
 }
