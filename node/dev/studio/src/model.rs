@@ -118,7 +118,7 @@ impl Model {
         let mut vertices = Vec::new();
         for (i, &[r, y, ..]) in path.iter().enumerate() {
             let before = path[i.saturating_sub(1)];
-            length += ((r - before[0]).powi(2) + (y - before[1]).powi(2)).sqrt();
+            length += (r - before[0]).hypot(y - before[1]);
             let vertex =
                 |&(arc, (sin, cos))| Vertex { point: v(r * sin, y, r * cos), texture: [arc, length] };
             vertices.extend(circle.iter().map(vertex));

@@ -105,11 +105,7 @@ fn arrange(things: &[(usize, Thing)], places: &[Place], step: f32, elevation: f3
     for (&(index, thing), &[x, y, z, width, height]) in things.iter().zip(places) {
         let (size, centre, _) = measure(thing);
         // A plinth is round, so the corners of what stands on it count too.
-        let footprint = if y > 0. {
-            size.x.max(0.88 * (size.x.powi(2) + size.z.powi(2)).sqrt())
-        } else {
-            size.x.max(size.z)
-        };
+        let footprint = if y > 0. { size.x.max(0.88 * size.x.hypot(size.z)) } else { size.x.max(size.z) };
         let scale = (width / footprint).min(height / size.y);
         (model.thing, model.step) = (index, step / scale);
         model.group(thing.0).bend(|p| (p - v(centre.x, 0., centre.z)) * scale).at(x, y, z);
