@@ -114,8 +114,9 @@ async fn import(
                 first,
             )?)
         });
-        let Plan { steps, unchanged, has_foreign_images: has_more, mut notes } = plan.await?.value;
+        let Plan { steps, unchanged, has_foreign_images: has_more, reduced, mut notes } = plan.await?.value;
         has_foreign_images |= has_more;
+        summary.effects.add_reduced_collections(reduced);
         if query.dry_run {
             let commands = steps.iter().map(|step| step.command.clone()).collect();
             recorder.preview(commands).await?;

@@ -16,9 +16,14 @@ pub enum Effect {
     Hidden,
     Cheaper,
     MoreExpensive,
-    LessRestricted,
+    FewerPrices,
+    OtherPriceRules,
+    OtherLimits,
+    FewerTexts,
     FewerImages,
     Reordered,
+    FewerVariants,
+    ReducedCollection,
 }
 
 /// What saving one product does.
@@ -52,6 +57,9 @@ impl ProductEffects {
                 continue;
             };
             positions.push(at);
+            let has_price = |currency| new.prices.iter().any(|price| price.currency == currency);
+            self.note(Effect::FewerPrices, !old.prices.iter().all(|price| has_price(price.currency)));
+            self.note(Effect::OtherPriceRules, old.details.price_rules != new.details.price_rules);
             for price in new.prices.iter().filter(|_| is_published) {
                 let earlier = old.prices.iter().find(|earlier| earlier.currency == price.currency);
                 self.note(Effect::Cheaper, earlier.is_some_and(|earlier| price.amount < earlier.amount));
@@ -62,8 +70,14 @@ impl ProductEffects {
             }
         }
         let (old, new) = (&before.details, &after.details);
-        self.note(Effect::LessRestricted, old.available_from.is_some() && new.available_from.is_none());
-        self.note(Effect::LessRestricted, old.max_per_customer.is_some() && new.max_per_customer.is_none());
+        self.note(Effect::OtherLimits, old.available_from != new.available_from);
+        self.note(Effect::OtherLimits, old.max_per_customer != new.max_per_customer);
+        self.note(Effect::FewerTexts, after.description.is_empty() && !before.description.is_empty());
+        self.note(Effect::FewerTexts, after.tags.is_empty() && !before.tags.is_empty());
+        self.note(
+            Effect::FewerVariants,
+            self.removed_variants > 0 || after.options.len() < before.options.len(),
+        );
         self.note(Effect::FewerImages, after.images.len() < before.images.len());
         let images = before.images.iter().filter_map(|url| after.images.iter().position(|it| it == url));
         self.note(
@@ -83,7 +97,7 @@ impl ProductEffects {
 #[derive(Debug, Default)]
 pub struct Effects {
     /// A list of SKUs can name a product in several batches. The limit on a file's rows bounds these sets.
-    products: BTreeMap<Effect, BTreeSet<Slug>>,
+    slugs: BTreeMap<Effect, BTreeSet<Slug>>,
     removed_variants: usize,
 }
 
@@ -91,12 +105,18 @@ impl Effects {
     pub fn add(&mut self, product: ProductEffects) {
         self.removed_variants += product.removed_variants;
         for effect in product.effects {
-            self.products.entry(effect).or_default().insert(product.slug.clone());
+            self.slugs.entry(effect).or_default().insert(product.slug.clone());
+        }
+    }
+
+    pub fn add_reduced_collections(&mut self, slugs: Vec<Slug>) {
+        for slug in slugs {
+            self.slugs.entry(Effect::ReducedCollection).or_default().insert(slug);
         }
     }
 
     pub fn words(&self, dry_run: bool) -> Vec<Detail> {
-        let mut words = Vec::from_iter(self.products.iter().map(|(effect, slugs)| describe(*effect, slugs)));
+        let mut words = Vec::from_iter(self.slugs.iter().map(|(effect, slugs)| describe(*effect, slugs)));
         words.extend(match (self.removed_variants, dry_run) {
             (0, _) => None,
             (1, true) => Some(Detail::from(detail!("1 variant not in the file would be removed"))),
@@ -117,11 +137,22 @@ fn describe(effect: Effect, slugs: &BTreeSet<Slug>) -> Detail {
         Effect::Hidden => detail!("products that get hidden: {count} ({names})", count, names),
         Effect::Cheaper => detail!("products that get cheaper: {count} ({names})", count, names),
         Effect::MoreExpensive => detail!("products that get more expensive: {count} ({names})", count, names),
-        Effect::LessRestricted => detail!(
-            "products that lose their release time or limit per customer: {count} ({names})",
-            count,
-            names
-        ),
+        Effect::FewerPrices => detail!("products that lose a price: {count} ({names})", count, names),
+        Effect::OtherPriceRules => {
+            detail!("products whose price rules change: {count} ({names})", count, names)
+        }
+        Effect::OtherLimits => {
+            detail!("products whose release time or limit changes: {count} ({names})", count, names)
+        }
+        Effect::FewerTexts => {
+            detail!("products that lose their description or tags: {count} ({names})", count, names)
+        }
+        Effect::FewerVariants => {
+            detail!("products that lose variants or options: {count} ({names})", count, names)
+        }
+        Effect::ReducedCollection => {
+            detail!("collections that lose products or rules: {count} ({names})", count, names)
+        }
         Effect::FewerImages => detail!("products that lose images: {count} ({names})", count, names),
         Effect::Reordered => {
             detail!("products whose variants or images change order: {count} ({names})", count, names)

@@ -43,6 +43,7 @@ pub fn products(
             found.keep_unsaid(known);
         }
         if !found.check_command(known.is_some(), &mut merged.notes)
+            || known.as_ref().is_some_and(|known| !survey.check_removals(&found, known, &mut merged.notes))
             || !survey.fill_fields(&mut found, known.as_ref(), new_fields, view, &mut merged.notes)?
         {
             merged.skipped += 1;

@@ -140,8 +140,7 @@ impl Run {
             // A file without products counts as one item, so that its errors can be reported.
             (self.progress.total, self.progress.done) = (1, 1);
             self.report().await?;
-            let is_unreadable = survey.errors.iter().any(|error| error.column.is_empty());
-            let why = if is_unreadable {
+            let why = if !survey.errors.is_empty() {
                 detail!("the file cannot be read: nothing was imported")
             } else if survey.is_from_woocommerce() {
                 detail!("every product has an error: nothing was imported")

@@ -55,6 +55,11 @@ async fn a_column_that_changes_a_rows_meaning_is_refused() {
         ("", "SKU,Price,Min. quantity\nMUG,12,10"),
         ("", "SKU,Price,Gültig ab\nMUG,12,1.1.2099"),
         ("", "SKU,Price,Price\nMUG,12,13"),
+        ("", "SKU,Price,Variant Price\nMUG,12,30"),
+        ("", "SKU,Price,Company Name\nMUG,12,Acme"),
+        ("", "SKU,Price,Sale Start\nMUG,12,2099-01-01"),
+        ("", "SKU,Stock,Location Code\nMUG,5,N1"),
+        ("", "Handle,Title,SKU,Price,Group\nmug,Mug,MUG,12,trade"),
         ("", "SKU,Price,Location\nMUG,12,Main"),
         ("", "SKU,Stock,Warehouse\nMUG,5,North"),
         ("", "SKU,Stock,Action\nMUG,5,add"),
@@ -68,7 +73,8 @@ async fn a_column_that_changes_a_rows_meaning_is_refused() {
         ("pages", "Handle,Title,Status\nplans,Plans,draft"),
         ("collections", "Handle,Title,Product: Handle,Product: Command\nsale,Sale,mug,DELETE"),
         ("redirects", "Path,Target,Enabled\n/a,/b,no"),
-        ("customers", "Email,Accepts Marketing,Unsubscribed\nada@example.com,yes,yes"),
+        ("customers", "Email,Action\nada@example.com,delete"),
+        ("unsubscribed", "email,unsubscribed\nada@example.com,no"),
         ("unsubscribed", "email,status\nada@example.com,subscribed"),
     ] {
         let job = send(&shop, kind, file).await;
@@ -124,7 +130,7 @@ async fn the_summary_begins_with_what_shoppers_notice() {
         band,Band,active,Size,S,R-S,15\nmug,Mug,draft,,,MUG,25\ncap,Cap,active,,,CAP,5";
     let job = upload(&shop, "/admin/v1/imports?dry_run=true", file).await;
     let start = "products that get published: 1 (cap); products that get hidden: 1 (mug); \
-        products that get cheaper: 1 (band); 2 variants not in the file would be removed";
+        products that get cheaper: 1 (band); products that lose variants or options: 1 (band); 2 variants not";
     assert!(job["detail"].as_str().unwrap().starts_with(start), "{job:#}");
 }
 
@@ -165,6 +171,8 @@ async fn a_download_from_woocommerce_waits_for_its_file() {
     import(&shop, "", "Handle,Title,SKU,Shopnode Downloads\nbook,Book,BOOK,book").await;
     import(&shop, "", file).await;
     assert_eq!(get(&shop, "products/book").await["status"], "published");
+    import(&shop, "", &file.replace("902,simple", "902,\"simple, downloadable\"")).await;
+    assert_eq!(get(&shop, "products/one").await["status"], "draft");
 }
 
 #[tokio::test]
@@ -178,6 +186,17 @@ async fn an_export_brings_customers_with_their_refusals_but_no_erased_ones() {
     shop.admin("POST /admin/v1/customers/bo@example.com/erase", &[], "").await.expect(204);
     import(&shop, "customers", &file).await;
     assert!(!export(&shop, "customers").await.contains("bo@"));
+}
+
+#[tokio::test]
+async fn a_phone_number_and_a_postal_code_survive_being_saved_as_numbers() {
+    let shop = empty_shop().await;
+    import(&shop, "customers", include_str!("customers.csv")).await;
+    let saved = export(&shop, "customers").await.replace("'+", "").replace("'0", "");
+    assert!(saved.contains(",4930901820,") && saved.contains(",1067,"), "{saved}");
+    assert_eq!(import(&shop, "customers", &saved).await["progress"]["unchanged"], 2);
+    let elsewhere = import(&empty_shop().await, "customers", &saved).await;
+    assert_eq!(each(&elsewhere["warnings"], "column"), ["postal_code"]);
 }
 
 #[tokio::test]
@@ -195,4 +214,48 @@ async fn no_import_subscribes_a_suppressed_address() {
     import(&shop, "customers", "Email,Accepts Email Marketing\ned@example.com,yes").await;
     assert_eq!(each(&get(&shop, "subscribers").await["data"], "status"), ["unsubscribed"; 3]);
     assert!(!export(&shop, "subscribers").await.contains('@'));
+}
+
+#[tokio::test]
+async fn a_no_in_any_column_wins() {
+    let shop = empty_shop().await;
+    import(&shop, "subscribers", include_str!("own-subscribers.csv")).await;
+    for (kind, file) in [
+        ("subscribers", "Email,Status,Email Marketing Consent\na@example.com,active,UNSUBSCRIBED"),
+        ("subscribers", "Email,Status,Bounced\nb@example.com,active,yes"),
+        ("customers", "Email,Email Subscription Status\nc@example.com,unsubscribed"),
+        ("unsubscribed", "Email,Status,Email Suppressions\nd@example.com,SUBSCRIBED,HARD_BOUNCE"),
+        ("unsubscribed", "email,unsubscribed_at\ncy@example.com,2027-01-01"),
+    ] {
+        import(&shop, kind, file).await;
+    }
+    assert_eq!(export(&shop, "subscribers?unsubscribed=true").await.matches('@').count(), 6);
+}
+
+#[tokio::test]
+async fn nothing_is_lost_unnoticed() {
+    let shop = empty_shop().await;
+    let (products, collections) = (include_str!("products.csv"), include_str!("collections.csv"));
+    import(&shop, "", products).await;
+    import(&shop, "collections", collections).await;
+    for (kind, file) in [
+        ("", products.replace("bar,,,,,,M", "baar,,,,,,M")),
+        ("collections", collections.replace("gifts,,", ",,")),
+    ] {
+        let job = send(&shop, kind, &file).await;
+        assert!(job["progress"]["failed"] != 0 && job["progress"]["updated"] == 0, "{job:#}");
+    }
+    for (kind, file, words) in [
+        ("", "Handle,Title,Shopnode Max Per Customer\nnut,Nüsse,200", "limit changes: 1 (nut)"),
+        ("", "Handle,Title,SKU,Price\nnut,Nüsse,N-S,", "lose a price: 1 (nut)"),
+        ("", "Handle,Title,Body (HTML)\nnut,Nüsse,", "description or tags: 1 (nut)"),
+        ("", "Handle,Title,Image Alt Text,Shopnode Warnings\nnut,Nüsse,Bowl,", "has no Image Src"),
+        ("collections", "Handle,Product: Handle\ngifts,bar", "products or rules: 1 (gifts)"),
+    ] {
+        let job = import(&shop, kind, file).await;
+        assert!(job.to_string().contains(words), "{job:#}");
+        let page =
+            shop.admin(&format!("GET /console/imports/{}", job["id"].as_str().unwrap()), &[], "").await;
+        assert!(page.status == 200 && !page.text.contains("<bdi>prd_"), "{}", page.text);
+    }
 }

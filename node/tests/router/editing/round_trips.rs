@@ -49,7 +49,7 @@ static KINDS: [Kind; 5] = [
             ("Variant Inventory Qty", "77"),
             ("Image Alt Text", "From above"),
         ],
-        refused: &[("Status", ""), ("Option1 Name", ""), ("Variant Price", "free")],
+        refused: &[("Status", ""), ("Option1 Name", ""), ("Variant Price", "free"), ("Variant SKU", "NEW")],
     },
     Kind {
         exports: &["stock"],

@@ -233,7 +233,16 @@ impl Columns {
             Vec::from_iter(topics.into_iter().filter_map(|(topic, applies)| applies.then_some(topic)));
         let mut read = Vec::from_iter(self.places.iter().flatten().map(|(at, _)| *at));
         read.extend(self.locations.iter().map(|(at, _)| *at));
-        self.qualifiers = Qualifiers::of(&Vec::from_iter(header.iter().map(input::line)), &read, &topics);
+        let mut names = Vec::from_iter(header.iter().map(input::line));
+        // `Price` beside `Variant Price` is a duplicate too.
+        for column in AMOUNTS.into_iter().chain(UNITS) {
+            for name in &mut names {
+                if self.has(column) && column.names().iter().any(|other| other.eq_ignore_ascii_case(name)) {
+                    self.name(column).clone_into(name);
+                }
+            }
+        }
+        self.qualifiers = Qualifiers::of(&names, &read, &topics);
         self
     }
 

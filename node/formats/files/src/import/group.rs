@@ -200,15 +200,15 @@ impl Group {
                 self.notes.fail(row.line, columns.name(name), detail);
             }
         }
-        let mut needs = vec![
-            (Column::ImageAltText, Column::ImageSrc),
-            (Column::VariantInventoryQty, Column::VariantInventoryTracker),
-        ];
+        let mut needs = vec![(Column::ImageAltText, Column::ImageSrc)];
+        if columns.has(Column::VariantInventoryTracker) {
+            needs.push((Column::VariantInventoryQty, Column::VariantInventoryTracker));
+        }
         if !has_variant {
             needs.extend(columns.of_variant().map(|column| (column, Column::VariantSku)));
         }
         for (column, needed) in needs {
-            if is_filled(column) && columns.has(needed) && !is_filled(needed) {
+            if is_filled(column) && !is_filled(needed) {
                 let other = columns.name(needed);
                 let detail = detail!("this cell is ignored, because the row has no {other}", other);
                 self.notes.warn(row.line, columns.name(column), detail);

@@ -24,7 +24,7 @@ use super::{Counted, Notes, Part, Place, Places, Survey};
 
 /// The columns that only tell a person which variant a row is about.
 const DESCRIPTIVE: &str =
-    "id *title *name option* *description *barcode ean gtin upc vendor brand note notes bezeichnung";
+    "id title name product item option* description barcode ean gtin upc vendor brand note notes bezeichnung";
 
 /// One row. `None` stands for an empty cell.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,6 +41,7 @@ pub struct Listed {
     /// Only in this shop's stock export.
     safety: Option<i64>,
     low_at: Option<i64>,
+    is_available_edited: bool,
 }
 
 /// What some rows change in the shop.
@@ -107,11 +108,6 @@ pub(super) fn read(row: &Row<'_>, numbers: Numbers, repeated: &BTreeSet<u64>) ->
     let sku =
         sku.map_err(|detail: Detail| notes.fail(row.line, columns.name(Column::VariantSku), detail)).ok();
     columns.qualifiers.check(row.record, row.line, &mut notes);
-    if is_available_edited(row, numbers) == Some(true) {
-        let detail =
-            detail!("this figure does not match the row's others, and is not imported: edit On hand instead");
-        notes.warn(row.line, columns.name(Column::Available), detail);
-    }
     if !columns.has(columns.units()) && !row.text(Column::Location).is_empty() {
         let detail = detail!("a price applies at every location: delete this column");
         notes.fail(row.line, columns.name(Column::Location), detail);
@@ -132,6 +128,7 @@ pub(super) fn read(row: &Row<'_>, numbers: Numbers, repeated: &BTreeSet<u64>) ->
         on_hand: row.read(columns.units(), &mut notes, |text| count(text, numbers.decimal)),
         exported: row.read(Column::ExportedQty, &mut notes, |text| count(text, numbers.decimal)),
         location: row.read(Column::Location, &mut notes, parse),
+        is_available_edited: is_available_edited(row, numbers) == Some(true),
         safety: row.read(Column::Safety, &mut notes, |text| count(text, numbers.decimal)),
         low_at: row.read(Column::LowAt, &mut notes, |text| count(text, numbers.decimal)),
     });
@@ -154,7 +151,8 @@ impl Listed {
         details.cost = self.cost.or(details.cost);
     }
 
-    fn compare_thresholds(
+    /// Warns of edits to the figures that are not imported.
+    fn compare_figures(
         &self,
         read: &dyn ReadBytes,
         book: &LocationBook,
@@ -165,6 +163,12 @@ impl Listed {
             return Ok(());
         };
         let stock = read.get::<Stock>(&(self.sku.clone(), location))?.unwrap_or_default();
+        if self.is_available_edited && self.safety == Some(stock.safety) {
+            let detail = detail!(
+                "this figure does not match the row's others, and is not imported: edit On hand instead"
+            );
+            notes.warn(self.line, Column::Available.names()[0], detail);
+        }
         for (column, said, known) in
             [(Column::Safety, self.safety, stock.safety), (Column::LowAt, self.low_at, stock.low_at)]
         {
@@ -218,7 +222,7 @@ impl Survey {
                 }
                 None => {}
             }
-            row.compare_thresholds(read, &book, &mut edits.notes)?;
+            row.compare_figures(read, &book, &mut edits.notes)?;
             edits.accepted += 1;
             let Some(record) = record.filter(|_| columns.has_amounts()) else { continue };
             let content = match products.entry(record.product) {

@@ -33,6 +33,7 @@ mod places;
 mod product_rows;
 mod products;
 pub(crate) mod qualifiers;
+mod replaced;
 mod rows;
 pub(crate) mod sale_rules;
 mod shared_cells;

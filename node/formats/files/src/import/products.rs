@@ -108,14 +108,14 @@ impl<R: Read> Products<R> {
                 Next::Listed(row) => {
                     return Ok(Some(list::read(&row, self.numbers, &self.survey.repeated_skus)));
                 }
-                Next::Nameless { line } => {
+                Next::Nameless(row) => {
                     if let Some((_, group)) = &mut self.current {
                         // The import would remove the variants that it does not find in the file.
                         let detail = "the row after this product has no handle and may belong to this product: add its handle";
                         group.give_up("", detail);
                     }
                     let mut notes = Notes::default();
-                    notes.fail(line, self.survey.columns.name(Column::Handle), "each row needs a handle");
+                    notes.fail(row.line, self.survey.columns.name(Column::Handle), "each row needs a handle");
                     return Ok(Some(Part { notes, ..Part::default() }));
                 }
                 Next::End => {

@@ -18,7 +18,6 @@ pub(crate) enum Topic {
     /// Products, pages, collections or menus, by their handles.
     Content,
     Redirects,
-    People,
     Orders,
     Parcels,
 }
@@ -27,7 +26,8 @@ pub(crate) enum Topic {
 struct Rule {
     /// Empty for all files.
     topics: &'static [Topic],
-    /// Headers in lower case and with only their letters. A `*` at either end stands for any letters.
+    /// Headers in lower case and with only their letters. A `*` at either end stands for any letters, and `name`, `id`
+    /// or `code` may follow.
     names: &'static str,
     /// The cells that change nothing, besides an empty one. `true` and `false` stand for all their spellings.
     neutral: &'static [&'static str],
@@ -53,28 +53,29 @@ const UNSUPPORTED: Effect = Effect::Error(detail!(
 const RULES: &[Rule] = &[
     Rule {
         topics: &[Topic::Prices],
-        names: "customergroup* customertag* customertype pricegroup pricelist* pricetier pricelevel userrole \
-                validfrom validto validuntil kundengruppe preisgruppe preisliste gültigab gültigbis",
+        names: "customergroup* customertag* customertype pricegroup pricelist* pricetier pricelevel userrole group \
+                validfrom validto validtill validuntil kundengruppe preisgruppe preisliste gültigab gültigbis",
         neutral: &["all", "all groups", "everyone"],
         effect: CONDITION,
     },
     Rule {
         topics: &[Topic::PriceList],
-        names: "*customer* *kunde* *client* *klant* group groups gruppe list role segment tier company catalog market \
-                country countrycode region area areas land *channel store website from to until start starts end ends \
-                startdate enddate datefrom dateto fromdate todate effective* ab von bis",
+        names: "*customer* *kunde* *client* *klant* groups gruppe groupe grupo gruppo groep wholesale trade member members \
+                list role segment tier company catalog market country region area areas land *channel store website \
+                from to until start* *start *starts end ends* enddate saleend* promoend* valid* expires* \
+                datefrom dateto fromdate todate effective* ab von bis",
         neutral: &["all", "all groups", "everyone"],
         effect: CONDITION,
     },
     Rule {
-        topics: &[Topic::PriceList],
-        names: "minq* minimumq* fromq* quantityfrom qtyfrom *break tierq* abmenge mindestmenge staffel*",
+        topics: &[Topic::Prices],
+        names: "moq minq* minimumq* fromq* quantityfrom qtyfrom *break tierq* abmenge mindestmenge staffel*",
         neutral: &["0", "1"],
         effect: CONDITION,
     },
     Rule {
         topics: &[Topic::Prices],
-        names: "currency currencycode pricecurrency währung devise moneda valuta",
+        names: "currency pricecurrency währung devise moneda valuta",
         neutral: &[],
         effect: UNSUPPORTED,
     },
@@ -92,7 +93,7 @@ const RULES: &[Rule] = &[
     },
     Rule {
         topics: &[Topic::Stock],
-        names: "location locationname locationid inventorylocation warehouse* sourcecode standort lagerort",
+        names: "location inventorylocation warehouse* sourcecode standort lagerort",
         neutral: &["default"],
         effect: LOCATION,
     },
@@ -144,18 +145,6 @@ const RULES: &[Rule] = &[
         neutral: &["301", "308", "permanent", "url", "exact"],
         effect: UNSUPPORTED,
     },
-    Rule {
-        topics: &[Topic::People],
-        names: "unsub* *optout optedout donot* suppressed emailsuppressions blocked blocklisted blacklisted abgemeldet",
-        neutral: &["false", "[]"],
-        effect: UNSUPPORTED,
-    },
-    Rule {
-        topics: &[Topic::People],
-        names: "status newsletter subscribed optin consent marketingconsent emailconsent",
-        neutral: &["true", "subscribed", "active", "enabled"],
-        effect: UNSUPPORTED,
-    },
     Rule { topics: &[Topic::Orders], names: "test testorder", neutral: &["false"], effect: UNSUPPORTED },
     Rule {
         topics: &[Topic::Parcels],
@@ -182,13 +171,14 @@ const RULES: &[Rule] = &[
 /// Returns whether a header is among `names`, which are written as in [`Rule::names`].
 pub(crate) fn is_among(header: &str, names: &str) -> bool {
     let header = header.to_lowercase().replace(|c: char| !c.is_alphabetic(), "");
+    let stem = ["name", "id", "code"].into_iter().find_map(|end| header.strip_suffix(end));
     names.split(' ').any(|name| {
         let letters = name.trim_matches('*');
         match (name.starts_with('*'), name.ends_with('*')) {
             (true, true) => header.contains(letters),
             (true, false) => header.ends_with(letters),
             (false, true) => header.starts_with(letters),
-            (false, false) => header == letters,
+            (false, false) => header == letters || stem == Some(letters),
         }
     })
 }
@@ -207,8 +197,11 @@ enum Meaning {
 impl Qualifiers {
     /// `read` has the places of the columns that the import reads.
     pub fn of(header: &[String], read: &[usize], topics: &[Topic]) -> Self {
-        let applies =
-            |rule: &&Rule| rule.topics.is_empty() || rule.topics.iter().any(|it| topics.contains(it));
+        let has_location = read.iter().any(|at| is_among(&header[*at], "location"));
+        let applies = |rule: &&Rule| {
+            let has_topic = rule.topics.is_empty() || rule.topics.iter().any(|it| topics.contains(it));
+            has_topic && !(has_location && rule.effect == LOCATION)
+        };
         let mut found = Vec::new();
         for (at, name) in header.iter().enumerate() {
             if read.contains(&at) || is_among(name, "meta* *metafields*") {
@@ -237,7 +230,7 @@ impl Qualifiers {
                     notes.fail(
                         line,
                         name,
-                        detail!("two columns have this name and different values: delete one"),
+                        detail!("two columns have this meaning and different values: delete one"),
                     );
                 }
                 Meaning::Rule(rule) if rule.is_neutral(cell(*at)) => {}

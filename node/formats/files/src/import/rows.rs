@@ -35,9 +35,7 @@ pub(super) enum Next<'a> {
     /// A row of a list of SKUs.
     Listed(Row<'a>),
     /// A row without a handle. It may belong to the product before it.
-    Nameless {
-        line: u32,
-    },
+    Nameless(Row<'a>),
     End,
 }
 
@@ -90,12 +88,15 @@ impl<R: Read> Rows<R> {
         let written = row.text(Column::Handle);
         let mut begins = false;
         if self.written != written {
-            let Some(handle) = Handle::of(written) else { return Ok(Next::Nameless { line }) };
+            let Some(handle) = Handle::of(written) else { return Ok(Next::Nameless(row)) };
             written.clone_into(&mut self.written);
             begins = self.handle.as_ref().is_none_or(|before| before.key() != handle.key());
             self.handle = Some(handle);
         }
-        Ok(self.handle.as_ref().map_or(Next::Nameless { line }, |handle| Next::Row { row, handle, begins }))
+        Ok(match &self.handle {
+            Some(handle) => Next::Row { row, handle, begins },
+            None => Next::Nameless(row),
+        })
     }
 }
 

@@ -50,6 +50,8 @@ pub struct Survey {
     pub(super) clashes: Clashes,
     /// The hashes of the SKUs that several rows have.
     pub(super) repeated_skus: BTreeSet<u64>,
+    /// The hashes of the SKUs in rows without a handle, or with one that has no title, such as a mistyped one.
+    pub(super) stray_skus: BTreeSet<u64>,
     /// The number of products and of rows with stock, or the number of rows in a list of SKUs.
     pub items: u32,
     /// The reasons why the file is no export, or cannot be read to its end. With any, nothing of it is imported.
@@ -111,9 +113,16 @@ impl Survey {
             return Ok(());
         }
         let (mut runs, mut skus, mut signs) = (Vec::new(), Vec::new(), [false; 2]);
+        let mut titled = Vec::new();
+        let mut untitled = Vec::new();
         loop {
             match rows.next()? {
                 Next::Row { row, handle, begins } => {
+                    if !row.text(Column::Title).is_empty() {
+                        titled.push(handle.key());
+                    } else if titled.last() != Some(&handle.key()) {
+                        untitled.push((handle.key(), hashed(row.sku())));
+                    }
                     self.fields.add(&row);
                     let fields = row.columns.metafields.iter().map(|column| row.field(column.at));
                     let dates = fields.chain([row.text(Column::AvailableFrom), row.text(Column::ShipsFrom)]);
@@ -140,7 +149,7 @@ impl Survey {
                         signs[sign as usize] = true;
                     }
                 }
-                Next::Nameless { .. } => {}
+                Next::Nameless(row) => _ = self.stray_skus.insert(hashed(row.sku())),
                 Next::End => break,
             }
         }
@@ -151,6 +160,9 @@ impl Survey {
             [false, true] => Some(Decimal::Comma),
             _ => None,
         };
+        titled.sort_unstable();
+        untitled.retain(|(key, _)| titled.binary_search(key).is_err());
+        self.stray_skus.extend(untitled.into_iter().map(|(_, sku)| sku));
         skus.sort_unstable();
         self.repeated_skus = skus.windows(2).filter(|two| two[0] == two[1]).map(|two| two[0]).collect();
         self.count_products(runs);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use axum::response::Response;
 use serde_json::{Value, json};
-use shop::ids::JobId;
+use shop::ids::{JobId, ProductId};
 use shop::job::{JobError, JobStatus, job};
 use shop::{Code, Detail, detail};
 use shopnode_api_types::Limit;
@@ -64,11 +64,32 @@ async fn show(page: Page, PathId(id): PathId<JobId>) -> Result<Screen, Problem> 
             let found = list_errors(call, id, query).await?.value;
             ("errors", json!({"data": errors(&found.data), "next_cursor": found.next_cursor}))
         }
-        _ => ("changes", json!(list_changes(call, id, query).await?.value)),
+        _ => ("changes", changes(call, id, query).await?),
     };
     let summary = Vec::from_iter(import.job.detail.iter().flat_map(Detail::parts).map(keyed));
     Ok(page
         .show("imports/import.html", json!({"it": import, "summary": summary, "shown": shown, "rows": rows})))
+}
+
+/// Lists the changes, with the titles of a collection's products in place of their ids.
+async fn changes(call: &Call, id: JobId, query: JobsQuery) -> Result<Value, Problem> {
+    let mut found = list_changes(call, id, query).await?.value;
+    let named = call.read(move |view| {
+        let fields = found.data.iter_mut().flat_map(|change| &mut change.fields);
+        for field in fields.filter(|field| field.path == ["details", "products"]) {
+            for item in
+                [&mut field.before, &mut field.after].into_iter().filter_map(Value::as_array_mut).flatten()
+            {
+                if let Some(id) = item.as_str().and_then(|id| id.parse::<ProductId>().ok())
+                    && let Some(product) = shop::catalog::product(view, id)?
+                {
+                    *item = json!(product.title);
+                }
+            }
+        }
+        Ok(json!(found))
+    });
+    Ok(named.await?.value)
 }
 
 fn errors(errors: &[JobError]) -> Vec<Value> {

@@ -139,6 +139,12 @@ pub(super) fn plan(
         Ok(_) if plan.notes.error_count > errors => {}
         Ok(create) => {
             plan.has_foreign_images |= !create.details.foreign_images().is_empty();
+            if let Some((_, old)) = &known
+                && (create.details.products.len() < old.products.len()
+                    || create.details.conditions.len() < old.conditions.len())
+            {
+                plan.reduced.push(slug.clone());
+            }
             let said = (create.title.clone(), (*create.details).clone());
             let command: Command = match if_revision {
                 None => create.into(),

@@ -5,6 +5,7 @@
 //! the file stays as it is.
 
 mod collections;
+mod consent;
 mod customers;
 mod menus;
 mod orders;
@@ -16,6 +17,7 @@ mod table;
 mod tests;
 
 use serde::{Deserialize, Serialize};
+use shop::catalog::Slug;
 use shop::job::JobError;
 use shop::money::Currency;
 use shop::{Command, Detail, Timestamp};
@@ -61,9 +63,8 @@ impl ContentKind {
         match self {
             Self::Redirects => &[Topic::Redirects],
             Self::Pages | Self::Collections | Self::Menus => &[Topic::Content],
-            Self::Customers | Self::Subscribers => &[Topic::People],
             Self::Orders => &[Topic::Orders],
-            Self::Unsubscribed => &[],
+            Self::Customers | Self::Subscribers | Self::Unsubscribed => &[],
         }
     }
 
@@ -98,6 +99,8 @@ pub struct Plan {
     pub steps: Vec<Step>,
     pub unchanged: u32,
     pub has_foreign_images: bool,
+    /// The collections that lose rules or picked products.
+    pub reduced: Vec<Slug>,
     pub notes: Notes,
 }
 

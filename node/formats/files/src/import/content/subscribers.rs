@@ -12,6 +12,7 @@ use shop::{Command, Detail, Private, detail};
 use shopnode_api_types::pricing::ShopZone;
 use storage::{Fault, Read, View};
 
+use super::consent::status;
 use super::table::{Column, Item, Row, columns};
 use super::{ContentFile, ContentKind, Plan, Shop};
 use crate::import::truth;
@@ -39,8 +40,18 @@ pub(super) fn plan(
     plan: &mut Plan,
 ) -> Result<(), Fault> {
     // Among several rows for one address, a no wins.
-    let refusal = item.rows().find(|row| status_of(file, row) == Ok(Status::Unsubscribed));
+    let refusal = item.rows().find(|row| file.says(row, Status::Unsubscribed).is_some());
     let row = refusal.unwrap_or(&item.first);
+    if file.kind == ContentKind::Unsubscribed
+        && refusal.is_none()
+        && let Some(column) = file.says(row, Status::Subscribed)
+    {
+        let detail = detail!(
+            "this address is marked as subscribed: remove the row, or import the file as subscribers"
+        );
+        plan.notes.fail(row.line, column, detail);
+        return Ok(());
+    }
     let language = storefront(view)?.settings.languages.into_iter().next().unwrap_or_else(|| "en".to_owned());
     let said = match read(file, row, shop, language) {
         Ok(said) => said,
@@ -71,11 +82,16 @@ pub(super) fn plan(
             }
         }
     }
-    // A file has only whole seconds. An imported consent without a wording may have the time of its import.
+    if said.status() == Status::Unsubscribed && status(file.text(row, STATUS)) == Some(Status::Subscribed) {
+        warn(STATUS, detail!("this address has unsubscribed: only its owner can sign up again"));
+    }
+    // A time covers its minute, and a date its day.
+    let span_millis = if file.text(row, UNSUBSCRIBED_AT).contains(':') { 60_000 } else { 86_400_000 };
+    // An imported consent without a wording may have the time of its import.
     let confirmed_at =
         known.filter(|known| !known.consent.wording.is_empty()).and_then(|known| known.confirmed_at);
     let is_outdated = file.value(row, UNSUBSCRIBED_AT).is_some()
-        && confirmed_at > said.unsubscribed_at.map(|at| at.plus_millis(1_000));
+        && confirmed_at > said.unsubscribed_at.map(|at| at.plus_millis(span_millis));
     match (said.status(), accepts) {
         (Status::Pending, _) => {
             warn(STATUS, detail!("this row is skipped, because it has neither a yes nor a no"))
@@ -102,34 +118,14 @@ fn command(Subscriber { email, consent, confirmed_at, unsubscribed_at }: Subscri
     }
 }
 
-/// Reads a consent as shops and mail tools write it.
-pub(super) fn status(text: &str) -> Option<Status> {
-    match (text.to_lowercase().replace(['_', '-', ' '], "").as_str(), truth(text)) {
-        ("subscribed" | "active", _) | (_, Some(true)) => Some(Status::Subscribed),
-        ("unsubscribed" | "suppressed" | "cleaned" | "bounced" | "complained", _) | (_, Some(false)) => {
-            Some(Status::Unsubscribed)
-        }
-        (
-            "pending" | "unconfirmed" | "notsubscribed" | "nonsubscribed" | "neversubscribed" | "invalid"
-            | "redacted",
-            _,
-        ) => Some(Status::Pending),
-        _ => None,
+/// Returns the most restrictive status that a row states.
+fn status_of(file: &ContentFile, row: &Row) -> Option<Status> {
+    if file.kind == ContentKind::Unsubscribed {
+        return Some(Status::Unsubscribed);
     }
-}
-
-fn status_of(file: &ContentFile, row: &Row) -> Result<Status, &'static str> {
-    let is_suppressed = file.kind == ContentKind::Unsubscribed;
-    match status(file.text(row, STATUS)) {
-        Some(Status::Subscribed) if is_suppressed => Err(detail!(
-            "this address is marked as subscribed: remove the row, or import the file as subscribers"
-        )),
-        Some(Status::Subscribed) if file.value(row, UNSUBSCRIBED_AT).is_some() => {
-            Err(detail!("this address has unsubscribed: only its owner can sign up again"))
-        }
-        _ if is_suppressed => Ok(Status::Unsubscribed),
-        status => status.ok_or(detail!("expected subscribed or unsubscribed")),
-    }
+    let stricter =
+        [Status::Unsubscribed, Status::Pending].into_iter().find(|it| file.says(row, *it).is_some());
+    stricter.or_else(|| status(file.text(row, STATUS)))
 }
 
 /// A time that the status needs and the row lacks is that of the import.
@@ -141,7 +137,8 @@ fn read(
 ) -> Result<Subscriber, (Column, Detail)> {
     let email =
         normalize_email(file.text(row, EMAIL)).map_err(|error| (EMAIL, Detail::from(error.to_string())))?;
-    let status = status_of(file, row).map_err(|detail| (STATUS, Detail::from(detail)))?;
+    let status = status_of(file, row)
+        .ok_or_else(|| (STATUS, Detail::from(detail!("expected subscribed or unsubscribed"))))?;
     let time = |column: Column| {
         let read = file.value(row, column).map(|text| file.dates.clone().read(&text));
         read.transpose().map_err(|detail| (column, Detail::from(detail)))

@@ -8,11 +8,13 @@ use shop::catalog::Slug;
 use shop::input::{self, refused};
 use shop::job::JobError;
 use shop::rejection::Rejection;
+use shop::subscriber::Status;
 use shop::user::{ascii_email, normalize_email};
 use shop::{Detail, detail};
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_api_types::storefront::redirect_key;
 
+use super::consent::ConsentColumns;
 use super::{ContentKind, collections, customers, error, orders, subscribers};
 use crate::export::unprotect;
 use crate::import::amount::is_rounded;
@@ -53,6 +55,7 @@ pub struct ContentFile {
     pub(super) kind: ContentKind,
     header: Vec<String>,
     qualifiers: Qualifiers,
+    consent: ConsentColumns,
     pub(super) items: Vec<Item>,
     pub(super) decimal: Option<Decimal>,
     pub(super) dates: Dates,
@@ -101,9 +104,18 @@ impl ContentFile {
     /// # Errors
     /// If the disk fails.
     pub fn of(file: impl Read + Seek, kind: ContentKind, hints: Hints, zone: ShopZone) -> io::Result<Self> {
-        let (header, qualifiers, items, dates, errors) = Default::default();
-        let mut read =
-            Self { kind, header, qualifiers, items, decimal: hints.decimal, dates, read_as: None, errors };
+        let (header, qualifiers, consent, items, dates, errors) = Default::default();
+        let mut read = Self {
+            kind,
+            header,
+            qualifiers,
+            consent,
+            items,
+            decimal: hints.decimal,
+            dates,
+            read_as: None,
+            errors,
+        };
         if let Err(cause) = read.read(file, hints) {
             let Unreadable { row, detail } = cause.downcast::<Unreadable>()?;
             (read.items, read.errors) = (Vec::new(), vec![error(row, "", detail)]);
@@ -131,6 +143,7 @@ impl ContentFile {
         }
         (self.header, self.read_as) = (names(&sheet.header), sheet.read_as.clone());
         self.qualifiers = Qualifiers::of(&self.header, &self.places(columns), self.kind.topics());
+        self.consent = ConsentColumns::of(&self.header);
         if sheet.is_workbook() {
             self.decimal = Some(Decimal::Point);
         }
@@ -160,6 +173,15 @@ impl ContentFile {
                 (ContentKind::Customers, "") => customers::number(self, &row).unwrap_or_default(),
                 (ContentKind::Customers | ContentKind::Subscribers | ContentKind::Unsubscribed, typed) => {
                     normalize_email(typed).map_or_else(|_| typed.to_lowercase(), |email| ascii_email(&email))
+                }
+                (ContentKind::Collections | ContentKind::Menus, "") => {
+                    let detail = detail!(
+                        "this row has no handle, so its collection or menu would lose it: add the handle"
+                    );
+                    return Err(unreadable(row.line, detail));
+                }
+                (ContentKind::Collections, _) => {
+                    self.slug(&row, HANDLE).map(|slug| slug.to_string()).unwrap_or_default()
                 }
                 (_, handle) => handle.to_lowercase(),
             };
@@ -205,6 +227,11 @@ impl ContentFile {
             notes.fail(line, &self.header[at], detail);
         }
         Row { line: main.line, record: shared.record }
+    }
+
+    /// Returns a column in which a row has this answer to marketing emails.
+    pub(super) fn says(&self, row: &Row, status: Status) -> Option<&str> {
+        self.consent.find(&row.record, status)
     }
 
     /// Returns whether a row's command applies, and notes an error if not.

@@ -180,13 +180,11 @@ impl Source {
         }
     }
 
-    /// Returns whether a download would newly go on sale without a file.
+    /// Returns whether a download would be on sale without a file.
     fn lacks_files(&self, content: &Content, known: Option<&Content>) -> bool {
         let is_ready = |variant: &VariantContent, known: &Content| {
             let stored = known.variants.iter().find(|stored| stored.sku == variant.sku);
-            stored.is_some_and(|stored| {
-                known.status == Status::Published || !stored.details.downloads.is_empty()
-            })
+            stored.is_some_and(|stored| !stored.details.downloads.is_empty())
         };
         let mut variants = content.variants.iter().zip(&self.downloadable);
         variants

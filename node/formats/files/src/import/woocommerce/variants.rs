@@ -125,7 +125,7 @@ impl Converted {
         }
         if line.is("downloadable") {
             let detail = detail!(
-                "the product is imported without its files, so the import does not publish it: upload them as downloads, and attach them to its variants"
+                "the product is imported without its files, and is a draft while it has none: upload them as downloads, and attach them to its variants"
             );
             self.warn(line, Field::Type, detail);
         }

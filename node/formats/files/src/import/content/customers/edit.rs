@@ -55,10 +55,18 @@ impl Reader<'_> {
         self.file.has(column) && self.value(column).is_none()
     }
 
+    /// A spreadsheet that takes `+4930…` or `01067` for a number drops its start, which is no edit.
+    fn has_other_digits(&self, column: Column, known: Option<&str>) -> bool {
+        let known = known.unwrap_or_default();
+        [known, known.trim_start_matches(['+', '0'])]
+            .iter()
+            .all(|text| self.file.differs(self.row, column, text))
+    }
+
     fn edit_phone(&mut self, phone: &mut Option<String>, column: Column) {
         if self.is_cleared(column) {
             *phone = None;
-        } else if self.file.differs(self.row, column, phone.as_deref().unwrap_or_default()) {
+        } else if self.has_other_digits(column, phone.as_deref()) {
             *phone = self.phone(column).or(phone.take());
         }
     }
@@ -88,7 +96,9 @@ impl Reader<'_> {
         self.file.set(&mut typed.line2, self.row, LINE2);
         self.file.set(&mut typed.district, self.row, DISTRICT);
         self.file.set(&mut typed.region, self.row, REGION);
-        self.file.set(&mut typed.postal_code, self.row, ZIP);
+        if self.has_other_digits(ZIP, typed.postal_code.as_deref()) {
+            typed.postal_code = self.value(ZIP);
+        }
         self.edit_phone(&mut typed.phone, ADDRESS_PHONE);
         let edited = if typed == *first { None } else { self.checked(&typed) };
         std::iter::once(edited.as_ref().unwrap_or(first)).chain(others).cloned().collect()

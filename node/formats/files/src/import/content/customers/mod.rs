@@ -16,7 +16,7 @@ use shop::user::{
 };
 use shop::version::PHONE_CUSTOMERS_SINCE;
 use shop::{Detail, detail};
-use shopnode_api_types::user::{CustomerPatch, NEEDS_PHONE, read_address, read_phone};
+use shopnode_api_types::user::{CustomerPatch, NEEDS_PHONE, PostalCodeError, read_address, read_phone};
 use shopnode_api_types::{Checks, from_value};
 use storage::{Fault, Read, View};
 
@@ -58,12 +58,12 @@ columns! {
 const FIELDS: [(&str, Column); 15] = [
     ("/details/vat_id", VAT_ID),
     ("/details/language", LANGUAGE),
-    ("/name", LAST_NAME),
+    ("/name", &["Last Name", "name"]),
     ("/phone", PHONE),
     ("/details/company", COMPANY),
     ("/internal/note", NOTE),
     ("/internal/tags", TAGS),
-    ("/address/name", LAST_NAME),
+    ("/address/name", &["Last Name", "address_name", "name"]),
     ("/address/company", COMPANY),
     ("/address/line2", LINE2),
     ("/address/city", CITY),
@@ -272,10 +272,13 @@ impl Reader<'_> {
     }
 
     fn marketing(&mut self, known: MarketingConsent, decision: Option<bool>) -> MarketingConsent {
-        let said = self.consent(BY_EMAIL, decision.or(known.email));
+        let said = match self.file.says(self.row, Status::Unsubscribed) {
+            Some(_) => Some(false),
+            None => self.consent(BY_EMAIL, decision.or(known.email)),
+        };
         // Shopify also writes "no" for those who were never asked, and staff cannot renew a subscription.
         if (said, decision) == (Some(false), Some(true)) {
-            self.warn(BY_EMAIL, detail!("the customer has subscribed in this shop, which is kept"));
+            self.warn(BY_EMAIL, detail!("the customer has subscribed in this shop, which is kept: import a suppression list to end it"));
         }
         MarketingConsent { email: decision.or(said), sms: self.consent(BY_SMS, known.sms) }
     }
@@ -283,7 +286,7 @@ impl Reader<'_> {
     /// An old file must not bring back a consent that was withdrawn.
     fn consent(&mut self, column: Column, known: Option<bool>) -> Option<bool> {
         let Some(text) = self.value(column) else { return known };
-        let said = match super::subscribers::status(&text) {
+        let said = match super::consent::status(&text) {
             Some(Status::Pending) => return known,
             status => status.map(|status| status == Status::Subscribed),
         };
@@ -345,7 +348,12 @@ impl Reader<'_> {
     fn checked(&mut self, typed: &Address) -> Option<Address> {
         let mut checks = Checks::new();
         let address = read_address(&mut checks, "/address", typed);
-        let Err(rejection) = checks.finish() else { return Some(address) };
+        let Err(rejection) = checks.finish() else {
+            if let Some(error) = PostalCodeError::of(&address) {
+                self.warn(ZIP, error.detail());
+            }
+            return Some(address);
+        };
         for at in without_values(rejection).errors {
             let column = FIELDS
                 .iter()

@@ -1,0 +1,50 @@
+//! Finds the variants that a file would remove by accident.
+
+use std::collections::BTreeSet;
+
+use shop::catalog::Content;
+use shop::detail;
+
+use super::columns::Column;
+use super::rows::hashed;
+use super::{Found, Notes, Survey};
+
+impl Survey {
+    /// Returns whether the product can be saved without the variants that it loses, and notes an error if not.
+    pub fn check_removals(&self, found: &Found, known: &Content, notes: &mut Notes) -> bool {
+        let errors = notes.error_count;
+        let listed = BTreeSet::from_iter(found.content.variants.iter().map(|variant| &variant.sku));
+        let removed = Vec::from_iter(known.variants.iter().filter(|variant| !listed.contains(&variant.sku)));
+        if removed.is_empty() {
+            return true;
+        }
+        for variant in
+            removed.iter().filter(|variant| self.stray_skus.contains(&hashed(variant.sku.as_str())))
+        {
+            let detail = detail!(
+                "the row of {sku} lacks this product's handle: correct it, or delete the row",
+                sku = variant.sku
+            );
+            notes.fail(found.places.line, self.columns.name(Column::Handle), detail);
+        }
+        let stored = BTreeSet::from_iter(known.variants.iter().map(|variant| &variant.sku));
+        for (at, new) in found.content.variants.iter().enumerate().filter(|(_, it)| !stored.contains(&it.sku))
+        {
+            // The exported quantity is that of another SKU, whose units may be sold or reserved by now.
+            let was_exported =
+                found.stock.iter().any(|counted| counted.variant == at && counted.exported.is_some());
+            if was_exported || removed.iter().any(|old| old.options == new.options) {
+                let (line, column) = found.places.of_sku(at);
+                let detail = detail!(
+                    "a new SKU replaces a variant, without its stock and orders: change a SKU on the product's page instead"
+                );
+                if self.columns.is_own {
+                    notes.fail(line, column, detail);
+                } else {
+                    notes.warn(line, column, detail);
+                }
+            }
+        }
+        notes.error_count == errors
+    }
+}
