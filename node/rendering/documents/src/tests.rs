@@ -559,7 +559,9 @@ fn only_new_documents_follow_the_seller_s_tax_system() {
     (sold.seller.address.country, sold.seller.vat_id) = ("AU".into(), Some("51824753556".into()));
     assert_has(&pages(&sold)[0], &["Invoice|", "Our VAT ID", "51824753556"]);
     sold.rendering = Rendering::Third;
-    assert_has(&pages(&sold)[0], &["Tax invoice|", "ABN", "51 824 753 556"]);
+    sold.groups[0].taxes[0].name = "Tax".into();
+    sold.groups[0].taxes[0].area = Area::place("AU", None, None);
+    assert_has(&pages(&sold)[0], &["Tax invoice|", "ABN", "51 824 753 556", "GST 5%"]);
     let returned =
         Invoice { kind: Kind::CreditNote, reason: Some(shop::ledger::Reason::Return), ..sold.clone() };
     assert_has(&pages(&returned)[0], &["Adjustment note|", "Return: "]);

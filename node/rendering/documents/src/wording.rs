@@ -81,8 +81,11 @@ impl<'a> Wording<'a> {
     /// As [`Wording::reason`]. Australia's adjustment note must explain a change of items too.
     pub fn headline_reason(self) -> Option<&'a str> {
         let must_explain = self.invoice.kind == Kind::CreditNote && self.invoice.tax_system().is_some();
-        let name =
-            if self.invoice.reason == Some(Reason::Return) { "reason_return" } else { "reason_cancellation" };
+        let name = match self.invoice.reason {
+            Some(Reason::Return) => "reason_return",
+            Some(Reason::Refund) => "refund",
+            _ => "reason_cancellation",
+        };
         self.reason().or_else(|| must_explain.then(|| self.get(name)))
     }
 

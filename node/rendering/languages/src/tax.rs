@@ -7,7 +7,12 @@ use crate::Texts;
 impl Texts {
     /// Returns a country's own name for a tax, if it has one: Canada's `GST` is `TPS` in French.
     pub fn national_tax(&self, country: &str, name: &str) -> Option<&str> {
-        let (_, text) = TaxSystem::of(country)?.tax_texts.iter().find(|(known, _)| *known == name)?;
+        let system = TaxSystem::of(country)?;
+        // The console of 0.4.0 gave this name to the GST of Australia and New Zealand.
+        if name == "Tax" && system.tax_texts.is_empty() {
+            return Some(system.tax);
+        }
+        let (_, text) = system.tax_texts.iter().find(|(known, _)| *known == name)?;
         Some(self.get("invoice", text))
     }
 
