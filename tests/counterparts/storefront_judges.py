@@ -100,7 +100,8 @@ def check_presets(browser: Browser) -> None:
     declared = api("GET", "/admin/v1/design/declarations")
     assert len(declared["presets"]) == 3
     home = every_section(declared["sections"])
-    api("PATCH", "/admin/v1/storefront", {"forms": {"newsletter": True, "contact": True}})
+    # The demo's translations would need a review once their originals are replaced.
+    api("PATCH", "/admin/v1/storefront", {"forms": {"newsletter": True, "contact": True}, "translations": None})
     api("PATCH", "/admin/v1/design/draft", {"home": home, "settings": {"payment_logos": ["visa"], "instagram": "https://social.example/shop"}})
     for preset in declared["presets"]:
         assert api("POST", "/admin/v1/design/preset", {"preset": preset})["warnings"] == []

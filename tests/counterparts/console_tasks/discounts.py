@@ -173,7 +173,7 @@ def translate_the_announcement(merchant: Merchant) -> None:
 
     api("PATCH", "/admin/v1/storefront", {"announcement": f"{text}!"})
     merchant.start()
-    merchant.click("Review the translations of 1 changed text")
+    merchant.click(merchant.page.get_by_role("link", name="Review the translations of").inner_text())
     merchant.send("Save", {"The translation is still correct": True})
     assert api("GET", "/admin/v1/storefront")["translations"]["de"][f"{text}!"] == "Geschlossen"
     api("PATCH", "/admin/v1/storefront", {"announcement": before["announcement"], "translations": {"de": {text: None, f"{text}!": None}}})

@@ -41,7 +41,7 @@ pub struct OutdatedTranslation<'a> {
     pub text: &'a str,
     pub earlier: &'a str,
     pub translation: &'a str,
-    /// Shoppers do not see it if a number has changed, because it would promise the old price or date.
+    /// Shoppers do not see it if a number or most of the text has changed, because it would say something else.
     pub is_shown: bool,
 }
 
@@ -54,7 +54,7 @@ impl EditedTexts {
         let untranslated = self.0.iter().filter(|(text, _)| !translations.contains_key(*text));
         let outdated = untranslated.filter_map(|(text, wordings)| {
             let (earlier, translation) = wordings.iter().find_map(|it| translations.get_key_value(it))?;
-            let is_shown = numbers(text).eq(numbers(earlier));
+            let is_shown = numbers(text).eq(numbers(earlier)) && is_mostly_same(text, earlier);
             Some(OutdatedTranslation { text, earlier, translation, is_shown })
         });
         outdated.collect()
@@ -77,6 +77,18 @@ impl EditedTexts {
 
 fn numbers(text: &str) -> impl Iterator<Item = &str> {
     text.split(|sign: char| !sign.is_numeric()).filter(|digits| !digits.is_empty())
+}
+
+/// Returns whether two texts share more than half of their words, or of their bytes at both ends.
+fn is_mostly_same(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(str::to_lowercase);
+    let (words, others) = (words(&one), words(&other));
+    words.intersection(&others).count() * 2 > words.len().max(others.len())
+        || similarity(&one, &other) * 2 > one.len().max(other.len())
+}
+
+fn words(text: &str) -> BTreeSet<&str> {
+    text.split(|sign: char| !sign.is_alphanumeric()).filter(|word| !word.is_empty()).collect()
 }
 
 pub fn edited_texts(read: &dyn ReadBytes) -> Result<EditedTexts, Fault> {

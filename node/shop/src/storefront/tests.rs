@@ -148,11 +148,12 @@ fn an_edited_text_keeps_its_translation() {
     let check =
         |drafts: &[&[&str]], expected: &str| assert_eq!(german_after(11, drafts), expected, "{drafts:?}");
     check(&[&["Tea!", "2 cups"]], "Tee, 2 Tassen");
-    check(&[&["T", "2 cups"], &["Fine", "2 cups"], &["Fine teas", "2 cups"]], "Tee, 2 Tassen");
-    check(&[&["", "2 cups"], &["Fine teas", "2 cups"]], "Tee, 2 Tassen");
+    check(&[&["T", "2 cups"], &["Fine", "2 cups"], &["Teas", "2 cups"]], "Tee, 2 Tassen");
+    check(&[&["", "2 cups"], &["Teas", "2 cups"]], "Tee, 2 Tassen");
     check(&[&["2 big cups", "New", "Tea!"]], "2 Tassen, New, Tee");
     check(&[&["New", "Tea", "2 cups"]], "New, Tee, 2 Tassen");
     check(&[&["2 cups"], &["2 cups", "New"]], "2 Tassen, New");
+    check(&[&["Closed today", "2 cups"]], "Closed today, 2 Tassen");
     check(&[&["Tea", "3 cups"]], "Tee, 3 cups");
     assert_eq!(german_after(10, &[&["Tea!", "2 cups"]]), "Tea!, 2 Tassen");
 }
