@@ -18,6 +18,7 @@ use shopnode_languages::{Language, Texts};
 use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::format::encoded;
+use crate::starter::STANDARD_TEXTS;
 use crate::{Accent, Prepared, TemplateValues, address};
 
 /// The most collections in a menu that the merchant has not written, and the most links below each.
@@ -295,6 +296,19 @@ impl Frame {
             true => String::new(),
             false => format!("/{language}").to_ascii_lowercase(),
         }
+    }
+
+    /// Lets [`Frame::translate`] find the texts that sections start with, unless the merchant has translated them.
+    pub(crate) fn add_standard_translations(&mut self, read: &dyn ReadBytes) -> Result<(), Fault> {
+        let Some(default) = self.languages.first().copied().filter(|it| *it != self.language) else {
+            return Ok(());
+        };
+        let originals = Texts::read(read, default)?;
+        for (section, name) in STANDARD_TEXTS {
+            let translation = self.texts.get(section, name).to_owned();
+            self.translations.entry(originals.get(section, name).to_owned()).or_insert(translation);
+        }
+        Ok(())
     }
 
     /// Translates a text of the settings, or the title of a shipping or payment method.

@@ -7,6 +7,16 @@ use shopnode_languages::Texts;
 /// The texts of the section `example`, which the merchant is meant to replace.
 const EXAMPLES: [&str; 6] = ["answer", "name", "question", "quote", "text", "title"];
 
+/// The texts that a section starts with and may keep. Each language has them already.
+pub(crate) const STANDARD_TEXTS: [(&str, &str); 6] = [
+    ("frame", "contact"),
+    ("heading", "newsletter"),
+    ("heading", "questions"),
+    ("heading", "quotes"),
+    ("home", "collections"),
+    ("home", "shop_now"),
+];
+
 #[derive(Debug)]
 pub struct Starter<'a> {
     /// In the shop's default language.

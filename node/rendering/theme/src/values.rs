@@ -49,6 +49,7 @@ impl Frame {
         theme: &Theme,
         design: &Design,
     ) -> Result<Frame, Fault> {
+        self.add_standard_translations(read)?;
         let declared = &theme.declarations.settings;
         self.settings = self.values(read, declared, &design.settings, &self.name)?;
         self.look = look::look_hash(&design.settings);

@@ -195,4 +195,8 @@ async fn edited_texts_stay_translated_and_a_draft_stays_private() {
     );
     shop.admin("POST /admin/v1/design/publish", json!({})).await;
     has(&shop.browser().page("/de").await, &["<p class=\"news\">Willkommen</p>"]);
+    let home = json!([{"kind": "questions", "settings": {"title": "Frequently asked questions"}}]);
+    shop.admin("PATCH /admin/v1/design/draft", json!({"home": home})).await;
+    shop.admin("POST /admin/v1/design/publish", json!({})).await;
+    has(&shop.browser().page("/de").await, &["<h2>Häufige Fragen</h2>"]);
 }
