@@ -9,7 +9,7 @@ mod labels;
 mod meta;
 mod pricing;
 mod private_files;
-mod references;
+pub mod references;
 mod rules;
 mod stripe;
 mod tax;

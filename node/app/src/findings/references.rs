@@ -15,7 +15,7 @@ use storage::{Fault, Read, Span, View};
 use super::pricing::{MAX_PROMOTIONS, finding};
 
 /// Returns the first such promotion, area and link.
-pub fn find(view: &View<'_>, now: Timestamp, active_version: u32) -> Result<Vec<FindingView>, Fault> {
+pub(super) fn find(view: &View<'_>, now: Timestamp, active_version: u32) -> Result<Vec<FindingView>, Fault> {
     let broken = |subject: &str, cause| FindingView {
         subject: Some(subject.to_owned()),
         ..finding("reference_broken", cause, "shopctl explain reference_broken")
@@ -85,7 +85,11 @@ fn missing_in(
     Ok((!may_be_live).then(|| format!("the shipping method {name}")))
 }
 
-fn leads_nowhere(view: &View<'_>, url: &str) -> Result<bool, Fault> {
+/// Returns whether a link names a page, collection or product that does not exist.
+///
+/// # Errors
+/// When the state cannot be read.
+pub fn leads_nowhere(view: &View<'_>, url: &str) -> Result<bool, Fault> {
     let path = redirect_key(url);
     let Some((kind, Ok(slug))) = path.rsplit_once('/').map(|(kind, name)| (kind, name.parse::<Slug>()))
     else {

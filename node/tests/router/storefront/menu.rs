@@ -45,3 +45,13 @@ async fn every_kind_of_collection_shows_a_photo() {
     let page = shop.browser().page("/collections").await;
     assert_eq!(between(&page, "cards tiles", "</ul>").matches("<img").count(), 3, "{page}");
 }
+
+#[tokio::test]
+async fn the_console_names_a_link_that_leads_nowhere() {
+    let shop = Shop::open().await;
+    let main =
+        json!([{"title": "A", "url": "/collections/goods"}, {"title": "B", "url": "/collections/gone"}]);
+    shop.admin("PATCH /admin/v1/storefront", json!({"menus": {"main": main}})).await;
+    let page = shop.harness.admin("GET /console/menus", &[], "").await.text;
+    assert!(page.contains("gone does not exist") && !page.contains("goods does not exist"), "{page}");
+}

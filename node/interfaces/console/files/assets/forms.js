@@ -92,7 +92,7 @@ async function addRow(form, action) {
   form.dispatchEvent(new Event('rowadded', { bubbles: true }))
   if (form.hasAttribute('aria-busy')) previewSoon(form)
   if (hasMovedOn) return
-  const added = [...form.querySelectorAll('[name]:not([type=hidden])')].find((field) => !names.has(field.getAttribute('name')))
+  const added = [...form.querySelectorAll('[name]:not([type=hidden], [name$="/position"])')].find((field) => !names.has(field.getAttribute('name')))
   // A chosen place adds no row: its list is ready for the next one.
   const next = form.elements.namedItem(`${action.slice('more:'.length)}:place`) ?? added
   if (next instanceof HTMLElement) next.focus()

@@ -1,6 +1,6 @@
 //! The menus in the storefront's header and footer.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use axum::response::Response;
 use serde_json::{Value, json};
@@ -9,6 +9,7 @@ use shop::storefront::{Link, MenuItem, Menus, StorefrontSettings};
 use shop::user::Scope;
 use shopnode_api_types::storefront::{ContentQuery, redirect_key};
 use shopnode_api_types::{Limit, from_value};
+use shopnode_app::findings::references::leads_nowhere;
 use shopnode_app::storefront::list_pages;
 use shopnode_gateway::Problem;
 use shopnode_languages::{Language, offered};
@@ -75,9 +76,10 @@ pub async fn targets(page: &Page) -> Result<Value, Problem> {
 pub async fn show(page: Page) -> Result<Screen, Problem> {
     let (storefront, targets) = (read_storefront(&page.call).await?, targets(&page).await?);
     let menus = shown(&page, &storefront.settings, None)?;
+    let broken = broken_links(&page, &menus)?;
     let content =
         json!({"record": record(&menus), "own": storefront.settings.menus, "revision": storefront.revision});
-    Ok(page.show("content/menus.html", content).and(targets))
+    Ok(page.show("content/menus.html", content).and(targets).and(json!({"broken": broken})))
 }
 
 pub async fn save(page: Page, form: Form) -> Response {
@@ -122,14 +124,28 @@ fn titles(menus: &Menus) -> impl Iterator<Item = &String> {
 
 /// Returns the blogs that neither of the merchant's menus links to.
 pub async fn unlinked_blogs(page: &Page) -> Result<Vec<Slug>, Problem> {
-    let Menus { main, footer } = read_storefront(&page.call).await?.settings.menus;
+    let menus = read_storefront(&page.call).await?.settings.menus;
     let blogs = super::articles::blogs(page).await?;
-    let mut urls = Vec::new();
-    for item in main.iter().chain(&footer) {
-        urls.extend(
-            item.url.iter().chain(item.links.iter().map(|link| &link.url)).map(|url| redirect_key(url)),
-        );
-    }
-    let is_linked = |blog: &Slug| main.is_empty() || urls.contains(&redirect_key(&format!("/blogs/{blog}")));
+    let linked = Vec::from_iter(urls(&menus).map(redirect_key));
+    let is_linked =
+        |blog: &Slug| menus.main.is_empty() || linked.contains(&redirect_key(&format!("/blogs/{blog}")));
     Ok(blogs.into_iter().filter(|blog| !is_linked(blog)).collect())
+}
+
+fn broken_links(page: &Page, menus: &Menus) -> Result<BTreeSet<String>, Problem> {
+    let read = page.call.app.read_now(|view| {
+        let mut broken = BTreeSet::new();
+        for url in urls(menus) {
+            if leads_nowhere(view, url)? {
+                broken.insert(url.to_owned());
+            }
+        }
+        Ok(broken)
+    });
+    Ok(read?.value)
+}
+
+fn urls(menus: &Menus) -> impl Iterator<Item = &str> {
+    let items = menus.main.iter().chain(&menus.footer);
+    items.flat_map(|item| item.url.iter().chain(item.links.iter().map(|link| &link.url))).map(String::as_str)
 }
