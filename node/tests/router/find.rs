@@ -65,6 +65,8 @@ async fn the_console_finds_its_settings_in_both_languages() {
         ("time+zone", "settings/shop"),
         ("Waehrung", "settings/shop"),
         ("Schrift", "settings/fonts"),
+        ("change+logo", "settings/shop"),
+        ("Lieferzeit", "settings/shipping"),
         ("Impressum", "pages"),
     ] {
         let link = format!("href=\"/console/{path}\"");

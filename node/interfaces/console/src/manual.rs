@@ -52,6 +52,12 @@ fn render(name: &str, markdown: &str) -> String {
             Event::Start(Tag::Table(_)) => {
                 events.extend([Event::Html(r#"<div class="scroll" tabindex="0">"#.into()), event])
             }
+            // On a phone, a screenshot is legible only on its own.
+            Event::Start(Tag::Image { ref dest_url, .. }) => {
+                events.push(Event::InlineHtml(format!(r#"<a href="{dest_url}">"#).into()));
+                events.push(event);
+            }
+            Event::End(TagEnd::Image) => events.extend([event, Event::InlineHtml("</a>".into())]),
             Event::End(TagEnd::Table) => events.extend([event, Event::Html("</div>".into())]),
             _ => events.push(event),
         }

@@ -15,6 +15,9 @@ const LABELLED: [&str; 8] =
 /// A word of this length also matches inside another, as German compounds need.
 const MIN_INFIX_BYTES: usize = 6;
 const MAX_WORDS: usize = 8;
+/// What people type around the name of a setting.
+const FILLERS: &str = "add change create edit enable how my new of set the to up upload \
+                       aendern anlegen bearbeiten einrichten erstellen hinzufuegen hochladen mein meine neue neuer neues";
 const THEME: &str = "/console/theme";
 
 #[derive(Deserialize)]
@@ -50,7 +53,9 @@ pub fn help(path: &str) -> String {
 
 /// Returns the pages that match in either language. Whole search words come first, and mere labels last.
 pub fn find_pages(query: &str, language: Language, theme: &[Setting]) -> Vec<FoundPage> {
-    let wanted = Vec::from_iter(words(query).into_iter().take(MAX_WORDS));
+    let mut wanted = words(query);
+    wanted.retain(|word| FILLERS.split(' ').all(|filler| filler != word.as_str()));
+    wanted.truncate(MAX_WORDS);
     let files = Files::get();
     let matching = |key: &str| {
         let english = key.split('|').next().unwrap_or_default();
@@ -84,9 +89,11 @@ fn file(name: &str) -> &'static str {
 
 /// Reads the labels from a template's source, so that a new setting is found without further steps.
 fn labels(template: &str) -> Vec<&'static str> {
-    let calls = file(&format!("templates/{template}")).lines().flat_map(|line| line.split("ui."));
+    let source = file(&format!("templates/{template}"));
+    let summaries = source.split("<summary>").filter(|rest| rest.starts_with("{{ _("));
+    let calls = source.lines().flat_map(|line| line.split("ui."));
     let calls = calls.filter(|call| LABELLED.iter().any(|name| call.starts_with(name)));
-    let labels = calls.filter_map(|call| call.split_once("_(\"")?.1.split('"').next());
+    let labels = calls.chain(summaries).filter_map(|call| call.split_once("_(\"")?.1.split('"').next());
     labels.filter(|label| !label.contains('{') && !label.ends_with('.')).collect()
 }
 
@@ -135,7 +142,7 @@ mod tests {
         let listed = BTreeSet::from_iter(listed.filter_map(|rest| rest.split('"').next()));
         assert_eq!(listed, BTreeSet::from_iter(PAGES.keys().map(String::as_str)));
         for (path, entry) in PAGES.iter() {
-            assert!(crate::manual::file(&entry.help).is_some(), "{path}");
+            assert!(crate::manual::file(entry.help.split('#').next().unwrap()).is_some(), "{path}");
             assert!(entry.templates.iter().all(|name| !labels(name).is_empty()), "{path}");
         }
     }
