@@ -251,6 +251,7 @@ for (const type of /** @type {const} */ (['dragover', 'drop', 'dragend'])) {
 
 const previewed = () => new URL(form.action).searchParams.get('page')
 const shop = new URL(form.dataset.previewUrl ?? '', location.href).origin
+const isDark = () => form.querySelector('[open] [name="settings/dark_mode"]') !== null
 
 /** Returns the id that the open section has in the preview. */
 function openSection() {
@@ -265,7 +266,7 @@ function refresh() {
   loading?.remove()
   const frame = Object.assign(document.createElement('iframe'), { src: form.dataset.previewUrl, title: shown.title, inert: true })
   const swap = () => {
-    frame.contentWindow?.postMessage({ y: view.y, section: openSection(), reveal: view.reveal }, shop)
+    frame.contentWindow?.postMessage({ y: view.y, section: openSection(), reveal: view.reveal, isDark: isDark() }, shop)
     view.reveal = false
     // The message needs a moment to scroll the page.
     setTimeout(() => {
@@ -286,6 +287,7 @@ addEventListener('message', (event) => {
   if (typeof y === 'number') view.y = y
   if (typeof path === 'string') {
     view.path = path
+    stage.querySelector('iframe')?.contentWindow?.postMessage({ section: openSection(), isDark: isDark() }, shop)
     if (path !== previewed()) enqueue(() => visit(path))
   }
   const panel = document.getElementById(`panel-${Number(section) - 1}`)
@@ -300,7 +302,7 @@ form.addEventListener('toggle', ({ target }) => {
     for (const other of group) if (other !== target) other.removeAttribute('open')
     target.scrollIntoView({ block: 'nearest' })
   }
-  stage.querySelector('iframe')?.contentWindow?.postMessage({ section: openSection(), reveal: isOpen }, shop)
+  stage.querySelector('iframe')?.contentWindow?.postMessage({ section: openSection(), reveal: isOpen, isDark: isDark() }, shop)
 }, true)
 
 function fit() {

@@ -9,8 +9,31 @@ const tell = (message) => parent.postMessage(message, '*')
 /** @type {Animation | undefined} */
 let outline
 
-/** @param {{ y?: number, section?: string, reveal?: boolean }} wanted */
-function show({ y, section, reveal }) {
+const DARK = '(prefers-color-scheme: dark)'
+/** @type {{ rules: MediaList[], sources: HTMLSourceElement[] } | undefined} */
+let darkParts
+
+/**
+ * In Safari, a framed page follows the device instead of its frame.
+ * @param {boolean} isDark
+ */
+function setScheme(isDark) {
+  const root = document.documentElement
+  if (!darkParts && (matchMedia(DARK).matches === isDark || !getComputedStyle(root).colorScheme.includes('light dark'))) return
+  const rules = [...document.styleSheets].filter(({ href }) => href?.startsWith(location.origin)).flatMap((sheet) => [...sheet.cssRules])
+  darkParts ??= {
+    rules: rules.flatMap((rule) => (rule instanceof CSSMediaRule && rule.media.mediaText === DARK ? [rule.media] : [])),
+    sources: [...document.querySelectorAll('source')].filter(({ media }) => media === DARK),
+  }
+  const query = isDark ? 'all' : 'not all'
+  for (const media of darkParts.rules) media.mediaText = query
+  for (const source of darkParts.sources) source.media = query
+  root.style.colorScheme = isDark ? 'dark' : 'light'
+}
+
+/** @param {{ y?: number, section?: string, reveal?: boolean, isDark?: boolean }} wanted */
+function show({ y, section, reveal, isDark }) {
+  if (isDark !== undefined) setScheme(isDark)
   if (y !== undefined) scrollTo({ top: y, behavior: 'instant' })
   const element = section ? document.getElementById(section) : null
   outline?.cancel()
