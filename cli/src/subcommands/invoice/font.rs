@@ -5,14 +5,14 @@ use std::path::PathBuf;
 
 use shop::catalog::FileSize;
 use shop::invoice::MAX_FONT_BYTES;
-use shopnode_api_types::PageQuery;
 use shopnode_api_types::invoice_font::InvoiceFontView;
-use shopnode_api_types::private_file::BlobHash;
+use shopnode_api_types::{Page, PageQuery};
 use shopnode_operations::{self as op, Operation};
 
 use crate::client::Payload;
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::output;
 use crate::paging::{self, Paging};
 use crate::table::{Cell, Table};
 
@@ -27,8 +27,8 @@ pub enum Font {
     },
     /// Stop using a font. Issued documents keep it
     Remove {
-        /// Font id: the SHA-256 of its file
-        id: BlobHash,
+        /// Font name or id
+        font: String,
     },
 }
 
@@ -57,12 +57,26 @@ impl Font {
                     (format!("added {}", font.name), vec![list(std::slice::from_ref(font))])
                 })
             }
-            Self::Remove { id } => {
+            Self::Remove { font } => {
+                let id = find(context, &font).await?;
                 let answer =
                     context.client.change(&op::RemoveInvoiceFont.at([&id]), Payload::Nothing).await?;
                 context.ended(&answer, "removed the font")
             }
         }
+    }
+}
+
+async fn find(context: &Context, given: &str) -> Result<String, Failure> {
+    let answer = context.client.get(&op::ListInvoiceFonts.at([]), &()).await?;
+    let mut fonts = output::read::<Page<InvoiceFontView>>(&answer.body)?.data;
+    fonts.retain(|font| font.id == given || font.name.eq_ignore_ascii_case(given));
+    match fonts.as_slice() {
+        [font] => Ok(font.id.clone()),
+        [] => {
+            Err(Failure::Failed(format!("there is no font {given}: `shopctl invoice font list` shows them")))
+        }
+        _ => Err(Failure::Failed(format!("more than one font is named {given}: use its id"))),
     }
 }
 

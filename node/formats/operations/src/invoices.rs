@@ -73,7 +73,7 @@ operations! { "invoices":
 
     /// Adds a fallback font for new invoices.
     AddInvoiceFont: POST "/admin/v1/invoice-fonts", Policy::only(SettingsWrite).reads(Media::Any, Some(MAX_FONT_BYTES)),
-        (Unread<PrivateFileBytes> as BYTES = "A TrueType or OpenType file of at most 32 MiB")
+        (Unread<PrivateFileBytes> as BYTES = "A TrueType or OpenType file of at most 32 MB")
         -> 201 "The font, even if it was already added": InvoiceFontView;
 
     /// Stops using a font for new invoices. Issued documents keep it.

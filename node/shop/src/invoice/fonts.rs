@@ -6,9 +6,9 @@ use storage::{Fault, Read, ReadBytes};
 use crate::storefront::FileHash;
 use crate::table;
 
-pub const MAX_FONT_BYTES: usize = 32 << 20;
+pub const MAX_FONT_BYTES: usize = 32_000_000;
 /// For all fonts of one document, which a node holds in memory.
-pub const MAX_ACTIVE_FONT_BYTES: u64 = 64 << 20;
+pub const MAX_ACTIVE_FONT_BYTES: u64 = 64_000_000;
 
 table!(
     /// The fallback fonts: one record.

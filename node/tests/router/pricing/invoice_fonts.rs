@@ -29,6 +29,7 @@ async fn a_document_keeps_the_fonts_with_which_it_was_issued() {
     let font = harness.send(request.body(Body::from(FONT)).unwrap()).await.expect(201);
     assert!(!is_warned().await);
     let with_font = issue().await;
+    assert_eq!(shop.get(&with_font).await["fonts"], json!([font["id"]]));
     let issued = pdf(&with_font).await;
     assert!(String::from_utf8_lossy(&issued).contains("NotoSansCJK"));
 

@@ -80,7 +80,10 @@ pub struct InvoiceView {
     /// The sentences that the seller's country requires. Each is the text `invoice.note_NAME` of the language.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<Note>,
-    /// The characters that the PDF's font lacks, and that it shows as codes such as `[U+4E2D]`. Lists leave this out.
+    /// The ids of the fallback fonts with which it was issued. Omitted if there were none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fonts: Vec<String>,
+    /// The characters that the PDF's fonts lack, and that it shows as codes such as `[U+4E2D]`. Lists leave this out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing_characters: Option<Vec<String>>,
 }
@@ -248,6 +251,7 @@ impl InvoiceView {
             exchange_rate: invoice.exchange_rate.clone(),
             warnings: invoice.warnings.clone(),
             notes: invoice.notes.clone(),
+            fonts: invoice.fonts.iter().map(|hash| storage::BlobHash(*hash).to_string()).collect(),
             missing_characters: None,
         }
     }
