@@ -9,8 +9,7 @@ from datetime import datetime
 from typing import Any
 from zoneinfo import ZoneInfo
 
-from browser import fetch
-from browser import SHOP
+from browser import SHOP, fetch
 from merchant import Merchant, api, task
 from playwright.sync_api import expect
 
