@@ -89,6 +89,18 @@ impl Area {
         &self.0.region
     }
 
+    /// Returns the same name for every spelling of a known region.
+    pub fn standard_region(&self) -> &str {
+        let names = regions::names(self.country(), self.region());
+        names.and_then(|names| names.split(':').next()).unwrap_or(self.region())
+    }
+
+    /// Returns the code of a US territory, which is both a country (`PR`) and a state (`US-PR`).
+    pub(super) fn us_territory(&self) -> Option<&str> {
+        let code = if self.has_country("US") { self.region() } else { self.country() };
+        matches!(code, "AS" | "GU" | "MP" | "PR" | "VI").then_some(code)
+    }
+
     pub fn postal_code(&self) -> &str {
         &self.0.postal
     }

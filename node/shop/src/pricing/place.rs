@@ -16,6 +16,10 @@ pub(super) struct Place<'a> {
     region: &'a str,
     /// See [`regions::names`].
     region_names: Option<&'a str>,
+    /// Whether the region has no name that we know, so that it may be any.
+    has_unknown_region: bool,
+    /// See [`Area::us_territory`].
+    us_territory: Option<&'a str>,
     postal_code: &'a str,
     territory: Option<&'static Territory>,
     /// Whether the area that is just `country` contains it. `GB` contains `XI`, and not `JE`.
@@ -30,6 +34,8 @@ pub(super) struct Fit {
     postal_codes: Reverse<u128>,
     has_region: bool,
     has_country: bool,
+    /// Decides between `PR` and `US-PR`.
+    is_as_addressed: bool,
 }
 
 /// A part of an address that is missing or incomplete.
@@ -44,8 +50,26 @@ impl<'a> Place<'a> {
         let mut place = Self::of(area, active_version >= STRUCTURED_ADDRESSES_SINCE);
         if active_version >= REGION_NAMES_SINCE {
             place.region_names = regions::names(place.country, place.region);
+            place.has_unknown_region = area.has_unknown_region();
+            place.us_territory = area.us_territory();
+            if let Some(code) = place.postal_code.strip_prefix('〒') {
+                place.postal_code = code;
+                place.has_complete_code = postal::is_complete(place.country, code);
+            }
         }
         place
+    }
+
+    /// Counts the region as known if one of these areas spells it in the same way.
+    pub fn among<'b>(self, mut areas: impl Iterator<Item = &'b Area>) -> Self {
+        let has_unknown_region = self.has_unknown_region
+            && !areas.any(|area| area.has_country(self.area.country()) && area.region() == self.region);
+        Self { has_unknown_region, ..self }
+    }
+
+    /// Returns whether the place and the area are in the same US territory.
+    pub fn shares_us_territory(&self, area: &Area) -> bool {
+        self.us_territory.is_some() && self.us_territory == area.us_territory()
     }
 
     fn of(area: &'a Area, is_structured: bool) -> Self {
@@ -55,6 +79,8 @@ impl<'a> Place<'a> {
             country,
             region: area.region(),
             region_names: None,
+            has_unknown_region: false,
+            us_territory: None,
             postal_code: postal::bare(country, area.postal_code()),
             territory: None,
             is_in_country: true,
@@ -130,17 +156,31 @@ impl<'a> Place<'a> {
         } else {
             area.contains(self.area).then(|| u128::MAX - area.postal_code().len() as u128)?
         };
-        let (has_region, has_country) = (!area.region().is_empty(), !area.is_everywhere());
-        Some(Fit { postal_codes: Reverse(postal_codes), has_region, has_country })
+        let is_alias = self.is_alias(area);
+        Some(Fit {
+            postal_codes: Reverse(postal_codes),
+            // An alias is as close as the name in the address, where `US-PR` has a region and `PR` has none.
+            has_region: if is_alias { self.country == "US" } else { !area.region().is_empty() },
+            has_country: !area.is_everywhere(),
+            is_as_addressed: !is_alias,
+        })
+    }
+
+    /// Returns whether an area has the other name of the place's US territory.
+    fn is_alias(&self, area: &Area) -> bool {
+        self.shares_us_territory(area)
+            && !area.has_country(self.country)
+            && (area.has_country("US") || area.region().is_empty())
     }
 
     /// Returns the size of an area that contains the place.
     fn postal_codes_of(&self, area: &Area) -> Option<u128> {
         let territory = self.territory.filter(|territory| area.has_country(territory.code));
-        if territory.is_none() && !area.has_country(self.country) {
+        let is_alias = self.is_alias(area);
+        if !is_alias && territory.is_none() && !area.has_country(self.country) {
             return area.is_everywhere().then_some(u128::MAX);
         }
-        if !area.region().is_empty() && !self.has_region(area.region()) {
+        if !is_alias && !area.region().is_empty() && !self.has_region(area.region()) {
             return None;
         }
         match territory {
@@ -158,7 +198,8 @@ impl<'a> Place<'a> {
             return None;
         }
         if !area.region().is_empty() && !self.has_region(area.region()) {
-            let is_open = self.region.is_empty() && area.has_country(self.area.country());
+            let may_be_meant = self.has_unknown_region && !area.has_unknown_region();
+            let is_open = (self.region.is_empty() || may_be_meant) && area.has_country(self.area.country());
             return is_open.then_some(Missing::Region);
         }
         if self.has_complete_code {
@@ -178,7 +219,7 @@ impl<'a> Place<'a> {
 
     /// Returns whether any area can make [`Place::missing_for`] ask for something.
     pub fn may_lack_a_part(&self) -> bool {
-        self.is_structured && (!self.has_complete_code || self.region.is_empty())
+        self.is_structured && (!self.has_complete_code || self.region.is_empty() || self.has_unknown_region)
     }
 
     /// Returns where the address may turn out to be, among these areas and the territories, and the part that decides it.

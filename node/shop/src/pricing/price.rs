@@ -186,6 +186,7 @@ fn missing_for_offers(
     });
     let promotions = candidates.iter().filter(|candidate| candidate.barred.is_none());
     let markets = rules.map(|rule| &rule.areas).chain(promotions.map(|candidate| &candidate.promotion.areas));
+    let place = place.among(markets.clone().flatten());
     markets
         .filter(|areas| place.certain_fit(areas).is_none())
         .flatten()

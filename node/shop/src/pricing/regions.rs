@@ -10,11 +10,24 @@ use std::sync::LazyLock;
 /// The countries in which shoppers type their region.
 const TYPED: [&str; 11] = ["AS", "CR", "FM", "HN", "IQ", "MH", "MP", "PF", "PG", "PW", "VI"];
 
+/// Words that people add to a region's name or leave out, by country.
+const SUFFIXES: [(&str, &[&str]); 2] = [
+    ("CN", &["SHENG", "SHI", "PROVINCE", "省", "市"]),
+    ("JP", &["KEN", "FU", "TO", "PREFECTURE", "県", "府", "都"]),
+];
+
+/// Returns a name without each suffix that it ends in.
+fn stems<'a>(country: &str, name: &'a str) -> impl Iterator<Item = &'a str> {
+    let of_country = SUFFIXES.into_iter().filter(move |(known, _)| *known == country);
+    of_country.flat_map(|(_, suffixes)| suffixes).filter_map(move |suffix| name.strip_suffix(*suffix))
+}
+
 static NAMES: LazyLock<BTreeMap<(&str, &str), &str>> = LazyLock::new(|| {
     let mut all = BTreeMap::new();
     for (country, regions) in include_str!("regions.txt").lines().filter_map(|line| line.split_once(' ')) {
         for names in regions.split(' ') {
-            all.extend(names.split(':').map(|name| ((country, name), names)));
+            let spellings = names.split(':').flat_map(|name| stems(country, name).chain([name]));
+            all.extend(spellings.map(|name| ((country, name), names)));
         }
     }
     all
@@ -56,7 +69,9 @@ pub(super) fn names<'a>(country: &'a str, region: &'a str) -> Option<&'a str> {
         return None;
     }
     let find = |name: &'a str| NAMES.get(&(country, name)).copied();
-    find(region).or_else(|| find(region.strip_prefix(country)?))
+    find(region)
+        .or_else(|| find(region.strip_prefix(country)?))
+        .or_else(|| stems(country, region).find_map(find))
 }
 
 /// Returns whether an address from the checkout can have this region.

@@ -62,7 +62,8 @@ impl<'a> Delivery<'a> {
             .map(|item| i64::from(item.details.weight_grams.unwrap_or(0)) * i64::from(item.quantity))
             .sum();
 
-        let place = place.map(|area| Place::new(area, basket.active_version));
+        let zones = own.iter().flat_map(|method| &method.zone);
+        let place = place.map(|area| Place::new(area, basket.active_version).among(zones));
         let fit =
             |method: &ShippingMethod| method.zone.iter().filter_map(|area| place.as_ref()?.fit(area)).max();
         let priced = own.iter().filter(|method| method.price.currency == basket.currency);

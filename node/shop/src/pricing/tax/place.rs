@@ -65,7 +65,7 @@ impl TaxTable {
                 .zip(place.outside_territory(is_goods))
                 .is_none_or(|(ours, theirs)| ours.is_taxed_with(theirs))
             && (place.country() != "US" || place.region() == home.region());
-        if is_home {
+        if is_home || place.shares_us_territory(&self.home) {
             return TaxReason::Destination;
         }
         // A registration in Spain is not for the Canary Islands.
@@ -99,7 +99,9 @@ impl TaxTable {
         category: Option<&Slug>,
         is_goods: bool,
     ) -> Option<Missing> {
-        let place = self.locate(area, basket.active_version);
+        let exempt = basket.exemptions.iter().map(|right| &right.area);
+        let named = self.areas().chain(&self.eu.except).chain(exempt.clone());
+        let place = self.locate(area, basket.active_version).among(named);
         if !place.may_lack_a_part() {
             return None;
         }
@@ -108,7 +110,6 @@ impl TaxTable {
             other => other,
         };
         let (here, registered) = (reason(&place), self.registrations.iter().map(|at| &at.area));
-        let exempt = basket.exemptions.iter().map(|right| &right.area);
         let areas = self.eu.except.iter().chain(&self.eu.for_goods).chain(registered).chain(exempt);
         let by_reason = place
             .alternatives(areas)
