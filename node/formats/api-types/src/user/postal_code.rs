@@ -72,7 +72,7 @@ impl PostalCodeError {
         if area.region().is_empty() {
             return None;
         }
-        let state = FORMATS.get(format!("{country}-{}", area.region()).as_str())?;
+        let state = FORMATS.get(format!("{country}-{}", area.standard_region()).as_str())?;
         (!state.matches(code)).then_some(Self::Region)
     }
 }
@@ -175,7 +175,8 @@ mod tests {
     fn real_codes_pass_as_people_type_them() {
         let typed = "US-CA/94103-1234|US-California/941031234|US-CA/CA 94103|US-TN/42223|US-KY/42223|US-CA/89439|US-AE/09012|\
             CA-ON/k1a0b1|CA-Québec/H3Z-2Y7|GB/sw1a1aa|GB/BFPO 61|NL/1234ab|DE/D-10115|LV/1073|LV/LV-1073|PL/00950|SE/114 55|\
-            JP/〒１００ー０００１|BR/01.310-100|IE/d02 af30|MT/VLT-1117|SA/١١٥٦٤|AU-NSW/3644|HK/anything|DE/";
+            JP/〒１００ー０００１|BR/01.310-100|IE/d02 af30|MT/VLT-1117|SA/١١٥٦٤|AU-NSW/3644|\
+            JP-Okinawa/〒900-0006|HK/anything|DE/";
         for place in typed.split('|') {
             assert_eq!(check(place), None, "{place}");
         }
@@ -188,7 +189,14 @@ mod tests {
         {
             assert!(matches!(check(place), Some(PostalCodeError::Format { .. })), "{place}");
         }
-        for place in ["US-NV/94103", "US-Nevada/94103", "CA-BC/H3Z 2Y7", "AU-WA/2000"] {
+        for place in [
+            "US-NV/94103",
+            "US-Nevada/94103",
+            "CA-BC/H3Z 2Y7",
+            "AU-WA/2000",
+            "JP-Tokyo/900-0006",
+            "JP-13/900-0006",
+        ] {
             assert_eq!(check(place), Some(PostalCodeError::Region), "{place}");
         }
     }
