@@ -178,6 +178,8 @@ def check_documents(shopper: Page) -> None:
     for tax in COUNTRY.taxes:
         expect(shopper.locator("main")).to_contain_text(tax)
         assert is_mailed(tax), tax
+    if CODE == "CH":
+        assert is_mailed("CHE-123.456.788")
     with shopper.expect_download() as download:
         shopper.get_by_role("link", name="INV-").click()
     text = " ".join(PdfReader(download.value.path()).pages[0].extract_text().split())

@@ -565,6 +565,8 @@ fn only_new_documents_follow_the_seller_s_tax_system() {
     let returned =
         Invoice { kind: Kind::CreditNote, reason: Some(shop::ledger::Reason::Return), ..sold.clone() };
     assert_has(&pages(&returned)[0], &["Adjustment note|", "Return: "]);
+    let refunded = Invoice { reason: Some(shop::ledger::Reason::Refund), ..returned.clone() };
+    assert_has(&pages(&refunded)[0], &["Refund: "]);
 
     let mut swiss = sold.clone();
     (swiss.seller.address.country, swiss.seller.vat_id) = ("CH".into(), Some("CHE123456788".into()));

@@ -43,12 +43,7 @@ impl<'a> Wording<'a> {
     }
 
     pub fn kind(self) -> &'a str {
-        // A sale without tax, such as by a seller who is not registered, has no tax invoice.
-        let has_tax = self.invoice.groups.iter().any(|group| group.tax() != 0);
-        self.get(match self.invoice.tax_system().filter(|_| has_tax) {
-            Some(system) => system.titles[usize::from(self.invoice.kind == Kind::CreditNote)],
-            None => self.invoice.kind.as_str(),
-        })
+        self.get(self.invoice.title_text())
     }
 
     pub fn address(self, of: &Address) -> Vec<String> {

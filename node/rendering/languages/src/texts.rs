@@ -60,8 +60,7 @@ impl Texts {
         language: Language,
         storefront: &StorefrontSettings,
     ) -> Result<Arc<Texts>, Fault> {
-        let system = storefront.identity.address.as_ref().and_then(|seller| TaxSystem::of(&seller.country));
-        Texts::read_for(read, language, system)
+        Texts::read_for(read, language, TaxSystem::of_shop(read, storefront)?)
     }
 
     fn read_for(

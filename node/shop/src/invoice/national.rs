@@ -112,6 +112,16 @@ impl Invoice {
         TaxSystem::of(&self.seller.address.country).filter(|_| self.rendering == Rendering::Third)
     }
 
+    /// Returns the name of the text that heads the document.
+    pub fn title_text(&self) -> &'static str {
+        // A sale without tax, such as by a seller who is not registered, has no tax invoice.
+        let has_tax = self.groups.iter().any(|group| group.tax() != 0);
+        match self.tax_system().filter(|_| has_tax) {
+            Some(system) => system.titles[usize::from(self.kind == Kind::CreditNote)],
+            None => self.kind.as_str(),
+        }
+    }
+
     /// Adds the kind of the seller's number and, for a business, the notes. `supply` says what is sold: it is the first note.
     pub fn add_national<E>(
         &mut self,

@@ -3,7 +3,10 @@
 //!
 //! Apply reads this table, and issued documents are rendered with it. So a change needs a new `invoice::Rendering`.
 
-use super::{TaxId, TaxIdKind};
+use storage::{Fault, Read, ReadBytes};
+
+use super::{Tax, TaxId, TaxIdKind};
+use crate::storefront::StorefrontSettings;
 
 /// A text here is the name of one in the section `[invoice]` of the languages.
 #[derive(Debug, PartialEq, Eq)]
@@ -72,6 +75,17 @@ impl TaxSystem {
         ALL.iter().find(|system| system.country == country)
     }
 
+    /// Returns the system of the shop's legal address, or without one that of the tax table's home.
+    pub fn of_shop(
+        read: &dyn ReadBytes,
+        storefront: &StorefrontSettings,
+    ) -> Result<Option<&'static Self>, Fault> {
+        Ok(match &storefront.identity.address {
+            Some(seller) => Self::of(&seller.country),
+            None => read.get::<Tax>(&())?.and_then(|table| Self::of(table.home.country())),
+        })
+    }
+
     /// Reads one of the country's own tax IDs.
     pub fn read_id(&self, typed: &str) -> Option<TaxId> {
         self.id.read(typed).or_else(|| self.regional_id?.1.read(typed))
@@ -80,5 +94,23 @@ impl TaxSystem {
     /// Returns whether a text is a valid tax ID in any of these countries.
     pub fn knows_id(typed: &str) -> bool {
         ALL.iter().any(|system| system.read_id(typed).is_some())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::{StorefrontSettings, TaxSystem};
+    use crate::pricing::SetTax;
+    use crate::testing::Harness;
+
+    #[test]
+    fn without_an_address_the_tax_table_decides() {
+        let mut harness = Harness::new();
+        let table = json!({"home": "AU", "prices_include_tax": true, "rates": [{"area": "AU", "name": "GST", "percent": "10"}]});
+        harness.ok(SetTax { table: from_value(table).unwrap() });
+        let system = TaxSystem::of_shop(&harness.view(), &StorefrontSettings::default()).unwrap();
+        assert_eq!(system, TaxSystem::of("AU"));
     }
 }

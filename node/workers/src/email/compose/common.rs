@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use shop::design::live_design;
 use shop::email::{EmailSettings, email_settings, merchant_addresses, recipient_key};
+use shop::pricing::tax::TaxSystem;
 use shop::settings::{Settings, settings};
 use shop::storefront::{StorefrontSettings, storefront};
 use shopnode_integrations::email::templates::{harmless, one_line};
@@ -73,6 +74,10 @@ impl Common {
         let locale = Locale { language: Some(language), currency: None };
         let frame = Frame::read(view, &self.settings, &storefront, locale, base)?;
         let mut frame = frame.with_design(view, &self.theme, &live_design(view, &storefront)?)?;
+        let system = TaxSystem::of_shop(view, &storefront)?;
+        if let Some(id) = system.and_then(|system| system.read_id(frame.vat_id.as_deref()?)) {
+            frame.vat_id = Some(id.written);
+        }
         let details = [&mut frame.email, &mut frame.phone, &mut frame.vat_id].into_iter().flatten();
         for text in details.chain(&mut frame.address).chain([&mut frame.name]) {
             *text = harmless(text);

@@ -241,7 +241,11 @@ impl Facts<'_> {
             Some(page)
         })?;
         page.paragraphs.extend(documents.iter().map(|Document { invoice, .. }| {
-            self.say(&format!("{}_attached", invoice.kind.as_str()), &[("document", &invoice.number)])
+            let name = match invoice.title_text() {
+                title @ "adjustment_note" => title,
+                _ => invoice.kind.as_str(),
+            };
+            self.say(&format!("{name}_attached"), &[("document", &invoice.number)])
         }));
         Some(page)
     }
