@@ -45,7 +45,8 @@ pub async fn list_points(call: &Call, query: PickupPointsQuery) -> Result<Vec<Ne
             named.filter_map(|method| method.service.as_ref()).find(|service| service.code == *code)
         }
         None => {
-            table.service_for(&query.shipping_method, &Area::place(country, None, Some(&query.postal_code)))
+            let area = Area::place(country, None, Some(&query.postal_code));
+            table.service_for(&query.shipping_method, &area, call.app.health.active_version())
         }
     });
     let unknown =

@@ -24,7 +24,9 @@ pub(super) fn preferred(
     let table = read.get::<Shipping>(&())?.unwrap_or_default();
     let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
     let [destination, _] = order.personal.as_ref().map(|it| it.reveal().places()).unwrap_or_default();
-    let current = charge.zip(destination).and_then(|(charge, area)| table.service_for(&charge.method, &area));
+    let current = charge
+        .zip(destination)
+        .and_then(|(charge, area)| table.service_for(&charge.method, &area, active_version));
     Ok(Some(current.filter(|current| is_alike(current, own)).unwrap_or(own).clone()))
 }
 

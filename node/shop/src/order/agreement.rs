@@ -117,7 +117,13 @@ impl Agreement {
     }
 
     /// Returns the shop's rules with the agreed discount and price of shipping.
-    pub(super) fn rules(&self, shop: &Rules, checkout: &Checkout, destination: Option<&Address>) -> Rules {
+    pub(super) fn rules(
+        &self,
+        shop: &Rules,
+        checkout: &Checkout,
+        destination: Option<&Address>,
+        active_version: u32,
+    ) -> Rules {
         let method = checkout.shipping_method.as_ref();
         let mut rules = Rules { kept: self.kept.clone(), ..shop.clone() };
         // An exchange has its own price of shipping, even if that is nothing.
@@ -128,7 +134,8 @@ impl Agreement {
         if let Some(price) = self.shipping_price {
             let mut known = shop.shipping.iter().flat_map(|table| &table.methods);
             let known = known.find(|known| Some(&known.name) == method);
-            let in_zone = || shop.shipping.as_ref()?.service_for(method?, &Area::of(destination?));
+            let in_zone =
+                || shop.shipping.as_ref()?.service_for(method?, &Area::of(destination?), active_version);
             let service = checkout.point_service.as_ref().or_else(in_zone).cloned();
             let flat = at_flat_price(known, price, destination);
             let methods = Vec::from_iter(flat.map(|flat| ShippingMethod { service, ..flat }));

@@ -119,6 +119,15 @@ mod tests {
     }
 
     #[test]
+    fn a_carrier_s_service_is_chosen_by_the_same_names() {
+        let mut table = shipping(&["JP-47"]).table;
+        table.methods[0].service = from_value(json!({"connection": "post", "code": "air"})).unwrap();
+        let (name, address) = (&table.methods[0].name, "JP-Okinawa".parse().unwrap());
+        assert!(table.service_for(name, &address, REGION_NAMES_SINCE).is_some());
+        assert!(table.service_for(name, &address, REGION_NAMES_SINCE - 1).is_none());
+    }
+
+    #[test]
     fn an_unknown_region_is_missing_unless_a_rule_has_it() {
         let [address, zone] = ["JP-Ryukyu", "JP-47"].map(|text| text.parse::<Area>().unwrap());
         let place = Place::new(&address, REGION_NAMES_SINCE);

@@ -21,8 +21,8 @@ use crate::rejection::Rejection;
 
 impl ShippingTable {
     /// Returns the service of the first method with this name whose zone fits the place best, whatever the cart is.
-    pub fn service_for(&self, name: &Slug, area: &Area) -> Option<&CarrierService> {
-        let place = Place::new(area, crate::version::STRUCTURED_ADDRESSES_SINCE);
+    pub fn service_for(&self, name: &Slug, area: &Area, active_version: u32) -> Option<&CarrierService> {
+        let place = Place::new(area, active_version);
         let fit = |method: &ShippingMethod| method.zone.iter().filter_map(|area| place.fit(area)).max();
         let named = self.methods.iter().rev().filter(|method| method.name == *name);
         let (method, fit) = named.map(|method| (method, fit(method))).max_by_key(|(_, fit)| *fit)?;

@@ -58,7 +58,7 @@ impl PlaceOrder {
             advice::check(&rules, &cart, &self.checkout.advice, ctx.now)?;
         }
         let known = ordered.known(records);
-        let agreed = self.agreed_rules(&rules);
+        let agreed = self.agreed_rules(&rules, occasion.active_version);
         let applied = agreed.as_ref().unwrap_or(&*rules);
         let priced =
             pricing::quote(read, applied, occasion, ordered.currency, &known, shopper, &self.checkout)?;
@@ -96,7 +96,7 @@ impl PlaceOrder {
         let (known, shopper) = (ordered.known(&records), self.shopper(read, occasion)?);
         let mut priced = pricing::quote(
             read,
-            self.agreed_rules(rules).as_ref().unwrap_or(rules),
+            self.agreed_rules(rules, occasion.active_version).as_ref().unwrap_or(rules),
             occasion,
             ordered.currency,
             &known,
@@ -163,10 +163,10 @@ impl PlaceOrder {
         Ok((records, filled))
     }
 
-    fn agreed_rules(&self, rules: &Rules) -> Option<Rules> {
+    fn agreed_rules(&self, rules: &Rules, active_version: u32) -> Option<Rules> {
         let Wanted::Agreed(agreement) = &self.wanted else { return None };
         let destination = self.personal.reveal().shipping_address.as_ref();
-        Some(agreement.rules(rules, &self.checkout, destination))
+        Some(agreement.rules(rules, &self.checkout, destination, active_version))
     }
 
     pub(super) fn ordered(&self, read: &dyn ReadBytes, active_version: u32) -> Result<Ordered, Halt> {
