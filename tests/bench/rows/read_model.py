@@ -25,6 +25,8 @@ MAX_LIST_MS, MAX_PAGE_MS, MAX_REPORT_MS, MAX_REBUILD_S, MAX_REBUILD_MB = 50, 100
 MIN_THROUGHPUT, MAX_CPU = 0.9, 1.6
 #: The share of a rebuild's time within which search is back after a crash. In a smaller shop, the node's start takes more than that.
 MAX_RECOVERY, FULL_SIZE = 0.2, 1_000_000
+#: The same during a rebuild.
+MAX_WITHOUT_SEARCH = 0.05
 UNLIMITED = {"SHOPNODE_RATE_LIMIT__ENABLED": "false"}
 OFF = {**UNLIMITED, "SHOPNODE_STORAGE__READ_MODEL": "false"}
 
@@ -42,7 +44,7 @@ def run(bench: Bench) -> list[Figure]:
 
     The benchmark fails above 50 ms at p95 for a list or a search, 100 ms for a list or a record in the console, 1 s for a report or the console's
     home page, or 180 s or 150 MB more memory for the rebuild; or if orders keep less than 0.9 of their throughput, or take more than 1.6 times their
-    CPU time. From 1,000,000 orders on, it also fails if search takes more than 0.2 of the rebuild's time to come back.
+    CPU time. From 1,000,000 orders on, it also fails if search takes more than 0.2 of the rebuild's time to come back, or 0.05 in the rebuild itself.
     """
     with bench.open(Shop, "shop", 1, 0, OFF) as shop, bench.open(Shop, "copy", 1, 0, OFF) as copy:
         _fill(shop, bench.orders)
@@ -110,20 +112,26 @@ def _rebuild(bench: Bench, shop: Shop, serving_mb: float) -> Figure:
     shop.run(1)
     _wait_until_idle(shop)
     node, rebuilds = shop.nodes[1]["process"].pid, shop.metric(1, "shopnode_read_model_rebuilds_total")
+    finds = _search(shop)
     processes.forget_peak(node)
     before_mb, began = processes.peak_mb(node), time.monotonic()
     shop.call("POST", "/admin/v1/sql/rebuild")
-    processes.until("the rebuild", lambda: shop.metric(1, "shopnode_read_model_rebuilds_total") > rebuilds
-                    and shop.metric(1, "shopnode_read_model_ready") == 1, 3_600, pause=0.5)
+    processes.until("the rebuild to begin", lambda: shop.metric(1, "shopnode_read_model_rebuilds_total") > rebuilds, 60, pause=0.05)
+    processes.until("a search to succeed", finds, 3_600, pause=0.05)
+    search_s = time.monotonic() - began
+    processes.until("the rebuild", lambda: shop.metric(1, "shopnode_read_model_ready") == 1, 3_600, pause=0.5)
     took, more_mb = time.monotonic() - began, processes.peak_mb(node) - before_mb
     if took > MAX_REBUILD_S or more_mb > MAX_REBUILD_MB:
         bench.notes.append(f"FAILED: {ROW}: the rebuild took {took:.0f} s and {more_mb:.0f} MB more")
+    if search_s > took * MAX_WITHOUT_SEARCH and bench.orders >= FULL_SIZE:
+        bench.notes.append(f"FAILED: {ROW}: search was back after {search_s:.0f} s of a rebuild of {took:.0f} s")
     disk_mb = sum(file.stat().st_size for file in (data / "sql").iterdir()) / 2**20
     memory = {"more memory MB": more_mb, "peak MB": before_mb + more_mb, "MB after placing, without a read model": serving_mb}
-    return {**_figure("rebuild", "took_s", 1), "took_s": took, "further": {**memory, "disk MB": disk_mb}}
+    return {**_figure("rebuild", "took_s", 1), "took_s": took, "further": {**memory, "disk MB": disk_mb, "search back s": search_s}}
 
 
-def _crash(bench: Bench, shop: Shop, rebuild: Figure) -> Figure:
+def _search(shop: Shop) -> Callable[[], bool]:
+    """Returns a function that tells whether shoppers can search now."""
     word = _get(shop, "/store/v1/products/bench-0")["title"].split()[0]
 
     def finds() -> bool:
@@ -134,6 +142,11 @@ def _crash(bench: Bench, shop: Shop, rebuild: Figure) -> Figure:
                 raise
             return False
 
+    return finds
+
+
+def _crash(bench: Bench, shop: Shop, rebuild: Figure) -> Figure:
+    finds = _search(shop)
     with load.start("orders", bench.seconds + 60, to=shop.addresses(), token=shop.token(), skus=shop.skus, varied=True) as clients:
         time.sleep(bench.seconds)
         if clients.poll() is not None:
