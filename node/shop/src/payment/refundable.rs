@@ -107,7 +107,7 @@ impl Refundable {
     }
 
     /// As [`Refundable::after_assigning`], without the classified refunds.
-    pub(super) fn after_matching(&mut self, owed: i64) -> i64 {
+    pub fn after_matching(&mut self, owed: i64) -> i64 {
         self.assign(owed).map_or(owed, |refund| (owed - refund.value).max(0))
     }
 

@@ -419,5 +419,6 @@ fn refunded_by_itself(order: &Order) -> i64 {
         (RefundCause::UnitsCanceled, Some(purpose)) => purpose.shipping,
         _ => 0,
     };
-    order.refunds.iter().filter(counts).map(|refund| refund.amount - delivery(refund)).sum()
+    let value = |refund: &Refund| refund.amount - refund.corrected_tax - delivery(refund);
+    order.refunds.iter().filter(counts).map(value).sum()
 }

@@ -159,7 +159,11 @@ impl AdjustOrder {
         let mut payments = Refundable::of(order, LEDGER_SINCE).by_amount();
         plan.credit = order.due().clamp(0, plan.amount - plan.refunded_before);
         let owed = plan.amount - plan.refunded_before - plan.credit;
-        let to_send = payments.after_assigning(owed);
+        let to_send = match self.kind {
+            // Refunds for items wait for those items. Otherwise the new invoice would be too high by the tax.
+            AdjustmentKind::TaxCorrection(_) => payments.after_matching(owed),
+            _ => payments.after_assigning(owed),
+        };
         if to_send > payments.left() {
             let detail =
                 detail!("only {left} can be refunded", left = Money::new(payments.left(), order.currency));

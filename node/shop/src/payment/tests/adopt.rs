@@ -94,6 +94,23 @@ fn after_a_tax_correction_an_earlier_refund_pays_only_its_net_amount() {
 }
 
 #[test]
+fn after_a_tax_correction_each_earlier_refund_finds_its_item() {
+    let mut desk = shop(IssueOn::Payment, german_tax(false));
+    desk.harness.active_version = VERSIONS.most;
+    sell(&mut desk, "CUP", 1_000, None);
+    let order = buy(&mut desk, to_berlin(&[("CUP", 4)]));
+    for object in ["re_1", "re_2"] {
+        hear(&mut desk, PaymentId::of(order, 1), None, object, 1_190);
+    }
+    let kind = AdjustmentKind::TaxCorrection(ExemptionProof::Certificate);
+    desk.harness.ok(AdjustOrder { order, kind, note: None, expected: None, if_revision: None });
+    for paid in [2_490, 2_490, 1_490] {
+        desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
+        assert_eq!(desk.order(order).refundable(), paid);
+    }
+}
+
+#[test]
 fn two_refunds_with_one_id_stay_apart() {
     let (mut desk, payment) = paid();
     desk.harness.ok(RequestRefund { payment, amount: Some(300) });
