@@ -1,11 +1,13 @@
 //! Fallback fonts of invoices, from active version 11.
 
+use shop::actor::Caller;
 use shop::catalog::{AddUploadPiece, BeginUpload};
 use shop::cluster::RaiseActiveVersion;
 use shop::command::Dedupe;
 use shop::ids::UploadId;
 use shop::invoice::testing::{address, settings};
 use shop::invoice::{AddFont, Fonts, RemoveFont};
+use shop::order::CancelOrder;
 use shop::storefront::{StorefrontSettings, UpdateStorefront};
 
 use crate::Entry;
@@ -35,8 +37,9 @@ pub fn play() -> Vec<Entry> {
     player.ok(UpdateStorefront { if_revision: None, settings: Box::new(storefront), password: None });
     player.ok(settings(|_| ()));
     let buy = |player: &mut Player| {
-        let id = placed(player.play(order(lines(&[("assam-1", 1)]), None), Dedupe::Request));
+        let id = placed(player.play(order(lines(&[("sencha-1", 1), ("assam-1", 2)]), None), Dedupe::Request));
         pay(player, id);
+        player.ok(CancelOrder { order: id, caller: Caller::Staff });
     };
 
     add(&mut player, 1);

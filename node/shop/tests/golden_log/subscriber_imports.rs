@@ -5,11 +5,12 @@ use shop::subscriber::{Consent, ImportSubscriber, Source, SuppressAddress};
 use shop::{Private, Timestamp};
 
 use crate::Entry;
-use crate::script::{Player, customer_with, set_up};
+use crate::script::{Player, customer_with, fill, set_up};
 
 pub fn play() -> Vec<Entry> {
     let mut player = Player::new();
     set_up(&mut player);
+    fill(&mut player);
     for to in [8, 9, 10, 11] {
         player.ok(RaiseActiveVersion { to, program: "0.5.0".into() });
     }

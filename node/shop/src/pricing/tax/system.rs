@@ -108,6 +108,7 @@ mod tests {
     #[test]
     fn without_an_address_the_tax_table_decides() {
         let mut harness = Harness::new();
+        harness.active_version = crate::VERSIONS.most;
         let table = json!({"home": "AU", "prices_include_tax": true, "rates": [{"area": "AU", "name": "GST", "percent": "10"}]});
         harness.ok(SetTax { table: from_value(table).unwrap() });
         let system = TaxSystem::of_shop(&harness.view(), &StorefrontSettings::default()).unwrap();
