@@ -60,6 +60,7 @@ async fn a_column_that_changes_a_rows_meaning_is_refused() {
         ("", "SKU,Price,Sale Start\nMUG,12,2099-01-01"),
         ("", "SKU,Stock,Location Code\nMUG,5,N1"),
         ("", "Handle,Title,SKU,Price,Group\nmug,Mug,MUG,12,trade"),
+        ("", "SKU,Price,B2B\nMUG,12,yes"),
         ("", "SKU,Price,Location\nMUG,12,Main"),
         ("", "SKU,Stock,Warehouse\nMUG,5,North"),
         ("", "SKU,Stock,Action\nMUG,5,add"),
@@ -227,7 +228,8 @@ async fn a_no_in_any_column_wins() {
         ("unsubscribed", "Email,Status,Email Suppressions\nd@example.com,SUBSCRIBED,HARD_BOUNCE"),
         ("unsubscribed", "email,unsubscribed_at\ncy@example.com,2027-01-01"),
     ] {
-        import(&shop, kind, file).await;
+        let job = import(&shop, kind, file).await;
+        assert!(!job.to_string().contains("unused"), "{job:#}");
     }
     assert_eq!(export(&shop, "subscribers?unsubscribed=true").await.matches('@').count(), 6);
 }

@@ -26,8 +26,8 @@ pub(crate) enum Topic {
 struct Rule {
     /// Empty for all files.
     topics: &'static [Topic],
-    /// Headers in lower case and with only their letters. A `*` at either end stands for any letters, and `name`, `id`
-    /// or `code` may follow.
+    /// Headers in lower case and with only their letters (`B2B` is `bb`).
+    /// A `*` at either end stands for any letters, and `name`, `id` or `code` may follow.
     names: &'static str,
     /// The cells that change nothing, besides an empty one. `true` and `false` stand for all their spellings.
     neutral: &'static [&'static str],
@@ -60,7 +60,7 @@ const RULES: &[Rule] = &[
     },
     Rule {
         topics: &[Topic::PriceList],
-        names: "*customer* *kunde* *client* *klant* groups gruppe groupe grupo gruppo groep wholesale trade member members \
+        names: "*customer* *kunde* *client* *klant* groups gruppe händler* groupe grupo gruppo groep bb wholesale trade member members \
                 list role segment tier company catalog market country region area areas land *channel store website \
                 from to until start* *start *starts end ends* enddate saleend* promoend* valid* expires* \
                 datefrom dateto fromdate todate effective* ab von bis",

@@ -31,6 +31,10 @@ impl ConsentColumns {
         Self(found)
     }
 
+    pub fn places(&self) -> impl Iterator<Item = usize> {
+        self.0.iter().map(|(at, ..)| *at)
+    }
+
     /// Returns the first column in which a row says this.
     pub fn find(&self, record: &StringRecord, wanted: Status) -> Option<&str> {
         let found = self.0.iter().find(|(at, _, is_objection)| {

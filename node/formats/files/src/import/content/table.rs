@@ -203,7 +203,10 @@ impl ContentFile {
 
     /// Returns the names of the columns that the import does not read.
     pub fn unused(&self) -> Vec<String> {
-        let used = self.places(self.kind.columns().0);
+        let mut used = self.places(self.kind.columns().0);
+        if self.kind == ContentKind::Customers || self.kind.is_mailing_list() {
+            used.extend(self.consent.places());
+        }
         let unused =
             self.header.iter().enumerate().filter(|(at, name)| !name.is_empty() && !used.contains(at));
         unused.map(|(_, name)| name.clone()).collect()
