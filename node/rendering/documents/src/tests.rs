@@ -406,7 +406,10 @@ fn a_national_document_always_gives_the_same_bytes() {
         hash.update(pdf(&sold).unwrap());
         hash.update(pdf(&Invoice { kind: Kind::CreditNote, ..sold }).unwrap());
     }
-    assert_eq!(String::from_iter(hash.finalize().iter().map(|byte| format!("{byte:02x}"))), "DIGEST");
+    assert_eq!(
+        String::from_iter(hash.finalize().iter().map(|byte| format!("{byte:02x}"))),
+        "a9cafa42f0dcf329e9f7c0c88240f0a8300606e4d04e0023220c0bc8c4d08356"
+    );
 }
 
 #[test]

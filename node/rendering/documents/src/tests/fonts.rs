@@ -72,7 +72,10 @@ fn a_record_with_fonts_always_gives_the_same_bytes() {
     if let Some(directory) = std::env::var_os("DOCUMENT_EXAMPLES") {
         std::fs::write(std::path::Path::new(&directory).join("fonts.pdf"), &bytes).unwrap();
     }
-    assert_eq!(BlobHash::of(&bytes).to_string(), "DIGEST");
+    assert_eq!(
+        BlobHash::of(&bytes).to_string(),
+        "21e0d70b827e9885836df91464ea5e87bd60656de3f7998d2c545322f3d4c76d"
+    );
 }
 
 #[test]
