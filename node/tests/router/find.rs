@@ -89,7 +89,8 @@ async fn help_opens_the_guide_whose_links_and_images_work() {
     assert!(guide.contains("href=\"../paypal.md#connect-paypal\""), "{guide}");
     assert!(guide.contains("src=\"images/bank-transfer.jpg\""), "{guide}");
     assert!(open("manual/paypal.md").await.text.contains("id=\"connect-paypal\""));
-    assert_eq!(open("manual/guide/images/bank-transfer.jpg").await.header("content-type"), "image/jpeg");
+    let image = harness.admin("HEAD /console/manual/guide/images/bank-transfer.jpg", &[], "").await;
+    assert_eq!(image.header("content-type"), "image/jpeg");
     assert!(!open("manual/contributing.md").await.text.contains("href=\"../"));
     assert_eq!(open("manual/nothing.md").await.status, 404);
 }

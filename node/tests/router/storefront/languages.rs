@@ -165,7 +165,7 @@ async fn an_issued_invoice_keeps_its_bytes_when_its_texts_change() {
 
 #[tokio::test]
 async fn a_right_to_left_language_sets_the_direction() {
-    let shop = Shop::open().await;
+    let shop = Shop::with(|config| config.mail.smtp_url = "smtp://127.0.0.1:1".parse().ok()).await;
     shop.admin("PUT /admin/v1/languages/ar", json!({"file": "[language]\nname = \"العربية\""})).await;
     shop.admin("PATCH /admin/v1/storefront", json!({"languages": ["en", "ar"]})).await;
     for path in ["/ar", "/ar/cart", "/login?language=ar"] {

@@ -38,7 +38,7 @@ async fn metafields_arrive_private_and_an_export_restores_them() {
         ("Metafield: specs.depth [dimension]", r#"{"value":25.0,"unit":"cm"}"#),
         ("Metafield: custom.uses[list.single_line_text_field]", r#"["=a; b","c"]"#),
         ("Metafield: custom.cold [number_decimal]", "-1.125"),
-        ("Metafield: custom.made [date]", "1/31/2026"),
+        ("Metafield: custom.made [date]", "2026-01-31"),
         ("Metafield: custom.since [date]", "2/3/2026"),
         ("Pieces (product.metafields.custom.pieces)", "'478"),
         ("Style (product.metafields.custom.style)", "'70s"),
