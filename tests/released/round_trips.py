@@ -54,6 +54,12 @@ FIRST_VALUES: dict[str, Json] = {"api_version": "0.3", "zones": ["a"]}
 WRAPPERS = ("content", "design", "promotion")
 # These follow from a change.
 DERIVED = {"revision", "updated_at", "subtotal", "total", "has_draft", "quote", "quantities"}
+# The design's heading is translated, so its first change adds this warning.
+EDITED_HEADING: Object = {
+    "pointer": "/home/0/settings/title",
+    "code": "outdated_translation",
+    "detail": "this text has changed: review it under Content > Translations",
+}
 
 
 def write_back_all(client: Client, today: Client, target_of: Callable[[str], str]) -> None:
@@ -71,6 +77,8 @@ def write_back(client: Client, today: Client, method: str, target: str, place: l
     expected, read = today.ok("GET", target), client.call("GET", target)
     for resource in (expected, read.body):
         change(resource, place)
+    if place[0] == "design" and EDITED_HEADING not in as_list(expected["warnings"]):
+        expected["warnings"] = [*as_list(expected["warnings"]), EDITED_HEADING]
     body = read.body[place[0]] if place[0] in WRAPPERS else as_request(target, read.body)
     schema = client.document.body(client.operation(method, target)["requestBody"])
     client.ok(method, target, client.writable(schema, body), read.etag)
