@@ -97,7 +97,9 @@ impl Authority {
     /// Returns the root of the certificates that the authority issues.
     async fn root(&self) -> Result<Certificate> {
         let asked = client().tls_certs_only([self.api.clone()]).build()?;
-        let root = asked.get(format!("https://{AUTHORITY}:15000/roots/0")).send().await?;
+        // Pebble may open this port later than the one for ACME.
+        let ask = || async { asked.get(format!("https://{AUTHORITY}:15000/roots/0")).send().await.ok() };
+        let root = wait::until("the authority's root", Duration::from_secs(60), ask).await?;
         Ok(Certificate::from_pem(&root.error_for_status()?.bytes().await?)?)
     }
 
