@@ -13,7 +13,7 @@ pub const MAX_ACTIVE_FONT_BYTES: u64 = 64_000_000;
 table!(
     /// The fallback fonts: one record.
     FontsTable: () => Fonts,
-    audit: Redacted(|()| "invoice-fonts".into(), |fonts| fonts.0.iter_mut().for_each(|font| font.pieces.clear())),
+    audit: Redacted(|()| "invoice-fonts".into(), Fonts::clear_hashes),
     secrets: None, files: Private(|fonts| fonts.0.into_iter().flat_map(|font| font.pieces).collect()), personal: None;
 );
 
@@ -53,5 +53,12 @@ impl Fonts {
 
     pub fn get(&self, hash: &FileHash) -> Option<&Font> {
         self.0.iter().find(|font| font.hash == *hash)
+    }
+
+    fn clear_hashes(&mut self) {
+        for font in &mut self.0 {
+            font.hash = FileHash::default();
+            font.pieces.clear();
+        }
     }
 }
