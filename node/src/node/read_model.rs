@@ -57,7 +57,7 @@ impl Node {
 fn percent_built(phase: &Phase) -> u8 {
     match phase {
         Phase::Ready => 100,
-        // Records that are added during a rebuild count as done, but not in the total.
+        // Indexes and sums follow the last record.
         Phase::Rebuilding { done, total } => (done * 100).checked_div(*total).unwrap_or(0).min(99) as u8,
         Phase::Failed(_) | Phase::Off => 0,
     }
