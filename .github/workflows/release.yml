@@ -104,12 +104,11 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - name: Install rpmbuild, umoci, Python and the toolchain of rust-toolchain.toml
+      - name: Install rpmbuild, umoci and the toolchain of rust-toolchain.toml
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends python3 rpm umoci
+          apt-get install --yes --no-install-recommends rpm umoci
           rustup toolchain install
-          rustup component add llvm-tools
       - name: Build the packages and the image
         # The checkout belongs to another user than the container's, so git needs safe.directory.
         run: |
@@ -117,7 +116,6 @@ jobs:
           export SOURCE_DATE_EPOCH
           packaging/build target/packages
           BIN=target/dist SOURCE_URL=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY packaging/image target/packages
-          cp target/pgo/shopnode.profdata "target/packages/shopnode-${GITHUB_REF_NAME#v}.$(uname -m).profdata"
       - name: Install the .deb, unpack the image, and check the versions
         run: |
           version=${GITHUB_REF_NAME#v}
