@@ -25,9 +25,8 @@ class Bench:
     directory: Path
     rounds: int = 3
     seconds: float = 8.0
-    #: Numbers of concurrent clients; `some_clients` is a shorter list for rows that need fewer.
+    #: Numbers of concurrent clients.
     clients: list[int] = field(default_factory=lambda: [1, 16, 64, 256])
-    some_clients: list[int] = field(default_factory=lambda: [16, 64])
     skus: int = 10_000
     #: The number of orders in a sale of the row `whole-order`, and of visitors in `drop`.
     sale: int = 10_000
@@ -59,13 +58,13 @@ class Bench:
     @classmethod
     def quick(cls, directory: Path) -> "Bench":
         """Makes the settings for a run of a few minutes."""
-        return cls(directory, seconds=2.0, clients=[1, 64], some_clients=[64], sale=5_000, grown_orders=200_000, small_orders=20_000,
+        return cls(directory, seconds=2.0, clients=[1, 64], sale=5_000, grown_orders=200_000, small_orders=20_000,
                    orders=10_000, kills=3, soak_seconds=20.0, log_bytes=10**8, max_photos=20, steady_seconds=20.0, imported_products=500)
 
     @classmethod
     def smoke(cls, directory: Path) -> "Bench":
         """Makes the settings for a test that every row produces figures. The figures themselves mean nothing."""
-        return cls(directory, rounds=1, seconds=1.0, clients=[4], some_clients=[4], skus=20, sale=50, grown_orders=500, small_orders=50,
+        return cls(directory, rounds=1, seconds=1.0, clients=[4], skus=20, sale=50, grown_orders=500, small_orders=50,
                    orders=50, kills=1, soak_seconds=2.0, log_bytes=10**5, max_photos=2, round_trips_ms=[30], steady_seconds=2.0,
                    imported_products=20)
 
@@ -95,7 +94,7 @@ class Row:
     run: Callable[[Bench], list[Figure]]
     #: The Debian packages that the row needs, by the program that each brings.
     packages: dict[str, str] = field(default_factory=dict)
-    #: Programs that must be built besides the released binary: names of `harness.load.FURTHER`, or `EARLIER`.
+    #: Programs that must be built besides the released binary: `providers` or `history`.
     programs: tuple[str, ...] = ()
     #: The value of its figures in the column "row", if that is not the row's name here.
     heading: str = ""

@@ -13,34 +13,23 @@ ROOT = Path(__file__).resolve().parents[3]
 #: something out.
 PROFILE = os.environ.get("SHOPNODE_BENCH_PROFILE", "dist")
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve() / PROFILE
-CARGO = ["cargo", "build", "--profile", PROFILE, "--locked"]
 #: A switch is on when its value is True. An option whose value is None is left out.
 Option = str | float | bool | None
-#: Programs that some rows need besides the released binary and the generator. They are built separately, so
-#: that they change nothing in the released binary.
-FURTHER = {
-    "commits": ["-p", "shopnode-commits"], "cost": ["-p", "shop", "--example", "cost"], "price": ["-p", "shop", "--example", "price"],
-    # With the node's package, the libraries have the same features as for the node, and are not built again.
-    "providers": ["-p", "shopnode", "-p", "shopnode-providers", "--bin", "shopnode-providers"],
-    "history": ["-p", "shopnode", "-p", "shopnode-history", "--bin", "shopnode-history"],
-}
-#: The node of the last release.
-EARLIER = "shopnode-earlier"
+#: With the packages that ship, the libraries have the same features in every build, and are compiled once.
+CARGO = ["cargo", "build", "--profile", PROFILE, "--locked", "-p", "shopnode", "-p", "shopctl"]
 
 
 def build(further: Collection[str] = ()) -> None:
     """Builds the released binary, the generator, and the programs that rows need besides."""
-    command = [str(ROOT / "packaging" / "compile")] if PROFILE == "dist" else [*CARGO, "-p", "shopnode", "--bin", "shopnode"]
+    command = [str(ROOT / "packaging" / "compile")] if PROFILE == "dist" else [*CARGO, "--bin", "shopnode"]
     subprocess.run(command, cwd=ROOT, check=True)
     build_tools(further)
 
 
 def build_tools(further: Collection[str]) -> None:
-    """As [`build`], without the released binary."""
-    for what in (["-p", "shopnode-tests", "--bin", "shopnode-load"], *(FURTHER[name] for name in sorted(further) if name != EARLIER)):
-        subprocess.run([*CARGO, *what], cwd=ROOT, check=True)
-    if EARLIER in further:
-        subprocess.run([ROOT / "tests" / "earlier", f"--{PROFILE}"], check=True, stdout=subprocess.DEVNULL)
+    """As [`build`], without the released binary. `further` has names of folders in `tests/bench`."""
+    others = [f"--{option}=shopnode-{name}" for name in further for option in ("package", "bin")]
+    subprocess.run([*CARGO, "-p", "shopnode-tests", "--bin", "shopnode-load", *others], cwd=ROOT, check=True)
 
 
 def _arguments(command: list[str], options: Mapping[str, Option]) -> list[str]:

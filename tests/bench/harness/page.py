@@ -27,7 +27,7 @@ machines.
 
 - Servers, clients and baseline systems share the machine's CPUs, so throughput is limited by their combined CPU time.
 - In each round, every subject is put under load in turn for a few seconds, after the others have come to rest. Work that a subject defers, such as
-  that of the read model, counts towards its CPU time and bytes, except in the tables of 0.3.0. Rates leave it out, unless a section says otherwise.
+  that of the read model, counts towards its CPU time and bytes. Rates leave it out, unless a section says otherwise.
 - A figure is the median of the rounds, with the range in brackets.
 - Each client has one connection and one request in flight. Latency is measured from the first byte sent to the last byte received.
 - *Compared* is the factor by which a subject outperforms its baseline. It divides their medians. A note below a table can differ from it,

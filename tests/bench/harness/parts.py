@@ -24,7 +24,7 @@ PARTS = [
     ("Raft", r"openraft|raft|openraft_rt"),
     ("forwarding", r"shopnode(_cluster)?::(replica::proposer|peers)"),
     ("HTTP", (r"hyper|hyper_util|axum|axum_core|tower|tower_http|http|http_body|http_body_util|httparse|httpdate|h2|matchit|"
-              r"shopnode(_(?!load|commits)\w+)?")),
+              r"shopnode(_(?!load)\w+)?")),
     ("task switching", r"tokio|mio|futures|futures_util|futures_channel|crossbeam|parking_lot|std::sys|std::thread"),
 ]
 _COMPILED = [(part, re.compile(rf"(?:{pattern})(?:::|$)")) for part, pattern in PARTS]

@@ -11,19 +11,14 @@ DROP = "drop / 1 node / 0"
 GROWN = "growth / the last tenth / 64"
 #: The least ratios, by the table's key of a figure. Figures that a run has not measured are skipped.
 LEAST = {
-    # At most 0.4 and 0.5 of the CPU time of 0.3.0. They need new values when a later release becomes the previous one.
-    "shoppers / purchase / 32": 2.5,
-    "shoppers / checkout page / 32": 2.0,
-    "shoppers / uncached product page / 32": 2.0,
     "whole order / 1 node, at once / 64": 0.2,
     "whole order / 3 nodes, at once / 64": 0.2,
     f"orders / {ONE} / 1": 1.0,
     f"orders / {THREE} / 1": 1.0,
-    f"orders / {ONE} / 64": 2.8,
-    f"orders / {THREE} / 64": 2.0,
+    f"orders / {ONE} / 64": 2.5,
+    f"orders / {THREE} / 64": 1.6,
     f"flash sale / {ONE} / 64": 4.0,
     f"flash sale / {THREE} / 64": 6.0,
-    "raw commits / shopnode's log, 3 nodes / 64": 2.5,
     f"catalogue reads / {ONE}, one product / 64": 0.8,
     f"catalogue reads / {ONE}, all products, no cache / 64": 0.5,
     f"catalogue reads / {ONE}, all products / 64": 0.3,

@@ -1,13 +1,10 @@
 """The rows of the table, in their order."""
 
 from harness.bench import Row
-from harness.load import EARLIER
 from rows import (
     alongside,
     archive,
     catalogue,
-    commits,
-    cost,
     distance,
     drop,
     elections,
@@ -20,11 +17,8 @@ from rows import (
     learners,
     orders,
     overload,
-    previous,
-    pricing,
     read_model,
     search_quality,
-    senders,
     shoppers,
     sign_ins,
     storefront,
@@ -33,16 +27,15 @@ from rows import (
 )
 
 ROWS = {
-    "shoppers": Row(shoppers.run, programs=("providers", EARLIER)),
+    "shoppers": Row(shoppers.run, programs=("providers",)),
     "drop": Row(drop.run, programs=("providers",)),
     "whole-order": Row(whole_order.run, programs=("providers",), heading=whole_order.ROW),
     "orders": Row(orders.orders, orders.PACKAGES),
     "flash": Row(orders.flash, orders.PACKAGES, heading="flash sale"),
-    "commits": Row(commits.run, commits.PACKAGES, ("commits",), "raw commits"),
     "catalogue": Row(catalogue.run, catalogue.PACKAGES, heading="catalogue reads"),
     "learners": Row(learners.run),
     "storefront": Row(storefront.run, storefront.PACKAGES),
-    "failover": Row(failover.run, failover.PACKAGES, ("commits",), "fail-over"),
+    "failover": Row(failover.run, failover.PACKAGES, heading="fail-over"),
     "floating": Row(floating.run, floating.PACKAGES, heading=floating.ROW),
     "elections": Row(elections.run),
     "distance": Row(distance.run, distance.PACKAGES, ("history",)),
@@ -53,15 +46,10 @@ ROWS = {
     "replay": Row(archive.replay),
     "idle": Row(idle.run),
     "images": Row(images.run, images.PACKAGES),
-    "cost": Row(cost.run, programs=("cost",)),
     "sign-ins": Row(sign_ins.run),
-    "senders": Row(senders.run),
     "overload": Row(overload.run),
     "keeping": Row(telemetry.keeping),
     "search": Row(telemetry.search, heading="log search"),
     "read-model": Row(read_model.run, heading="read model"),
-    "priced": Row(pricing.orders, programs=(EARLIER,)),
-    "previous": Row(previous.run, programs=(EARLIER,), heading=previous.ROW),
-    "large-cart": Row(pricing.large_cart, programs=("price",), heading="large cart"),
     "search-quality": Row(search_quality.run, heading=search_quality.ROW),
 }

@@ -8,7 +8,6 @@ from harness.bench import Bench
 from harness.case import Case, interleaved
 from harness.figures import Figure, Sample
 from subjects import etcd
-from subjects.commits import Commits
 from subjects.etcd import Etcd
 from subjects.shop import Shop
 
@@ -29,13 +28,10 @@ def run(bench: Bench) -> list[Figure]:
     """
     fast = {"SHOPNODE_RAFT__PROFILE": "fast"}
     with bench.open(Shop, "shop-lan", 3, 100) as shop, bench.open(Shop, "shop-fast", 3, 100, fast) as quick, \
-            bench.open(Commits, "commits-lan") as log, bench.open(Commits, "commits-fast", 3, ["--fast"]) as quick_log, \
             bench.open(Etcd, "etcd-3") as theirs:
         cases = [
             _case("shopnode, orders, default profile", _Orders(shop)),
             _case("shopnode, orders, fast profile", _Orders(quick)),
-            _case("shopnode's log, puts, default profile", _Puts(log)),
-            _case("shopnode's log, puts, fast profile", _Puts(quick_log)),
             _case(ETCD, _Puts(theirs), beside=None),
         ]
         return interleaved(cases, bench.kills, BEFORE + AFTER)
@@ -67,7 +63,7 @@ class _Orders:
 
 
 class _Puts:
-    def __init__(self, servers: Commits | Etcd) -> None:
+    def __init__(self, servers: Etcd) -> None:
         self.servers = servers
         self.leader, self.kill = servers.leader, servers.kill
 
@@ -76,7 +72,4 @@ class _Puts:
         self.servers.until_serving(place)  # which it does when it has caught up: without it the next leader has no majority
 
     def start(self, seconds: float, through_failures: bool) -> subprocess.Popen[str]:
-        # Without failures only the leader gets requests: the other nodes of the bare log reject them.
-        servers = self.servers
-        to = servers.addresses() if through_failures else servers.address(servers.leader())
-        return load.start("put", seconds, to=to, clients=CLIENTS, through_failures=through_failures)
+        return load.start("put", seconds, to=self.servers.addresses(), clients=CLIENTS, through_failures=through_failures)

@@ -20,8 +20,7 @@ def orders(bench: Bench) -> list[Figure]:
 
     Each order is a `POST /store/v1/orders` with an access token and a new idempotency key. Requests are spread across all nodes. The nodes use
     the default configuration: fsync before the response, with digests and tracing enabled. PostgreSQL runs one function in one round trip
-    (`tests/bench/subjects/orders.sql`), called by pgbench with prepared statements, which is its most efficient setup. *Single statements* runs
-    the same steps in twelve round trips, as most applications do.
+    (`tests/bench/subjects/orders.sql`), called by pgbench with prepared statements, which is its most efficient setup.
 
     The orders are placed, but not charged or confirmed: they use the `manual` provider, as for a bank transfer, and the nodes have no mail
     server. [Whole order](#whole-order) includes both.
@@ -40,10 +39,6 @@ def orders(bench: Bench) -> list[Figure]:
                 _postgres("orders", "PostgreSQL alone", alone, clients, "orders"),
                 _postgres("orders", "PostgreSQL, 2 synchronous standbys", replicated, clients, "orders"),
             ]
-        cases += [
-            _postgres("orders", "PostgreSQL, 2 synchronous standbys, single statements", replicated, clients, "statements")
-            for clients in bench.some_clients
-        ]
         return interleaved(cases, bench.rounds, bench.seconds)
 
 
@@ -67,10 +62,6 @@ def flash(bench: Bench) -> list[Figure]:
                 _postgres("flash sale", "PostgreSQL alone, pgbouncer", alone, clients, "flash", True),
                 _postgres("flash sale", "PostgreSQL, 2 synchronous standbys, pgbouncer", replicated, clients, "flash", True),
             ]
-        cases += [
-            _postgres("flash sale", "PostgreSQL, 2 synchronous standbys", replicated, clients, "flash")
-            for clients in bench.clients
-        ]
         return interleaved(cases, bench.rounds, bench.seconds)
 
 

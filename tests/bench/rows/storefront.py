@@ -16,7 +16,7 @@ PACKAGES = nginx.PACKAGES
 ROW, CACHED, UNCACHED, NGINX = "storefront", "shopnode, cached", "shopnode, no cache", "nginx, one file"
 PAGE = "/products/shirt-30"
 CLIENTS = 64
-MIN_OF_NGINX, MAX_UNCACHED_CPU_MS = 0.7, 1
+MIN_OF_NGINX, MAX_UNCACHED_CPU_MS = 0.9, 1
 UNLIMITED = {"SHOPNODE_RATE_LIMIT__ENABLED": "false"}
 COLOURS = {"Sand": "#d8c8a8", "Moss": "#5b6b4f", "Ink": "#26303f"}
 
@@ -27,12 +27,12 @@ def run(bench: Bench) -> list[Figure]:
     The product has 12 variants, 3 images and 1.5 kB of HTML as its description. Its page has four related products like it, and a menu of six
     collections. Neither server compresses. The rate limit is off, because all requests come from one address.
 
-    The benchmark fails if the cached page has less than 0.7 of nginx's throughput, or if an uncached one takes 1 ms of CPU time or more.
+    The benchmark fails if the cached page has less than 0.9 of nginx's throughput, or if an uncached one takes 1 ms of CPU time or more.
     """
     with bench.open(Shop, "shop", 1, 0, UNLIMITED) as cached, \
             bench.open(Shop, "shop-no-cache", 1, 0, {**UNLIMITED, "SHOPNODE_CACHE__MEMORY_MB": "0"}) as uncached:
-        _fill(uncached)
-        page = _fill(cached)
+        fill(uncached)
+        page = fill(cached)
         with bench.open(Nginx, "nginx", page) as files:
             served = Case(ROW, NGINX, CLIENTS, _get(f"127.0.0.1:{files.port}", "/product.json"), files.roles)
             hit, miss = (Case(ROW, subject, CLIENTS, _get(shop.addresses(), PAGE), shop.roles, NGINX)
@@ -44,7 +44,7 @@ def run(bench: Bench) -> list[Figure]:
     return figures
 
 
-def _fill(shop: Shop) -> bytes:
+def fill(shop: Shop) -> bytes:
     """Returns the page."""
     def euros(amount: int) -> dict[str, object]:
         return {"amount": amount, "currency": "EUR"}

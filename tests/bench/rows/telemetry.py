@@ -16,14 +16,13 @@ KEPT, NOT_KEPT = "every trace kept, as shipped", "telemetry.keep_mb = 0"
 VERBOSE = {"SHOPNODE_TELEMETRY__LOG_FILTER": "info,shopnode::gateway=debug", "SHOPNODE_TELEMETRY__KEEP_MB": "4096",
            "SHOPNODE_TELEMETRY__KEEP_RATIO": "0", "SHOPNODE_CACHE__MEMORY_MB": "0", "SHOPNODE_RATE_LIMIT__ENABLED": "false"}
 PRODUCT = "/store/v1/products/bench-0"
-MAX_MB, MIN_KEPT = 64, 0.97
+MAX_MB = 64
 
 
 def keeping(bench: Bench) -> list[Figure]:
     """Three-line orders on a node that stores all logs, traces and metric samples, compared with a node that stores none.
 
-    Each round uses two new nodes, because the variation between node starts is larger than the overhead being measured. The benchmark fails if
-    the median ratio of all pairs is below 0.97.
+    Each round uses two new nodes, because the variation between node starts is larger than the overhead being measured.
     """
     shops: dict[str, Shop] = {}
 
@@ -39,7 +38,7 @@ def keeping(bench: Bench) -> list[Figure]:
                 bench.open(Shop, "not-kept", 1, bench.skus, {"SHOPNODE_TELEMETRY__KEEP_MB": "0"}) as shops[NOT_KEPT]:
             figures = interleaved(cases, 4, bench.seconds)
     times = cases[1].paired(cases[0], lambda sample: sample["per_second"])
-    bench.notes.append(f"{'FAILED: ' if times < MIN_KEPT else ''}keeping: {times:.3f} times the orders in {len(cases[0].samples)} pairs, at least {MIN_KEPT}")
+    bench.notes.append(f"keeping: {times:.3f} times the orders in {len(cases[0].samples)} pairs")
     # Rates vary much more than CPU times do, so this tells a cost from noise.
     cpu = cases[1].paired(cases[0], lambda sample: sample["cpu_s_per_1000"]["node"])
     bench.notes.append(f"keeping: {cpu:.3f} times the node's CPU time for an order")

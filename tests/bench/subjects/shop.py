@@ -180,18 +180,6 @@ class Shop:
     def stop(self, number: int) -> None:
         processes.stop(self.nodes[number]["process"])
 
-    def remove(self, number: int) -> None:
-        """Removes a node permanently, and ends it."""
-        def removed() -> bool:
-            try:
-                self.call("DELETE", f"/admin/v1/cluster/nodes/{self.id_of(number)}")
-                return True
-            except RuntimeError:
-                return False
-        processes.until("a node to be removed", removed, 60, pause=0.2)
-        self.kill(number)
-        del self.nodes[number]
-
     def _is_ready(self, node: Node) -> bool:
         try:
             with urllib.request.urlopen(f"http://{_address(node)}/readyz", timeout=2) as answer:
