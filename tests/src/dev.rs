@@ -77,9 +77,12 @@ pub(crate) fn build_directory() -> Result<PathBuf> {
     Ok(test.parent().and_then(Path::parent).context("a test lives in target/PROFILE/deps")?.to_owned())
 }
 
-/// Returns the path of a built binary.
+/// Returns the path of a built binary. Those that ship come from `SHOPNODE_TEST_BIN`, if that is set.
 pub fn binary(name: &str) -> Result<PathBuf> {
-    let path = build_directory()?.join(name);
+    let path = match std::env::var_os("SHOPNODE_TEST_BIN") {
+        Some(packaged) if matches!(name, "shopnode" | "shopctl") => Path::new(&packaged).join(name),
+        _ => build_directory()?.join(name),
+    };
     anyhow::ensure!(path.exists(), "{} is not built: run `cargo build --workspace`", path.display());
     Ok(path)
 }
