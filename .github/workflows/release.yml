@@ -149,7 +149,7 @@ jobs:
         with:
           merge-multiple: true
       - name: Write the checksums
-        run: sha256sum -- *.deb *.rpm *.oci.tar *.yaml *.profdata | tee SHA256SUMS
+        run: sha256sum -- *.deb *.rpm *.oci.tar *.yaml | tee SHA256SUMS
       - name: Push the image, under one name for both architectures
         run: |
           buildah manifest create shopnode
@@ -164,7 +164,7 @@ jobs:
       - name: Publish the release
         run: |
           gh release create "$GITHUB_REF_NAME" --verify-tag --title "shopnode ${GITHUB_REF_NAME#v}" --notes-file notes.md \
-            ./*.deb ./*.rpm ./*.oci.tar ./*.yaml ./*.profdata SHA256SUMS
+            ./*.deb ./*.rpm ./*.oci.tar ./*.yaml SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
