@@ -133,6 +133,7 @@ pub(crate) fn assign(
     let mut payments = Refundable::of(&draft.order, ctx.active_version);
     let amount = payments.deduct(owed);
     if amount == 0 {
+        payments.name_items(&draft.order, purpose);
         return assign_matching(ctx, draft, payments.assign(owed), cause, purpose);
     }
     classification::deduct(ctx, draft, cause, purpose.take(amount))?;
@@ -158,6 +159,7 @@ pub(super) fn assign_matching(
         updated_at: ctx.now,
         purpose: Some(purpose),
         origin: RefundOrigin::Assigned,
+        corrected_tax: adopted.corrected_tax.max(amount - value),
         repeats: Some(Vec::new()),
         ..adopted
     };

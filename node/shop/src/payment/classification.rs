@@ -51,7 +51,7 @@ impl Refund {
 }
 
 /// Items for which too little money was left have used such refunds already, so only the ledger's goodwill can be deducted.
-pub(super) fn deductible(order: &Order) -> i64 {
+pub(crate) fn deductible(order: &Order) -> i64 {
     let classified: i64 = order.refunds.iter().map(Refund::deductible).sum();
     let postings = order.ledger.iter().flat_map(|entry| &entry.postings);
     let goodwill: i64 = postings.filter(|it| it.subject == Subject::Goodwill).map(|it| -it.total()).sum();

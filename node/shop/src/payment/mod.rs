@@ -53,6 +53,7 @@ pub(crate) use adopt::{assign, set_tax_aside};
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
 pub use capabilities::Capabilities;
+pub(crate) use classification::deductible;
 pub use classification::{Classification, RefundClass};
 pub use commands::*;
 pub(crate) use connected::require_no_payment;

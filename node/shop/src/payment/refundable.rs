@@ -2,7 +2,7 @@
 
 use crate::order::Order;
 use crate::payment::settle::{refund_sequence, refundable_of};
-use crate::payment::{CurrencyRule, Provider, classification};
+use crate::payment::{CurrencyRule, Provider, Purpose, classification};
 
 /// What each payment of an order has left, and the refunds that were planned so far.
 pub(crate) struct Refundable {
@@ -22,6 +22,8 @@ pub(super) struct Unassigned {
     pub amount: i64,
     /// What it pays of items: its amount without the tax that was corrected since.
     pub value: i64,
+    /// Today's price of the items at hand, if they cost this refund's amount before their tax was corrected.
+    items: Option<i64>,
     /// An index of `payments`.
     payment: usize,
 }
@@ -48,6 +50,7 @@ impl Refundable {
                 position,
                 amount: refund.amount,
                 value: refund.amount - refund.corrected_tax,
+                items: None,
                 payment,
             })
         }));
@@ -66,12 +69,24 @@ impl Refundable {
         self
     }
 
+    /// Names the items of the next assignment. A refund from before a tax correction matches them by their price with tax,
+    /// because its `value` has the order's average rate, which may not be theirs.
+    pub fn name_items(&mut self, order: &Order, items: &Purpose) {
+        let (net, gross) = (items.total(), items.total() + order.corrected_tax_of(items));
+        // The tax of each line and of shipping can be rounded either way.
+        let tolerance = items.lines.len() as i64 + 1;
+        for refund in self.unassigned.iter_mut().filter(|refund| refund.value < refund.amount) {
+            refund.items = (net > 0 && (refund.amount - gross).abs() <= tolerance).then_some(net);
+        }
+    }
+
     /// Finds an adopted refund that is just what the shop would have sent for `owed` minor units: that amount, or all that
     /// its payment had left if another has the rest.
     pub(super) fn assign(&mut self, owed: i64) -> Option<Unassigned> {
         if storage::planted!("refund-paid-twice") {
             return None;
         }
+        let is_for_items = |refund: &Unassigned| refund.items == Some(owed);
         let is_equal = |&Unassigned { amount, value, payment, .. }: &Unassigned| {
             amount == owed
                 || (value == owed && value > 0)
@@ -83,9 +98,13 @@ impl Refundable {
         let found = self
             .unassigned
             .iter()
-            .position(is_equal)
+            .position(is_for_items)
+            .or_else(|| self.unassigned.iter().position(is_equal))
             .or_else(|| self.unassigned.iter().rposition(is_first_part))?;
-        let refund = self.unassigned.remove(found);
+        let mut refund = self.unassigned.remove(found);
+        if is_for_items(&refund) {
+            refund.value = refund.value.min(owed);
+        }
         self.assigned += refund.value;
         Some(refund)
     }

@@ -273,6 +273,14 @@ fn tax_correction(
     if let Some(amount) = refunded {
         (plan.amount, plan.refunded_before) = (amount, amount);
     }
+    // With several rates, the tax that is left depends on those items, and too high a refund could not be taken back.
+    let classes = ledger::by_class(sold, Subject::Goodwill).iter().filter(|class| class.has_amount()).count();
+    if classes > 1 && payment::deductible(order) > plan.refunded_before {
+        let detail = detail!(
+            "the tax depends on the items of an earlier refund: cancel or return them first, or classify it as goodwill"
+        );
+        return Err(conflict(detail).into());
+    }
     Ok(plan)
 }
 

@@ -18,7 +18,7 @@ use crate::payment::{
 };
 use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
-use crate::{Command, VERSIONS};
+use crate::{Code, Command, VERSIONS};
 
 /// Returns a payment of 19.98.
 fn paid() -> (Desk, PaymentId) {
@@ -84,8 +84,7 @@ fn after_a_tax_correction_an_earlier_refund_pays_only_its_net_amount() {
         if is_classified {
             desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
         }
-        let kind = AdjustmentKind::TaxCorrection(ExemptionProof::Certificate);
-        desk.harness.ok(AdjustOrder { order, kind, note: None, expected: None, if_revision: None });
+        desk.harness.ok(tax_correction(order));
         let before = desk.order(order);
         assert_eq!(before.refund_for_canceling(&[(line, 1)]), sent);
         desk.harness.ok(CancelUnits { order, lines: vec![(line, 1)] });
@@ -108,6 +107,58 @@ fn after_a_tax_correction_each_earlier_refund_finds_its_item() {
         desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
         assert_eq!(desk.order(order).refundable(), paid);
     }
+}
+
+/// Returns a paid order, of which the first line's price was refunded in the dashboard.
+fn first_line_refunded(prices: [(i64, Option<&str>); 2]) -> (Desk, OrderId) {
+    let mut desk = shop(IssueOn::Payment, german_tax(true));
+    desk.harness.active_version = VERSIONS.most;
+    for (name, (price, category)) in ["CUP", "JUG"].into_iter().zip(prices) {
+        sell(&mut desk, name, price, category);
+    }
+    let order = buy(&mut desk, to_berlin(&[("CUP", 1), ("JUG", 1)]));
+    hear(&mut desk, PaymentId::of(order, 1), None, "re_1", prices[0].0);
+    (desk, order)
+}
+
+fn tax_correction(order: OrderId) -> AdjustOrder {
+    let kind = AdjustmentKind::TaxCorrection(ExemptionProof::Certificate);
+    AdjustOrder { order, kind, note: None, expected: None, if_revision: None }
+}
+
+#[test]
+fn a_refund_matches_its_items_by_their_price_before_a_tax_correction() {
+    let mut prices =
+        vec![[(10_700, Some("reduced")), (17_850, None)], [(11_900, None), (16_050, Some("reduced"))]];
+    // With one rate, the refund's net amount and the item's can be rounded differently.
+    prices.extend((995..1_000).map(|price| [(price, None), (2_499, None)]));
+    for (prices, way) in prices.into_iter().flat_map(|prices| (0..5).map(move |way| (prices, way))) {
+        let (mut desk, order) = first_line_refunded(prices);
+        if way > 2 {
+            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        }
+        desk.harness.ok(tax_correction(order));
+        let before = desk.order(order);
+        // What the buyer has paid beyond the net price of the rest. Money that has left cannot be taken back.
+        let rest = before.reducible(1) + before.refundable_shipping();
+        let owed = (before.refundable() - rest).max(0);
+        if way == 0 {
+            assert_eq!(before.refund_for_canceling(&[(0, 1)]), owed, "{prices:?}");
+        }
+        desk.harness.ok(take_back(way, order, (0, 1), owed));
+        assert_eq!(before.refundable() - desk.order(order).refundable(), owed, "{prices:?} {way}");
+    }
+}
+
+#[test]
+fn with_two_rates_a_tax_correction_waits_for_the_items_of_a_refund() {
+    let (mut desk, order) = first_line_refunded([(11_900, None), (16_050, Some("reduced"))]);
+    desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
+    assert_eq!(desk.harness.refused(tax_correction(order)).code, Code::Conflict);
+    desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
+    desk.harness.ok(tax_correction(order));
+    let after = desk.order(order);
+    assert_eq!(after.refundable(), 15_000 + after.refundable_shipping());
 }
 
 #[test]
