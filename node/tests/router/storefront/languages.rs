@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use serde_json::{Value, json};
 use shopnode_gateway::testing::TestResponse;
 
-use super::{Shop, has};
+use super::{Shop, euros, has};
 
 const SWEDISH: &str =
     "[language]\nname = 'Svenska'\n[product]\nadd = 'Lägg i varukorgen'\n[invoice]\ninvoice = 'Faktura'";
@@ -172,6 +172,17 @@ async fn a_right_to_left_language_sets_the_direction() {
         has(&shop.browser().page(path).await, &["<html lang=\"ar\" dir=\"rtl\"", "/rtl.css"]);
     }
     assert!(!shop.browser().page("/").await.contains("dir=\"rtl\""));
+
+    // Beside the quantity 1, "100 g" would read as "g · 1 100".
+    let variant =
+        json!({"sku": "BAG", "options": {"Weight": "100 g"}, "prices": [euros(100)], "backorder": "allow"});
+    let bag = json!({"title": "Bag", "options": ["Weight"], "variants": [variant]});
+    shop.sell(bag).await;
+    let mut browser = shop.browser();
+    browser.get("/cart/BAG:1").await;
+    for path in ["/ar/cart", "/ar/checkout"] {
+        has(&browser.page(path).await, &["<bdi>100 g</bdi> · "]);
+    }
 }
 
 #[tokio::test]

@@ -119,7 +119,7 @@ async fn a_guest_requests_and_cancels_a_return_and_then_withdraws() {
     let requested = browser.post(&form, &[("units-0", "1"), ("reason-0", "damaged")]).await;
     assert_eq!(requested.header("location"), format!("{page}#returns"));
     let shown = browser.page(&page).await;
-    has(&shown, &["Return 1001-R1", "We are reviewing your request", "1 × Tea"]);
+    has(&shown, &["Return 1001-R1", "We are reviewing your request", "1 × <bdi>Tea</bdi>"]);
     browser
         .post(
             &format!("{page}/cancel-return"),
