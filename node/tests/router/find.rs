@@ -68,6 +68,8 @@ async fn the_console_finds_its_settings_in_both_languages() {
         ("change+logo", "settings/shop"),
         ("Lieferzeit", "settings/shipping"),
         ("Impressum", "pages"),
+        ("refund+limit", "settings/staff"),
+        ("One-Stop+Shop", "settings/tax"),
     ] {
         let link = format!("href=\"/console/{path}\"");
         assert!(results("*", words).await.contains(&link), "{words}");
