@@ -152,6 +152,10 @@ async fn a_finding_is_mailed_once_and_its_end_too_whichever_node_sends() -> Resu
         let ours = items(&mails["data"]).filter(|mail| mail["to"] == json!([OPERATOR]));
         ours.map(|mail| mail["subject"].to_string()).filter(|subject| subject.contains(&finding)).collect()
     };
+    // On a slow machine, the node was already reported between its join and its first start.
+    let is_resolved = |mails: &Value| subjects(mails).last().is_none_or(|it| it.contains("resolved"));
+    let earlier = subjects(&until(&dev.mail(), "/mail", is_resolved).await?).len();
+    let subjects = |mails: &Value| subjects(mails).split_off(earlier);
     dev.kill(mailing).await?;
     until(&dev.mail(), "/mail", |mails| !subjects(mails).is_empty()).await?;
     // Long enough for a second mail.
