@@ -311,7 +311,9 @@ fn canceled(order: &OrderView) -> String {
 
 fn partly_canceled(order: &OrderView) -> String {
     // The refunds of this cancellation were created by the same command that updated the order.
-    let is_new = |refund: &&RefundView| refund.created_at == order.updated_at;
+    let is_new = |refund: &&RefundView| {
+        refund.created_at == order.updated_at && refund.origin != RefundOrigin::Assigned
+    };
     let amount = order.refunds.iter().filter(is_new).map(|refund| refund.amount.amount).sum();
     let money = if amount == 0 {
         "nothing is refunded".to_owned()

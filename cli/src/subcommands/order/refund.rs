@@ -69,11 +69,14 @@ impl Refund {
         if self.dry_run {
             let answer = context.client.change(&op::PreviewOrderRefund.at([&id]), body).await?;
             return context.output.answer(&answer.body, |preview: &RefundPreview| {
+                let sent: i64 = preview.refunds.iter().map(|refund| refund.amount.amount).sum();
+                let money = |minor| Cell::money(Money::new(minor, preview.amount.currency));
                 vec![Table::details([
                     ("items", Cell::money(preview.items)),
                     ("shipping", Cell::money(preview.shipping)),
                     ("adjustment", Cell::money(preview.adjustment)),
-                    ("refund", Cell::money(preview.amount)),
+                    ("refunded before", money(preview.amount.amount - sent)),
+                    ("refund", money(sent)),
                     ("cancels the order", Cell::text(if preview.cancels_order { "yes" } else { "no" })),
                 ])]
             });

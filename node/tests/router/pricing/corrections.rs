@@ -50,6 +50,10 @@ async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
     }
     assert!(open(harness, &path).await.contains("form-return"));
 
+    let page = open(harness, &path.replace("return", "refund")).await;
+    let summary = submit(harness, &page, "refund", &[("shipped/=0", "3"), ("_action", "preview")]).await.text;
+    assert!(summary.contains("Refunded before") && summary.contains(">Refund €20.00</button>"), "{summary}");
+
     let mut body = units(0, 2);
     (body["receive"], body["refund"]) = (json!({}), json!({}));
     shop.act(&order, "returns", body).await;
