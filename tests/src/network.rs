@@ -2,9 +2,11 @@
 //! outside. It disappears with the test, however the test ends, because a namespace without a name lives only
 //! as long as a process in it.
 
+use std::fs::File;
 use std::future::Future;
 use std::net::Ipv4Addr;
 use std::os::fd::AsRawFd;
+use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
@@ -102,19 +104,44 @@ impl Machine {
     ///
     /// # Errors
     /// When the port is in use.
-    #[allow(unsafe_code, reason = "setns(2) has no safe wrapper in std")]
     pub fn listen(&self, port: u16) -> Result<tokio::net::TcpListener> {
-        let namespace = std::fs::File::open(format!("/proc/{}/ns/net", self.keeper.id()))?;
-        let bind = move || {
+        let listener = self.enter(move || std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port)))?;
+        listener.set_nonblocking(true)?;
+        Ok(tokio::net::TcpListener::from_std(listener)?)
+    }
+
+    /// Routes this machine's packets for these machines into a new TUN device, and returns it.
+    ///
+    /// # Errors
+    /// When the kernel has no `/dev/net/tun`.
+    pub fn divert(&self, to: &[Machine]) -> Result<File> {
+        let device = self.enter(open_tun).context("/dev/net/tun")?;
+        self.run(&["ip", "link", "set", "tun0", "txqueuelen", "10000", "up"])?;
+        let source = self.address.to_string();
+        for other in to.iter().filter(|other| other.address != self.address) {
+            self.run(&["ip", "route", "add", &other.address.to_string(), "dev", "tun0", "src", &source])?;
+        }
+        Ok(device)
+    }
+
+    /// Opens a socket or a device in this machine's network.
+    ///
+    /// # Errors
+    /// Those of `open`.
+    #[allow(unsafe_code, reason = "setns(2) has no safe wrapper in std")]
+    pub fn enter<T: Send + 'static>(
+        &self,
+        open: impl FnOnce() -> std::io::Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let namespace = File::open(format!("/proc/{}/ns/net", self.keeper.id()))?;
+        let inside = move || {
             // SAFETY: setns(2) takes integers, and changes the network of this short thread only.
             match unsafe { libc::setns(namespace.as_raw_fd(), libc::CLONE_NEWNET) } {
-                0 => std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port)),
+                0 => open(),
                 _ => Err(std::io::Error::last_os_error()),
             }
         };
-        let listener = std::thread::spawn(bind).join().ok().context("the thread has panicked")??;
-        listener.set_nonblocking(true)?;
-        Ok(tokio::net::TcpListener::from_std(listener)?)
+        Ok(std::thread::spawn(inside).join().ok().context("the thread has panicked")??)
     }
 
     /// Removes all cuts of this machine.
@@ -146,6 +173,21 @@ fn run(command: &mut Command) -> Result<()> {
     let done = command.stdin(Stdio::null()).output().with_context(|| format!("{command:?}"))?;
     ensure!(done.status.success(), "{command:?}: {}", String::from_utf8_lossy(&done.stderr));
     Ok(())
+}
+
+/// Creates a device for IP packets, as in Linux's `networking/tuntap.rst`. A network's first is named `tun0`.
+#[allow(unsafe_code, reason = "ioctl(2) has no safe wrapper in std")]
+fn open_tun() -> std::io::Result<File> {
+    let device =
+        File::options().read(true).write(true).custom_flags(libc::O_NONBLOCK).open("/dev/net/tun")?;
+    // SAFETY: all zeros are a valid `ifreq`.
+    let mut request: libc::ifreq = unsafe { std::mem::zeroed() };
+    request.ifr_ifru.ifru_flags = (libc::IFF_TUN | libc::IFF_NO_PI) as libc::c_short;
+    // SAFETY: TUNSETIFF reads and writes one `ifreq`, which outlives the call.
+    match unsafe { libc::ioctl(device.as_raw_fd(), libc::TUNSETIFF, &raw mut request) } {
+        0 => Ok(device),
+        _ => Err(std::io::Error::last_os_error()),
+    }
 }
 
 #[allow(unsafe_code, reason = "unshare(2) has no safe wrapper in std")]

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::{Result, anyhow, bail, ensure};
 use clap::{Args, Parser};
-use net::sim::Random;
+use net::sim::{Link, Random};
 use shopnode_tests::disk::leave_the_machines_mounts;
 use shopnode_tests::network::with_network;
 
@@ -123,6 +123,12 @@ struct Processes {
     /// The binary to test (default: shopnode beside this program)
     #[arg(long)]
     program: Option<PathBuf>,
+    /// Put the machines so far apart, on links with 20 Mbit/s and 1% loss
+    #[arg(long, value_name = "MS")]
+    round_trip: Option<u64>,
+    /// Never end the first node, and check that its memory and descriptors level off
+    #[arg(long)]
+    spare_one: bool,
 }
 
 fn main() -> ExitCode {
@@ -284,6 +290,7 @@ fn on_processes(
 ) -> Result<()> {
     /// The attempts at faults that have not struck when the run is otherwise over.
     const EXTRA: usize = 40;
+    ensure!(!options.spare_one || options.nodes >= 3, "--spare-one needs at least three nodes");
     let program = options
         .program
         .clone()
@@ -311,10 +318,14 @@ fn on_processes(
         is_old: false,
         connects: false,
         heals_each,
+        spared: options.spare_one.then_some(0),
         disasters: Vec::new(),
     };
     let result = with_network(|network| async {
         let platform = Real::new(&program, home.path(), disks.clone(), network)?;
+        if let Some(round_trip_ms) = options.round_trip {
+            platform.spread(Link::new(round_trip_ms, 20, 10), options.seed)?;
+        }
         let counts = tokio::task::LocalSet::new()
             .run_until(scenario::run(platform, disks, home.path(), plan, next_fault))
             .await?;

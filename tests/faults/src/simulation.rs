@@ -200,6 +200,7 @@ fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
             is_old: false,
             connects: connects(bug),
             heals_each: false,
+            spared: None,
         },
         faults,
     )
@@ -228,6 +229,7 @@ fn full_plan(seed: u64, bug: Option<&str>, random: &mut Random) -> (Plan, Vec<Fa
             is_old: faults.contains(&Fault::Upgrade),
             connects: connects(bug),
             heals_each: false,
+            spared: None,
         },
         faults,
     )

@@ -27,6 +27,7 @@ mod read_model_agrees;
 pub mod ready_sells;
 pub mod repeated_keys;
 mod stock_conserved;
+pub mod usage_levels_off;
 
 use anyhow::{Context, Result};
 use serde_json::Value;

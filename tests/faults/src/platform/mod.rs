@@ -2,6 +2,7 @@
 
 pub mod links;
 mod real;
+mod relay;
 mod simulated;
 
 use std::path::Path;
@@ -57,6 +58,10 @@ pub trait Platform {
     /// `None` is a healthy disk.
     fn set_sync_time(&mut self, machine: usize, time: Option<Duration>) -> Result<()>;
 
+    /// Returns `None` in a simulation.
+    fn process_id(&self, _machine: usize) -> Option<u32> {
+        None
+    }
     /// Does nothing outside a simulation.
     fn set_clock(&mut self, _machine: usize, _ahead_ms: i64) {}
     /// Lets time pass at once, on all machines. Returns `false` outside a simulation.

@@ -6,11 +6,12 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use net::sim::{Link, Random};
 use shopnode_tests::dev::signal;
 use shopnode_tests::network::{Machine, Network};
 use tokio::net::TcpListener;
 
-use super::{Exit, MACHINES, Noise, Platform};
+use super::{Exit, MACHINES, Noise, Platform, relay};
 use crate::disk::{self, Disks};
 
 pub struct Real {
@@ -31,6 +32,11 @@ impl Real {
             machines,
             nodes: Default::default(),
         })
+    }
+
+    /// Puts a lasting link between each two machines.
+    pub fn spread(&self, link: Link, seed: u64) -> Result<()> {
+        relay::start(&self.machines, link, Random::new(seed))
     }
 
     fn command(&self, machine: usize, arguments: &[&str]) -> Command {
@@ -54,7 +60,7 @@ impl Real {
     }
 
     fn signal(&self, machine: usize, number: i32) -> Result<()> {
-        Ok(signal(self.nodes[machine].as_ref().context("the node is not running")?.id() as i32, number)?)
+        Ok(signal(self.process_id(machine).context("the node is not running")? as i32, number)?)
     }
 }
 
@@ -92,6 +98,10 @@ impl Platform for Real {
         command.env("NOTIFY_SOCKET", self.logs.join("no-socket")).stdout(log.try_clone()?).stderr(log);
         self.nodes[machine] = Some(command.spawn()?);
         Ok(())
+    }
+
+    fn process_id(&self, machine: usize) -> Option<u32> {
+        self.nodes[machine].as_ref().map(Child::id)
     }
 
     fn stop(&mut self, machine: usize) -> Result<()> {

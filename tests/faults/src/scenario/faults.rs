@@ -99,6 +99,11 @@ impl Fault {
     pub fn name(self) -> String {
         format!("{self:?}")
     }
+
+    fn may_end_a_node(self) -> bool {
+        use Fault::*;
+        matches!(self, Crash | Restart | NodeRemoved) || (Fault::OF_DISKS.contains(&self) && self != SlowDisk)
+    }
 }
 
 impl<P: Platform> Scenario<P> {
@@ -106,7 +111,10 @@ impl<P: Platform> Scenario<P> {
     pub(super) async fn strike(&mut self, fault: Fault) -> Result<()> {
         let leader = if self.random.chance(600) { self.leader().await? } else { None };
         let any = self.pick(&self.members());
-        let machine = leader.unwrap_or(any);
+        let mut machine = leader.unwrap_or(any);
+        if self.spared == Some(machine) && fault.may_end_a_node() {
+            machine = self.pick(&self.unspared());
+        }
         self.say(format!("{fault:?} at machine {machine}"));
         // Clients lose the responses to charges by their choice of card. Refunds have no such choice.
         self.providers
@@ -116,6 +124,10 @@ impl<P: Platform> Scenario<P> {
         let has_struck = self.cause(fault, machine).await?;
         self.trade.count(&fault.name(), has_struck.into());
         self.wait_between(300, 2_500).await
+    }
+
+    fn unspared(&self) -> Vec<usize> {
+        self.members().into_iter().filter(|machine| Some(*machine) != self.spared).collect()
     }
 
     pub(super) fn pick<T: Copy>(&mut self, from: &[T]) -> T {
@@ -149,7 +161,7 @@ impl<P: Platform> Scenario<P> {
                 let changes = self.random.below(40);
                 return self.fail_disk(machine, Command::LosePowerAfter { changes }, true).await;
             }
-            Fault::Blackout => self.cut_power(&self.members())?,
+            Fault::Blackout => self.cut_power(&self.unspared())?,
             Fault::LongBlackout => {
                 self.cut_power(&self.members())?;
                 let length = self.millis(31 * 60_000, 90 * 60_000);
@@ -246,8 +258,10 @@ impl<P: Platform> Scenario<P> {
                 self.recover().await?;
                 self.add(free).await?;
             }
-            // A damaged node needs two others.
-            Fault::NodeRemoved if others.len() > if self.suspect.is_some() { 2 } else { 0 } => {
+            // A damaged node needs two others. So does a spared one, to meet every fault.
+            Fault::NodeRemoved
+                if others.len() > if self.suspect.or(self.spared).is_some() { 2 } else { 0 } =>
+            {
                 self.recover().await?;
                 // The others have had no time to copy these by themselves.
                 self.trade.upload().await?;

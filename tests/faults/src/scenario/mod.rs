@@ -23,6 +23,7 @@ pub use self::faults::Fault;
 pub use self::lasting::OBSERVED;
 use self::operator::Slot;
 use crate::disk::Disks;
+use crate::invariants::usage_levels_off::{self, Usage};
 use crate::invariants::{
     self, Evidence, digests_agree, files_readable, no_write_lost, one_charge, one_email, one_label,
     outcomes_resolved,
@@ -51,6 +52,8 @@ pub struct Plan {
     pub connects: bool,
     /// Whether everything heals after each fault, so that faults never overlap.
     pub heals_each: bool,
+    /// A machine whose node no fault ends, so that a leak shows.
+    pub spared: Option<usize>,
     /// With any, the shop makes backups. At the end each strikes, all machines are lost, and the shop is restored.
     pub disasters: Vec<DestinationFault>,
 }
@@ -65,6 +68,7 @@ struct Scenario<P> {
     slots: [Slot; MACHINES],
     /// The one machine whose files may be damaged. With more, a majority could be lost.
     suspect: Option<usize>,
+    spared: Option<usize>,
     is_old: bool,
     connects: bool,
     /// The number of acknowledged writes that were read back.
@@ -101,6 +105,7 @@ pub async fn run<P: Platform>(
         admin,
         slots,
         suspect,
+        spared: plan.spared,
         is_old,
         connects: plan.connects,
         verified,
@@ -108,12 +113,17 @@ pub async fn run<P: Platform>(
     };
     scenario.open(plan.nodes).await.context("while opening the shop")?;
     let (trade, clients) = (scenario.trade.clone(), scenario.trade.begin());
+    let spared = plan.spared.and_then(|machine| scenario.platform.process_id(machine));
+    let mut usage = Usage::default();
 
     while let Some(fault) = {
         let counts = trade.history.borrow().counts.clone();
         next_fault(&counts)
     } {
         scenario.wait_between(200, 1_500).await?;
+        if let Some(pid) = spared {
+            usage.sample(pid)?;
+        }
         scenario.strike(fault).await.with_context(|| format!("during {fault:?}"))?;
         if plan.heals_each {
             scenario.recover().await?;
@@ -132,6 +142,9 @@ pub async fn run<P: Platform>(
         })
         .await?;
     scenario.check().await?;
+    if plan.spared.is_some() {
+        usage_levels_off::check(&usage)?;
+    }
     for fault in plan.disasters {
         scenario.survive(fault, &passphrase).await.with_context(|| format!("after {}", fault.name()))?;
     }
