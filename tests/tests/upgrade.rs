@@ -3,6 +3,7 @@
 //!
 //! `./tests/earlier` builds the earlier program; without it these tests fail.
 
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -148,12 +149,36 @@ async fn upgrade_all(cluster: &mut Cluster, buyers: &Buyers) -> Result<()> {
         cluster.start_again(place)?;
         std::fs::write(dir.path().join(format!("installed-{id}")), "")?;
         upgraded.push(id);
+        let is_next_drained = || {
+            let mut waiting = cluster.members.iter().filter(|member| !upgraded.contains(&member.id));
+            waiting.any(|member| dir.path().join(format!("drained-{}", member.id)).exists())
+        };
+        rebuilt(cluster, id, is_next_drained).await?;
     }
     told.await??.ended(0)?;
     ensure!(upgraded.last() == Some(&leader), "node {leader} led, and the order was {upgraded:?}");
     let view = cluster.view().await?;
     let alive = |node: &Value| node["state"] == "alive" && node["standing"] == "active";
     ensure!(view["nodes"].as_array().is_some_and(|nodes| nodes.iter().all(alive)), "{view:#}");
+    Ok(())
+}
+
+/// Waits for a node's read model, and fails if the upgrade moves on before it is ready.
+async fn rebuilt(cluster: &Cluster, id: u64, is_next_drained: impl Fn() -> bool) -> Result<()> {
+    let percent = AtomicUsize::new(0);
+    let look = || async {
+        let has_moved_on = is_next_drained();
+        let view = cluster.view().await.ok()?;
+        let model = &view["nodes"].as_array()?.iter().find(|node| node["id"] == id)?["read_model"];
+        percent.store(usize::try_from(model["percent_built"].as_u64()?).ok()?, Relaxed);
+        let is_ready = model["state"] == "ready";
+        (is_ready || has_moved_on).then_some(is_ready)
+    };
+    let waited = wait::while_progressing("the read model", WITHIN, || percent.load(Relaxed), look).await;
+    ensure!(
+        waited.map_err(|error| cluster.explain(&error))?,
+        "the upgrade did not wait for node {id}'s read model"
+    );
     Ok(())
 }
 
