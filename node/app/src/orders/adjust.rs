@@ -39,7 +39,7 @@ pub async fn preview_adjustment(
     let active_version = call.app.health.active_version();
     call.read(move |view| {
         let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
-        let mut plan = command.plan(view, &order)?;
+        let mut plan = command.plan(view, &order, active_version)?;
         plan.refunds = final_refunds(view, (id, &order), &plan.refunds, 0, active_version)?;
         Ok(OrderAdjustmentPreview::of(&order, &plan))
     })

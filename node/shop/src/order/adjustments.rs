@@ -72,19 +72,6 @@ impl Order {
         }
     }
 
-    /// Returns the tax that a correction has taken off items of this price.
-    pub(crate) fn corrected_tax_of(&self, items: &Purpose) -> i64 {
-        let lines = items.lines.iter().filter(|line| self.exemption(Subject::Item(line.line)).is_some());
-        let lines = lines.filter_map(|line| {
-            let charged = self.charged_for(line.line, self.lines.get(usize::from(line.line))?.quantity, 0);
-            Some((line.amount, charged.tax, charged.total))
-        });
-        let shipping = self.exemption(Subject::Shipping).and(self.pricing.as_ref());
-        let shipping = shipping.and_then(|pricing| pricing.shipping.as_ref());
-        let parts = lines.chain(shipping.map(|charge| (items.shipping, charge.tax, charge.total)));
-        parts.map(|(net, tax, total)| half_up(tax, net, total - tax)).sum()
-    }
-
     /// Returns what the buyer gets back for these units, after all adjustments.
     pub(crate) fn adjusted_value(&self, position: u16, units: u32, skipped: u32) -> Totals {
         let value = self.value_after_exemption(position, units, skipped);

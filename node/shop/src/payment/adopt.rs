@@ -7,7 +7,6 @@
 use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::{PaymentId, RefundId};
-use crate::ledger::{self, Subject};
 use crate::money::Money;
 use crate::order::Order;
 use crate::order::record::Draft;
@@ -133,7 +132,6 @@ pub(crate) fn assign(
     let mut payments = Refundable::of(&draft.order, ctx.active_version);
     let amount = payments.deduct(owed);
     if amount == 0 {
-        payments.name_items(&draft.order, purpose);
         return assign_matching(ctx, draft, payments.assign(owed), cause, purpose);
     }
     classification::deduct(ctx, draft, cause, purpose.take(amount))?;
@@ -159,29 +157,11 @@ pub(super) fn assign_matching(
         updated_at: ctx.now,
         purpose: Some(purpose),
         origin: RefundOrigin::Assigned,
-        corrected_tax: adopted.corrected_tax.max(amount - value),
         repeats: Some(Vec::new()),
         ..adopted
     };
     append(ctx, draft, refund);
     Ok(value)
-}
-
-/// Records the tax in the refunds that wait for their items. Call it before the order's tax is corrected.
-pub(crate) fn set_tax_aside(order: &mut Order) {
-    let sold = ledger::balance(&order.ledger);
-    let goodwill = sold.iter().filter(|posting| posting.subject == Subject::Goodwill);
-    let (tax, total) = goodwill.fold((0, 0), |(tax, total), it| (tax - it.tax(), total - it.total()));
-    if tax <= 0 || total <= tax {
-        return;
-    }
-    for refund in &mut order.refunds {
-        let open =
-            if refund.is_unassigned() { refund.amount - refund.corrected_tax } else { refund.unused() };
-        // Rounding down keeps the sum within the ledger's goodwill.
-        let net = i128::from(open) * i128::from(total - tax) / i128::from(total);
-        refund.corrected_tax += open - net as i64;
-    }
 }
 
 /// Ends a refund, and returns it as it was. Reports and documents of past days keep it.

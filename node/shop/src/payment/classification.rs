@@ -51,11 +51,15 @@ impl Refund {
 }
 
 /// Items for which too little money was left have used such refunds already, so only the ledger's goodwill can be deducted.
-pub(crate) fn deductible(order: &Order) -> i64 {
+pub(super) fn deductible(order: &Order) -> i64 {
     let classified: i64 = order.refunds.iter().map(Refund::deductible).sum();
+    classified.min(goodwill(order)).max(0)
+}
+
+/// Returns the minor units that have come off the sale without items.
+pub(super) fn goodwill(order: &Order) -> i64 {
     let postings = order.ledger.iter().flat_map(|entry| &entry.postings);
-    let goodwill: i64 = postings.filter(|it| it.subject == Subject::Goodwill).map(|it| -it.total()).sum();
-    classified.min(goodwill).max(0)
+    postings.filter(|it| it.subject == Subject::Goodwill).map(|it| -it.total()).sum()
 }
 
 /// Lets classified refunds pay for `purpose`. The caller has checked that they suffice.

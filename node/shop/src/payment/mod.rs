@@ -37,6 +37,7 @@ mod report;
 mod rules;
 pub(crate) mod settle;
 mod step;
+pub(crate) mod tax_correction;
 pub mod test_money;
 #[cfg(test)]
 mod tests;
@@ -49,11 +50,10 @@ use crate::ids::{GiftCardId, OrderId, PaymentId, RefundId, UnmatchedId};
 use crate::order::Order;
 
 pub use adopt::REPLACED;
-pub(crate) use adopt::{assign, set_tax_aside};
+pub(crate) use adopt::assign;
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
 pub use capabilities::Capabilities;
-pub(crate) use classification::deductible;
 pub use classification::{Classification, RefundClass};
 pub use commands::*;
 pub(crate) use connected::require_no_payment;

@@ -135,9 +135,7 @@ fn follow(
     let Some(mut first) = read.get::<Orders>(&id)? else { return Ok(None) };
     let Some(shares) = lower(&mut first, new, amount) else { return Ok(None) };
     let (mut found, mut adopted) = (Vec::new(), Refundable::of(&first, active_version));
-    for Share { refund, payment, amount } in shares {
-        let moved = first.refunds[refund].purpose.as_mut().map(|from| split(from, amount));
-        adopted.name_items(&first, &moved.unwrap_or_default());
+    for Share { payment, amount, .. } in shares {
         let amount = adopted.after_assigning(amount);
         if amount == 0 {
             continue;

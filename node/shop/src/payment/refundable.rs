@@ -2,7 +2,7 @@
 
 use crate::order::Order;
 use crate::payment::settle::{refund_sequence, refundable_of};
-use crate::payment::{CurrencyRule, Provider, Purpose, classification};
+use crate::payment::{CurrencyRule, Provider, classification, tax_correction};
 
 /// What each payment of an order has left, and the refunds that were planned so far.
 pub(crate) struct Refundable {
@@ -10,6 +10,9 @@ pub(crate) struct Refundable {
     unassigned: Vec<Unassigned>,
     /// What is left of the adopted refunds that staff have classified as for items.
     deductible: i64,
+    /// All that adopted refunds can pay for.
+    goodwill: i64,
+    rounding: i64,
     /// The minor units of the adopted refunds that were assigned. `planned` leaves them out.
     pub assigned: i64,
     /// The provider and the minor units of each refund.
@@ -22,8 +25,6 @@ pub(super) struct Unassigned {
     pub amount: i64,
     /// What it pays of items: its amount without the tax that was corrected since.
     pub value: i64,
-    /// Today's price of the items at hand, if they cost this refund's amount before their tax was corrected.
-    items: Option<i64>,
     /// An index of `payments`.
     payment: usize,
 }
@@ -50,7 +51,6 @@ impl Refundable {
                 position,
                 amount: refund.amount,
                 value: refund.amount - refund.corrected_tax,
-                items: None,
                 payment,
             })
         }));
@@ -58,6 +58,8 @@ impl Refundable {
             payments: sequence.into_iter().map(payment).collect(),
             unassigned,
             deductible: classification::deductible(order),
+            goodwill: classification::goodwill(order),
+            rounding: tax_correction::rounding(order),
             assigned: 0,
             planned: Vec::new(),
         }
@@ -69,27 +71,20 @@ impl Refundable {
         self
     }
 
-    /// Names the items of the next assignment. A refund from before a tax correction matches them by their price with tax,
-    /// because its `value` has the order's average rate, which may not be theirs.
-    pub fn name_items(&mut self, order: &Order, items: &Purpose) {
-        let (net, gross) = (items.total(), items.total() + order.corrected_tax_of(items));
-        // The tax of each line and of shipping can be rounded either way.
-        let tolerance = items.lines.len() as i64 + 1;
-        for refund in self.unassigned.iter_mut().filter(|refund| refund.value < refund.amount) {
-            refund.items = (net > 0 && (refund.amount - gross).abs() <= tolerance).then_some(net);
-        }
-    }
-
     /// Finds an adopted refund that is just what the shop would have sent for `owed` minor units: that amount, or all that
     /// its payment had left if another has the rest.
     pub(super) fn assign(&mut self, owed: i64) -> Option<Unassigned> {
         if storage::planted!("refund-paid-twice") {
             return None;
         }
-        let is_for_items = |refund: &Unassigned| refund.items == Some(owed);
-        let is_equal = |&Unassigned { amount, value, payment, .. }: &Unassigned| {
+        // The tax of the refund and that of its items were rounded separately.
+        let is_net_price = |&Unassigned { amount, value, .. }: &Unassigned| {
+            (1..amount).contains(&value)
+                && (1..=amount).contains(&owed)
+                && (value - owed).abs() <= self.rounding
+        };
+        let is_equal = |&Unassigned { amount, payment, .. }: &Unassigned| {
             amount == owed
-                || (value == owed && value > 0)
                 || self.payments[payment].1.as_ref().is_some_and(|limits| amount == limits.round_up(owed))
         };
         let is_first_part = |refund: &Unassigned| {
@@ -98,12 +93,12 @@ impl Refundable {
         let found = self
             .unassigned
             .iter()
-            .position(is_for_items)
+            .position(is_net_price)
             .or_else(|| self.unassigned.iter().position(is_equal))
             .or_else(|| self.unassigned.iter().rposition(is_first_part))?;
         let mut refund = self.unassigned.remove(found);
-        if is_for_items(&refund) {
-            refund.value = refund.value.min(owed);
+        if is_net_price(&refund) {
+            refund.value = owed.min(self.goodwill.max(refund.value));
         }
         self.assigned += refund.value;
         Some(refund)

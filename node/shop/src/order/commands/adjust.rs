@@ -85,7 +85,7 @@ impl Execute for AdjustOrder {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
         order::check_revision(&draft.order, self.if_revision)?;
-        let plan = self.plan(&*ctx.tx, &draft.order)?;
+        let plan = self.plan(&*ctx.tx, &draft.order, ctx.active_version)?;
         let (reason, amount) = (self.kind.reason(), Money::new(plan.amount, draft.order.currency));
         if let Some(expected) = self.expected.filter(|expected| *expected != plan.amount) {
             let detail = detail!(
@@ -108,7 +108,7 @@ impl Execute for AdjustOrder {
         let mut purpose = Purpose { reason: Some(label), ..Purpose::default() };
         payment::assign(ctx, &mut draft, plan.refunded_before, RefundCause::Requested, &mut purpose)?;
         if reason == Reason::TaxCorrection && ctx.active_version >= PAYMENT_CORRECTIONS_SINCE {
-            payment::set_tax_aside(&mut draft.order);
+            payment::tax_correction::set_aside(&mut draft.order);
         }
         let owed = plan.amount - plan.credit - plan.refunded_before;
         give_back_of_all(ctx, &mut draft, owed, RefundCause::Requested, Some(purpose))?;
@@ -148,12 +148,19 @@ impl AdjustOrder {
     }
 
     /// Returns what the command would do to this order.
-    pub fn plan(&self, read: &dyn ReadBytes, order: &Order) -> Result<AdjustmentPlan, Halt> {
+    pub fn plan(
+        &self,
+        read: &dyn ReadBytes,
+        order: &Order,
+        active_version: u32,
+    ) -> Result<AdjustmentPlan, Halt> {
         Self::check(self.order, order)?;
         let sold = ledger::without_gift_cards(order, ledger::balance(&ledger::entries(order)));
         let mut plan = match &self.kind {
             AdjustmentKind::PriceReduction { line, amount } => reduction(order, &sold, *line, *amount)?,
-            AdjustmentKind::TaxCorrection(proof) => tax_correction(read, order, &sold, proof)?,
+            AdjustmentKind::TaxCorrection(proof) => {
+                tax_correction(read, order, &sold, proof, active_version)?
+            }
             AdjustmentKind::WriteOff => write_off(order)?,
         };
         let mut payments = Refundable::of(order, LEDGER_SINCE).by_amount();
@@ -242,6 +249,7 @@ fn tax_correction(
     order: &Order,
     sold: &[Posting],
     proof: &ExemptionProof,
+    active_version: u32,
 ) -> Result<AdjustmentPlan, Halt> {
     let mut plan =
         AdjustmentPlan { amount: sold.iter().map(Posting::tax).sum(), ..AdjustmentPlan::default() };
@@ -273,9 +281,9 @@ fn tax_correction(
     if let Some(amount) = refunded {
         (plan.amount, plan.refunded_before) = (amount, amount);
     }
-    // With several rates, the tax that is left depends on those items, and too high a refund could not be taken back.
-    let classes = ledger::by_class(sold, Subject::Goodwill).iter().filter(|class| class.has_amount()).count();
-    if classes > 1 && payment::deductible(order) > plan.refunded_before {
+    if active_version >= PAYMENT_CORRECTIONS_SINCE
+        && payment::tax_correction::depends_on_items(order, sold, plan.refunded_before)
+    {
         let detail = detail!(
             "the tax depends on the items of an earlier refund: cancel or return them first, or classify it as goodwill"
         );

@@ -132,12 +132,11 @@ impl Order {
             return self.refundable();
         }
         let mut after = Self { labels: Vec::new(), ..self.clone() };
-        let mut items = take_out(&mut after, lines).map(|(_, items)| items).unwrap_or_default();
+        let value = take_out(&mut after, lines).map_or(0, |(_, value)| value.total());
         let withdrawn = if self.has_withdrawal { after.delivery_with(&[]) } else { 0 };
-        items.shipping += withdrawn.max(after.unused_shipping());
+        let value = value + withdrawn.max(after.unused_shipping());
         let mut payments = Refundable::of(self, OUTSIDE_REFUNDS_SINCE);
-        payments.name_items(self, &items);
-        payments.after_assigning(items.total() - self.due().max(0)).min(self.refundable()).max(0)
+        payments.after_assigning(value - self.due().max(0)).min(self.refundable()).max(0)
     }
 }
 

@@ -196,7 +196,6 @@ impl EditOrder {
         }
         order.deduct_from_swap(&removed, active_version);
         let mut payments = Refundable::of(&order, occasion.active_version);
-        payments.name_items(&order, &removed);
         let owed = payments.after_assigning(payment::owed_for(&order, &removed, occasion.active_version));
         payments.take(owed);
         let opened = payments.planned.len() + usize::from(payments.assigned > 0);

@@ -109,13 +109,8 @@ impl IssueRefund {
         let most = payments.left();
         let (mut plan, mut after) = (RefundPlan::default(), order.clone());
         if !self.unshipped.is_empty() {
-            let owed = match self.plan_cancellation(order, &mut after, active_version, &mut plan)? {
-                None => order.refundable(),
-                Some(canceled) => {
-                    payments.name_items(&after, &canceled);
-                    payments.after_assigning(payment::owed_for(&after, &canceled, active_version))
-                }
-            };
+            let owed = self.plan_cancellation(order, &mut after, active_version, &mut plan)?;
+            let owed = if plan.cancels_order { owed } else { payments.after_assigning(owed) };
             payments.take(owed);
         }
         let mut items = self.refund.with_delivery(&after, payments.left())?;
@@ -137,7 +132,6 @@ impl IssueRefund {
             None => most,
         };
         let to_send = if has_items {
-            payments.name_items(&after, &Purpose::of_items(&after, &items).unwrap_or_default());
             payments.after_assigning(plan.requested)
         } else if amount.is_some() && order.has_unassigned_refund(plan.requested) {
             payments = payments.by_amount();
@@ -165,14 +159,14 @@ impl IssueRefund {
         Ok(RefundPlan { refunds: payments.planned, requested_items: items, ..plan })
     }
 
-    /// Takes the unshipped units out of `after`, and returns their price, unless that cancels the whole order.
+    /// Takes the unshipped units out of `after`, and returns the minor units that are owed for them.
     fn plan_cancellation(
         &self,
         order: &Order,
         after: &mut Order,
         active_version: u32,
         plan: &mut RefundPlan,
-    ) -> Result<Option<Purpose>, Rejection> {
+    ) -> Result<i64, Rejection> {
         if order.status != Status::Open || order.cancel_wanted {
             return Err(Rejection::at(
                 Code::Conflict,
@@ -195,12 +189,12 @@ impl IssueRefund {
         plan.cancels_order = after.all_shipped() && !after.any_shipped();
         if plan.cancels_order {
             plan.shipping = order.refundable_shipping();
-            return Ok(None);
+            return Ok(order.refundable());
         }
         after.cancel_delivery(&mut canceled);
         after.cancel_unused_shipping(&mut canceled, order.updated_at, active_version);
         plan.shipping = canceled.shipping;
-        Ok(Some(canceled))
+        Ok(payment::owed_for(after, &canceled, active_version))
     }
 
     /// Returns the shipped units that go back into stock, by line and by stock row. Those of a failed refund are there already.

@@ -109,15 +109,22 @@ fn after_a_tax_correction_each_earlier_refund_finds_its_item() {
     }
 }
 
-/// Returns a paid order, of which the first line's price was refunded in the dashboard.
-fn first_line_refunded(prices: [(i64, Option<&str>); 2]) -> (Desk, OrderId) {
+/// The price with tax, the tax category and the quantity.
+type Line = (i64, Option<&'static str>, u32);
+
+const REDUCED: Option<&str> = Some("reduced");
+
+/// Returns a paid order with these refunds from the dashboard.
+fn refunded_outside(lines: [Line; 2], refunds: &[i64]) -> (Desk, OrderId) {
     let mut desk = shop(IssueOn::Payment, german_tax(true));
     desk.harness.active_version = VERSIONS.most;
-    for (name, (price, category)) in ["CUP", "JUG"].into_iter().zip(prices) {
+    for (name, (price, category, _)) in ["CUP", "JUG"].into_iter().zip(lines) {
         sell(&mut desk, name, price, category);
     }
-    let order = buy(&mut desk, to_berlin(&[("CUP", 1), ("JUG", 1)]));
-    hear(&mut desk, PaymentId::of(order, 1), None, "re_1", prices[0].0);
+    let order = buy(&mut desk, to_berlin(&[("CUP", lines[0].2), ("JUG", lines[1].2)]));
+    for (number, amount) in refunds.iter().enumerate() {
+        hear(&mut desk, PaymentId::of(order, 1), None, &format!("re_{number}"), *amount);
+    }
     (desk, order)
 }
 
@@ -126,39 +133,68 @@ fn tax_correction(order: OrderId) -> AdjustOrder {
     AdjustOrder { order, kind, note: None, expected: None, if_revision: None }
 }
 
+/// Returns what the shop keeps of the money, apart from that for shipping.
+fn kept(desk: &Desk, order: OrderId) -> i64 {
+    let order = desk.order(order);
+    order.refundable() - order.refundable_shipping()
+}
+
 #[test]
-fn a_refund_matches_its_items_by_their_price_before_a_tax_correction() {
-    let mut prices =
-        vec![[(10_700, Some("reduced")), (17_850, None)], [(11_900, None), (16_050, Some("reduced"))]];
-    // With one rate, the refund's net amount and the item's can be rounded differently.
-    prices.extend((995..1_000).map(|price| [(price, None), (2_499, None)]));
-    for (prices, way) in prices.into_iter().flat_map(|prices| (0..5).map(move |way| (prices, way))) {
-        let (mut desk, order) = first_line_refunded(prices);
+fn with_one_rate_refunds_find_their_items_after_a_tax_correction() {
+    for (price, way) in (995..1_000).flat_map(|price| (0..5).map(move |way| (price, way))) {
+        let (mut desk, order) = refunded_outside([(price, None, 2), (2_380, None, 1)], &[price, price]);
         if way > 2 {
             desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
         }
         desk.harness.ok(tax_correction(order));
-        let before = desk.order(order);
-        // What the buyer has paid beyond the net price of the rest. Money that has left cannot be taken back.
-        let rest = before.reducible(1) + before.refundable_shipping();
-        let owed = (before.refundable() - rest).max(0);
-        if way == 0 {
-            assert_eq!(before.refund_for_canceling(&[(0, 1)]), owed, "{prices:?}");
-        }
-        desk.harness.ok(take_back(way, order, (0, 1), owed));
-        assert_eq!(before.refundable() - desk.order(order).refundable(), owed, "{prices:?} {way}");
+        // The tax of the refunds and that of the items are rounded separately.
+        let corrected = kept(&desk, order);
+        assert!((1_999..=2_001).contains(&corrected), "{price}: {corrected}");
+        desk.harness.ok(take_back(way, order, (0, 1), 0));
+        assert_eq!(kept(&desk, order), corrected, "{price} {way}");
+        desk.harness.ok(take_back(way, order, (0, 1), i64::from(corrected > 2_000)));
+        assert_eq!(kept(&desk, order), corrected.min(2_000), "{price} {way}");
     }
 }
 
 #[test]
 fn with_two_rates_a_tax_correction_waits_for_the_items_of_a_refund() {
-    let (mut desk, order) = first_line_refunded([(11_900, None), (16_050, Some("reduced"))]);
-    desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
-    assert_eq!(desk.harness.refused(tax_correction(order)).code, Code::Conflict);
-    desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
+    let cases: [([Line; 2], &[i64], i64); 4] = [
+        ([(11_900, None, 1), (16_050, REDUCED, 1)], &[11_900], 15_000),
+        ([(10_700, REDUCED, 1), (17_850, None, 1)], &[10_700], 15_000),
+        ([(10_700, REDUCED, 2), (11_900, None, 2)], &[10_700, 10_700], 20_000),
+        ([(5_950, None, 2), (16_050, REDUCED, 1)], &[11_900], 15_000),
+    ];
+    for ((lines, refunds, rest), is_classified) in cases.into_iter().flat_map(|it| [(it, false), (it, true)])
+    {
+        let (mut desk, order) = refunded_outside(lines, refunds);
+        if is_classified {
+            desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
+        }
+        for amount in refunds {
+            assert_eq!(desk.harness.refused(tax_correction(order)).code, Code::Conflict);
+            desk.harness.ok(CancelUnits { order, lines: vec![(0, (amount / lines[0].0) as u32)] });
+        }
+        desk.harness.ok(tax_correction(order));
+        assert_eq!(kept(&desk, order), rest, "{lines:?} {is_classified}");
+    }
+}
+
+#[test]
+fn goodwill_does_not_delay_a_tax_correction() {
+    let lines = [(11_900, None, 1), (16_050, REDUCED, 1)];
+    let (mut desk, order) = refunded_outside(lines, &[500]);
     desk.harness.ok(tax_correction(order));
-    let after = desk.order(order);
-    assert_eq!(after.refundable(), 15_000 + after.refundable_shipping());
+
+    let (mut desk, order) = refunded_outside(lines, &[11_900]);
+    desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Goodwill });
+    desk.harness.ok(tax_correction(order));
+    assert_eq!(desk.order(order).refund_for_canceling(&[(0, 1)]), 10_000);
+
+    // Below active version 11, nobody can say what a refund was for.
+    let (mut desk, order) = refunded_outside(lines, &[11_900]);
+    desk.harness.active_version = 10;
+    desk.harness.ok(tax_correction(order));
 }
 
 #[test]
