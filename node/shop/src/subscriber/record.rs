@@ -8,7 +8,7 @@ use super::{
 };
 use crate::ids::{NoticeId, SubscriberId};
 use crate::tables::Present;
-use crate::{Ctx, Private};
+use crate::{Ctx, Private, Timestamp};
 
 /// Stores a subscriber under the id that their address has, or else under a new one.
 pub(super) fn store_subscriber(
@@ -80,6 +80,11 @@ fn forget_unconfirmed(tx: &mut Txn<'_>, email: &EmailKey) -> Result<(), Fault> {
 /// Ends a subscription, the links that could confirm it again, and the emails that wait for the address. Returns whether
 /// the address was known.
 pub(super) fn unsubscribe(ctx: &mut Ctx<'_, '_>, email: &EmailKey) -> Result<bool, Fault> {
+    unsubscribe_at(ctx, email, ctx.now)
+}
+
+/// As [`unsubscribe`], for a decision that was made elsewhere. It counts from now if the consent is newer than `at`.
+pub(super) fn unsubscribe_at(ctx: &mut Ctx<'_, '_>, email: &EmailKey, at: Timestamp) -> Result<bool, Fault> {
     let notices = queries::notices_of(&*ctx.tx, email)?;
     for (id, notice) in &notices {
         let is_kept = match notice.content {
@@ -98,7 +103,8 @@ pub(super) fn unsubscribe(ctx: &mut Ctx<'_, '_>, email: &EmailKey) -> Result<boo
     }
     let Some((id, found)) = queries::subscriber(&*ctx.tx, email)? else { return Ok(!notices.is_empty()) };
     if found.status() == Status::Subscribed {
-        ctx.tx.put::<Subscribers>(&id, &Subscriber { unsubscribed_at: Some(ctx.now), ..found })?;
+        let at = if found.confirmed_at > Some(at) { ctx.now } else { at };
+        ctx.tx.put::<Subscribers>(&id, &Subscriber { unsubscribed_at: Some(at), ..found })?;
         ctx.emit(crate::Event::Subscriber(Event::Unsubscribed(id)));
     }
     Ok(true)

@@ -227,6 +227,26 @@ async fn shop_for(kind: &Kind) -> Harness {
 }
 
 #[tokio::test]
+async fn a_subscriber_who_is_a_customer_keeps_their_record() {
+    let customers =
+        "email,accepts_email_marketing\ncy@example.com,yes\ndi@example.com,no\ned@example.com,yes";
+    let subscribers = "email,status,source,confirmed_at,unsubscribed_at,wording\n\
+        cy@example.com,subscribed,form,2025-01-21 10:00:00,,Email me news.\n\
+        di@example.com,unsubscribed,checkout,2025-02-01 10:00:00,2025-03-01 11:00:00,Email me news.";
+    let (first, second) = (empty_shop().await, empty_shop().await);
+    import(&first, "subscribers", subscribers).await;
+    for shop in [&first, &second] {
+        import(shop, "customers", customers).await;
+    }
+    let table = Table::of(&first, &KINDS[4]).await;
+    check(&second, &table.shuffled(&mut Random(0)), &table, None).await;
+    assert!(export(&second, "subscribers?unsubscribed=true").await.contains("2025-03-01"));
+
+    import(&second, "unsubscribed", "email,unsubscribed_at\ncy@example.com,2025-04-01 12:00:00").await;
+    assert!(export(&second, "subscribers?unsubscribed=true").await.contains("2025-04-01"));
+}
+
+#[tokio::test]
 async fn exactly_the_edit_happens_or_a_message_names_the_cause() {
     for (kind, seed) in KINDS.iter().flat_map(|kind| (0..SEEDS).map(move |seed| (kind, seed))) {
         let mut random = Random(seed);

@@ -90,7 +90,9 @@ pub fn preview(read: &dyn ReadBytes, command: &Command) -> Result<Vec<RecordChan
 
 fn consent(read: &dyn ReadBytes, email: &str, is_given: bool) -> Result<RecordChange, Fault> {
     let document = |is_given: bool| json!({"marketing": is_given});
-    let before = subscriber::accepts_marketing(read, email)?.map_or(Value::Null, document);
+    // If a customer has that answer already, the subscriber's record is new.
+    let before = subscriber::accepts_marketing(read, email)?.filter(|accepts| *accepts != is_given);
+    let before = before.map_or(Value::Null, document);
     Ok(RecordChange::new(
         "subscriber",
         "subscribers".to_owned(),

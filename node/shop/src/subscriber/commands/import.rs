@@ -14,20 +14,16 @@ pub struct ImportSubscriber {
 
 impl Execute for ImportSubscriber {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        match customers::accepts_marketing(&*ctx.tx, self.email.reveal())? {
-            Some(true) => {}
-            Some(false) => {
-                let detail = detail!("this address has unsubscribed: only its owner can sign up again");
-                return Err(Rejection::new(Code::Conflict, detail).into());
-            }
-            None => {
-                let Self { email, consent, confirmed_at } = self.clone();
-                let new =
-                    Subscriber { email, consent, confirmed_at: Some(confirmed_at), unsubscribed_at: None };
-                let id = record::store_subscriber(ctx, &new)?;
-                ctx.emit(crate::Event::Subscriber(Event::Subscribed(id)));
-                customers::set_consent(ctx, self.email.reveal(), true)?;
-            }
+        if customers::accepts_marketing(&*ctx.tx, self.email.reveal())? == Some(false) {
+            let detail = detail!("this address has unsubscribed: only its owner can sign up again");
+            return Err(Rejection::new(Code::Conflict, detail).into());
+        }
+        if customers::decision(&*ctx.tx, self.email.reveal())?.is_none() {
+            let Self { email, consent, confirmed_at } = self.clone();
+            let new = Subscriber { email, consent, confirmed_at: Some(confirmed_at), unsubscribed_at: None };
+            let id = record::store_subscriber(ctx, &new)?;
+            ctx.emit(crate::Event::Subscriber(Event::Subscribed(id)));
+            customers::set_consent(ctx, self.email.reveal(), true)?;
         }
         Ok(Outcome::Done)
     }

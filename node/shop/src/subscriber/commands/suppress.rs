@@ -15,7 +15,7 @@ pub struct SuppressAddress {
 
 impl Execute for SuppressAddress {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        record::unsubscribe(ctx, &EmailKey::of(self.email.reveal()))?;
+        record::unsubscribe_at(ctx, &EmailKey::of(self.email.reveal()), self.unsubscribed_at)?;
         if customers::decision(&*ctx.tx, self.email.reveal())?.is_none() {
             let Self { email, consent, confirmed_at, unsubscribed_at } = self.clone();
             let new = Subscriber { email, consent, confirmed_at, unsubscribed_at: Some(unsubscribed_at) };

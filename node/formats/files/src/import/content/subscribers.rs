@@ -74,6 +74,8 @@ pub(super) fn plan(
     let accepts = accepts_marketing(view, said.email.reveal())?;
     let known = queries::subscriber(view, &EmailKey::of(said.email.reveal()))?.map(|(_, known)| known);
     let known = known.filter(|known| known.status() != Status::Pending);
+    // A customer's account has the same answer, but not when and how it was given.
+    let adds_record = known.is_none() && has_record(file, row);
     let mut warn = |column: Column, detail: &str| plan.notes.warn(row.line, file.name(column), detail);
     if let Some(Subscriber { consent, .. }) = &known {
         for (column, text) in [(LANGUAGE, &consent.language), (WORDING, &consent.wording)] {
@@ -103,12 +105,23 @@ pub(super) fn plan(
             warn(UNSUBSCRIBED_AT, detail!("this address has signed up again since, which is kept"));
         }
         (status, _) => {
-            plan.add(row.line, accepts, status == Status::Subscribed, command(said, shop));
+            let is_given = status == Status::Subscribed;
+            let before = accepts.filter(|accepts| *accepts != is_given || !adds_record);
+            plan.add(row.line, before, is_given, command(said, shop));
             return Ok(());
         }
     }
     plan.unchanged += 1;
     Ok(())
+}
+
+fn has_record(file: &ContentFile, row: &Row) -> bool {
+    let columns = [REQUESTED_AT, CONFIRMED_AT, UNSUBSCRIBED_AT, WORDING];
+    source(file, row).is_some() || columns.into_iter().any(|column| file.value(row, column).is_some())
+}
+
+fn source(file: &ContentFile, row: &Row) -> Option<Source> {
+    serde_json::from_value(file.text(row, SOURCE).into()).ok()
 }
 
 fn command(Subscriber { email, consent, confirmed_at, unsubscribed_at }: Subscriber, shop: &Shop) -> Command {
@@ -157,7 +170,7 @@ fn read(
     };
     let consent = Consent {
         requested_at: time(REQUESTED_AT)?.or(confirmed_at).or(unsubscribed_at).unwrap_or(shop.now),
-        source: serde_json::from_value(file.text(row, SOURCE).into()).unwrap_or(Source::Api),
+        source: source(file, row).unwrap_or(Source::Api),
         language: language_tag(file.text(row, LANGUAGE)).unwrap_or(language),
         allows_reminders: !wording.is_empty() && truth(file.text(row, REMINDERS)) == Some(true),
         wording,
