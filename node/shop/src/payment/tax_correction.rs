@@ -19,8 +19,10 @@ pub(crate) fn depends_on_items(order: &Order, sold: &[Posting], settled: i64) ->
     if classes.iter().filter(|class| class.has_amount()).count() < 2 {
         return false;
     }
-    let mut unassigned = order.refunds.iter().filter(|it| it.is_unassigned() && it.amount != settled);
-    classification::deductible(order) > settled || unassigned.any(|it| may_be_a_price(order, it.amount))
+    let unassigned = order.refunds.iter().filter(|it| it.is_unassigned() && it.amount != settled);
+    let mut amounts = BTreeSet::from_iter(unassigned.clone().map(|it| it.amount));
+    amounts.extend(unassigned.map(|it| it.amount).reduce(|sum, amount| sum + amount));
+    classification::deductible(order) > settled || amounts.into_iter().any(|it| may_be_a_price(order, it))
 }
 
 /// Returns whether some of the units, with or without shipping, may cost this amount.

@@ -285,7 +285,7 @@ fn tax_correction(
         && payment::tax_correction::depends_on_items(order, sold, plan.refunded_before)
     {
         let detail = detail!(
-            "the tax depends on the items of an earlier refund: cancel or return them first, or classify it as goodwill"
+            "the tax depends on an earlier refund: classify it as for items and then enter those, or classify it as goodwill"
         );
         return Err(conflict(detail).into());
     }

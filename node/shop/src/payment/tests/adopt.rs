@@ -181,6 +181,18 @@ fn with_two_rates_a_tax_correction_waits_for_the_items_of_a_refund() {
 }
 
 #[test]
+fn a_tax_correction_waits_for_refunds_that_add_up_to_a_price() {
+    let (mut desk, order) = refunded_outside([(11_900, None, 1), (16_050, REDUCED, 1)], &[6_000, 5_900]);
+    assert_eq!(desk.harness.refused(tax_correction(order)).code, Code::Conflict);
+    for ordinal in 1..=2 {
+        desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, ordinal), class: RefundClass::Items });
+    }
+    desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
+    desk.harness.ok(tax_correction(order));
+    assert_eq!(kept(&desk, order), 15_000);
+}
+
+#[test]
 fn goodwill_does_not_delay_a_tax_correction() {
     let lines = [(11_900, None, 1), (16_050, REDUCED, 1)];
     let (mut desk, order) = refunded_outside(lines, &[500]);
