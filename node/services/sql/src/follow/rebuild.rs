@@ -1,7 +1,7 @@
 //! Builds the database from the whole state, beside commits. The scan sees records of different moments; the keys that
 //! change meanwhile wait in the watch, and are written afterwards.
 
-use std::fs::DirBuilder;
+use std::fs::{DirBuilder, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::time::Instant;
@@ -31,6 +31,8 @@ impl Follower {
         };
         let total = digests.count();
         tracing::info!(reason, records = total, "building the read model");
+        // Freeing gigabytes takes seconds. While the deleted file is open, that waits until shoppers can search again.
+        let old = File::open(self.shared.file()).ok().filter(|_| self.check_room().is_ok());
         self.discard(Phase::Rebuilding { done: 0, total })?;
         self.shared.wishes().rebuild = None;
         self.check_room()?;
@@ -39,8 +41,9 @@ impl Follower {
         // It is built twice, which pays only if the other records take longer.
         if CATALOG.iter().map(|source| digests.table(source.id.prefix).count).sum::<u64>() * 2 < total {
             self.build_catalog(index)?;
-            self.check_room()?;
         }
+        drop(old);
+        self.check_room()?;
         let (mut done, mut flushed) = (0, 0);
         for source in SOURCES {
             let mut after: Option<Raw> = None;
@@ -87,7 +90,7 @@ impl Follower {
                 let records = source.scan(&self.shared.replica.store.view(), after.as_deref())?;
                 let Some((last, _)) = records.last() else { break };
                 after = Some(last.clone());
-                writer.load(&records)?;
+                writer.load_for_search(&records)?;
                 self.check_wishes(true)?;
             }
             source.tables.iter().try_for_each(|table| writer.create_indexes(table))?;

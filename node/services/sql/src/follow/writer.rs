@@ -14,6 +14,7 @@ use crate::record::{Record, Statements, are_same};
 use crate::reports::daily;
 use crate::schema::{self, Row, Table};
 use crate::search::derived;
+use crate::tables::lists::ADMIN_PRODUCT_WORDS;
 use crate::tables::{EXTRA, REVISION};
 use crate::{Error, checksums};
 
@@ -96,6 +97,17 @@ impl Writer {
     /// Adds records to a new database.
     pub fn load(&mut self, records: &[(Raw, Raw)]) -> Result<(), Error> {
         self.write(records.iter().map(|(key, value)| (&**key, Some(value))), Age::New)
+    }
+
+    /// As [`Writer::load`], for a database that gets no changes and that only shoppers search.
+    pub fn load_for_search(&mut self, records: &[(Raw, Raw)]) -> Result<(), Error> {
+        let mut full_text = FullText::new();
+        for (key, value) in records {
+            let Some(record) = Record::of(key, Some(value))? else { continue };
+            self.write_record(record, Age::New, &mut full_text, &mut None)?;
+        }
+        full_text.retain(|(table, _), _| *table != ADMIN_PRODUCT_WORDS.name);
+        self.write_full_text(full_text)
     }
 
     /// Writes what was loaded to the disk. Doing that often keeps the log's own writes from waiting behind it.
@@ -187,14 +199,19 @@ impl Writer {
                 hashes::note(&self.db, key, value)?;
             }
         }
+        self.write_full_text(full_text)?;
+        let Some(Changes { search, sums }) = changes else { return Ok(()) };
+        search.apply(&self.db)?;
+        sums.map_or(Ok(()), |mut sums| sums.apply(&self.db))
+    }
+
+    fn write_full_text(&self, full_text: FullText) -> Result<(), Error> {
         for ((table, rowid), (rows, age)) in full_text {
             let (statements, owner) = (&self.statements[table], [Value::Integer(rowid)]);
             let stored = if age == Age::New { Vec::new() } else { statements.stored(&self.db, &owner)? };
             replace(&self.db, statements, &owner, &stored, &rows)?;
         }
-        let Some(Changes { search, sums }) = changes else { return Ok(()) };
-        search.apply(&self.db)?;
-        sums.map_or(Ok(()), |mut sums| sums.apply(&self.db))
+        Ok(())
     }
 
     /// Returns whether the record had rows before.
