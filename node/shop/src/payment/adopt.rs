@@ -132,7 +132,7 @@ pub(crate) fn assign(
     let mut payments = Refundable::of(&draft.order, ctx.active_version);
     let amount = payments.deduct(owed);
     if amount == 0 {
-        return assign_matching(ctx, draft, payments.assign(owed), cause, purpose);
+        return assign_matching(ctx, draft, payments.assign(owed, purpose), cause, purpose);
     }
     classification::deduct(ctx, draft, cause, purpose.take(amount))?;
     Ok(amount)
@@ -157,6 +157,7 @@ pub(super) fn assign_matching(
         updated_at: ctx.now,
         purpose: Some(purpose),
         origin: RefundOrigin::Assigned,
+        corrected_tax: adopted.corrected_tax.max(amount - value),
         repeats: Some(Vec::new()),
         ..adopted
     };

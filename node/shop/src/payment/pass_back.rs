@@ -135,8 +135,9 @@ fn follow(
     let Some(mut first) = read.get::<Orders>(&id)? else { return Ok(None) };
     let Some(shares) = lower(&mut first, new, amount) else { return Ok(None) };
     let (mut found, mut adopted) = (Vec::new(), Refundable::of(&first, active_version));
-    for Share { payment, amount, .. } in shares {
-        let amount = adopted.after_assigning(amount);
+    for Share { refund, payment, amount } in shares {
+        let moved = first.refunds[refund].purpose.as_mut().map(|from| split(from, amount));
+        let amount = adopted.after_assigning(amount, &moved.unwrap_or_default());
         if amount == 0 {
             continue;
         }

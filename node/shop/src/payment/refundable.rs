@@ -2,7 +2,8 @@
 
 use crate::order::Order;
 use crate::payment::settle::{refund_sequence, refundable_of};
-use crate::payment::{CurrencyRule, Provider, classification, tax_correction};
+use crate::payment::tax_correction::{self, CorrectedRates};
+use crate::payment::{CurrencyRule, Provider, Purpose, classification};
 
 /// What each payment of an order has left, and the refunds that were planned so far.
 pub(crate) struct Refundable {
@@ -12,6 +13,7 @@ pub(crate) struct Refundable {
     deductible: i64,
     /// All that adopted refunds can pay for.
     goodwill: i64,
+    corrected: CorrectedRates,
     rounding: i64,
     /// The minor units of the adopted refunds that were assigned. `planned` leaves them out.
     pub assigned: i64,
@@ -59,6 +61,7 @@ impl Refundable {
             unassigned,
             deductible: classification::deductible(order),
             goodwill: classification::goodwill(order),
+            corrected: CorrectedRates::of(order),
             rounding: tax_correction::rounding(order),
             assigned: 0,
             planned: Vec::new(),
@@ -71,9 +74,9 @@ impl Refundable {
         self
     }
 
-    /// Finds an adopted refund that is just what the shop would have sent for `owed` minor units: that amount, or all that
-    /// its payment had left if another has the rest.
-    pub(super) fn assign(&mut self, owed: i64) -> Option<Unassigned> {
+    /// Finds an adopted refund that is just what the shop would have sent for `owed` minor units of these items: that amount,
+    /// the same with the tax that was corrected since, or all that its payment had left if another has the rest.
+    pub(super) fn assign(&mut self, owed: i64, items: &Purpose) -> Option<Unassigned> {
         if storage::planted!("refund-paid-twice") {
             return None;
         }
@@ -82,6 +85,10 @@ impl Refundable {
             (1..amount).contains(&value)
                 && (1..=amount).contains(&owed)
                 && (value - owed).abs() <= self.rounding
+        };
+        let tax = self.corrected.tax(owed, items);
+        let is_price_with_tax = |&Unassigned { amount, value, .. }: &Unassigned| {
+            (1..amount).contains(&value) && tax > 0 && (amount - owed - tax).abs() <= self.rounding
         };
         let is_equal = |&Unassigned { amount, payment, .. }: &Unassigned| {
             amount == owed
@@ -93,12 +100,15 @@ impl Refundable {
         let found = self
             .unassigned
             .iter()
-            .position(is_net_price)
+            .position(is_price_with_tax)
+            .or_else(|| self.unassigned.iter().position(is_net_price))
             .or_else(|| self.unassigned.iter().position(is_equal))
             .or_else(|| self.unassigned.iter().rposition(is_first_part))?;
         let mut refund = self.unassigned.remove(found);
         if is_net_price(&refund) {
             refund.value = owed.min(self.goodwill.max(refund.value));
+        } else if is_price_with_tax(&refund) {
+            refund.value = refund.value.min(owed);
         }
         self.assigned += refund.value;
         Some(refund)
@@ -113,16 +123,16 @@ impl Refundable {
     }
 
     /// Returns what is still to be sent for items that are worth `owed` minor units.
-    pub fn after_assigning(&mut self, owed: i64) -> i64 {
+    pub fn after_assigning(&mut self, owed: i64, items: &Purpose) -> i64 {
         match self.deduct(owed) {
-            0 => self.after_matching(owed),
+            0 => self.after_matching(owed, items),
             deducted => owed - deducted,
         }
     }
 
     /// As [`Refundable::after_assigning`], without the classified refunds.
-    pub fn after_matching(&mut self, owed: i64) -> i64 {
-        self.assign(owed).map_or(owed, |refund| (owed - refund.value).max(0))
+    pub fn after_matching(&mut self, owed: i64, items: &Purpose) -> i64 {
+        self.assign(owed, items).map_or(owed, |refund| (owed - refund.value).max(0))
     }
 
     pub fn left(&self) -> i64 {

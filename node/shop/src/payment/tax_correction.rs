@@ -1,49 +1,57 @@
 //! What a tax correction means for adopted refunds that have no items yet.
 //!
 //! Staff refund 119.00 in the dashboard, and then correct the order's tax. That refund has returned 19.00 of the tax, so the
-//! correction sends that much less, and only 100.00 are left to pay for items.
-
-use std::collections::BTreeSet;
+//! correction sends that much less, and only 100.00 are left to pay for items. With several rates, a refund that nobody has
+//! classified gets the order's average rate, as goodwill does. It still finds its items, by their price with tax.
 
 use crate::ledger::{self, Posting, Subject};
 use crate::order::Order;
-use crate::payment::classification;
+use crate::payment::{Purpose, classification};
+use crate::pricing::half_up;
 
-/// An order with more ways to choose its units has items of nearly any price.
-const MAX_COMBINATIONS: usize = 50_000;
-
-/// Returns whether the tax that is left depends on items that staff have not entered yet. A correction must wait for them,
-/// because too high a refund cannot be taken back. `settled` is the amount of a refund that the correction itself explains.
+/// Returns whether the tax that is left depends on items that staff have announced, but not entered yet. A correction must wait
+/// for them, because too high a refund cannot be taken back. `settled` is the amount of a refund that the correction explains.
 pub(crate) fn depends_on_items(order: &Order, sold: &[Posting], settled: i64) -> bool {
     let classes = ledger::by_class(sold, Subject::Goodwill);
-    if classes.iter().filter(|class| class.has_amount()).count() < 2 {
-        return false;
-    }
-    let unassigned = order.refunds.iter().filter(|it| it.is_unassigned() && it.amount != settled);
-    let mut amounts = BTreeSet::from_iter(unassigned.clone().map(|it| it.amount));
-    amounts.extend(unassigned.map(|it| it.amount).reduce(|sum, amount| sum + amount));
-    classification::deductible(order) > settled || amounts.into_iter().any(|it| may_be_a_price(order, it))
+    classes.iter().filter(|class| class.has_amount()).count() > 1
+        && classification::deductible(order) > settled
 }
 
-/// Returns whether some of the units, with or without shipping, may cost this amount.
-fn may_be_a_price(order: &Order, amount: i64) -> bool {
-    let (least, most) = (amount - rounding(order), amount + rounding(order));
-    let (mut prices, mut combinations) = (BTreeSet::from([0, order.refundable_shipping()]), 0);
-    for (position, line) in (0..).zip(&order.lines) {
-        let (sold, others) = (order.priced_units(line), prices.clone());
-        for units in 1..=sold.saturating_sub(order.refunded_units(position)) {
-            let price = order.adjusted_value(position, units, line.quantity - sold).total;
-            if price == 0 || price > most {
-                break;
-            }
-            combinations += others.len();
-            if combinations > MAX_COMBINATIONS {
-                return true;
-            }
-            prices.extend(others.range(..=most - price).map(|other| other + price));
-        }
+/// The lines and the shipping whose tax was corrected, each with that tax and its net price.
+pub(super) struct CorrectedRates(Vec<(Subject, i64, i64)>);
+
+impl CorrectedRates {
+    pub fn of(order: &Order) -> Self {
+        let exempt = order.adjustments.iter().flat_map(|adjustment| &adjustment.exemptions);
+        let rates = exempt.filter_map(|&(subject, _)| {
+            let (tax, total) = match subject {
+                Subject::Item(position) => {
+                    let charged =
+                        order.charged_for(position, order.lines.get(usize::from(position))?.quantity, 0);
+                    (charged.tax, charged.total)
+                }
+                Subject::Shipping => {
+                    order.pricing.as_ref()?.shipping.as_ref().map(|it| (it.tax, it.total))?
+                }
+                Subject::Goodwill => return None,
+            };
+            Some((subject, tax, total - tax))
+        });
+        Self(rates.collect())
     }
-    prices.range(least.max(1)..=most).next().is_some()
+
+    /// Returns the tax that the correction has taken off `net` minor units of these items.
+    pub fn tax(&self, net: i64, items: &Purpose) -> i64 {
+        if !(1..=items.total()).contains(&net) {
+            return 0;
+        }
+        let lines = items.lines.iter().map(|line| (Subject::Item(line.line), line.amount));
+        let taxes = lines.chain([(Subject::Shipping, items.shipping)]).filter_map(|(subject, amount)| {
+            let &(_, tax, price) = self.0.iter().find(|(exempt, ..)| *exempt == subject)?;
+            Some(half_up(tax, amount.min(price), price))
+        });
+        half_up(taxes.sum(), net, items.total())
+    }
 }
 
 /// Returns the minor units by which two calculations of a price can differ, as each line and shipping are rounded.

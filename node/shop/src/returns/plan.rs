@@ -89,9 +89,10 @@ impl Plan {
         let mut payments = Refundable::of(order, active_version);
         let worth = plan.items.total + plan.shipping - deduction;
         let owed = worth - due - exchange_total;
+        let items = Purpose { lines: lines.clone(), shipping: plan.shipping, ..Purpose::default() };
         // What the buyer has had back can pay neither for an exchange nor for what is due.
         plan.assigned = match payments.deduct(worth) {
-            0 => owed - payments.after_assigning(owed),
+            0 => owed - payments.after_assigning(owed, &items),
             deducted => deducted,
         };
         let value = (worth - plan.assigned).min(due + payments.left());

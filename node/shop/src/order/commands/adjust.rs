@@ -168,8 +168,8 @@ impl AdjustOrder {
         let owed = plan.amount - plan.refunded_before - plan.credit;
         let to_send = match self.kind {
             // Refunds for items wait for those items. Otherwise the new invoice would be too high by the tax.
-            AdjustmentKind::TaxCorrection(_) => payments.after_matching(owed),
-            _ => payments.after_assigning(owed),
+            AdjustmentKind::TaxCorrection(_) => payments.after_matching(owed, &Purpose::default()),
+            _ => payments.after_assigning(owed, &Purpose::default()),
         };
         if to_send > payments.left() {
             let detail =
@@ -206,7 +206,8 @@ fn reduction(
 ) -> Result<AdjustmentPlan, Rejection> {
     let invalid = |detail: String| Err(Rejection::at(Code::InvalidValue, "/line", detail));
     // A refund from the provider's dashboard has lowered the sale already, and may be this very reduction.
-    let assigned = amount - Refundable::of(order, LEDGER_SINCE).by_amount().after_assigning(amount);
+    let assigned =
+        amount - Refundable::of(order, LEDGER_SINCE).by_amount().after_assigning(amount, &Purpose::default());
     let mut most = ledger::total(sold) + assigned;
     if let Some(position) = line {
         match order.lines.get(usize::from(position)) {
@@ -285,7 +286,7 @@ fn tax_correction(
         && payment::tax_correction::depends_on_items(order, sold, plan.refunded_before)
     {
         let detail = detail!(
-            "the tax depends on an earlier refund: classify it as for items and then enter those, or classify it as goodwill"
+            "the tax depends on the items of an earlier refund: cancel or return them first, or classify it as goodwill"
         );
         return Err(conflict(detail).into());
     }

@@ -132,11 +132,11 @@ impl Order {
             return self.refundable();
         }
         let mut after = Self { labels: Vec::new(), ..self.clone() };
-        let value = take_out(&mut after, lines).map_or(0, |(_, value)| value.total());
+        let mut items = take_out(&mut after, lines).map(|(_, items)| items).unwrap_or_default();
         let withdrawn = if self.has_withdrawal { after.delivery_with(&[]) } else { 0 };
-        let value = value + withdrawn.max(after.unused_shipping());
+        items.shipping += withdrawn.max(after.unused_shipping());
         let mut payments = Refundable::of(self, OUTSIDE_REFUNDS_SINCE);
-        payments.after_assigning(value - self.due().max(0)).min(self.refundable()).max(0)
+        payments.after_assigning(items.total() - self.due().max(0), &items).min(self.refundable()).max(0)
     }
 }
 

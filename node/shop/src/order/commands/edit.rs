@@ -196,7 +196,8 @@ impl EditOrder {
         }
         order.deduct_from_swap(&removed, active_version);
         let mut payments = Refundable::of(&order, occasion.active_version);
-        let owed = payments.after_assigning(payment::owed_for(&order, &removed, occasion.active_version));
+        let owed =
+            payments.after_assigning(payment::owed_for(&order, &removed, occasion.active_version), &removed);
         payments.take(owed);
         let opened = payments.planned.len() + usize::from(payments.assigned > 0);
         order.edits[before.edits.len()].refunds.end = (order.refunds.len() + opened) as u8;

@@ -109,8 +109,12 @@ impl IssueRefund {
         let most = payments.left();
         let (mut plan, mut after) = (RefundPlan::default(), order.clone());
         if !self.unshipped.is_empty() {
-            let owed = self.plan_cancellation(order, &mut after, active_version, &mut plan)?;
-            let owed = if plan.cancels_order { owed } else { payments.after_assigning(owed) };
+            let owed = match self.plan_cancellation(order, &mut after, active_version, &mut plan)? {
+                Some(units) => {
+                    payments.after_assigning(payment::owed_for(&after, &units, active_version), &units)
+                }
+                None => order.refundable(),
+            };
             payments.take(owed);
         }
         let mut items = self.refund.with_delivery(&after, payments.left())?;
@@ -132,10 +136,10 @@ impl IssueRefund {
             None => most,
         };
         let to_send = if has_items {
-            payments.after_assigning(plan.requested)
+            payments.after_assigning(plan.requested, &Purpose::of_items(&after, &items).unwrap_or_default())
         } else if amount.is_some() && order.has_unassigned_refund(plan.requested) {
             payments = payments.by_amount();
-            payments.after_matching(plan.requested)
+            payments.after_matching(plan.requested, &Purpose::default())
         } else {
             plan.requested
         };
@@ -159,14 +163,14 @@ impl IssueRefund {
         Ok(RefundPlan { refunds: payments.planned, requested_items: items, ..plan })
     }
 
-    /// Takes the unshipped units out of `after`, and returns the minor units that are owed for them.
+    /// Takes the unshipped units out of `after`, and returns their price, unless that cancels the whole order.
     fn plan_cancellation(
         &self,
         order: &Order,
         after: &mut Order,
         active_version: u32,
         plan: &mut RefundPlan,
-    ) -> Result<i64, Rejection> {
+    ) -> Result<Option<Purpose>, Rejection> {
         if order.status != Status::Open || order.cancel_wanted {
             return Err(Rejection::at(
                 Code::Conflict,
@@ -189,12 +193,12 @@ impl IssueRefund {
         plan.cancels_order = after.all_shipped() && !after.any_shipped();
         if plan.cancels_order {
             plan.shipping = order.refundable_shipping();
-            return Ok(order.refundable());
+            return Ok(None);
         }
         after.cancel_delivery(&mut canceled);
         after.cancel_unused_shipping(&mut canceled, order.updated_at, active_version);
         plan.shipping = canceled.shipping;
-        Ok(payment::owed_for(after, &canceled, active_version))
+        Ok(Some(canceled))
     }
 
     /// Returns the shipped units that go back into stock, by line and by stock row. Those of a failed refund are there already.

@@ -39,8 +39,10 @@ impl Execute for RefundOrder {
         let assigned = match &mut items {
             Some(items) => assign(ctx, &mut draft, amount, RefundCause::Requested, items)?,
             None if self.amount.is_some() && draft.order.has_unassigned_refund(amount) => {
-                let found = Refundable::of(&draft.order, ctx.active_version).by_amount().assign(amount);
-                assign_matching(ctx, &mut draft, found, RefundCause::Requested, &mut Purpose::default())?
+                let mut plain = Purpose::default();
+                let found =
+                    Refundable::of(&draft.order, ctx.active_version).by_amount().assign(amount, &plain);
+                assign_matching(ctx, &mut draft, found, RefundCause::Requested, &mut plain)?
             }
             None => 0,
         };

@@ -159,54 +159,68 @@ fn with_one_rate_refunds_find_their_items_after_a_tax_correction() {
 
 #[test]
 fn with_two_rates_a_tax_correction_waits_for_the_items_of_a_refund() {
-    let cases: [([Line; 2], &[i64], i64); 4] = [
+    let cases: [([Line; 2], &[i64], i64); 5] = [
         ([(11_900, None, 1), (16_050, REDUCED, 1)], &[11_900], 15_000),
-        ([(10_700, REDUCED, 1), (17_850, None, 1)], &[10_700], 15_000),
+        ([(11_900, None, 1), (16_050, REDUCED, 1)], &[11_800], 15_000),
+        ([(11_900, None, 1), (16_050, REDUCED, 1)], &[6_000, 5_900], 15_000),
         ([(10_700, REDUCED, 2), (11_900, None, 2)], &[10_700, 10_700], 20_000),
         ([(5_950, None, 2), (16_050, REDUCED, 1)], &[11_900], 15_000),
     ];
-    for ((lines, refunds, rest), is_classified) in cases.into_iter().flat_map(|it| [(it, false), (it, true)])
-    {
+    for (lines, refunds, rest) in cases {
         let (mut desk, order) = refunded_outside(lines, refunds);
-        if is_classified {
-            desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
+        for (ordinal, _) in (1..).zip(refunds) {
+            desk.harness
+                .ok(ClassifyRefund { refund: RefundId::of(order, ordinal), class: RefundClass::Items });
         }
-        for amount in refunds {
+        for _ in 0..lines[0].2 {
             assert_eq!(desk.harness.refused(tax_correction(order)).code, Code::Conflict);
-            desk.harness.ok(CancelUnits { order, lines: vec![(0, (amount / lines[0].0) as u32)] });
+            desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
         }
         desk.harness.ok(tax_correction(order));
-        assert_eq!(kept(&desk, order), rest, "{lines:?} {is_classified}");
+        assert_eq!(kept(&desk, order), rest, "{lines:?} {refunds:?}");
     }
 }
 
 #[test]
-fn a_tax_correction_waits_for_refunds_that_add_up_to_a_price() {
-    let (mut desk, order) = refunded_outside([(11_900, None, 1), (16_050, REDUCED, 1)], &[6_000, 5_900]);
-    assert_eq!(desk.harness.refused(tax_correction(order)).code, Code::Conflict);
-    for ordinal in 1..=2 {
-        desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, ordinal), class: RefundClass::Items });
-    }
-    desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
-    desk.harness.ok(tax_correction(order));
-    assert_eq!(kept(&desk, order), 15_000);
+fn a_refund_that_nobody_has_classified_counts_as_goodwill_in_a_tax_correction() {
+    let corrected = |active_version, class: Option<RefundClass>| {
+        let (mut desk, order) = refunded_outside([(11_900, None, 1), (16_050, REDUCED, 1)], &[11_900]);
+        desk.harness.active_version = active_version;
+        if let Some(class) = class {
+            desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class });
+        }
+        desk.harness.ok(tax_correction(order));
+        desk.order(order)
+    };
+    // Clients of 0.4.0 cannot classify, and get what they got then.
+    let (released, goodwill) = (corrected(10, None), corrected(VERSIONS.most, Some(RefundClass::Goodwill)));
+    assert_eq!(corrected(VERSIONS.most, None).refundable(), released.refundable());
+    assert_eq!(goodwill.refundable(), released.refundable());
+    assert_eq!(goodwill.refund_for_canceling(&[(0, 1)]), 10_000);
 }
 
 #[test]
-fn goodwill_does_not_delay_a_tax_correction() {
-    let lines = [(11_900, None, 1), (16_050, REDUCED, 1)];
-    let (mut desk, order) = refunded_outside(lines, &[500]);
-    desk.harness.ok(tax_correction(order));
-
-    let (mut desk, order) = refunded_outside(lines, &[11_900]);
-    desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Goodwill });
-    desk.harness.ok(tax_correction(order));
-    assert_eq!(desk.order(order).refund_for_canceling(&[(0, 1)]), 10_000);
-
-    // Below active version 11, nobody can say what a refund was for.
-    let (mut desk, order) = refunded_outside(lines, &[11_900]);
-    desk.harness.active_version = 10;
-    desk.harness.ok(tax_correction(order));
+fn with_two_rates_a_refund_finds_its_items_by_their_price_with_tax() {
+    // Both lines cost 100.00 without tax. The average rate makes 107.00 worth less than that, and 119.00 more.
+    for (line, refund, way) in (0..5).flat_map(|way| [(0, 11_900, way), (1, 10_700, way)]) {
+        let (mut desk, order) = refunded_outside([(11_900, None, 1), (10_700, REDUCED, 1)], &[refund]);
+        if way > 2 {
+            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        }
+        desk.harness.ok(tax_correction(order));
+        let (before, corrected) = (desk.order(order), kept(&desk, order));
+        let sent = if line == 1 { corrected - 10_000 } else { 0 };
+        assert_eq!(sent > 0, line == 1);
+        if way == 0 {
+            assert_eq!(before.refund_for_canceling(&[(line, 1)]), sent);
+            // The other line has the same net price, but another price with tax.
+            assert_eq!(before.refund_for_canceling(&[(1 - line, 1)]), 10_000.min(before.refundable()));
+        }
+        desk.harness.ok(take_back(way, order, (line, 1), sent));
+        let after = desk.order(order);
+        assert_eq!(before.refundable() - after.refundable(), sent, "{line} {way}");
+        assert!(!after.refunds.iter().any(|it| it.is_unassigned()), "{line} {way}");
+    }
 }
 
 #[test]
