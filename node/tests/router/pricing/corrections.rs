@@ -43,12 +43,17 @@ async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
         }));
     }
     let (path, found) = (format!("{}/return", order.replace("admin/v1", "console")), shop.get(&order).await);
+    let correction = path.replace("return", "adjust?reason=tax_correction");
+    assert!(!open(harness, &correction).await.contains("form-adjust"));
+    assert!(open(harness, &path.replace("return", "adjust?reason=write_off")).await.contains("form-adjust"));
     for refund in found["refunds"].as_array().unwrap() {
         let page = open(harness, &path).await;
         assert!(!page.contains("form-return"), "{page}");
         assert!(send(harness, &page, &format!("items{}", id(refund)), &[]).await.starts_with(&path));
     }
     assert!(open(harness, &path).await.contains("form-return"));
+    let page = open(harness, &correction).await;
+    assert!(page.contains("form-adjust") && page.contains("Count it as goodwill"), "{page}");
 
     let page = open(harness, &path.replace("return", "refund")).await;
     let summary = submit(harness, &page, "refund", &[("shipped/=0", "3"), ("_action", "preview")]).await.text;
