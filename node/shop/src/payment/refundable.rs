@@ -80,15 +80,13 @@ impl Refundable {
         if storage::planted!("refund-paid-twice") {
             return None;
         }
+        let tax = self.corrected.tax(owed, items);
         // The tax of the refund and that of its items were rounded separately.
-        let is_net_price = |&Unassigned { amount, value, .. }: &Unassigned| {
+        let is_price_with_tax = |&Unassigned { amount, value, .. }: &Unassigned| {
             (1..amount).contains(&value)
                 && (1..=amount).contains(&owed)
-                && (value - owed).abs() <= self.rounding
-        };
-        let tax = self.corrected.tax(owed, items);
-        let is_price_with_tax = |&Unassigned { amount, value, .. }: &Unassigned| {
-            (1..amount).contains(&value) && tax > 0 && (amount - owed - tax).abs() <= self.rounding
+                && tax > 0
+                && (amount - owed - tax).abs() <= self.rounding
         };
         let is_equal = |&Unassigned { amount, payment, .. }: &Unassigned| {
             amount == owed
@@ -101,14 +99,13 @@ impl Refundable {
             .unassigned
             .iter()
             .position(is_price_with_tax)
-            .or_else(|| self.unassigned.iter().position(is_net_price))
             .or_else(|| self.unassigned.iter().position(is_equal))
             .or_else(|| self.unassigned.iter().rposition(is_first_part))?;
         let mut refund = self.unassigned.remove(found);
-        if is_net_price(&refund) {
-            refund.value = owed.min(self.goodwill.max(refund.value));
-        } else if is_price_with_tax(&refund) {
-            refund.value = refund.value.min(owed);
+        if is_price_with_tax(&refund) {
+            // Only what rounding explains may come from other goodwill.
+            let is_rounded = owed - refund.value <= self.rounding;
+            refund.value = owed.min(if is_rounded { self.goodwill.max(refund.value) } else { refund.value });
         }
         self.assigned += refund.value;
         Some(refund)

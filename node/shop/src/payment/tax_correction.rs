@@ -42,7 +42,7 @@ impl CorrectedRates {
 
     /// Returns the tax that the correction has taken off `net` minor units of these items.
     pub fn tax(&self, net: i64, items: &Purpose) -> i64 {
-        if !(1..=items.total()).contains(&net) {
+        if net < 1 || items.total() < 1 {
             return 0;
         }
         let lines = items.lines.iter().map(|line| (Subject::Item(line.line), line.amount));

@@ -9,7 +9,7 @@ use crate::payment::{self, Provider, Purpose, RefundReason, Refundable, Refunded
 use crate::pricing::spread;
 use crate::rejection::Rejection;
 use crate::returns::ReturnRefund;
-use crate::version::LEDGER_SINCE;
+use crate::version::{LEDGER_SINCE, PAYMENT_CORRECTIONS_SINCE};
 
 /// Amounts are in minor units, with tax.
 ///
@@ -34,6 +34,8 @@ pub struct Plan {
     pub refunds: Vec<(Provider, i64)>,
     /// The part of `refunded_before` that an adopted refund has, and that is assigned to these items.
     pub(super) assigned: i64,
+    /// The amount by which that refund was found.
+    pub(super) matched: i64,
     /// What all of it is for.
     pub(super) purpose: Purpose,
     /// As [`Settlement::withheld`](super::Settlement::withheld).
@@ -91,10 +93,11 @@ impl Plan {
         let owed = worth - due - exchange_total;
         let items = Purpose { lines: lines.clone(), shipping: plan.shipping, ..Purpose::default() };
         // What the buyer has had back can pay neither for an exchange nor for what is due.
-        plan.assigned = match payments.deduct(worth) {
-            0 => owed - payments.after_assigning(owed, &items),
-            deducted => deducted,
-        };
+        let deducted = payments.deduct(worth);
+        plan.assigned = if deducted > 0 { deducted } else { owed - payments.after_assigning(owed, &items) };
+        // After a tax correction, a refund can pay less than the price that it matches.
+        let is_matched = deducted == 0 && plan.assigned > 0 && active_version >= PAYMENT_CORRECTIONS_SINCE;
+        plan.matched = if is_matched { owed } else { plan.assigned };
         let value = (worth - plan.assigned).min(due + payments.left());
         plan.refunded_before = worth - value;
         plan.credit = value.min(due);

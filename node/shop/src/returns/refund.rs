@@ -59,7 +59,7 @@ impl ReturnRefund {
         let worthless = Vec::from_iter(rest.lines.iter().filter(|line| line.amount == 0).copied());
         let mut credit = rest.take(plan.credit);
         credit.lines.extend(worthless);
-        payment::assign(ctx, draft, plan.assigned, RefundCause::Requested, &mut rest)?;
+        payment::assign(ctx, draft, plan.matched, RefundCause::Requested, &mut rest)?;
         if let Some((exchange, (new, _))) = self.exchange.as_ref().zip(placed) {
             let part = rest.take(plan.exchanged);
             payment::refund_to(ctx, draft, plan.exchanged, Some(Destination::Order(new)), part)?;

@@ -224,6 +224,16 @@ fn with_two_rates_a_refund_finds_its_items_by_their_price_with_tax() {
 }
 
 #[test]
+fn a_refund_does_not_pay_for_items_that_have_its_net_amount_at_the_average_rate() {
+    for refund in 11_290..11_310 {
+        let (mut desk, order) = refunded_outside([(11_900, None, 1), (10_700, REDUCED, 1)], &[refund]);
+        desk.harness.ok(tax_correction(order));
+        let after = desk.order(order);
+        assert_eq!(after.refund_for_canceling(&[(0, 1)]), 10_000.min(after.refundable()), "{refund}");
+    }
+}
+
+#[test]
 fn two_refunds_with_one_id_stay_apart() {
     let (mut desk, payment) = paid();
     desk.harness.ok(RequestRefund { payment, amount: Some(300) });
