@@ -53,7 +53,7 @@ async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
     }
     assert!(open(harness, &path).await.contains("form-return"));
     let page = open(harness, &correction).await;
-    assert!(page.contains("form-adjust") && page.contains("Count it as goodwill"), "{page}");
+    assert!(page.contains("form-adjust") && page.contains("Check what the earlier refund was for"), "{page}");
 
     let page = open(harness, &path.replace("return", "refund")).await;
     let summary = submit(harness, &page, "refund", &[("shipped/=0", "3"), ("_action", "preview")]).await.text;
