@@ -112,6 +112,14 @@ def a_press_outlasts_a_preview(merchant: Merchant) -> None:
     expect(box).to_be_checked()
 
 
+def a_preview_says_why_its_form_is_gone(merchant: Merchant) -> None:
+    order = paid_order(f"{new_product(M=5000)}-M", 1)
+    page = visit(merchant, f"orders/{order['id']}/refund")
+    api("POST", f"/admin/v1/orders/{order['id']}/refunds", {})
+    field(page, "Different total").press("5")
+    merchant.sees("Nothing to refund")
+
+
 def a_press_outlasts_new_suggestions(merchant: Merchant) -> None:
     page = visit(merchant, "locations")
     page.keyboard.type("/tea")
@@ -219,6 +227,7 @@ WITH_SCRIPTS = [
     rich_text_gets_every_key, altgr_and_input_methods_give_no_commands, a_press_outlasts_a_preview, a_press_outlasts_new_suggestions,
     typing_outlasts_an_added_row, an_autofilled_state_is_kept, back_starts_another_product, a_cached_form_starts_afresh,
     back_does_not_refund_twice, back_does_not_pass_an_old_gift_card_off_as_new, rows_and_menus_need_no_newer_positioning,
+    a_preview_says_why_its_form_is_gone,
 ]
 
 

@@ -35,17 +35,18 @@ async function showAgain(form, action, signal) {
   const body = new URLSearchParams({ _action: action })
   for (const [name, value] of new FormData(form)) if (typeof value === 'string') body.append(name, value)
   const response = await fetch(form.getAttribute('action') ?? '', { method: 'POST', body, signal })
-  if (response.status === 401) {
-    // Only a whole page can ask for a sign-in. The form then comes back as it is now.
+  const page = await parse(response)
+  await released()
+  signal.throwIfAborted()
+  const fresh = page.getElementById(form.getAttribute('id') ?? '')
+  // Only a whole page can ask for a sign-in, after which the form comes back as it is now, or say why the form is gone.
+  if (response.status === 401 || (response.ok && !fresh)) {
     const button = form.appendChild(Object.assign(document.createElement('input'), { type: 'hidden', name: '_action', value: action }))
     leaving = form
     form.submit()
     button.remove()
   }
-  const page = await parse(response)
-  await released()
-  signal.throwIfAborted()
-  return page.getElementById(form.getAttribute('id') ?? '')
+  return fresh
 }
 
 /** @param {HTMLFormElement} form */
