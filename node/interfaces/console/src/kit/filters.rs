@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use jiff::Zoned;
 use minijinja::value::{Kwargs, Serde, Value};
 use minijinja::{Environment, Error, ErrorKind, State};
+use serde_json::json;
 use shop::bill::UnitPrice;
 use shop::pricing::Area;
 use shop::storefront::{live_edited_texts, storefront};
@@ -33,7 +34,8 @@ pub(super) fn add_to(templates: &mut Environment<'static>) {
         let reader = reader(state)?;
         let is_lost = reader.form.is_some() && !reader.is_explained.load(Ordering::Relaxed);
         let problem = reader.problem.as_ref().filter(|_| is_lost);
-        Ok::<_, Error>(Value::from(Serde(problem.map(|problem| keyed(problem.detail())))))
+        let shown = problem.map(|it| json!({"code": it.code().as_str(), "detail": keyed(it.detail())}));
+        Ok::<_, Error>(Value::from(Serde(shown)))
     });
     templates.add_function(
         "fields",
