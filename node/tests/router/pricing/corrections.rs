@@ -35,6 +35,8 @@ async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
     shop.card_is(&order, PaymentStatus::Captured).await;
     shop.act(&order, "fulfilments", json!({})).await;
     let payment: shop::ids::PaymentId = id(&shop.get(&order).await["payment_attempt"]).parse().unwrap();
+    let path = format!("{}/return", order.replace("admin/v1", "console"));
+    let before = open(harness, &path.replace("return", "refund")).await;
     for object in ["re_1", "re_2"] {
         let refunded = Some((payment, format!("pi_{payment}")));
         shop.hear(Report::Refund(RefundReport {
@@ -42,7 +44,10 @@ async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
             ..dashboard_refund(payment, object, 2_000)
         }));
     }
-    let (path, found) = (format!("{}/return", order.replace("admin/v1", "console")), shop.get(&order).await);
+    let stale = submit(harness, &before, "refund", &[("shipped/=0", "1"), ("_confirmed", "2000")]).await.text;
+    assert!(stale.contains("Someone else has changed this") && stale.contains("What was it for?"), "{stale}");
+
+    let found = shop.get(&order).await;
     let correction = path.replace("return", "adjust?reason=tax_correction");
     assert!(!open(harness, &correction).await.contains("form-adjust"));
     assert!(open(harness, &path.replace("return", "adjust?reason=write_off")).await.contains("form-adjust"));
@@ -54,6 +59,8 @@ async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
     assert!(open(harness, &path).await.contains("form-return"));
     let page = open(harness, &correction).await;
     assert!(page.contains("form-adjust") && page.contains("Check what the earlier refund was for"), "{page}");
+    assert_eq!(page.matches("The refund of €20.00 at the payment provider was for items").count(), 2);
+    assert_eq!(page.matches("Count it as goodwill").count(), 2);
 
     let page = open(harness, &path.replace("return", "refund")).await;
     let summary = submit(harness, &page, "refund", &[("shipped/=0", "3"), ("_action", "preview")]).await.text;
