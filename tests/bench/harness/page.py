@@ -48,7 +48,7 @@ def written(page: str, result: Result, rows: Mapping[str, Row]) -> str:
         figures = [figure for figure in result["figures"] if figure["row"] == heading]
         if figures:
             cells = [table.HEADINGS, *table.rows(figures, result["ratios"])]
-            sections[heading] = section(row, cells, notes(heading, row, result))
+            sections[heading] = section(row, cells, notes(heading, result))
             measured.append(heading)
     if measured:
         sections["sources"] = _sources(sections.get("sources", ""), list(headings), measured, result)
@@ -63,16 +63,15 @@ def section(row: Row, cells: list[list[str]], noted: list[str]) -> str:
 def _sources(before: str, headings: list[str], measured: list[str], result: Result) -> str:
     """Returns the section "sources", with a line for each run that still has figures on the page."""
     release = tomllib.loads((Path(__file__).resolve().parents[3] / "Cargo.toml").read_text())["workspace"]["package"]["version"]
-    runs = [(measured, f"shopnode {release} at `{result['commit']}`; {table.conditions(result)}; `{result['command']}`")]
+    run = f"shopnode {release} at `{result['commit']}`; {table.conditions(result)}; `{result['command']}`"
+    runs = [(measured, ". ".join([run, *(note for note in result["notes"] if note.startswith("Peers"))]))]
     for names, source in re.findall(r"^- \*\*(.+?):\*\* (.+)$", before, flags=re.MULTILINE):
         runs.append(([heading for heading in headings if heading not in measured and (names == ALL or heading in names.split(", "))], source))
     return "\n".join(f"- **{ALL if rows == headings else ', '.join(rows)}:** {source}" for rows, source in runs if rows)
 
 
-def notes(heading: str, row: Row, result: Result) -> list[str]:
-    """Returns the notes about this row, and the versions of its peers."""
-    about = (heading, *(["Peers"] if row.packages else []))
-    return [f"- {note}" for note in result["notes"] if note.removeprefix("FAILED: ").startswith(about)]
+def notes(heading: str, result: Result) -> list[str]:
+    return [f"- {note}" for note in result["notes"] if note.removeprefix("FAILED: ").startswith(heading)]
 
 
 def _told(cells: Iterable[list[str]]) -> list[list[str]]:
