@@ -39,9 +39,9 @@ class Case:
         wall, busy, client = time.monotonic() - began, machine.busy_seconds() - busy_before, _of_children() - client_before
         operations = max(told.get("operations") or 0, 1)
         # The CPU time of all other processes, which distorts a figure: kernel threads, the row's other
-        # subjects, other users.
+        # subjects, other users. Without roles, it cannot be told from the subject's own.
         own = sum(processes.usage(pids)[0] - before[role][0] for role, pids in roles.items())
-        told["others_cores"] = max(0.0, busy - own - client) / wall
+        told["others_cores"] = max(0.0, busy - own - client) / wall if roles else None
         told["memory_mb"] = {role: processes.memory_mb(pids) for role, pids in roles.items()}
         if until_rest:
             _await_rest([self])
