@@ -9,7 +9,7 @@ from browser import SHOP
 from merchant import Merchant, api
 
 # Files, and the pages for signing in, which `passkeys_check.py` and `pages_check.py` use.
-NO_PAGES = re.compile(r"/console/(account|login|exports/|assets/)|\.(csv|json|xlsx)$|/xml$")
+NO_PAGES = re.compile(r"/console/(account|login|exports/|assets/)|\.(csv|jpg|json|xlsx)$|/xml$")
 # In these sections, the third part of a path names a page and not a record.
 NAMED = {"settings", "reports", "books"}
 LINKS = "[...document.querySelectorAll('a[href]:not([download])')].map(link => new URL(link.getAttribute('href'), location).href)"
