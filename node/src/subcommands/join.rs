@@ -19,7 +19,7 @@ use shopnode_base::identity::Identity;
 use shopnode_base::node_info::own_record;
 use shopnode_base::peers_file::PeersFile;
 use shopnode_base::secrets::SealKey;
-use shopnode_cluster::enrolment::address_check::{self, ADDRESS_UNREACHABLE};
+use shopnode_cluster::enrolment::address_check::{self, ADDRESS_UNREACHABLE, NO_CLUSTER};
 use shopnode_cluster::enrolment::credentials::Credentials;
 use shopnode_cluster::enrolment::message::{Answer, BAD_REQUEST, Enrolled, Inheritance, Request, decode};
 use shopnode_cluster::enrolment::token::JoinTokenText;
@@ -164,7 +164,7 @@ async fn enrol_if_reachable(
     mut request: Request,
     listen: SocketAddr,
 ) -> Result<(Enrolled, Inheritance), Failed> {
-    let listening = address_check::listen(token.pin.cluster, listen).await;
+    let listening = address_check::listen(listen).await;
     let (endpoint, pin) = listening.map_err(|error| Failed::Listen(error.to_string()))?;
     request.listener_sha256 = Some(pin);
     let enrolled = enrol(peer, token, &request).await;
@@ -200,6 +200,10 @@ async fn enrol(
                 Answer::Unavailable { detail } => Failed::Unavailable { detail },
             },
             Err(source @ (JoinError::Busy { .. } | JoinError::Lost { .. })) => Failed::Exchange { source },
+            Err(JoinError::WrongCluster { address, found: NO_CLUSTER, .. }) => {
+                let why = "it is this machine, or another one that has not joined yet".to_owned();
+                return Err(JoinError::Unreachable { address, why }.into());
+            }
             Err(source) => return Err(Failed::Exchange { source }),
         };
         if Instant::now() + RETRY_EVERY > deadline {

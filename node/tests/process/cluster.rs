@@ -165,6 +165,17 @@ fn an_unreachable_address_spends_nothing() {
     assert!(again.stderr.contains("node 2 of tea"), "{}", again.stderr);
 }
 
+/// A container then tries the other addresses of its service.
+#[test]
+fn a_machine_that_is_joining_is_no_impostor() {
+    let (first, own) = (Founder::start(), free_udp());
+    let mut join = command(&["join", &own, "--token", &first.token, "--cluster", &own]);
+    join.arg("--data").arg(first.directory("2"));
+    let failed = output(join);
+    refused(&failed, 3, "join_unreachable");
+    assert!(failed.stderr.contains("it is this machine"), "{}", failed.stderr);
+}
+
 /// It may be a node that lost a file: only its owner can tell.
 fn refused_half_made(done: &Ended) {
     assert!(done.code == Some(1) && done.stderr.contains("secrets/"), "{}", done.stderr);

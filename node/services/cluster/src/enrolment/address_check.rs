@@ -17,6 +17,9 @@ use net::{
 use tokio::time::timeout;
 
 pub const ADDRESS_UNREACHABLE: &str = "join_address_unreachable";
+/// The cluster in the listener's certificate. The name of a Kubernetes service also leads to pods that are joining,
+/// and these must not look like impostors of the real cluster.
+pub const NO_CLUSTER: ClusterId = ClusterId([0; 16]);
 
 /// Enough for a handshake that loses its first two attempts.
 const DIAL_LIMIT: Duration = Duration::from_secs(5);
@@ -30,8 +33,8 @@ const VALIDITY: Validity = Validity { from_ms: 1_600_000_000_000, until_ms: 4_00
 ///
 /// # Errors
 /// When the address cannot be bound.
-pub async fn listen(cluster: ClusterId, address: SocketAddr) -> Result<(QuicTransport, [u8; 32])> {
-    let authority = Authority::generate(cluster, VALIDITY)?;
+pub async fn listen(address: SocketAddr) -> Result<(QuicTransport, [u8; 32])> {
+    let authority = Authority::generate(NO_CLUSTER, VALIDITY)?;
     let endpoint = QuicTransport::new(QuicConfig::new(authority.issue(1, VALIDITY)?, address));
     endpoint.set_registrar(Arc::new(Echo));
     endpoint.start().await?;
@@ -39,7 +42,8 @@ pub async fn listen(cluster: ClusterId, address: SocketAddr) -> Result<(QuicTran
 }
 
 /// Dials the machine at `address`. `Err` has the reason why that failed.
-pub(super) async fn dial(address: &str, pin: Pin) -> Result<(), &'static str> {
+pub(super) async fn dial(address: &str, authority_sha256: [u8; 32]) -> Result<(), &'static str> {
+    let pin = Pin { authority_sha256, cluster: NO_CLUSTER };
     let resolved = timeout(RESOLVE_LIMIT, tokio::net::lookup_host(address)).await;
     let Ok(Ok(sockets)) = resolved else { return Err("the host name does not resolve") };
     let mut attempts = FuturesUnordered::new();

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use bytes::Bytes;
-use net::{BoxFuture, CertificateRequest, ClusterId, Pin, Registrar};
+use net::{BoxFuture, CertificateRequest, ClusterId, Registrar};
 use raft::{Consistency, Host};
 use sha2::{Digest, Sha256};
 use shop::cluster::{self, NodeRecord, RedeemJoinToken, TokenState};
@@ -175,7 +175,7 @@ impl JoinServer {
             return Ok(None);
         }
         let address = &redeem.info.cluster;
-        let Err(why) = dial(address, Pin { authority_sha256: listener, cluster: self.cluster }).await else {
+        let Err(why) = dial(address, listener).await else {
             return Ok(None);
         };
         let detail = format!(
