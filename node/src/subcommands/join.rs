@@ -6,7 +6,7 @@
 mod inherit;
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{SocketAddr, ToSocketAddrs};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
@@ -92,6 +92,12 @@ pub fn enrol_here(arguments: &JoinArguments) -> Result<Joined> {
     let root = &arguments.data;
     if DataDir::is_initialised(root) {
         return Err(DataDirError::AlreadyInitialised(root.clone()).into());
+    }
+    // This machine's own address follows from the route to the peer.
+    if let Err(error) = arguments.peer.to_socket_addrs() {
+        let why = format!("{error}; give a node's cluster address as HOST:PORT, such as 10.0.0.1:7080");
+        return Err(Failed::from(JoinError::Unreachable { address: arguments.peer.clone(), why }))
+            .context("cannot join");
     }
     // Checked before anything is created, so that its errors are reported first.
     let setup = Setup::prepare(&as_init(arguments), Purpose::Join { peer: &arguments.peer })?;
@@ -202,6 +208,10 @@ async fn enrol(
             Err(source @ (JoinError::Busy { .. } | JoinError::Lost { .. })) => Failed::Exchange { source },
             Err(JoinError::WrongCluster { address, found: NO_CLUSTER, .. }) => {
                 let why = "it is this machine, or another one that has not joined yet".to_owned();
+                return Err(JoinError::Unreachable { address, why }.into());
+            }
+            Err(JoinError::Unreachable { address, why }) => {
+                let why = format!("{why}; check that the node is running, and that this UDP port is open");
                 return Err(JoinError::Unreachable { address, why }.into());
             }
             Err(source) => return Err(Failed::Exchange { source }),

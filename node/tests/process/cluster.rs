@@ -200,7 +200,14 @@ fn other_tokens_are_refused_and_told_apart() {
     refused(&first.join("4", &token[..token.len() - 3]), 1, "token_malformed");
     assert!(!first.directory("4").exists(), "nothing is made for a token that is none");
     let nobody = Founder { address: free_udp(), node: None, ..first };
-    refused(&nobody.join("5", &token), 3, "join_unreachable");
+    let failed = nobody.join("5", &token);
+    refused(&failed, 3, "join_unreachable");
+    assert!(failed.stderr.contains("UDP port"), "{}", failed.stderr);
+    let mut without_port = command(&["join", "node.invalid", "--token", &token]);
+    without_port.arg("--data").arg(nobody.directory("6"));
+    let failed = output(without_port);
+    refused(&failed, 3, "join_unreachable");
+    assert!(failed.stderr.contains("HOST:PORT"), "{}", failed.stderr);
 }
 
 /// As one of an earlier version, or one whose founding was cut off.
