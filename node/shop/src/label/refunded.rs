@@ -1,8 +1,11 @@
-//! Turns refunded units that never left into canceled ones. No money moves: their refund becomes that of the cancellation.
+//! Turns refunded units that never left into canceled ones. Their refund becomes that of the cancellation.
+//!
+//! Two teas cost 22.61. A refund rounds like a line's last units, and has paid 11.30. A cancellation rounds like its first,
+//! so the tea that is left is worth 11.30 too. The cent between the two goes back to the buyer.
 
 use crate::inventory::{Allocation, Outstanding};
 use crate::order::{Order, take_out};
-use crate::payment::{Purpose, RefundState, RefundedLine};
+use crate::payment::{Purpose, RefundState, RefundedLine, value_of};
 use crate::pricing::half_up;
 
 /// A canceled label's units of one line.
@@ -14,9 +17,11 @@ pub(super) struct Units {
 }
 
 impl Units {
-    /// Cancels them, and adds those that are committed to `released`. Returns their value.
-    pub fn cancel(&self, order: &mut Order, released: &mut Outstanding) -> Option<RefundedLine> {
+    /// Cancels them, and adds those that are committed to `released`. Returns their value, and the minor units that rounding
+    /// leaves to refund. Returns `None` if the line's refunds could then no longer add up to its price.
+    pub fn cancel(&self, order: &mut Order, released: &mut Outstanding) -> Option<(RefundedLine, i64)> {
         let committed = self.refunded.checked_sub(self.restocked)?;
+        let kept_before = self.value_of_others(order);
         let paid_back = self.mark_removed(order);
         let mut amount = 0;
         if self.restocked > 0 {
@@ -28,7 +33,7 @@ impl Units {
             released.extend(rows);
             amount += value.total();
         }
-        // A refund rounds like a line's last units, and a cancellation like its first. Two payments may also share a unit.
+        // Apart from the rounding, two payments may share a unit.
         let has_others = !order.lines[usize::from(self.line)].allocations.is_empty();
         let rounding = if has_others { i64::from(self.refunded) } else { 0 };
         let missing = (amount - paid_back).min(order.refunded_amount(self.line) + rounding);
@@ -38,7 +43,21 @@ impl Units {
                 purpose.lines.push(RefundedLine { line: self.line, quantity: 0, amount, is_removed });
             }
         }
-        Some(RefundedLine { line: self.line, quantity: self.refunded, amount, is_removed: true })
+        let owed = kept_before - self.value_of_others(order);
+        let left = order.lines[usize::from(self.line)].total - order.refunded_amount(self.line);
+        // A fee needs a refunded unit, or it would drop out of the ledger when the others are canceled.
+        let has_lost_fee = left > kept_before && order.refunded_units(self.line) == 0;
+        let removed = RefundedLine { line: self.line, quantity: self.refunded, amount, is_removed: true };
+        (owed >= 0 && !has_lost_fee).then_some((removed, owed))
+    }
+
+    /// Returns what the buyer would get for the line's units that are neither canceled nor refunded.
+    fn value_of_others(&self, order: &Order) -> i64 {
+        let units = order.priced_units(&order.lines[usize::from(self.line)]);
+        match units.saturating_sub(order.refunded_units(self.line)) {
+            0 => 0,
+            kept => value_of(order, self.line, kept).total,
+        }
     }
 
     /// Marks the units in their refunds as canceled. Returns what those have paid for them.
@@ -96,3 +115,6 @@ fn purposes(order: &mut Order) -> impl Iterator<Item = &mut Purpose> {
     let counted = order.refunds.iter_mut().rev().filter(|refund| refund.state != RefundState::Failed);
     counted.filter_map(|refund| refund.purpose.as_mut())
 }
+
+#[cfg(test)]
+mod tests;

@@ -5,7 +5,8 @@ use super::{Label, ParcelStatus, Reason, refunded};
 use crate::ids::FulfilmentId;
 use crate::inventory::{self, Claim, Outstanding};
 use crate::order::{self, Edit, Order, Shipped, Status, UnitsCanceled, lifecycle};
-use crate::payment::{self, Purpose, has_failed_refund};
+use crate::payment::settle::give_back_of_all;
+use crate::payment::{self, MAX_REFUNDS, Purpose, RefundCause, RefundedLine, has_failed_refund};
 use crate::version::REFUNDED_LABELS_SINCE;
 use crate::{Ctx, Event, Halt, Timestamp};
 
@@ -17,6 +18,8 @@ struct Unshipped {
     /// The refunded ones among them, which are for sale again.
     released: Outstanding,
     canceled_units: u64,
+    /// What rounding leaves to refund for them.
+    owed: Purpose,
 }
 
 impl Record {
@@ -53,6 +56,8 @@ impl Record {
             inventory::release(ctx, order_id, after.released, Claim::Commit, inventory::Reason::Released)?;
             let canceled = UnitsCanceled { order_id, number, units: after.canceled_units };
             ctx.emit(Event::Order(order::Event::UnitsCanceled(canceled)));
+            let (amount, owed) = (after.owed.total(), Some(after.owed));
+            give_back_of_all(ctx, &mut self.draft, amount, RefundCause::UnitsCanceled, owed)?;
             lifecycle::complete_if_done(ctx, &mut self.draft);
         }
         Ok(())
@@ -90,7 +95,7 @@ fn without(
     if before.bad_debt() > 0 || (!in_use.is_empty() && !can_cancel) {
         return None;
     }
-    let mut released = Outstanding::new();
+    let (mut released, mut owed) = (Outstanding::new(), Purpose::default());
     let canceled_units: u64 = in_use.iter().map(|units| u64::from(units.refunded)).sum();
     if can_cancel && leaves_nothing(before, label) {
         // Canceling refunds the rest. That is right only for the shipping of a parcel that never left.
@@ -103,7 +108,12 @@ fn without(
     } else if !in_use.is_empty() {
         let mut removed = Purpose::default();
         for units in &in_use {
-            removed.lines.push(units.cancel(&mut order, &mut released)?);
+            let (line, amount) = units.cancel(&mut order, &mut released)?;
+            removed.lines.push(line);
+            owed.lines.push(RefundedLine { quantity: 0, amount, is_removed: false, ..line });
+        }
+        if owed.total() > 0 && order.refunds.len() + order.attempts.len() > MAX_REFUNDS {
+            return None;
         }
         // A fee that staff have kept of a refund needs its unit in the books.
         let items: i64 =
@@ -114,7 +124,7 @@ fn without(
         let edit = Edit::of(&order, now, &removed);
         order.record_cancellation(edit).ok()?;
     }
-    Some(Unshipped { order, restored, released, canceled_units })
+    Some(Unshipped { order, restored, released, canceled_units, owed })
 }
 
 /// Returns whether all items are refunded, and only the label's count as shipped.
