@@ -17,6 +17,22 @@ pub(crate) fn depends_on_items(order: &Order, sold: &[Posting], settled: i64) ->
         && classification::deductible(order) > settled
 }
 
+/// Returns the corrected tax in an unclassified refund of this amount, unless classified ones come before it.
+pub(crate) fn in_unassigned(order: &Order, amount: i64) -> i64 {
+    let refund = order.refunds.iter().find(|refund| refund.amount == amount && refund.is_unassigned());
+    refund.filter(|_| classification::deductible(order) == 0).map_or(0, |refund| refund.corrected_tax)
+}
+
+/// Returns the corrected tax in a refund of this amount that is for items, if all its net amount can be deducted.
+pub(crate) fn in_deductible(order: &Order, amount: i64) -> i64 {
+    let most = if order.due() > 0 { 0 } else { classification::deductible(order) };
+    let refund = order.refunds.iter().find(|refund| {
+        let net = refund.amount - refund.corrected_tax;
+        refund.amount == amount && refund.deductible() == net && (1..=most).contains(&net)
+    });
+    refund.map_or(0, |refund| refund.corrected_tax)
+}
+
 /// The lines and the shipping whose tax was corrected, each with that tax and its net price.
 pub(super) struct CorrectedRates(Vec<(Subject, i64, i64)>);
 

@@ -67,6 +67,8 @@ pub struct AdjustmentPlan {
     pub refunded_before: i64,
     /// The provider and the amount of each refund for the rest.
     pub refunds: Vec<(Provider, i64)>,
+    /// The part of `refunded_before` that is corrected tax, and so lowers no price.
+    corrected_tax: i64,
     named: Purpose,
     exemptions: Vec<(Subject, TaxReason)>,
 }
@@ -106,7 +108,8 @@ impl Execute for AdjustOrder {
             RefundReason::PriceReduction
         };
         let mut purpose = Purpose { reason: Some(label), ..Purpose::default() };
-        payment::assign(ctx, &mut draft, plan.refunded_before, RefundCause::Requested, &mut purpose)?;
+        let assigned = plan.refunded_before - plan.corrected_tax;
+        payment::assign(ctx, &mut draft, assigned, RefundCause::Requested, &mut purpose)?;
         if reason == Reason::TaxCorrection && ctx.active_version >= PAYMENT_CORRECTIONS_SINCE {
             payment::tax_correction::set_aside(&mut draft.order);
         }
@@ -202,10 +205,13 @@ fn reduction(
     order: &Order,
     sold: &[Posting],
     line: Option<u16>,
-    amount: i64,
+    entered: i64,
 ) -> Result<AdjustmentPlan, Rejection> {
     let invalid = |detail: String| Err(Rejection::at(Code::InvalidValue, "/line", detail));
-    // A refund from the provider's dashboard has lowered the sale already, and may be this very reduction.
+    // A refund from the provider's dashboard has lowered the sale already, and may be this very reduction. If the tax was
+    // corrected since, only its net amount is left to move to the line.
+    let corrected_tax = payment::tax_correction::in_deductible(order, entered);
+    let amount = entered - corrected_tax;
     let assigned =
         amount - Refundable::of(order, LEDGER_SINCE).by_amount().after_assigning(amount, &Purpose::default());
     let mut most = ledger::total(sold) + assigned;
@@ -226,10 +232,11 @@ fn reduction(
             detail!("the price can be reduced by at most {most}", most = Money::new(most, order.currency));
         return Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
     }
-    // If the tax was corrected since that refund, only its net amount is left to move to the line.
-    let off = amount - (assigned - goodwill(sold)).max(0);
+    let tax = payment::tax_correction::in_unassigned(order, assigned);
+    let off = amount - (assigned - goodwill(sold)).max(tax);
     let named = Purpose { lines: Vec::from_iter(line.map(|line| off_line(line, off))), ..Purpose::default() };
-    Ok(AdjustmentPlan { amount, named, ..AdjustmentPlan::default() })
+    let refunded_before = corrected_tax;
+    Ok(AdjustmentPlan { amount: entered, refunded_before, corrected_tax, named, ..AdjustmentPlan::default() })
 }
 
 fn write_off(order: &Order) -> Result<AdjustmentPlan, Rejection> {

@@ -158,6 +158,24 @@ fn with_one_rate_refunds_find_their_items_after_a_tax_correction() {
 }
 
 #[test]
+fn a_refund_that_is_entered_as_a_price_reduction_after_a_tax_correction_is_not_sent_again() {
+    for (is_classified, line) in [(false, Some(0)), (true, Some(0)), (true, None)] {
+        let (mut desk, order) = refunded_outside([(2_380, None, 1), (1_190, None, 1)], &[595, 238]);
+        desk.harness.ok(tax_correction(order));
+        for ordinal in (1..=2).filter(|_| is_classified) {
+            desk.harness
+                .ok(ClassifyRefund { refund: RefundId::of(order, ordinal), class: RefundClass::Items });
+        }
+        let kind = AdjustmentKind::PriceReduction { line, amount: 595 };
+        desk.harness.ok(AdjustOrder { order, kind, note: None, expected: Some(595), if_revision: None });
+        assert_eq!(kept(&desk, order), 2_300, "{is_classified} {line:?}");
+        let after = desk.order(order);
+        assert_eq!(after.reducible(0), if line.is_some() { 1_500 } else { 2_000 }, "{is_classified}");
+        assert_eq!(after.refund_for_canceling(&[(1, 1)]), if is_classified { 800 } else { 1_000 });
+    }
+}
+
+#[test]
 fn with_two_rates_a_tax_correction_waits_for_the_items_of_a_refund() {
     let cases: [([Line; 2], &[i64], i64); 5] = [
         ([(11_900, None, 1), (16_050, REDUCED, 1)], &[11_900], 15_000),
