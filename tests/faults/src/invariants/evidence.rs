@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, ensure};
+use futures::future::try_join_all;
 use serde_json::{Value, json};
 use shopnode_tests::Api;
 
@@ -11,6 +12,8 @@ use crate::providers::Providers;
 use crate::services::Sold;
 use crate::trade::{LIMIT, LIMITED, STOCK, text};
 
+/// The ledgers of all orders are read in at most this many rounds.
+const LEDGER_ROUNDS: usize = 500;
 const TAXES: &str = "SELECT 'ledger', order_id, percent, net, tax FROM order_taxes UNION ALL
     SELECT 'documents', i.order_id, t.percent, sum(t.net), sum(t.tax)
     FROM invoice_taxes t JOIN invoices i ON i.id = t.invoice_id GROUP BY 2, 3";
@@ -115,9 +118,13 @@ impl Evidence {
     }
 
     async fn read_books(&mut self, shop: &Api) -> Result<()> {
-        for id in self.orders.iter().map(|order| text(order, "id")) {
-            let entries = shop.get(&format!("/admin/v1/orders/{id}/ledger")).await?.expect(200)?;
-            self.order_ledgers.insert(id.to_owned(), entries);
+        // Each read waits for round trips between the nodes, and a long run has thousands of orders.
+        for orders in self.orders.chunks(1 + self.orders.len() / LEDGER_ROUNDS) {
+            let reads = orders.iter().map(|order| text(order, "id")).map(async |id| {
+                let entries = shop.get(&format!("/admin/v1/orders/{id}/ledger")).await?.expect(200)?;
+                anyhow::Ok((id.to_owned(), entries))
+            });
+            self.order_ledgers.extend(try_join_all(reads).await?);
         }
         let mut result = shop.post("/admin/v1/sql", &json!({"query": TAXES})).await?.expect(200)?;
         self.taxes_in_sql = serde_json::from_value(result["rows"].take())?;
