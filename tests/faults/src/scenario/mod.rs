@@ -134,6 +134,8 @@ pub async fn run<P: Platform>(
         }
     }
     scenario.say("the faults are over");
+    // This prints the figures, which a failure of a later check must not lose.
+    let levels_off = plan.spared.map_or(Ok(()), |_| usage_levels_off::check(&usage));
     scenario.recover().await?;
     trade.finish();
     scenario
@@ -142,9 +144,7 @@ pub async fn run<P: Platform>(
         })
         .await?;
     scenario.check().await?;
-    if plan.spared.is_some() {
-        usage_levels_off::check(&usage)?;
-    }
+    levels_off?;
     for fault in plan.disasters {
         scenario.survive(fault, &passphrase).await.with_context(|| format!("after {}", fault.name()))?;
     }
