@@ -134,7 +134,7 @@ pub(crate) fn assign(
     if amount == 0 {
         return assign_matching(ctx, draft, payments.assign(owed, purpose), cause, purpose);
     }
-    classification::deduct(ctx, draft, cause, purpose.take(amount))?;
+    classification::deduct(ctx, draft, 0, cause, purpose.take(amount))?;
     Ok(amount)
 }
 

@@ -62,17 +62,18 @@ pub(super) fn goodwill(order: &Order) -> i64 {
     postings.filter(|it| it.subject == Subject::Goodwill).map(|it| -it.total()).sum()
 }
 
-/// Lets classified refunds pay for `purpose`. The caller has checked that they suffice.
+/// Lets the classified refunds from position `first` on pay for `purpose`. The caller has checked that they suffice.
 pub(super) fn deduct(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
+    first: usize,
     cause: RefundCause,
     mut purpose: Purpose,
 ) -> Result<(), Halt> {
     check_room(&draft.order, cause)?;
     let amount = purpose.total();
     purpose.goodwill -= amount;
-    if let Some(payment) = use_up(&mut draft.order, amount) {
+    if let Some(payment) = use_up(&mut draft.order.refunds[first..], amount) {
         let refund = Refund::new(ctx, payment, 0, cause, RefundState::Succeeded);
         append(ctx, draft, Refund { purpose: Some(purpose), origin: RefundOrigin::Assigned, ..refund });
     }
@@ -86,15 +87,15 @@ impl Order {
         let goes_back = owed_for(self, removed, active_version) - removed.shipping;
         if let Some(edit) = self.edits.last_mut().filter(|_| amount > goes_back.max(0)) {
             edit.written_off += amount;
-            use_up(self, amount);
+            use_up(&mut self.refunds, amount);
         }
     }
 }
 
 /// Takes minor units off the classified refunds, oldest first. Returns the payment of the last.
-fn use_up(order: &mut Order, mut amount: i64) -> Option<PaymentId> {
+fn use_up(refunds: &mut [Refund], mut amount: i64) -> Option<PaymentId> {
     let mut payment = None;
-    for refund in &mut order.refunds {
+    for refund in refunds {
         let part = refund.deductible().min(amount);
         if let Some(classification) = refund.classification.as_mut().filter(|_| part > 0) {
             classification.used += part;

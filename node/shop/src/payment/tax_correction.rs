@@ -6,8 +6,10 @@
 
 use crate::ledger::{self, Posting, Subject};
 use crate::order::Order;
-use crate::payment::{Purpose, classification};
+use crate::order::record::Draft;
+use crate::payment::{self, Purpose, RefundCause, classification};
 use crate::pricing::half_up;
+use crate::{Ctx, Halt};
 
 /// Returns whether the tax that is left depends on items that staff have announced, but not entered yet. A correction must wait
 /// for them, because too high a refund cannot be taken back. `settled` is the amount of a refund that the correction explains.
@@ -17,20 +19,49 @@ pub(crate) fn depends_on_items(order: &Order, sold: &[Posting], settled: i64) ->
         && classification::deductible(order) > settled
 }
 
-/// Returns the corrected tax in an unclassified refund of this amount, unless classified ones come before it.
-pub(crate) fn in_unassigned(order: &Order, amount: i64) -> i64 {
-    let refund = order.refunds.iter().find(|refund| refund.amount == amount && refund.is_unassigned());
-    refund.filter(|_| classification::deductible(order) == 0).map_or(0, |refund| refund.corrected_tax)
+/// An adopted refund whose amount staff enter again as a price reduction. It is classified, or older than the correction.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct EnteredRefund {
+    position: usize,
+    /// The tax in its amount, which lowers no price.
+    pub tax: i64,
+    /// What it has paid of the rest. That is too little if the correction took its tax at a higher rate than the line had.
+    pub paid: i64,
 }
 
-/// Returns the corrected tax in a refund of this amount that is for items, if all its net amount can be deducted.
-pub(crate) fn in_deductible(order: &Order, amount: i64) -> i64 {
-    let most = if order.due() > 0 { 0 } else { classification::deductible(order) };
-    let refund = order.refunds.iter().find(|refund| {
-        let net = refund.amount - refund.corrected_tax;
-        refund.amount == amount && refund.deductible() == net && (1..=most).contains(&net)
-    });
-    refund.map_or(0, |refund| refund.corrected_tax)
+impl EnteredRefund {
+    pub fn find(order: &Order, amount: i64, line: Option<u16>) -> Option<Self> {
+        let deductible = classification::deductible(order);
+        let (position, refund) = order.refunds.iter().enumerate().find(|(_, refund)| {
+            // Classified refunds come first, as they do for items.
+            let is_open = match deductible {
+                0 => refund.is_unassigned(),
+                _ => refund.deductible() == refund.amount - refund.corrected_tax,
+            };
+            is_open && refund.amount == amount
+        })?;
+        let (net, has_tax) = (amount - refund.corrected_tax, refund.corrected_tax > 0);
+        let can_pay = order.due() <= 0 && (1..=classification::goodwill(order)).contains(&net);
+        if !can_pay || (refund.is_unassigned() && !has_tax) {
+            return None;
+        }
+        let of_line =
+            line.filter(|_| has_tax).map(|line| CorrectedRates::of(order).tax_included(line, amount));
+        // Rounding explains one minor unit, which is not worth a refund.
+        let tax =
+            of_line.filter(|tax| (tax - refund.corrected_tax).abs() > 1).unwrap_or(refund.corrected_tax);
+        Some(Self { position, tax, paid: net.min(amount - tax) })
+    }
+
+    /// Lets the refund pay for the reduction.
+    pub fn assign(self, ctx: &mut Ctx<'_, '_>, draft: &mut Draft, purpose: &mut Purpose) -> Result<(), Halt> {
+        let (refund, cause) = (&draft.order.refunds[self.position], RefundCause::Requested);
+        if refund.is_unassigned() {
+            let amount = refund.amount;
+            return payment::assign(ctx, draft, amount, cause, purpose).map(drop);
+        }
+        classification::deduct(ctx, draft, self.position, cause, purpose.take(self.paid))
+    }
 }
 
 /// The lines and the shipping whose tax was corrected, each with that tax and its net price.
@@ -68,6 +99,12 @@ impl CorrectedRates {
         });
         half_up(taxes.sum(), net, items.total())
     }
+
+    /// Returns the tax that the correction has taken off `gross` minor units of a line.
+    fn tax_included(&self, line: u16, gross: i64) -> i64 {
+        let rate = self.0.iter().find(|(exempt, ..)| *exempt == Subject::Item(line));
+        rate.map_or(0, |&(_, tax, price)| half_up(tax, gross, price + tax))
+    }
 }
 
 /// Returns the minor units by which two calculations of a price can differ, as each line and shipping are rounded.
@@ -84,7 +121,7 @@ pub(crate) fn set_aside(order: &mut Order) {
         return;
     }
     // Rounding the running sum makes the parts add up to the ledger's goodwill.
-    let net = |gross: i64| (i128::from(gross) * i128::from(total - tax) / i128::from(total)) as i64;
+    let net = |gross: i64| half_up(total - tax, gross, total);
     let mut sum = 0;
     for refund in &mut order.refunds {
         let open =

@@ -172,7 +172,9 @@ impl Trade {
         }
         let body = json!({"reason": "price_reduction", "amount": refund["amount"], "line": 0, "if_revision": revision});
         let after = self.change("refund entered again", &id, "adjustments", body).await?;
-        after.map_or(Ok(()), |after| one_charge::check_entered_again(&before, &after))
+        after.map_or(Ok(()), |after| {
+            one_charge::check_entered_again(&before, &after, number(refund, "amount"))
+        })
     }
 
     /// Returns false if the order has had an exchange, a dispute or a refund at the processor. With two of them, the

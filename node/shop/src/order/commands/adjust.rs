@@ -15,6 +15,7 @@ use crate::order::record::{Draft, erased};
 use crate::order::{self, Adjusted, Adjustment, Deliveries, Delivery, MAX_ADJUSTMENTS, Order, Status, notes};
 use crate::outcome::Outcome;
 use crate::payment::settle::give_back_of_all;
+use crate::payment::tax_correction::EnteredRefund;
 use crate::payment::{self, Provider, Purpose, RefundCause, RefundReason, Refundable};
 use crate::pricing::tax::{Tax, TaxReason, VatCheck, VatResult};
 use crate::private::Private;
@@ -67,8 +68,7 @@ pub struct AdjustmentPlan {
     pub refunded_before: i64,
     /// The provider and the amount of each refund for the rest.
     pub refunds: Vec<(Provider, i64)>,
-    /// The part of `refunded_before` that is corrected tax, and so lowers no price.
-    corrected_tax: i64,
+    entered_refund: Option<EnteredRefund>,
     named: Purpose,
     exemptions: Vec<(Subject, TaxReason)>,
 }
@@ -108,8 +108,11 @@ impl Execute for AdjustOrder {
             RefundReason::PriceReduction
         };
         let mut purpose = Purpose { reason: Some(label), ..Purpose::default() };
-        let assigned = plan.refunded_before - plan.corrected_tax;
-        payment::assign(ctx, &mut draft, assigned, RefundCause::Requested, &mut purpose)?;
+        if let Some(refund) = plan.entered_refund {
+            refund.assign(ctx, &mut draft, &mut purpose)?;
+        } else {
+            payment::assign(ctx, &mut draft, plan.refunded_before, RefundCause::Requested, &mut purpose)?;
+        }
         if reason == Reason::TaxCorrection && ctx.active_version >= PAYMENT_CORRECTIONS_SINCE {
             payment::tax_correction::set_aside(&mut draft.order);
         }
@@ -172,6 +175,7 @@ impl AdjustOrder {
         let to_send = match self.kind {
             // Refunds for items wait for those items. Otherwise the new invoice would be too high by the tax.
             AdjustmentKind::TaxCorrection(_) => payments.after_matching(owed, &Purpose::default()),
+            _ if plan.entered_refund.is_some() => owed,
             _ => payments.after_assigning(owed, &Purpose::default()),
         };
         if to_send > payments.left() {
@@ -210,10 +214,15 @@ fn reduction(
     let invalid = |detail: String| Err(Rejection::at(Code::InvalidValue, "/line", detail));
     // A refund from the provider's dashboard has lowered the sale already, and may be this very reduction. If the tax was
     // corrected since, only its net amount is left to move to the line.
-    let corrected_tax = payment::tax_correction::in_deductible(order, entered);
-    let amount = entered - corrected_tax;
-    let assigned =
-        amount - Refundable::of(order, LEDGER_SINCE).by_amount().after_assigning(amount, &Purpose::default());
+    let entered_refund = EnteredRefund::find(order, entered, line);
+    let amount = entered - entered_refund.map_or(0, |refund| refund.tax);
+    let assigned = match entered_refund {
+        Some(refund) => refund.paid,
+        None => {
+            amount
+                - Refundable::of(order, LEDGER_SINCE).by_amount().after_assigning(amount, &Purpose::default())
+        }
+    };
     let mut most = ledger::total(sold) + assigned;
     if let Some(position) = line {
         match order.lines.get(usize::from(position)) {
@@ -232,11 +241,16 @@ fn reduction(
             detail!("the price can be reduced by at most {most}", most = Money::new(most, order.currency));
         return Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
     }
-    let tax = payment::tax_correction::in_unassigned(order, assigned);
-    let off = amount - (assigned - goodwill(sold)).max(tax);
+    let off = amount - (assigned - goodwill(sold)).max(0);
     let named = Purpose { lines: Vec::from_iter(line.map(|line| off_line(line, off))), ..Purpose::default() };
-    let refunded_before = corrected_tax;
-    Ok(AdjustmentPlan { amount: entered, refunded_before, corrected_tax, named, ..AdjustmentPlan::default() })
+    let refunded_before = entered_refund.map_or(0, |refund| refund.tax + refund.paid);
+    Ok(AdjustmentPlan {
+        amount: entered,
+        refunded_before,
+        entered_refund,
+        named,
+        ..AdjustmentPlan::default()
+    })
 }
 
 fn write_off(order: &Order) -> Result<AdjustmentPlan, Rejection> {

@@ -160,18 +160,69 @@ fn with_one_rate_refunds_find_their_items_after_a_tax_correction() {
 #[test]
 fn a_refund_that_is_entered_as_a_price_reduction_after_a_tax_correction_is_not_sent_again() {
     for (is_classified, line) in [(false, Some(0)), (true, Some(0)), (true, None)] {
-        let (mut desk, order) = refunded_outside([(2_380, None, 1), (1_190, None, 1)], &[595, 238]);
-        desk.harness.ok(tax_correction(order));
-        for ordinal in (1..=2).filter(|_| is_classified) {
-            desk.harness
-                .ok(ClassifyRefund { refund: RefundId::of(order, ordinal), class: RefundClass::Items });
-        }
+        let lines = [(2_380, None, 1), (1_190, None, 1)];
+        let (mut desk, order) = corrected_after(lines, &[595, 238], if is_classified { 2 } else { 0 });
         let kind = AdjustmentKind::PriceReduction { line, amount: 595 };
         desk.harness.ok(AdjustOrder { order, kind, note: None, expected: Some(595), if_revision: None });
         assert_eq!(kept(&desk, order), 2_300, "{is_classified} {line:?}");
         let after = desk.order(order);
         assert_eq!(after.reducible(0), if line.is_some() { 1_500 } else { 2_000 }, "{is_classified}");
         assert_eq!(after.refund_for_canceling(&[(1, 1)]), if is_classified { 800 } else { 1_000 });
+    }
+}
+
+/// Corrects the tax of an order, and then classifies its first `classified` refunds as for items.
+fn corrected_after(lines: [Line; 2], refunds: &[i64], classified: u8) -> (Desk, OrderId) {
+    let (mut desk, order) = refunded_outside(lines, refunds);
+    desk.harness.ok(tax_correction(order));
+    for ordinal in 1..=classified {
+        desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, ordinal), class: RefundClass::Items });
+    }
+    (desk, order)
+}
+
+/// Reduces the price of a line. Returns what is sent, and what the line loses.
+fn reduce(desk: &mut Desk, order: OrderId, line: u16, amount: i64) -> (i64, i64) {
+    let (before, kind) = (desk.order(order), AdjustmentKind::PriceReduction { line: Some(line), amount });
+    desk.harness.ok(AdjustOrder { order, kind, note: None, expected: Some(amount), if_revision: None });
+    let after = desk.order(order);
+    let invoiced: i64 = desk.documents(order).iter().map(|it| it.kind.sign() * it.total().amount).sum();
+    assert_eq!(invoiced, after.refundable());
+    (before.refundable() - after.refundable(), before.reducible(line) - after.reducible(line))
+}
+
+#[test]
+fn with_two_rates_a_refund_that_is_entered_as_a_price_reduction_has_the_rate_of_its_line() {
+    // At the average rate of 13 %, the correction leaves 4.73 of the first refund, and 5.27 of the second.
+    for classified in 0..2 {
+        for (line, refund, effect) in [(1, 535, (27, 500)), (0, 595, (0, 500)), (0, 11_900, (0, 10_000))] {
+            let (mut desk, order) =
+                corrected_after([(11_900, None, 1), (10_700, REDUCED, 1)], &[refund], classified);
+            assert_eq!(reduce(&mut desk, order, line, refund), effect, "{classified} {refund}");
+        }
+    }
+}
+
+#[test]
+fn refunds_are_entered_as_price_reductions_in_any_order() {
+    for (classified, (refund, net)) in
+        [0, 2].into_iter().flat_map(|it| [(333, 280), (2_000, 1_681), (1, 1)].map(|case| (it, case)))
+    {
+        for (refunds, first) in
+            [([refund, 238], 0), ([refund, 238], 1), ([238, refund], 0), ([238, refund], 1)]
+        {
+            let (mut desk, order) =
+                corrected_after([(2_380, None, 1), (1_190, None, 1)], &refunds, classified);
+            for amount in [refunds[first], refunds[1 - first]] {
+                let lost = if amount == refund { net } else { 200 };
+                assert_eq!(
+                    reduce(&mut desk, order, 0, amount),
+                    (0, lost),
+                    "{classified} {refunds:?} {first}"
+                );
+            }
+            assert_eq!(reduce(&mut desk, order, 1, 238), (238, 238), "{classified} {refunds:?} {first}");
+        }
     }
 }
 
