@@ -153,6 +153,9 @@ pub trait Engine: Send + Sync + 'static {
         Ok(())
     }
 
+    /// Drops the cached data that nothing has read since the last call.
+    fn expire_caches(&self) {}
+
     /// Returns whether the engine has begun to move records into segments.
     fn has_segments(&self) -> bool {
         false

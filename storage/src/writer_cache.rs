@@ -10,6 +10,8 @@ use crate::txn::Written;
 
 /// The approximate memory limit, in bytes. A full cache is emptied.
 const LIMIT_BYTES: usize = 16 << 20;
+/// The cache is also emptied after so many commits, so that a quiet shop's old orders do not fill it.
+const MAX_COMMITS: u64 = 4_096;
 /// The overhead of an entry, in bytes: two fat pointers, two counters each, and its share of the table.
 const ENTRY_BYTES: usize = 80;
 
@@ -25,7 +27,8 @@ pub(crate) struct WriterCache {
 impl WriterCache {
     /// Returns the cache if it is valid after `commit`, else an empty one.
     pub(crate) fn valid_at(self, commit: u64) -> WriterCache {
-        if self.as_of == commit { self } else { WriterCache { as_of: commit, ..WriterCache::default() } }
+        let is_kept = self.as_of == commit && !commit.is_multiple_of(MAX_COMMITS);
+        if is_kept { self } else { WriterCache { as_of: commit, ..WriterCache::default() } }
     }
 
     pub(crate) fn get(&self, key: &[u8]) -> Option<&Option<Raw>> {
@@ -63,7 +66,7 @@ mod tests {
 
     use proptest::prelude::{any, prop_assert_eq, proptest};
 
-    use super::{LIMIT_BYTES, WriterCache};
+    use super::{LIMIT_BYTES, MAX_COMMITS, WriterCache};
     use crate::txn::Txn;
     use crate::{Engine, Fault, MemoryEngine, Read, Store, Table};
 
@@ -111,6 +114,18 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn a_cache_that_is_not_full_is_emptied_after_many_commits() {
+        let mut cache = WriterCache::default();
+        cache.insert(b"old", None);
+        for commit in 1..=MAX_COMMITS {
+            assert!(cache.get(b"old").is_some());
+            cache.as_of = commit;
+            cache = cache.valid_at(commit);
+        }
+        assert!(cache.get(b"old").is_none());
     }
 
     #[test]

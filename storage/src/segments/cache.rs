@@ -42,6 +42,13 @@ struct Shard<T> {
     older: HashMap<Place, Arc<T>>,
 }
 
+impl<T> Shard<T> {
+    fn rotate(&mut self) {
+        self.older = std::mem::take(&mut self.recent);
+        self.recent_bytes = 0;
+    }
+}
+
 impl<T> Cache<T> {
     fn new(bytes: usize, weigh: fn(&T) -> usize) -> Cache<T> {
         let shard = |_| Mutex::new(Shard { recent: HashMap::new(), recent_bytes: 0, older: HashMap::new() });
@@ -62,10 +69,14 @@ impl<T> Cache<T> {
         self.add(&mut lock(self.shard(place)), place, value);
     }
 
+    /// Drops the entries that were not used since the last call, such as those of removed segments.
+    pub(super) fn expire(&self) {
+        self.shards.iter().for_each(|shard| lock(shard).rotate());
+    }
+
     fn add(&self, shard: &mut Shard<T>, place: Place, value: Arc<T>) {
         if shard.recent_bytes >= self.map_bytes {
-            shard.older = std::mem::take(&mut shard.recent);
-            shard.recent_bytes = 0;
+            shard.rotate();
         }
         shard.recent_bytes += (self.weigh)(&value) + ENTRY_BYTES;
         shard.recent.insert(place, value);

@@ -201,6 +201,11 @@ impl Engine for Segmented {
         })
     }
 
+    fn expire_caches(&self) {
+        self.tree.files.caches.indexes.expire();
+        self.tree.files.caches.blocks.expire();
+    }
+
     fn close(&self) -> Result<(), Fault> {
         self.stop_threads();
         self.tree.flush().map(drop)

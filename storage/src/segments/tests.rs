@@ -178,6 +178,24 @@ fn a_segment_with_many_indexes_finds_its_keys_and_filters_others() {
 }
 
 #[test]
+fn only_unused_blocks_leave_the_cache() {
+    let directory = tempfile::tempdir().unwrap();
+    let engine = create(directory.path());
+    put(&engine, 0..1_000);
+    seal(&engine);
+    let read = |number| engine.get(&key(7, number));
+    assert_eq!([0, 999].map(|number| read(number).unwrap()), [Some(value(0)), Some(value(999))]);
+    // From here on, only the cache can answer.
+    segments(&engine).iter().for_each(|file| fs::write(file, "").unwrap());
+    assert_eq!(read(999).unwrap(), Some(value(999)));
+    for _ in 0..2 {
+        engine.expire_caches();
+        assert_eq!(read(0).unwrap(), Some(value(0)));
+    }
+    assert_eq!(read(999).unwrap_err().code(), "storage_corrupt");
+}
+
+#[test]
 fn merges_keep_few_runs_and_rewrite_only_what_changed() {
     let directory = tempfile::tempdir().unwrap();
     let engine = create(directory.path());

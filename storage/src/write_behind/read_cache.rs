@@ -64,6 +64,13 @@ struct Shard {
     flushes: u64,
 }
 
+impl Shard {
+    fn rotate(&mut self) {
+        self.older = std::mem::take(&mut self.recent);
+        self.recent_bytes = 0;
+    }
+}
+
 impl Default for ReadCache {
     fn default() -> ReadCache {
         ReadCache::with_limit(LIMIT_BYTES)
@@ -143,10 +150,14 @@ impl ReadCache {
         }
     }
 
+    /// Drops the values that were not used since the last call.
+    pub(super) fn expire(&self) {
+        (0..self.shards.len()).for_each(|at| self.shard(at).rotate());
+    }
+
     fn add(&self, shard: &mut Shard, key: Raw, value: Raw) {
         if shard.recent_bytes >= self.shard_bytes / 2 {
-            shard.older = std::mem::take(&mut shard.recent);
-            shard.recent_bytes = 0;
+            shard.rotate();
         }
         let key_bytes = key.len();
         shard.recent_bytes += value.len();
@@ -228,6 +239,19 @@ mod tests {
         flush(&cache, "a", Some("new"));
         cache.insert_absent(&early, b"a");
         assert!(matches!(cache.get(b"a"), Lookup::Miss(_)));
+    }
+
+    #[test]
+    fn only_unused_values_expire() {
+        let cache = ReadCache::default();
+        for key in ["used", "unused"] {
+            cache.insert(&miss(&cache, key), key.as_bytes(), &raw("one"));
+        }
+        for _ in 0..2 {
+            cache.expire();
+            assert_eq!(hit(&cache, "used"), Some(raw("one")));
+        }
+        assert_eq!(hit(&cache, "unused"), None);
     }
 
     #[test]

@@ -25,7 +25,7 @@ const NEVER: Duration = Duration::from_secs(3600);
 
 /// Limits with memtables of this size; 1 writes each batch at once.
 fn limits(memtable_bytes: usize) -> Limits {
-    Limits { memtable_bytes, max_bytes: memtable_bytes * 4, max_age: NEVER }
+    Limits { memtable_bytes, max_bytes: memtable_bytes * 4, max_age: NEVER, cache_period: NEVER }
 }
 
 fn open(engine: &Arc<MemoryEngine>, directory: &Path, memtable_bytes: usize) -> WriteBehind {
@@ -542,4 +542,20 @@ fn a_key_that_was_absent_is_found_after_a_load_or_a_commit() {
     assert_eq!(found(), [true, true]);
     engine.shared.write_through().unwrap();
     assert_eq!(found(), [true, true]);
+}
+
+#[test]
+fn a_cached_value_expires_in_a_store_without_commits() {
+    let (engine, directory) = (Arc::new(MemoryEngine::new()), tempfile::tempdir().unwrap());
+    engine.commit(batch(&[(1, Some(1))])).unwrap();
+    let soon = Duration::from_millis(1);
+    let limits = Limits { max_age: soon, cache_period: soon, ..limits(1) };
+    let store = WriteBehind::open_with(engine, directory.path(), limits).unwrap();
+    let value = store.get(&[1]).unwrap().unwrap();
+    // The engine and this test hold the value too.
+    let is_dropped = (0..1_000).any(|_| {
+        std::thread::sleep(10 * soon);
+        Arc::strong_count(&value) == 2
+    });
+    assert!(is_dropped);
 }

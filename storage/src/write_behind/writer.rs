@@ -21,7 +21,7 @@ const FLUSH_BATCHES: usize = 16;
 /// The longest pause between two batches.
 const MAX_PAUSE: Duration = Duration::from_millis(200);
 
-/// The limits that decide when a memtable is written.
+/// The limits that decide when a memtable is written, and when cached data expires.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
     /// The size at which a memtable is written, in bytes. In a larger memtable, a frequently changed record
@@ -31,11 +31,19 @@ pub(super) struct Limits {
     pub(super) max_bytes: usize,
     /// The age at which a memtable is written, so that a quiet shop has little to replay.
     pub(super) max_age: Duration,
+    /// Cached data expires after one to two such periods without a read. Otherwise a quiet shop's memory would grow
+    /// for hours, like a leak, until old orders have filled every cache.
+    pub(super) cache_period: Duration,
 }
 
 impl Default for Limits {
     fn default() -> Limits {
-        Limits { memtable_bytes: 16 << 20, max_bytes: 64 << 20, max_age: Duration::from_secs(10) }
+        Limits {
+            memtable_bytes: 16 << 20,
+            max_bytes: 64 << 20,
+            max_age: Duration::from_secs(10),
+            cache_period: Duration::from_secs(120),
+        }
     }
 }
 
@@ -190,9 +198,9 @@ impl Shared {
     pub(super) fn run(&self) {
         // The guard also runs on a panic, so that no caller waits forever.
         let _guard = ExitGuard(self);
-        let mut failed = None;
+        let (mut failed, mut expired_at) = (None, Instant::now());
         while failed.is_none() {
-            failed = match self.wait_for_work() {
+            failed = match self.wait_for_work(&mut expired_at) {
                 Ok(true) => self.flush_memtable().err(),
                 Ok(false) => break,
                 Err(fault) => Some(fault),
@@ -204,9 +212,9 @@ impl Shared {
         self.state().failed = failed;
     }
 
-    /// Waits until there are changes to write, and builds key filters meanwhile. Returns `false` when the
-    /// thread must end.
-    fn wait_for_work(&self) -> Result<bool, Fault> {
+    /// Waits until there are changes to write, and builds key filters and expires caches meanwhile. Returns
+    /// `false` when the thread must end.
+    fn wait_for_work(&self, expired_at: &mut Instant) -> Result<bool, Fault> {
         let mut state = self.state();
         loop {
             if state.is_retired {
@@ -220,6 +228,11 @@ impl Shared {
                 return Ok(true);
             }
             drop(state);
+            if expired_at.elapsed() >= self.limits.cache_period {
+                self.read_cache.expire();
+                self.engine.expire_caches();
+                *expired_at = Instant::now();
+            }
             // The scan does not pause: until it ends, every new key costs lookups, also in the replay after a crash.
             if self.key_filters.scan_step(&*self.engine)? {
                 state = self.state();

@@ -48,6 +48,8 @@ const POLL: Duration = Duration::from_millis(100);
 const POLL_WHILE_SELLING: Duration = Duration::from_millis(500);
 /// The follower frees its cache after this time without changes.
 const IDLE: Duration = Duration::from_secs(5);
+/// It also does so this often. Otherwise a trickle of orders would fill the cache with pages that nothing reads again.
+const CACHE_PERIOD: Duration = Duration::from_secs(120);
 /// The pauses after failures double from the first to the last.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LAST_PAUSE: Duration = Duration::from_secs(30);
@@ -175,7 +177,7 @@ impl Follower {
 
     fn follow(&mut self, mut writer: Writer) -> Result<std::convert::Infallible, Exit> {
         self.shared.remove_catalog()?;
-        let mut changed_at = Some(Instant::now());
+        let (mut changed_at, mut freed_at) = (Some(Instant::now()), Instant::now());
         loop {
             let (began, taken) = (Instant::now(), self.watch.position().taken);
             // Read before the batch, so that the batch has everything that was committed before the stop.
@@ -184,9 +186,12 @@ impl Follower {
             if !batch.is_empty() {
                 self.write(&mut writer, &batch, &position)?;
                 changed_at = Some(began);
-            } else if changed_at.take_if(|at| at.elapsed() > IDLE).is_some() {
+            }
+            let is_idle = |at: &Instant| batch.is_empty() && at.elapsed() > IDLE;
+            if changed_at.take_if(|at| is_idle(at) || freed_at.elapsed() > CACHE_PERIOD).is_some() {
                 writer.free_memory()?;
                 trim_heap();
+                freed_at = Instant::now();
             }
             if self.shared.readers.free_unused(began) {
                 trim_heap();
