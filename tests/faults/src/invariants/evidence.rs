@@ -12,8 +12,10 @@ use crate::providers::Providers;
 use crate::services::Sold;
 use crate::trade::{LIMIT, LIMITED, STOCK, text};
 
-/// The ledgers of all orders are read in at most this many rounds.
-const LEDGER_ROUNDS: usize = 500;
+/// Each read waits for round trips between the nodes. So a long run's ledgers and events are read in parallel, in at most
+/// this many rounds.
+const ROUNDS: usize = 200;
+const PAGE: usize = 100;
 const TAXES: &str = "SELECT 'ledger', order_id, percent, net, tax FROM order_taxes UNION ALL
     SELECT 'documents', i.order_id, t.percent, sum(t.net), sum(t.tax)
     FROM invoice_taxes t JOIN invoices i ON i.id = t.invoice_id GROUP BY 2, 3";
@@ -49,7 +51,7 @@ pub struct Evidence {
     pub books: Value,
     /// What the mail server has received for the order that was placed after the last fault.
     pub last_emails: Vec<Value>,
-    last_seq: Value,
+    last_seq: u64,
 }
 
 impl Evidence {
@@ -100,14 +102,7 @@ impl Evidence {
             self.quotes_above_limit
                 .insert(customer.to_owned(), shop.post("/store/v1/quotes", &body).await?.expect(200)?);
         }
-        let mut page = json!({"more": true, "next_after": 0});
-        while page["more"] == true {
-            page = shop
-                .get(&format!("/admin/v1/events?after={}&limit=100", page["next_after"]))
-                .await?
-                .expect(200)?;
-            self.events.extend(each(&page, "data").cloned());
-        }
+        self.events = events(shop, self.last_seq).await?;
         let query = json!({"query": "SELECT status, count(*), sum(number), sum(total) FROM orders GROUP BY 1 ORDER BY 1"});
         for node in nodes {
             self.read_models.push(node.post("/admin/v1/sql", &query).await?.expect(200)?["rows"].take());
@@ -118,8 +113,7 @@ impl Evidence {
     }
 
     async fn read_books(&mut self, shop: &Api) -> Result<()> {
-        // Each read waits for round trips between the nodes, and a long run has thousands of orders.
-        for orders in self.orders.chunks(1 + self.orders.len() / LEDGER_ROUNDS) {
+        for orders in self.orders.chunks(1 + self.orders.len() / ROUNDS) {
             let reads = orders.iter().map(|order| text(order, "id")).map(async |id| {
                 let entries = shop.get(&format!("/admin/v1/orders/{id}/ledger")).await?.expect(200)?;
                 anyhow::Ok((id.to_owned(), entries))
@@ -167,14 +161,30 @@ impl Evidence {
     }
 }
 
-async fn last_seq(shop: &Api) -> Result<Value> {
-    Ok(shop.get("/admin/v1/events?after=0&limit=1").await?.expect(200)?["last_seq"].take())
+async fn last_seq(shop: &Api) -> Result<u64> {
+    let page = shop.get("/admin/v1/events?after=0&limit=1").await?.expect(200)?;
+    page["last_seq"].as_u64().context("the number of the last event")
+}
+
+async fn events(shop: &Api, last_seq: u64) -> Result<Vec<Value>> {
+    let length = ROUNDS * PAGE;
+    let parts = (0..last_seq).step_by(length).map(async |after| {
+        let (mut events, mut page) = (Vec::new(), json!({"more": true, "next_after": after}));
+        while page["more"] == true && events.len() < length {
+            let path = format!("/admin/v1/events?after={}&limit={PAGE}", page["next_after"]);
+            page = shop.get(&path).await?.expect(200)?;
+            events.extend(each(&page, "data").cloned());
+        }
+        events.truncate(length);
+        anyhow::Ok(events)
+    });
+    Ok(try_join_all(parts).await?.into_iter().flatten().collect())
 }
 
 async fn list(shop: &Api, what: &str) -> Result<Vec<Value>> {
     let (mut items, mut cursor) = (Vec::new(), String::new());
     loop {
-        let page = shop.get(&format!("/admin/v1/{what}?limit=100{cursor}")).await?.expect(200)?;
+        let page = shop.get(&format!("/admin/v1/{what}?limit={PAGE}{cursor}")).await?.expect(200)?;
         items.extend(each(&page, "data").cloned());
         let Some(next) = page["next_cursor"].as_str() else { return Ok(items) };
         cursor = format!("&cursor={next}");

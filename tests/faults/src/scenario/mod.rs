@@ -248,7 +248,7 @@ impl<P: Platform> Scenario<P> {
 
     async fn check(&mut self) -> Result<()> {
         let (began, mut calm_order) = (Instant::now(), None);
-        let mut unfinished = String::new();
+        let (mut unfinished, mut deadline) = (String::new(), began + SETTLE_WITHIN);
         let evidence = loop {
             self.recover().await?;
             let evidence = Evidence::begin(&self.trade.any_node()?, &self.providers).await;
@@ -257,13 +257,17 @@ impl<P: Platform> Scenario<P> {
                 one_charge::check(evidence)?;
                 one_label::check(evidence)?;
             }
-            match (self.complete(evidence, calm_order.as_ref()).await, &calm_order) {
+            let reading = Instant::now();
+            let evidence = self.complete(evidence, calm_order.as_ref()).await;
+            // Reading a long run's books takes minutes, which are not the shop's.
+            deadline += reading.elapsed();
+            match (evidence, &calm_order) {
                 (Ok(evidence), Some(_)) => break evidence,
                 (Ok(_), None) => calm_order = self.place_last_order().await?,
                 (Err(error), _) => {
                     let before = std::mem::replace(&mut unfinished, format!("{error:#}"));
                     self.say(&unfinished);
-                    ensure!(began.elapsed() < SETTLE_WITHIN, error.context("the shop does not settle"));
+                    ensure!(Instant::now() < deadline, error.context("the shop does not settle"));
                     // Skipping minutes freezes every node, which is a new fault for a call that has just begun.
                     if unfinished != before && began.elapsed() > SETTLE_WITHIN / 10 {
                         self.wait(Duration::from_secs(5)).await?;
