@@ -130,7 +130,7 @@ pub(crate) fn assign(
     purpose: &mut Purpose,
 ) -> Result<i64, Halt> {
     let mut payments = Refundable::of(&draft.order, ctx.active_version);
-    let amount = payments.deduct(owed);
+    let amount = if payments.prefers_classified(owed, purpose) { payments.deduct(owed) } else { 0 };
     if amount == 0 {
         return assign_matching(ctx, draft, payments.assign(owed, purpose), cause, purpose);
     }

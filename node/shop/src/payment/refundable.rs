@@ -80,35 +80,44 @@ impl Refundable {
         if storage::planted!("refund-paid-twice") {
             return None;
         }
-        let tax = self.corrected.tax(owed, items);
-        // The tax of the refund and that of its items were rounded separately.
-        let is_price_with_tax = |&Unassigned { amount, value, .. }: &Unassigned| {
-            (1..amount).contains(&value)
-                && (1..=amount).contains(&owed)
-                && tax > 0
-                && (amount - owed - tax).abs() <= self.rounding
-        };
-        let is_equal = |&Unassigned { amount, payment, .. }: &Unassigned| {
-            amount == owed
-                || self.payments[payment].1.as_ref().is_some_and(|limits| amount == limits.round_up(owed))
-        };
         let is_first_part = |refund: &Unassigned| {
             refund.value < owed && self.payments[refund.payment].2 == 0 && self.left() > 0
         };
-        let found = self
-            .unassigned
-            .iter()
-            .position(is_price_with_tax)
-            .or_else(|| self.unassigned.iter().position(is_equal))
-            .or_else(|| self.unassigned.iter().rposition(is_first_part))?;
+        let found =
+            self.exact_match(owed, items).or_else(|| self.unassigned.iter().rposition(is_first_part))?;
         let mut refund = self.unassigned.remove(found);
-        if is_price_with_tax(&refund) {
+        if self.is_price_with_tax(&refund, owed, items) {
             // Only what rounding explains may come from other goodwill.
             let is_rounded = owed - refund.value <= self.rounding;
             refund.value = owed.min(if is_rounded { self.goodwill.max(refund.value) } else { refund.value });
         }
         self.assigned += refund.value;
         Some(refund)
+    }
+
+    /// Returns an index of `unassigned`.
+    fn exact_match(&self, owed: i64, items: &Purpose) -> Option<usize> {
+        let is_equal = |&Unassigned { amount, payment, .. }: &Unassigned| {
+            amount == owed
+                || self.payments[payment].1.as_ref().is_some_and(|limits| amount == limits.round_up(owed))
+        };
+        let with_tax = self.unassigned.iter().position(|refund| self.is_price_with_tax(refund, owed, items));
+        with_tax.or_else(|| self.unassigned.iter().position(is_equal))
+    }
+
+    fn is_price_with_tax(&self, refund: &Unassigned, owed: i64, items: &Purpose) -> bool {
+        let (amount, tax) = (refund.amount, self.corrected.tax(owed, items));
+        // The tax of the refund and that of its items were rounded separately.
+        (1..amount).contains(&refund.value)
+            && (1..=amount).contains(&owed)
+            && tax > 0
+            && (amount - owed - tax).abs() <= self.rounding
+    }
+
+    /// Returns whether classified refunds pay for these items. An unclassified one of just their value comes first, because
+    /// nothing else would find it, and it would be sent again.
+    pub fn prefers_classified(&self, owed: i64, items: &Purpose) -> bool {
+        self.deductible == owed || self.exact_match(owed, items).is_none()
     }
 
     /// Returns the part of `owed` minor units that classified refunds have paid.
@@ -121,7 +130,8 @@ impl Refundable {
 
     /// Returns what is still to be sent for items that are worth `owed` minor units.
     pub fn after_assigning(&mut self, owed: i64, items: &Purpose) -> i64 {
-        match self.deduct(owed) {
+        let deducted = if self.prefers_classified(owed, items) { self.deduct(owed) } else { 0 };
+        match deducted {
             0 => self.after_matching(owed, items),
             deducted => owed - deducted,
         }

@@ -7,7 +7,8 @@
 use crate::ledger::{self, Posting, Subject};
 use crate::order::Order;
 use crate::order::record::Draft;
-use crate::payment::{self, Purpose, RefundCause, classification};
+use crate::payment::adopt::assign_matching;
+use crate::payment::{Purpose, Refund, RefundCause, Refundable, classification};
 use crate::pricing::half_up;
 use crate::{Ctx, Halt};
 
@@ -31,15 +32,11 @@ pub(crate) struct EnteredRefund {
 
 impl EnteredRefund {
     pub fn find(order: &Order, amount: i64, line: Option<u16>) -> Option<Self> {
-        let deductible = classification::deductible(order);
-        let (position, refund) = order.refunds.iter().enumerate().find(|(_, refund)| {
-            // Classified refunds come first, as they do for items.
-            let is_open = match deductible {
-                0 => refund.is_unassigned(),
-                _ => refund.deductible() == refund.amount - refund.corrected_tax,
-            };
-            is_open && refund.amount == amount
-        })?;
+        let find = |is_open: fn(&Refund) -> bool| {
+            order.refunds.iter().enumerate().find(|(_, refund)| refund.amount == amount && is_open(refund))
+        };
+        let is_unused = |refund: &Refund| refund.deductible() == refund.amount - refund.corrected_tax;
+        let (position, refund) = find(is_unused).or_else(|| find(Refund::is_unassigned))?;
         let (net, has_tax) = (amount - refund.corrected_tax, refund.corrected_tax > 0);
         let can_pay = order.due() <= 0 && (1..=classification::goodwill(order)).contains(&net);
         if !can_pay || (refund.is_unassigned() && !has_tax) {
@@ -57,8 +54,8 @@ impl EnteredRefund {
     pub fn assign(self, ctx: &mut Ctx<'_, '_>, draft: &mut Draft, purpose: &mut Purpose) -> Result<(), Halt> {
         let (refund, cause) = (&draft.order.refunds[self.position], RefundCause::Requested);
         if refund.is_unassigned() {
-            let amount = refund.amount;
-            return payment::assign(ctx, draft, amount, cause, purpose).map(drop);
+            let found = Refundable::of(&draft.order, ctx.active_version).assign(refund.amount, purpose);
+            return assign_matching(ctx, draft, found, cause, purpose).map(drop);
         }
         classification::deduct(ctx, draft, self.position, cause, purpose.take(self.paid))
     }

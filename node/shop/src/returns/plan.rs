@@ -93,7 +93,7 @@ impl Plan {
         let owed = worth - due - exchange_total;
         let items = Purpose { lines: lines.clone(), shipping: plan.shipping, ..Purpose::default() };
         // What the buyer has had back can pay neither for an exchange nor for what is due.
-        let deducted = payments.deduct(worth);
+        let deducted = if payments.prefers_classified(owed, &items) { payments.deduct(worth) } else { 0 };
         plan.assigned = if deducted > 0 { deducted } else { owed - payments.after_assigning(owed, &items) };
         // After a tax correction, a refund can pay less than the price that it matches.
         let is_matched = deducted == 0 && plan.assigned > 0 && active_version >= PAYMENT_CORRECTIONS_SINCE;

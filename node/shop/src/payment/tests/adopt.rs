@@ -227,6 +227,36 @@ fn refunds_are_entered_as_price_reductions_in_any_order() {
 }
 
 #[test]
+fn a_classified_refund_does_not_keep_another_from_being_found_by_its_amount() {
+    let lines = [(11_900, None, 2), (10_700, REDUCED, 2)];
+    // The classified refund, the other one, and the steps: the line, the reduction, and what is sent.
+    for (refunds, steps) in [
+        ([1_190, 2_140], [(0, 1_190, 0), (1, 2_140, 106)]),
+        ([1_070, 2_140], [(1, 2_140, 106), (1, 1_070, 53)]),
+        ([2_140, 1_070], [(1, 1_070, 53), (1, 2_140, 106)]),
+    ] {
+        let (mut desk, order) = corrected_after(lines, &refunds, 1);
+        let (mut taxed, other) = refunded_outside(lines, &refunds);
+        taxed.harness.ok(ClassifyRefund { refund: RefundId::of(other, 1), class: RefundClass::Items });
+        for (line, amount, sent) in steps {
+            assert_eq!(reduce(&mut desk, order, line, amount).0, sent, "{refunds:?} {amount}");
+            assert_eq!(reduce(&mut taxed, other, line, amount), (0, amount), "{refunds:?}");
+        }
+    }
+    for way in 0..5 {
+        let (mut desk, order) = refunded_outside(lines, &[11_900, 10_700]);
+        desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
+        if way > 2 {
+            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        }
+        for line in [1, 0] {
+            desk.harness.ok(take_back(way, order, (line, 1), 0));
+            assert_eq!(kept(&desk, order), 22_600, "{way} {line}");
+        }
+    }
+}
+
+#[test]
 fn with_two_rates_a_tax_correction_waits_for_the_items_of_a_refund() {
     let cases: [([Line; 2], &[i64], i64); 5] = [
         ([(11_900, None, 1), (16_050, REDUCED, 1)], &[11_900], 15_000),
