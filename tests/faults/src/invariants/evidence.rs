@@ -85,6 +85,8 @@ impl Evidence {
     /// Reads the rest. Fails if the shop has changed since [`Evidence::begin`].
     pub async fn complete(&mut self, nodes: &[Api], promotions: &[String]) -> Result<()> {
         let shop = nodes.first().context("a node")?;
+        // Reading the rest would take minutes after a long run.
+        self.check_unchanged(shop).await?;
         (self.returns, self.invoices) = (list(shop, "returns").await?, list(shop, "invoices").await?);
         (self.gift_cards, self.products) = (list(shop, "gift-cards").await?, list(shop, "products").await?);
         self.unmatched = list(shop, "payments/unmatched").await?;
@@ -108,6 +110,10 @@ impl Evidence {
             self.read_models.push(node.post("/admin/v1/sql", &query).await?.expect(200)?["rows"].take());
         }
         self.read_books(shop).await?;
+        self.check_unchanged(shop).await
+    }
+
+    async fn check_unchanged(&self, shop: &Api) -> Result<()> {
         ensure!(last_seq(shop).await? == self.last_seq, "the shop still changes");
         Ok(())
     }
