@@ -134,8 +134,19 @@ pub(crate) fn assign(
     if amount == 0 {
         return assign_matching(ctx, draft, payments.assign(owed, purpose), cause, purpose);
     }
-    classification::deduct(ctx, draft, 0, cause, purpose.take(amount))?;
+    deduct(ctx, draft, amount, cause, purpose)?;
     Ok(amount)
+}
+
+/// As [`assign`], with the minor units that a plan has found the classified refunds to pay.
+pub(crate) fn deduct(
+    ctx: &mut Ctx<'_, '_>,
+    draft: &mut Draft,
+    amount: i64,
+    cause: RefundCause,
+    purpose: &mut Purpose,
+) -> Result<(), Halt> {
+    classification::deduct(ctx, draft, 0, cause, purpose.take(amount))
 }
 
 /// As [`assign`], with one unclassified refund whose amount matches.

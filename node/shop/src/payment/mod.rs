@@ -50,7 +50,7 @@ use crate::ids::{GiftCardId, OrderId, PaymentId, RefundId, UnmatchedId};
 use crate::order::Order;
 
 pub use adopt::REPLACED;
-pub(crate) use adopt::assign;
+pub(crate) use adopt::{assign, deduct};
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
 pub use capabilities::Capabilities;

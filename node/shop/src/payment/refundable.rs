@@ -17,6 +17,8 @@ pub(crate) struct Refundable {
     rounding: i64,
     /// The minor units of the adopted refunds that were assigned. `planned` leaves them out.
     pub assigned: i64,
+    /// The part of `assigned` that classified refunds have paid.
+    pub deducted: i64,
     /// The provider and the minor units of each refund.
     pub planned: Vec<(Provider, i64)>,
 }
@@ -64,6 +66,7 @@ impl Refundable {
             corrected: CorrectedRates::of(order),
             rounding: tax_correction::rounding(order),
             assigned: 0,
+            deducted: 0,
             planned: Vec::new(),
         }
     }
@@ -117,7 +120,7 @@ impl Refundable {
     /// Returns whether classified refunds pay for these items. An unclassified one of just their value comes first, because
     /// nothing else would find it, and it would be sent again.
     pub fn prefers_classified(&self, owed: i64, items: &Purpose) -> bool {
-        self.deductible == owed || self.exact_match(owed, items).is_none()
+        self.exact_match(owed, items).is_none()
     }
 
     /// Returns the part of `owed` minor units that classified refunds have paid.
@@ -125,6 +128,7 @@ impl Refundable {
         let amount = if storage::planted!("refund-paid-twice") { 0 } else { owed.clamp(0, self.deductible) };
         self.deductible -= amount;
         self.assigned += amount;
+        self.deducted += amount;
         amount
     }
 

@@ -36,7 +36,7 @@ impl EnteredRefund {
             order.refunds.iter().enumerate().find(|(_, refund)| refund.amount == amount && is_open(refund))
         };
         let is_unused = |refund: &Refund| refund.deductible() == refund.amount - refund.corrected_tax;
-        let (position, refund) = find(is_unused).or_else(|| find(Refund::is_unassigned))?;
+        let (position, refund) = find(Refund::is_unassigned).or_else(|| find(is_unused))?;
         let (net, has_tax) = (amount - refund.corrected_tax, refund.corrected_tax > 0);
         let can_pay = order.due() <= 0 && (1..=classification::goodwill(order)).contains(&net);
         if !can_pay || (refund.is_unassigned() && !has_tax) {

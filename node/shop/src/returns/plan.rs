@@ -36,6 +36,8 @@ pub struct Plan {
     pub(super) assigned: i64,
     /// The amount by which that refund was found.
     pub(super) matched: i64,
+    /// The part of `assigned` that classified refunds pay.
+    pub(super) deducted: i64,
     /// What all of it is for.
     pub(super) purpose: Purpose,
     /// As [`Settlement::withheld`](super::Settlement::withheld).
@@ -98,6 +100,7 @@ impl Plan {
         // After a tax correction, a refund can pay less than the price that it matches.
         let is_matched = deducted == 0 && plan.assigned > 0 && active_version >= PAYMENT_CORRECTIONS_SINCE;
         plan.matched = if is_matched { owed } else { plan.assigned };
+        plan.deducted = deducted;
         let value = (worth - plan.assigned).min(due + payments.left());
         plan.refunded_before = worth - value;
         plan.credit = value.min(due);

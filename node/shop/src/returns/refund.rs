@@ -59,7 +59,11 @@ impl ReturnRefund {
         let worthless = Vec::from_iter(rest.lines.iter().filter(|line| line.amount == 0).copied());
         let mut credit = rest.take(plan.credit);
         credit.lines.extend(worthless);
-        payment::assign(ctx, draft, plan.matched, RefundCause::Requested, &mut rest)?;
+        if plan.deducted > 0 {
+            payment::deduct(ctx, draft, plan.deducted, RefundCause::Requested, &mut rest)?;
+        } else {
+            payment::assign(ctx, draft, plan.matched, RefundCause::Requested, &mut rest)?;
+        }
         if let Some((exchange, (new, _))) = self.exchange.as_ref().zip(placed) {
             let part = rest.take(plan.exchanged);
             payment::refund_to(ctx, draft, plan.exchanged, Some(Destination::Order(new)), part)?;

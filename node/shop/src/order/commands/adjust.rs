@@ -68,6 +68,8 @@ pub struct AdjustmentPlan {
     pub refunded_before: i64,
     /// The provider and the amount of each refund for the rest.
     pub refunds: Vec<(Provider, i64)>,
+    /// The part of `refunded_before` that is deducted from the classified refunds, oldest first.
+    deducted: i64,
     entered_refund: Option<EnteredRefund>,
     named: Purpose,
     exemptions: Vec<(Subject, TaxReason)>,
@@ -110,6 +112,8 @@ impl Execute for AdjustOrder {
         let mut purpose = Purpose { reason: Some(label), ..Purpose::default() };
         if let Some(refund) = plan.entered_refund {
             refund.assign(ctx, &mut draft, &mut purpose)?;
+        } else if plan.deducted > 0 {
+            payment::deduct(ctx, &mut draft, plan.deducted, RefundCause::Requested, &mut purpose)?;
         } else {
             payment::assign(ctx, &mut draft, plan.refunded_before, RefundCause::Requested, &mut purpose)?;
         }
@@ -186,6 +190,7 @@ impl AdjustOrder {
         payments.take(to_send);
         Ok(AdjustmentPlan {
             refunded_before: plan.refunded_before + owed - to_send,
+            deducted: payments.deducted,
             refunds: payments.planned,
             ..plan
         })

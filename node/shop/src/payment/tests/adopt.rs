@@ -257,6 +257,29 @@ fn a_classified_refund_does_not_keep_another_from_being_found_by_its_amount() {
 }
 
 #[test]
+fn an_unclassified_refund_comes_before_a_classified_one_of_the_same_amount() {
+    // The units of each step, and those of them that are sent. With three first, no refund matches, and two are deducted.
+    for (way, steps) in
+        (0..6).flat_map(|way| [[(2, 0), (1, 0), (1, 0)], [(3, 1), (2, 0), (1, 1)]].map(|it| (way, it)))
+    {
+        let (mut desk, order) = refunded_outside([(1_190, None, 7), (1_070, REDUCED, 1)], &[2_380, 2_380]);
+        desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
+        if way > 2 {
+            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        }
+        for (units, sent) in steps {
+            let before = kept(&desk, order);
+            if way == 5 {
+                reduce(&mut desk, order, 0, 1_190 * i64::from(units));
+            } else {
+                desk.harness.ok(take_back(way, order, (0, units), 1_190 * sent));
+            }
+            assert_eq!(before - kept(&desk, order), 1_190 * sent, "{way} {steps:?} {units}");
+        }
+    }
+}
+
+#[test]
 fn with_two_rates_a_tax_correction_waits_for_the_items_of_a_refund() {
     let cases: [([Line; 2], &[i64], i64); 5] = [
         ([(11_900, None, 1), (16_050, REDUCED, 1)], &[11_900], 15_000),
