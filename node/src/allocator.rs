@@ -4,7 +4,8 @@
 
 #![expect(unsafe_code, reason = "an allocator has no safe form")]
 
-use std::alloc::{GlobalAlloc, Layout};
+use std::alloc::{GlobalAlloc, Layout, System};
+use std::ops::Range;
 
 use libmimalloc_sys::{
     mi_free, mi_malloc, mi_malloc_aligned, mi_realloc_aligned, mi_zalloc, mi_zalloc_aligned,
@@ -19,12 +20,23 @@ pub struct Allocator;
 /// Every block has this alignment, because a free block holds a pointer.
 const WORD: usize = align_of::<usize>();
 
+/// The sizes that come from the C library. For each class of them, every thread would keep a page of mimalloc's with up
+/// to 4 MiB, which no other thread can return (`MI_SMALL_MAX_OBJ_SIZE` and `MI_LARGE_MAX_OBJ_SIZE` in its `types.h`).
+/// glibc shares its free memory between sizes, and `trim_heap` returns that of all threads.
+const BUFFER_BYTES: Range<usize> = (10 << 10) + 1..512 << 10;
+
+#[inline]
+fn is_buffer(size: usize) -> bool {
+    BUFFER_BYTES.contains(&size)
+}
+
 // SAFETY: these functions return null or a block of at least this size and alignment, and do not unwind. Any thread may
-// free or resize a block, whichever of them returned it.
+// free or resize a block. Its size says which allocator it is from, and `realloc` keeps that true.
 unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         match layout.align() {
+            _ if is_buffer(layout.size()) => unsafe { System.alloc(layout) },
             ..=WORD => unsafe { mi_malloc(layout.size()).cast() },
             align => unsafe { mi_malloc_aligned(layout.size(), align).cast() },
         }
@@ -33,6 +45,7 @@ unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         match layout.align() {
+            _ if is_buffer(layout.size()) => unsafe { System.alloc_zeroed(layout) },
             ..=WORD => unsafe { mi_zalloc(layout.size()).cast() },
             align => unsafe { mi_zalloc_aligned(layout.size(), align).cast() },
         }
@@ -40,19 +53,54 @@ unsafe impl GlobalAlloc for Allocator {
 
     #[inline]
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
-        // This function makes the same distinction itself.
-        unsafe { mi_realloc_aligned(block.cast(), size, layout.align()).cast() }
+        match (is_buffer(layout.size()), is_buffer(size)) {
+            // This function asks for an alignment only where that is needed.
+            (false, false) => unsafe { mi_realloc_aligned(block.cast(), size, layout.align()).cast() },
+            (true, true) => unsafe { System.realloc(block, layout, size) },
+            _ => unsafe {
+                let moved = self.alloc(Layout::from_size_align_unchecked(size, layout.align()));
+                if !moved.is_null() {
+                    moved.copy_from_nonoverlapping(block, size.min(layout.size()));
+                    self.dealloc(block, layout);
+                }
+                moved
+            },
+        }
     }
 
     #[inline]
-    unsafe fn dealloc(&self, block: *mut u8, _: Layout) {
-        unsafe { mi_free(block.cast()) }
+    unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
+        if is_buffer(layout.size()) {
+            unsafe { System.dealloc(block, layout) }
+        } else {
+            unsafe { mi_free(block.cast()) }
+        }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Allocator, GlobalAlloc, Layout};
+    use super::{Allocator, BUFFER_BYTES, GlobalAlloc, Layout};
+
+    #[test]
+    fn a_resized_block_keeps_its_bytes_and_its_alignment() {
+        let (start, end) = (BUFFER_BYTES.start, BUFFER_BYTES.end);
+        let sizes = [1, start - 1, start, end - 1, end, 2 * end];
+        for align in [1, 64, 4_096] {
+            for (from, to) in sizes.into_iter().flat_map(|from| sizes.map(|to| (from, to))) {
+                let [old, new] = [from, to].map(|size| Layout::from_size_align(size, align).unwrap());
+                // SAFETY: no size is zero, only written bytes are read, and the block is freed once, with its layout.
+                unsafe {
+                    let block = Allocator.alloc(old);
+                    block.write_bytes(7, from);
+                    let block = Allocator.realloc(block, old, to);
+                    assert!(block.addr().is_multiple_of(align), "{old:?} {new:?}");
+                    assert!(std::slice::from_raw_parts(block, from.min(to)) == vec![7; from.min(to)]);
+                    Allocator.dealloc(block, new);
+                }
+            }
+        }
+    }
 
     #[test]
     fn blocks_have_their_alignment() {
