@@ -1,4 +1,4 @@
-//! Makes glibc return free memory. SQLite and libwebp allocate from it, and not from Rust's global allocator.
+//! Makes glibc return free memory. SQLite and libwebp allocate from it, and so does Rust's global allocator for buffers.
 
 #![allow(unsafe_code, reason = "the standard library has no such functions")]
 
