@@ -33,7 +33,8 @@ fn replay(evidence: &Evidence, orders: &[&Value]) -> Result<()> {
     let mut held = BTreeMap::<&str, i64>::new();
     for event in &evidence.events {
         let data = &event["data"];
-        let returned = evidence.returns.iter().find(|one| one["id"] == data["return_id"]).unwrap_or(data);
+        let find_return = |id: &str| evidence.returns.iter().find(|one| one["id"] == id);
+        let returned = data["return_id"].as_str().and_then(find_return).unwrap_or(data);
         let Some(order) = orders.iter().find(|order| order["id"] == returned["order_id"]) else { continue };
         let own = held.entry(text(order, "id")).or_default();
         *own = match text(event, "type").trim_start_matches("shopnode.").trim_end_matches(".v1") {
