@@ -9,9 +9,9 @@ use super::{Evidence, each, is_added, is_alive, number};
 use crate::trade::{History, LIMIT, LIMITED, text};
 
 pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
+    replay(evidence)?;
     for (customer, quote) in &evidence.quotes_above_limit {
         let orders = Vec::from_iter(evidence.orders.iter().filter(|order| order["customer_id"] == *customer));
-        replay(evidence, &orders)?;
         let kept = |order: &&Value| {
             let closed = evidence
                 .returns
@@ -28,14 +28,17 @@ pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
     Ok(())
 }
 
-/// Follows one customer's orders through the event feed, so that an excess shows even if it has ended.
-fn replay(evidence: &Evidence, orders: &[&Value]) -> Result<()> {
-    let mut held = BTreeMap::<&str, i64>::new();
+/// Follows the customers' orders through the event feed, so that an excess shows even if it has ended.
+fn replay(evidence: &Evidence) -> Result<()> {
+    let [orders, returns] = [&evidence.orders, &evidence.returns]
+        .map(|records| BTreeMap::from_iter(records.iter().map(|record| (text(record, "id"), record))));
+    let mut customers = BTreeMap::<&str, BTreeMap<&str, i64>>::new();
     for event in &evidence.events {
         let data = &event["data"];
-        let find_return = |id: &str| evidence.returns.iter().find(|one| one["id"] == id);
-        let returned = data["return_id"].as_str().and_then(find_return).unwrap_or(data);
-        let Some(order) = orders.iter().find(|order| order["id"] == returned["order_id"]) else { continue };
+        let returned = returns.get(text(data, "return_id")).copied().unwrap_or(data);
+        let Some(order) = orders.get(text(returned, "order_id")) else { continue };
+        let Some(customer) = order["customer_id"].as_str() else { continue };
+        let held = customers.entry(customer).or_default();
         let own = held.entry(text(order, "id")).or_default();
         *own = match text(event, "type").trim_start_matches("shopnode.").trim_end_matches(".v1") {
             "order.placed" | "order.reopened" => {
