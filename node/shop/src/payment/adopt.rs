@@ -33,6 +33,11 @@ impl Refund {
         self.state == RefundState::Failed && !self.is_replaced()
     }
 
+    /// Returns whether it was adopted and assigned by its amount, and staff have not contradicted that.
+    pub(super) fn is_matched(&self) -> bool {
+        self.origin == RefundOrigin::Provider && self.is_replaced() && self.classification.is_none()
+    }
+
     /// Returns whether it was adopted, and has neither items nor a class yet.
     pub fn is_unassigned(&self) -> bool {
         self.origin == RefundOrigin::Provider
@@ -46,6 +51,19 @@ impl Refund {
 }
 
 impl Order {
+    /// Returns whether this refund was matched with items or a price reduction, not with a plain amount or a tax correction.
+    pub(super) fn is_matched_with_items(&self, position: usize) -> bool {
+        let matched = &self.refunds[position];
+        let mut successors = self.refunds[position..].iter().filter(|refund| {
+            (refund.origin, refund.amount, refund.created_at)
+                == (RefundOrigin::Assigned, matched.amount, matched.updated_at)
+        });
+        let has_items = |purpose: &Purpose| {
+            purpose.goodwill < purpose.total() || purpose.reason == Some(RefundReason::PriceReduction)
+        };
+        matched.is_matched() && successors.all(|refund| refund.purpose.as_ref().is_some_and(has_items))
+    }
+
     /// Returns whether a refund of this amount would repeat an adopted one, rather than a failed one.
     pub(super) fn has_unassigned_refund(&self, amount: i64) -> bool {
         self.refunds.iter().any(|refund| refund.is_unassigned() && refund.amount == amount)

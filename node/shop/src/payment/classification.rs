@@ -10,8 +10,8 @@ use crate::ledger::Subject;
 use crate::order::Order;
 use crate::order::record::Draft;
 use crate::payment::settle::{append, check_room, owed_for};
-use crate::payment::{Purpose, Refund, RefundCause, RefundOrigin, RefundState};
-use crate::{Ctx, Halt};
+use crate::payment::{Purpose, Refund, RefundCause, RefundOrigin, RefundState, tax_correction};
+use crate::{Code, Ctx, Halt, Rejection, detail};
 
 // Append-only.
 /// What a refund at the payment provider was for.
@@ -77,6 +77,24 @@ pub(super) fn deduct(
         let refund = Refund::new(ctx, payment, 0, cause, RefundState::Succeeded);
         append(ctx, draft, Refund { purpose: Some(purpose), origin: RefundOrigin::Assigned, ..refund });
     }
+    Ok(())
+}
+
+/// Lets the classified refunds pay for the items that the refund at `position` was matched with, because that one was
+/// goodwill. The ledger stays as it is: the same amount of goodwill only has another origin.
+pub(super) fn take_over_match(order: &mut Order, position: usize) -> Result<(), Rejection> {
+    let refund = &order.refunds[position];
+    let value = refund.amount - refund.corrected_tax;
+    let rounding = if refund.corrected_tax > 0 { tax_correction::rounding(order) } else { 0 };
+    if deductible(order) < (value - rounding).max(1) {
+        let detail = detail!(
+            "this refund has paid for items of its value, so it cannot be goodwill. If other refunds were for those items, classify those first"
+        );
+        return Err(Rejection::new(Code::Conflict, detail));
+    }
+    use_up(&mut order.refunds, value);
+    order.refunds[position].classification =
+        Some(Classification { class: RefundClass::Goodwill, used: value });
     Ok(())
 }
 

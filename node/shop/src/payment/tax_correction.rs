@@ -121,6 +121,10 @@ pub(crate) fn set_aside(order: &mut Order) {
     let net = |gross: i64| half_up(total - tax, gross, total);
     let mut sum = 0;
     for refund in &mut order.refunds {
+        if refund.is_matched() {
+            // Staff may still pass its items to the classified refunds, which are net from now on.
+            refund.corrected_tax = refund.amount - net(refund.amount - refund.corrected_tax);
+        }
         let open =
             if refund.is_unassigned() { refund.amount - refund.corrected_tax } else { refund.unused() };
         refund.corrected_tax += open - (net(sum + open) - net(sum));

@@ -280,6 +280,69 @@ fn an_unclassified_refund_comes_before_a_classified_one_of_the_same_amount() {
 }
 
 #[test]
+fn items_pass_to_the_classified_refunds_when_their_match_turns_out_to_be_goodwill() {
+    // The classified refunds, and how many further units they pay for.
+    let cases: [(&[i64], i64); 3] = [(&[2_380], 0), (&[1_190, 1_190], 0), (&[3_570], 1)];
+    // The tax is corrected never, before the items are entered, or afterwards.
+    for (way, corrected) in (0..5).flat_map(|way| [None, Some(0), Some(1)].map(|step| (way, step))) {
+        for (classified, paid_units) in cases {
+            let (mut desk, order) =
+                refunded_outside([(1_190, None, 9), (1_190, None, 1)], &[&[2_380], classified].concat());
+            let classify = |ordinal, class| ClassifyRefund { refund: RefundId::of(order, ordinal), class };
+            for (ordinal, _) in (2..).zip(classified) {
+                desk.harness.ok(classify(ordinal, RefundClass::Items));
+            }
+            if way > 2 {
+                desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+            }
+            if corrected == Some(0) {
+                desk.harness.ok(tax_correction(order));
+            }
+            desk.harness.ok(take_back(way, order, (0, 2), 0));
+            if corrected == Some(1) {
+                desk.harness.ok(tax_correction(order));
+            }
+            desk.harness.ok(classify(1, RefundClass::Goodwill));
+            assert_eq!(desk.harness.refused(classify(1, RefundClass::Goodwill)).code, Code::Conflict);
+            let before = kept(&desk, order);
+            let sent = (3 - paid_units) * if corrected.is_some() { 1_000 } else { 1_190 };
+            desk.harness.ok(take_back(way, order, (0, 3), sent));
+            assert_eq!(before - kept(&desk, order), sent, "{way} {corrected:?} {classified:?}");
+        }
+    }
+}
+
+#[test]
+fn a_match_is_not_goodwill_if_the_classified_refunds_cannot_pay_for_its_items() {
+    let (mut desk, order) = refunded_outside([(1_190, None, 9), (1_190, None, 1)], &[2_380, 1_190]);
+    desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 2), class: RefundClass::Items });
+    desk.harness.ok(CancelUnits { order, lines: vec![(0, 2)] });
+    let goodwill = ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Goodwill };
+    let detail = desk.harness.refused(goodwill).detail;
+    assert!(detail.contains("classify those first"), "{detail:?}");
+}
+
+#[test]
+fn only_a_match_that_classified_refunds_could_have_paid_passes_to_them() {
+    for is_reduction in [false, true] {
+        let (mut desk, order) = refunded_outside([(1_190, None, 9), (1_190, None, 1)], &[2_380, 2_380]);
+        desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 2), class: RefundClass::Items });
+        let goodwill = ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Goodwill };
+        if is_reduction {
+            reduce(&mut desk, order, 0, 2_380);
+            desk.harness.ok(goodwill);
+        } else {
+            let mut plain = refund(order, &[], &[]);
+            plain.refund.amount = Some(2_380);
+            desk.harness.ok(plain);
+            assert_eq!(desk.harness.refused(goodwill).code, Code::Conflict);
+        }
+        let sent = desk.order(order).refund_for_canceling(&[(1, 1)]);
+        assert_eq!(sent, if is_reduction { 1_190 } else { 0 });
+    }
+}
+
+#[test]
 fn with_two_rates_a_tax_correction_waits_for_the_items_of_a_refund() {
     let cases: [([Line; 2], &[i64], i64); 5] = [
         ([(11_900, None, 1), (16_050, REDUCED, 1)], &[11_900], 15_000),
