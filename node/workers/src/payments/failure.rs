@@ -1,7 +1,7 @@
 //! Decides what the worker does about a failed call to the payment provider.
 //!
 //! The table lists what the worker does about each response of Stripe. One request creates a payment and takes no
-//! money; a second one confirms it. Each row has a test in `answers.rs` or `tests/kept_errors.rs`. The
+//! money; a second one confirms it. Each row has a test in `answers.rs` or in `tests/`. The
 //! documents are at docs.stripe.com.
 //!
 //! | answer to a call | what the worker does | document |
@@ -12,6 +12,7 @@
 //! | `requires_payment_method` without it | reports it as processing; if a look-up shows this state, waits for a method as for an action | /payments/paymentintents/lifecycle |
 //! | `requires_confirmation` | reports it as processing; if a look-up shows this state, confirms the payment | the same |
 //! | 400, 404 and other 4xx | refused: reports a payment as declined, a refund as failed; after any other call, looks the payment up | /api/errors |
+//! | the same for a refund, while the payment's refunds cannot be listed | repeats the call for up to 5 minutes, because one from the dashboard may be the cause | /api/idempotent_requests |
 //! | 401, 403, no connection | repeats the call later: the API key or the network is wrong, not the card | /api/errors |
 //! | 409, 429 | repeats the call later, under the same key | /rate-limits, /api/idempotent_requests |
 //! | a time-out, a broken connection, an unreadable response | the same; after 23 hours, only looks the payment up | /error-low-level |
@@ -29,7 +30,7 @@
 use shopnode_integrations::payment::{CallError, Observed, codes};
 
 /// How long a server error counts as temporary when the provider does not say that it repeats it.
-const PASSING_MS: u64 = 5 * 60 * 1_000;
+pub const PASSING_MS: u64 = 5 * 60 * 1_000;
 
 /// What the worker does about a call without a result.
 #[derive(Debug, PartialEq, Eq)]

@@ -276,7 +276,19 @@ impl Work<'_> {
         provider: Provider,
         refunds: &[ObservedRefund],
     ) -> Result<bool, WorkerError> {
-        self.observe_all(provider, &self.unknown_among(refunds)).await
+        let (mut taken, mut unplaced) = (false, Vec::new());
+        for answer in self.unknown_among(refunds) {
+            if self.observe(provider, &answer).await? {
+                taken = true;
+            } else {
+                unplaced.push(answer);
+            }
+        }
+        // Only a later refund in the list may show which open one must make room for an earlier one.
+        if taken {
+            self.observe_all(provider, &unplaced).await?;
+        }
+        Ok(taken)
     }
 
     fn unknown_among(&self, refunds: &[ObservedRefund]) -> Vec<Answer> {

@@ -29,7 +29,7 @@ use super::super::context::{WorkerContext, WorkerError, trace_of};
 use super::super::pace::Load;
 use super::call_context::CallContext;
 use super::connected::FindConnected;
-use super::failure::Failure;
+use super::failure::{Failure, PASSING_MS};
 use super::health::{self, Signals};
 use super::lookup::{EarlierCall, cards, unknown};
 use super::rate_limited::RateLimited;
@@ -395,12 +395,11 @@ impl Work<'_> {
                         self.submit(ReportKeptError { fence, call }).await?;
                     }
                     Failure::Refused(code) => {
-                        // A refund that the order does not know may be the cause.
                         if call.operation == shop::payment::Operation::Refund
-                            && let Ok(refunds) =
-                                self.refunds(self.provider(provider, call)?.as_ref(), call).await
+                            && !self.look_for_cause(call, provider).await?
                         {
-                            self.adopt(provider, &refunds).await?;
+                            self.submit(ReportNoAnswer { fence, call }).await?;
+                            return Ok(Progress::Wait);
                         }
                         self.submit(ReportRefused { fence, call, code }).await?;
                     }
@@ -422,6 +421,19 @@ impl Work<'_> {
         Ok(Progress::Continue)
     }
 
+    /// Adopts the refunds that the order does not know, because one may be why this one was refused. Returns `false` if the
+    /// call should be repeated, because they cannot be listed just now.
+    async fn look_for_cause(&self, call: Call, provider: Provider) -> Result<bool, WorkerError> {
+        match self.refunds(self.provider(provider, call)?.as_ref(), call).await {
+            Ok(refunds) => self.adopt(provider, &refunds).await.map(|_| true),
+            Err(error) => {
+                let tried_ms = self.call_context.tried_ms;
+                let can_repeat = self.capabilities().keeps_keys && tried_ms < PASSING_MS;
+                Ok(!can_repeat || Failure::of(error, tried_ms) != Failure::Retry)
+            }
+        }
+    }
+
     /// Reports what the provider showed. Returns whether the shop accepted any of it.
     pub(super) async fn observe_all(
         &self,
@@ -437,7 +449,7 @@ impl Work<'_> {
 
     /// Reports one answer. Returns whether the shop accepted it. It quarantines payments that belong to no
     /// order.
-    async fn observe(&self, provider: Provider, answer: &Answer) -> Result<bool, WorkerError> {
+    pub(super) async fn observe(&self, provider: Provider, answer: &Answer) -> Result<bool, WorkerError> {
         let (fence, version) = (Some(self.fence.clone()), self.context.active_version());
         if let Some(signals) = &self.signals {
             signals.note_answer(self.order, answer);

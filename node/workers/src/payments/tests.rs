@@ -4,6 +4,7 @@
 
 mod hosted;
 mod kept_errors;
+mod refused_refunds;
 
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex};

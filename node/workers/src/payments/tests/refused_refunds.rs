@@ -1,0 +1,37 @@
+//! Tests of a refund that the provider refuses, because staff have refunded a part of the payment in its dashboard.
+
+use serde_json::json;
+use shop::order::{self, Status};
+use shop::payment::{RefundState, RequestRefund, has_failed_refund};
+use shopnode_cluster::testing::until;
+
+use super::kept_errors::newest;
+
+#[tokio::test]
+async fn the_rest_is_refunded_although_another_response_was_lost() {
+    // The first of the two refunds is executed without a response, or the list of refunds cannot be read at first.
+    for (fault, on) in [("drop_after", "refund"), ("error_before", "read")] {
+        let harness = newest().await;
+        let (stop, worker) = harness.work();
+        let order = harness.place().await;
+        until("the order is not paid", || harness.order(order).status == Status::Open).await;
+        stop.cancel();
+        worker.await.unwrap();
+
+        let intent = harness.order(order).attempts[0].object.clone();
+        harness.control(json!({"dashboard_refund": {"payment_intent": intent, "amount": 100}})).await;
+        harness.control(json!({"faults": [{"fault": fault, "on": on}]})).await;
+        for amount in [300, 699] {
+            harness.run(RequestRefund { payment: order::payment_id(order, 0), amount: Some(amount) }).await;
+        }
+        let (stop, worker) = harness.work();
+        let refunds = || harness.order(order).refunds;
+        until("a refund is still open", || refunds().iter().all(|refund| refund.state.is_final())).await;
+        let made = refunds().into_iter().filter(|refund| refund.state == RefundState::Succeeded);
+        assert_eq!(Vec::from_iter(made.map(|refund| refund.amount)), [300, 100, 599], "{fault}");
+        assert!(!has_failed_refund(&harness.order(order)), "{fault}");
+        stop.cancel();
+        worker.await.unwrap();
+        harness.cluster.close().await;
+    }
+}
