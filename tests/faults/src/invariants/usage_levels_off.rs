@@ -26,7 +26,8 @@ impl Usage {
 pub fn check(usage: &Usage) -> Result<()> {
     let series = [("MB of memory", &usage.memory_mb), ("descriptors", &usage.descriptors)];
     for (what, samples) in series {
-        println!("{what} in each ninth of the faults: {:?}", medians::<9>(samples)?);
+        let (ninths, thirds) = (medians::<9>(samples)?, medians::<3>(samples)?);
+        println!("{what} in each ninth of the faults: {ninths:?}, and in each third: {thirds:?}");
     }
     for (what, samples) in series {
         let [_, middle, last] = medians(samples)?;
