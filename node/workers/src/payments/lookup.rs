@@ -284,7 +284,8 @@ impl Work<'_> {
                 unplaced.push(answer);
             }
         }
-        // Only a later refund in the list may show which open one must make room for an earlier one.
+        // A dashboard refund replaces an open one only if the provider has too little left for that. The order knows what is
+        // left once it has the later refunds of the list.
         if taken {
             self.observe_all(provider, &unplaced).await?;
         }
