@@ -35,6 +35,8 @@ use crate::trade::{self, STOCK, Trade, text};
 /// How long the shop may take to finish all work after the last fault. It waits 10 minutes before it
 /// believes that a payment does not exist, and up to 10 more for the next look-up (`node/shop/src/payment/step.rs`).
 const SETTLE_WITHIN: Duration = Duration::from_secs(25 * 60);
+/// How long the last order and one undisturbed reading of the books may take. After a long run, each attempt takes minutes.
+const READ_WITHIN: Duration = Duration::from_secs(15 * 60);
 /// The newest unpaid orders, whose stock and codes are still held at the last check.
 const UNPAID_KEPT: usize = 50;
 /// The time without commands after which nodes compute a digest.
@@ -257,13 +259,17 @@ impl<P: Platform> Scenario<P> {
                 one_charge::check(evidence)?;
                 one_label::check(evidence)?;
             }
-            let reading = Instant::now();
-            let evidence = self.complete(evidence, calm_order.as_ref()).await;
-            // Reading a long run's books takes minutes, which are not the shop's.
-            deadline += reading.elapsed();
-            match (evidence, &calm_order) {
+            match (self.complete(evidence, calm_order.as_ref()).await, &calm_order) {
                 (Ok(evidence), Some(_)) => break evidence,
-                (Ok(_), None) => calm_order = self.place_last_order().await?,
+                (Ok(evidence), None) => {
+                    self.cancel_old_unpaid_orders(&evidence).await?;
+                    calm_order = self.place_last_order().await?;
+                    if calm_order.is_some() {
+                        self.say("the shop has settled");
+                        deadline = Instant::now() + READ_WITHIN;
+                    }
+                    ensure!(Instant::now() < deadline, "the shop refuses the last order");
+                }
                 (Err(error), _) => {
                     let before = std::mem::replace(&mut unfinished, format!("{error:#}"));
                     self.say(&unfinished);
@@ -322,14 +328,13 @@ impl<P: Platform> Scenario<P> {
         Ok(self.trade.write(request).await?.map(|_| order))
     }
 
-    /// Fails while the shop has unfinished work.
+    /// Fails while the shop has unfinished work. Reads the books only once the last order is placed.
     async fn complete(&self, begun: Result<Evidence>, calm_order: Option<&Value>) -> Result<Evidence> {
         let mut evidence = begun?;
         outcomes_resolved::check(&evidence, &self.trade.history.borrow())?;
-        self.cancel_old_unpaid_orders(&evidence).await?;
-        let promotions = Vec::from_iter(self.trade.history.borrow().promotions.clone());
-        evidence.complete(&self.nodes(), &promotions).await?;
         if let Some(order) = calm_order {
+            let promotions = Vec::from_iter(self.trade.history.borrow().promotions.clone());
+            evidence.complete(&self.nodes(), &promotions).await?;
             let list = self.providers.mail.get("/mail").await?.json();
             evidence.last_emails = one_email::received(&list, &order["email"])?;
         }
