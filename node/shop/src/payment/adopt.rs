@@ -71,6 +71,15 @@ impl Order {
     }
 }
 
+/// Returns the minor units of a payment that the provider has not refunded, as far as the order knows.
+pub(super) fn left_at_provider(order: &Order, payment: PaymentId) -> i64 {
+    let is_made = |refund: &&Refund| {
+        refund.payment == payment && refund.object.is_some() && refund.state != RefundState::Failed
+    };
+    let made: i64 = order.refunds.iter().filter(is_made).map(|refund| refund.amount).sum();
+    queries::attempt(order, payment).map_or(0, |attempt| attempt.captured) - made
+}
+
 /// Adds the reported refund to the order, and returns its position. Returns `None`, and changes nothing, if the payment has
 /// no room for it.
 pub(super) fn adopt(
@@ -90,11 +99,7 @@ pub(super) fn adopt(
     {
         return Ok(None);
     }
-    let is_made = |refund: &&Refund| {
-        refund.payment == payment && refund.object.is_some() && refund.state != RefundState::Failed
-    };
-    let made: i64 = draft.order.refunds.iter().filter(is_made).map(|refund| refund.amount).sum();
-    let left_at_provider = attempt.captured - made - amount;
+    let left_at_provider = left_at_provider(&draft.order, payment) - amount;
     // A refund that was sent may still succeed, unless the provider has too little left for it.
     let can_be_replaced = |refund: &Refund| {
         let is_open = refund.payment == payment && refund.object.is_none() && !refund.state.is_final();

@@ -10,7 +10,7 @@ use crate::lease::Fence;
 use crate::money::{Currency, Money};
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
-use crate::payment::adopt::adopt;
+use crate::payment::adopt::{adopt, left_at_provider};
 use crate::payment::pass_back::refund_exchange;
 use crate::payment::settle::settle;
 use crate::payment::transition::{doubted, merge, merge_refund};
@@ -22,6 +22,7 @@ use crate::payment::{connected, hosted, lost};
 use crate::rejection::Halt;
 use crate::settings::settings;
 use crate::time::Timestamp;
+use crate::version::PAYMENT_CORRECTIONS_SINCE;
 
 /// Reports the state of a provider's object, from a response, a webhook or a look-up. The report is merged
 /// into the stored state, which only moves forward. So repeated, late and misordered reports change nothing
@@ -358,9 +359,12 @@ impl Observer<'_> {
         }
         // Staff have entered it again before the shop learned of it, or the provider has dropped our id.
         let is_nameless = !tracks_refunds && report.refund.is_none();
-        let repeated = refunds
-            .iter()
-            .position(|refund| fits(refund) && (refund.state == RefundState::Created || is_nameless));
+        // A refund that was sent may still succeed, unless the payment cannot cover both.
+        let covers_only_one = ctx.active_version >= PAYMENT_CORRECTIONS_SINCE
+            && left_at_provider(&draft.order, *payment) - report.amount.amount < report.amount.amount;
+        let repeated = refunds.iter().position(|refund| {
+            fits(refund) && (refund.state == RefundState::Created || is_nameless || covers_only_one)
+        });
         Ok(match queries::attempt(&draft.order, *payment) {
             None => Err(Mismatch::NoSuchPayment),
             Some(attempt) if !self.account.owns(attempt) || attempt.payment_object() != Some(object) => {

@@ -12,6 +12,7 @@ use crate::payment::connected::give_up;
 use crate::payment::settle::settle;
 use crate::payment::{self, Answer, Call, Operation, RefundState, State};
 use crate::rejection::Halt;
+use crate::version::PAYMENT_CORRECTIONS_SINCE;
 
 /// Reports that a provider rejected a call permanently (4xx other than 409 and 429). A rejected authorisation
 /// is declined, and a rejected refund has failed. After any other rejection the worker looks the object up,
@@ -35,7 +36,11 @@ impl Execute for ReportRefused {
             Target::Attempt(attempt) => {
                 attempt.is_clearing() || !is_waiting_for(attempt.state, self.call.operation)
             }
-            Target::Refund(refund) => refund.state.is_final(),
+            // A pending refund from the dashboard may have taken the place of the refused one.
+            Target::Refund(refund) => {
+                refund.state.is_final()
+                    || (refund.object.is_some() && ctx.active_version >= PAYMENT_CORRECTIONS_SINCE)
+            }
         };
         if done {
             return Ok(Outcome::Payment(payment::Outcome::NothingNew));

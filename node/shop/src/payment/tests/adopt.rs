@@ -570,6 +570,42 @@ fn an_unsent_refund_takes_a_lost_one_of_its_amount() {
 }
 
 #[test]
+fn a_sent_refund_takes_one_of_its_amount_that_has_left_no_room_for_it() {
+    for (way, status) in
+        (0..5).flat_map(|way| [RefundStatus::Succeeded, RefundStatus::Pending].map(|it| (way, it)))
+    {
+        let (mut desk, _) = paid();
+        desk.issue_invoices(IssueOn::Payment);
+        let order = desk.place(lines(&[("TEA-1", 2), ("POT-1", 1)]));
+        let payment = PaymentId::of(order, 1);
+        desk.pay(order);
+        if way >= 3 {
+            desk.harness.ok(FulfilOrder { order, lines: vec![(1, 1)], tracking: None });
+        }
+        desk.harness.ok(take_back(way, order, (1, 1), 4_500));
+        desk.send(payment, Operation::Refund, 1);
+        // The worker reports what it has found, and then the refusal.
+        let found = RefundReport { status, ..dashboard_refund(payment, "re_pot", 4_500) };
+        desk.observe(Report::Refund(found), Source::Poll);
+        desk.refuse(payment, Operation::Refund, 1);
+        assert!(!has_failed_refund(&desk.order(order)), "{way} {status:?}");
+        hear(&mut desk, payment, None, "re_pot", 4_500);
+        check(&desk, payment, &[(4_500, Succeeded)], 0);
+        let invoiced: i64 = desk.documents(order).iter().map(|it| it.kind.sign() * it.total().amount).sum();
+        assert_eq!((invoiced, desk.order(order).refundable()), (1_998, 1_998), "{way} {status:?}");
+    }
+}
+
+#[test]
+fn a_sent_refund_that_may_still_succeed_does_not_take_one_of_its_amount() {
+    let (mut desk, payment) = paid();
+    desk.harness.ok(RequestRefund { payment, amount: Some(999) });
+    desk.send(payment, Operation::Refund, 1);
+    hear(&mut desk, payment, None, "re_other", 999);
+    check(&desk, payment, &[(999, Sending), (999, Succeeded)], 0);
+}
+
+#[test]
 fn the_second_comparison_covers_the_same_time_and_lists_nothing_that_was_resolved() {
     let (mut desk, payment) = paid();
     let moment = desk.harness.now();
