@@ -288,12 +288,13 @@ impl Notifications {
             context.metrics.shop.refund_failed();
             warn!(
                 order = %failed.order,
+                payment = %failed.payment,
                 refund = %failed.refund,
                 amount = %failed.amount,
                 code = failed.code,
-                "a refund failed, and the shop still has the customer's money: retry with `shopctl payment \
-                 refund {}`",
-                failed.payment
+                "a refund failed, and the shop still has the customer's money: `shopctl order get {}` shows \
+                 the command that retries it",
+                failed.order
             );
         }
         Ok(more)

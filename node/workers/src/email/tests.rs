@@ -341,7 +341,7 @@ async fn a_failed_refund_is_logged_once_for_the_operator() {
         until("it is not counted", counted).await;
         until("the mails are not sent", || harness.count(Status::Sent) >= 1).await;
         end(worker).await;
-        let sentence = format!("retry with `shopctl payment refund {payment}`");
+        let sentence = format!("`shopctl order get {order}` shows the command");
         assert_eq!((log.count("a refund failed"), log.count(&sentence)), (1, 1));
         assert_eq!(log.count(&format!("order={order}")), 1);
     }

@@ -107,7 +107,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "refund_failed",
         "A refund failed, so the shop still has the money",
-        "`shopctl order list --refund-failed` lists the orders. Retry a refund with `shopctl payment refund`, or transfer the money and run `shopctl payment mark-refunded`.",
+        "`shopctl order list --refund-failed` lists the orders. Retry a refund with the command that `shopctl order get` shows, or transfer the money and run `shopctl payment mark-refunded`.",
     ),
     page(
         "refund_to_send",
