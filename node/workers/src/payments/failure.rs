@@ -12,7 +12,7 @@
 //! | `requires_payment_method` without it | reports it as processing; if a look-up shows this state, waits for a method as for an action | /payments/paymentintents/lifecycle |
 //! | `requires_confirmation` | reports it as processing; if a look-up shows this state, confirms the payment | the same |
 //! | 400, 404 and other 4xx | refused: reports a payment as declined, a refund as failed; after any other call, looks the payment up | /api/errors |
-//! | the same for a refund, while the payment's refunds cannot be listed | repeats the call for up to 5 minutes, because one from the dashboard may be the cause | /api/idempotent_requests |
+//! | the same for a refund, while the payment's refunds cannot be listed | repeats the call, because one from the dashboard may be the cause; gives up at the first try after 5 minutes | /api/idempotent_requests |
 //! | 401, 403, no connection | repeats the call later: the API key or the network is wrong, not the card | /api/errors |
 //! | 409, 429 | repeats the call later, under the same key | /rate-limits, /api/idempotent_requests |
 //! | a time-out, a broken connection, an unreadable response | the same; after 23 hours, only looks the payment up | /error-low-level |
