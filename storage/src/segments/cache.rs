@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use super::format::{Block, Index};
 use super::lock;
+use super::open_files::OpenFiles;
 
 /// Shards with a lock each, so that readers on many threads seldom wait.
 const SHARDS: usize = 8;
@@ -15,6 +16,7 @@ const ENTRY_BYTES: usize = 128;
 pub(super) struct Caches {
     pub(super) indexes: Cache<Index>,
     pub(super) blocks: Cache<Block>,
+    pub(super) files: OpenFiles,
 }
 
 impl Caches {
@@ -22,6 +24,7 @@ impl Caches {
         Caches {
             indexes: Cache::new(bytes / 2, Index::memory_bytes),
             blocks: Cache::new(bytes / 2, Block::memory_bytes),
+            files: OpenFiles::default(),
         }
     }
 }

@@ -148,6 +148,7 @@ impl Tree {
         })?;
         drop(runs);
         for segment in obsolete {
+            segment.keep_open()?;
             // Closing the file frees its blocks. Many at once would delay the log, which is on the same disk.
             self.files.remove_segment(segment.number);
             let bytes = segment.size_bytes() as usize;

@@ -18,6 +18,7 @@ mod format;
 mod gaps;
 mod layers;
 mod merge;
+mod open_files;
 mod run;
 mod scan;
 mod segment;

@@ -5,7 +5,7 @@ use std::io::{ErrorKind, Write};
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -26,21 +26,43 @@ pub(super) struct Segment {
     pub(super) number: u64,
     pub(super) summary: Summary,
     pub(super) summary_extent: Extent,
-    file: File,
+    /// See [`Segment::keep_open`].
+    kept: OnceLock<Arc<File>>,
     path: PathBuf,
     caches: Arc<Caches>,
 }
 
 impl Segment {
     pub(super) fn open(files: &Files, number: u64, summary_extent: Extent) -> Result<Segment, Fault> {
-        let path = files.segment(number);
-        let file = File::open(&path).map_err(|error| match error.kind() {
-            ErrorKind::NotFound => damaged(&path, "is missing"),
-            _ => Fault::io("open", &path, error),
-        })?;
-        let (summary, caches) = (Summary::default(), files.caches.clone());
-        let segment = Segment { number, summary, summary_extent, file, path, caches };
-        Ok(Segment { summary: segment.read(summary_extent, decode)?, ..segment })
+        let (path, caches) = (files.segment(number), files.caches.clone());
+        let (summary, kept) = Default::default();
+        let mut segment = Segment { number, summary, summary_extent, kept, path, caches };
+        segment.summary = segment.read(summary_extent, decode)?;
+        Ok(segment)
+    }
+
+    /// Call it before the file is removed, so that readers who still have the segment can finish.
+    pub(super) fn keep_open(&self) -> Result<(), Fault> {
+        let file = self.file()?;
+        self.kept.get_or_init(|| file);
+        Ok(())
+    }
+
+    fn file(&self) -> Result<Arc<File>, Fault> {
+        if let Some(file) = self.kept.get().cloned().or_else(|| self.caches.files.get(self.number)) {
+            return Ok(file);
+        }
+        match File::open(&self.path).map(Arc::new) {
+            Ok(file) => {
+                self.caches.files.insert(self.number, file.clone());
+                Ok(file)
+            }
+            // A merge may have removed it just now.
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                self.kept.get().cloned().ok_or_else(|| damaged(&self.path, "is missing"))
+            }
+            Err(error) => Err(Fault::io("open", &self.path, error)),
+        }
     }
 
     pub(super) fn first_key(&self) -> &[u8] {
@@ -120,12 +142,18 @@ impl Segment {
 
     fn read<T>(&self, extent: Extent, decode: fn(&[u8]) -> Option<T>) -> Result<T, Fault> {
         let mut bytes = vec![0; extent.length as usize];
-        self.file.read_exact_at(&mut bytes, extent.offset).map_err(|error| match error.kind() {
+        self.file()?.read_exact_at(&mut bytes, extent.offset).map_err(|error| match error.kind() {
             ErrorKind::UnexpectedEof => damaged(&self.path, "is truncated"),
             _ => Fault::io("read", &self.path, error),
         })?;
         let decoded = if xxh3_64(&bytes) == extent.checksum { decode(&bytes) } else { None };
         decoded.ok_or_else(|| damaged(&self.path, &format!("fails its checksum at byte {}", extent.offset)))
+    }
+}
+
+impl Drop for Segment {
+    fn drop(&mut self) {
+        self.caches.files.remove(self.number);
     }
 }
 

@@ -15,6 +15,7 @@ use crate::store::DIGESTS_KEY;
 
 use super::gaps::Gaps;
 use super::merge::Pace;
+use super::open_files::MAX_OPEN_FILES;
 use super::{SegmentPolicy, Segmented, Tree, lock, work};
 
 const POLICY: SegmentPolicy =
@@ -80,6 +81,38 @@ fn segments(engine: &Segmented) -> BTreeSet<PathBuf> {
 
 fn names(directory: &Path) -> BTreeSet<String> {
     fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect()
+}
+
+/// Counts this process's descriptors of segments below a directory, also of removed ones.
+fn open_segments(directory: &Path) -> usize {
+    let targets =
+        fs::read_dir("/proc/self/fd").unwrap().filter_map(|entry| fs::read_link(entry.ok()?.path()).ok());
+    targets.filter(|path| path.starts_with(directory) && path.to_string_lossy().contains(".seg")).count()
+}
+
+#[test]
+fn only_so_many_files_are_open_and_a_reader_outlasts_their_removal() {
+    let directory = tempfile::tempdir().unwrap();
+    let (engine, records) = (create(directory.path()), 0..26_000);
+    put(&engine, records.clone());
+    seal(&engine);
+    assert!(segments(&engine).len() > MAX_OPEN_FILES + 10, "{}", segments(&engine).len());
+    assert_eq!(table(&engine).unwrap().len(), records.clone().count());
+    assert_eq!(open_segments(directory.path()), MAX_OPEN_FILES);
+
+    let (before, files) = (engine.tree.layers().runs(7)[0].segments.clone(), segments(&engine));
+    write(&engine, records.clone(), |_| None);
+    seal(&engine);
+    merge_all_due(&engine);
+    assert!(files.iter().all(|file| !file.exists()));
+    for _ in 0..2 {
+        engine.expire_caches();
+    }
+    let all = KeyRange::everything();
+    let read = before.iter().flat_map(|segment| segment.scan(&all, Direction::Forward)).map(Result::unwrap);
+    assert!(read.eq(records.map(|number| (key(7, number), value(number)))));
+    drop(before);
+    assert!(open_segments(directory.path()) <= 1, "only the digests are left");
 }
 
 #[test]
