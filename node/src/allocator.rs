@@ -5,7 +5,10 @@
 #![expect(unsafe_code, reason = "an allocator has no safe form")]
 
 use std::alloc::{GlobalAlloc, Layout, System};
+use std::cell::Cell;
 use std::ops::Range;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
 use libmimalloc_sys::{
     mi_free, mi_malloc, mi_malloc_aligned, mi_realloc_aligned, mi_zalloc, mi_zalloc_aligned,
@@ -30,11 +33,47 @@ fn is_buffer(size: usize) -> bool {
     BUFFER_BYTES.contains(&size)
 }
 
+/// How often each thread returns its empty pages. Mimalloc does that only after many allocations, so a thread with
+/// little to do would keep the pages of its busiest moment.
+const COLLECT_EVERY: Duration = Duration::from_secs(10);
+
+/// The number of periods that have passed.
+static PERIOD: AtomicU32 = AtomicU32::new(0);
+
+thread_local! {
+    /// The period in which this thread last returned its empty pages.
+    static COLLECTED_IN: Cell<u32> = const { Cell::new(0) };
+}
+
+// SAFETY: this is its signature in `mimalloc.h`. Any thread may call it at any time.
+unsafe extern "C" {
+    safe fn mi_collect(force: bool);
+}
+
+/// Makes all threads return their empty pages from time to time. Only its own thread can return a page, so each does
+/// that with its next allocation.
+pub async fn collect_periodically() {
+    loop {
+        tokio::time::sleep(COLLECT_EVERY).await;
+        PERIOD.fetch_add(1, Ordering::Relaxed);
+    }
+}
+
+#[inline]
+fn collect_if_due() {
+    let period = PERIOD.load(Ordering::Relaxed);
+    if COLLECTED_IN.get() != period {
+        COLLECTED_IN.set(period);
+        mi_collect(true);
+    }
+}
+
 // SAFETY: these functions return null or a block of at least this size and alignment, and do not unwind. Any thread may
 // free or resize a block. Its size says which allocator it is from, and `realloc` keeps that true.
 unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        collect_if_due();
         match layout.align() {
             _ if is_buffer(layout.size()) => unsafe { System.alloc(layout) },
             ..=WORD => unsafe { mi_malloc(layout.size()).cast() },
@@ -80,7 +119,27 @@ unsafe impl GlobalAlloc for Allocator {
 
 #[cfg(test)]
 mod tests {
-    use super::{Allocator, BUFFER_BYTES, GlobalAlloc, Layout};
+    use std::os::unix::fs::FileExt;
+
+    use super::{Allocator, BUFFER_BYTES, GlobalAlloc, Layout, Ordering, PERIOD};
+
+    #[test]
+    fn a_thread_returns_its_empty_page_in_the_next_period() {
+        let [small, buffer] = [3_000, BUFFER_BYTES.start].map(|size| Layout::array::<u8>(size).unwrap());
+        // SAFETY: no size is zero, and each block is freed once, with its layout.
+        let address = unsafe {
+            let block = Allocator.alloc(small);
+            block.write_bytes(9, small.size());
+            Allocator.dealloc(block, small);
+            PERIOD.fetch_add(1, Ordering::Relaxed);
+            Allocator.dealloc(Allocator.alloc(buffer), buffer);
+            block.addr() as u64
+        };
+        // The kernel has dropped the contents of a page that was returned.
+        let mut bytes = [0; 100];
+        std::fs::File::open("/proc/self/mem").unwrap().read_exact_at(&mut bytes, address + 1_000).unwrap();
+        assert_ne!(bytes, [9; 100]);
+    }
 
     #[test]
     fn a_resized_block_keeps_its_bytes_and_its_alignment() {
