@@ -135,11 +135,11 @@ impl Harness {
         answer.json().await.unwrap()
     }
 
-    /// Returns the kind and the order of each entry in the sandbox's ledger.
+    /// Returns the kind and the order of each entry in the sandbox's ledger. A refund from the dashboard has no order.
     async fn ledger(&self) -> Vec<(String, String)> {
         let url = format!("{}/sandbox/ledger", self.sandbox.base_url());
         let ledger: Value = self.http.get(url).send().await.unwrap().json().await.unwrap();
-        let text = |value: &Value| value.as_str().unwrap().to_owned();
+        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let entries = ledger["data"].as_array().unwrap();
         entries.iter().map(|entry| (text(&entry["kind"]), text(&entry["metadata"]["order"]))).collect()
     }
