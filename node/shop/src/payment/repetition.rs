@@ -4,13 +4,15 @@
 //! is still owed. A refund of the mug, or of 14.90 without items, repeats the failed one, and records that.
 
 use crate::order::Order;
-use crate::payment::{Attempt, Purpose, Refund, RefundCause, RefundState, RefundedLine};
+use crate::payment::{Attempt, Purpose, Refund, RefundCause, RefundReason, RefundState, RefundedLine};
 
 /// How new refunds can repeat failed ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Repeat {
     /// Staff named only an amount. The refunds take over the purposes of those that they repeat.
     Amount,
+    /// As `Amount`, but staff called it goodwill, so it repeats only other goodwill.
+    Goodwill,
     /// Staff named the same lines, or shipping.
     Items,
     /// A return is for other units of a line, as long as the buyer has any.
@@ -69,7 +71,8 @@ pub(super) fn record(order: &mut Order, first: usize, how: Repeat) {
                 Repeat::Cancellation if failed.payment != new.payment || failed.cause == new.cause => {
                     continue;
                 }
-                Repeat::Amount | Repeat::Cancellation => debt.take(left.min(debt.total())),
+                Repeat::Goodwill if !is_goodwill(&whole(failed)) => continue,
+                Repeat::Amount | Repeat::Goodwill | Repeat::Cancellation => debt.take(left.min(debt.total())),
                 Repeat::Items => common(&debt, &items),
                 Repeat::Return => common(&without_other_units(order, debt), &items),
             };
@@ -80,7 +83,7 @@ pub(super) fn record(order: &mut Order, first: usize, how: Repeat) {
             }
         }
         // A refund of all that is left has named all items.
-        if how == Repeat::Amount
+        if matches!(how, Repeat::Amount | Repeat::Goodwill)
             && !repeats.is_empty()
             && (left == 0 || order.refundable() > 0 || !order.is_paid())
         {
@@ -126,6 +129,11 @@ pub(super) fn payment_of(refund: &Refund) -> usize {
 
 fn whole(refund: &Refund) -> Purpose {
     refund.purpose.clone().unwrap_or_default().take(refund.amount + refund.deducted())
+}
+
+/// Returns whether staff called it goodwill, or named neither items nor a reason.
+fn is_goodwill(purpose: &Purpose) -> bool {
+    purpose.reason.map_or(purpose.goodwill == purpose.total(), |reason| reason == RefundReason::Goodwill)
 }
 
 fn is_same(one: &RefundedLine, other: &RefundedLine) -> bool {

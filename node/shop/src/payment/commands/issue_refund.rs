@@ -74,7 +74,7 @@ impl Execute for IssueRefund {
                 amount: (!is_all).then_some(plan.requested),
                 items: plan.requested_items,
             }
-            .execute(ctx)?;
+            .issue(ctx, self.reason)?;
         }
         let (restocked, rows) = match self.restock {
             Some(true) => self.returned(&before, ctx.active_version),

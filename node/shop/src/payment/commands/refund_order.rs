@@ -14,8 +14,9 @@ use crate::payment::adopt::assign_matching;
 use crate::payment::refundable::Refundable;
 use crate::payment::repetition::{self, Repeat};
 use crate::payment::settle::{give_back_of_all, refundable_of_all};
-use crate::payment::{self, Purpose, RefundCause, RefundItems, assign};
+use crate::payment::{self, Purpose, RefundCause, RefundItems, RefundReason, assign};
 use crate::rejection::{Halt, Rejection};
+use crate::version::PAYMENT_CORRECTIONS_SINCE;
 
 /// Refunds an amount from all payments of an order. Gift cards get what the others cannot take.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +30,12 @@ pub struct RefundOrder {
 
 impl Execute for RefundOrder {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
+        self.issue(ctx, None)
+    }
+}
+
+impl RefundOrder {
+    pub(super) fn issue(&self, ctx: &mut Ctx<'_, '_>, reason: Option<RefundReason>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
         let left = refundable_of_all(&draft);
         let first = draft.order.refunds.len();
@@ -54,15 +61,22 @@ impl Execute for RefundOrder {
             );
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }
-        let purpose = items.or_else(|| Purpose::of_amount(&draft.order, amount, amount == left));
+        let owed: i64 = repetition::still_owed(&draft.order).iter().map(Purpose::total).sum();
+        // Goodwill comes on top of what failed refunds owe, as long as the payments can cover both.
+        let is_on_top = reason == Some(RefundReason::Goodwill)
+            && ctx.active_version >= PAYMENT_CORRECTIONS_SINCE
+            && (1..=left - amount).contains(&owed);
+        let (purpose, how) = match items {
+            Some(items) => (Some(items), Repeat::Items),
+            None if is_on_top => (Some(Purpose::default()), Repeat::Goodwill),
+            None => (Purpose::of_amount(&draft.order, amount, amount == left), Repeat::Amount),
+        };
         give_back_of_all(ctx, &mut draft, amount - assigned, RefundCause::Requested, purpose)?;
-        repetition::record(&mut draft.order, first, if has_items { Repeat::Items } else { Repeat::Amount });
+        repetition::record(&mut draft.order, first, how);
         let (id, order) = draft.save(ctx)?;
         Ok(Outcome::Payment(payment::Outcome::Refund(RefundId::of(id, order.refunds.len() as u8), order)))
     }
-}
 
-impl RefundOrder {
     /// Returns the items. The last units of a withdrawn order bring its delivery, as far as the payments have money `left`,
     /// unless staff name an amount.
     pub(super) fn with_delivery(&self, order: &Order, left: i64) -> Result<RefundItems, Rejection> {

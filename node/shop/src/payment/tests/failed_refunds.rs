@@ -7,8 +7,8 @@ use crate::order::queries::{Filter, list};
 use crate::order::testing::{Desk, fence, lines, refund, refund_report};
 use crate::order::{CancelOrder, FulfilOrder, Status};
 use crate::payment::{
-    IndexFailedRefunds, MarkRefundSent, RefundState, RefundStatus, RequestRefund, Source, not_given_back,
-    queries,
+    IndexFailedRefunds, MarkRefundSent, RefundReason, RefundState, RefundStatus, RequestRefund, Source,
+    not_given_back, queries,
 };
 
 /// Reports the result of the order's refund with this ordinal.
@@ -126,6 +126,23 @@ fn an_amount_repeats_the_failed_refund_that_it_matches() {
     desk.harness.ok(RequestRefund { payment: crate::ids::PaymentId::of(order, 1), amount: Some(999) });
     let found = desk.order(order);
     assert_eq!((not_given_back(&found, 0), found.refunded_units(0), found.refunded_units(1)), (4500, 1, 0));
+}
+
+#[test]
+fn goodwill_repeats_only_goodwill() {
+    let (mut desk, order) = with_failed_tea();
+    let mut goodwill = refund(order, &[], &[]);
+    (goodwill.refund.amount, goodwill.reason) = (Some(200), Some(RefundReason::Goodwill));
+    desk.harness.ok(goodwill.clone());
+    assert_eq!(not_given_back(&desk.order(order), 0), 999);
+    hear(&mut desk, order, 2, RefundStatus::Failed);
+    assert_eq!(not_given_back(&desk.order(order), 0), 1_199);
+    desk.harness.ok(goodwill);
+    let found = desk.order(order);
+    assert_eq!((not_given_back(&found, 0), found.refunded_amount(0)), (999, 0));
+    desk.harness.ok(RequestRefund { payment: crate::ids::PaymentId::of(order, 1), amount: Some(999) });
+    let found = desk.order(order);
+    assert_eq!((not_given_back(&found, 0), found.refunded_amount(0), found.refunding()), (0, 999, 1_199));
 }
 
 #[test]
