@@ -17,7 +17,7 @@ pub struct Capabilities {
     pub ends_attempts: bool,
     /// A page and its payment have different ids, and the payment has calls of its own.
     pub has_sessions: bool,
-    /// Every refund is reported, under a unique id and with ours. Otherwise the shop lists refunds before it sends one.
+    /// Every refund is reported, under a unique id and with ours. Otherwise the shop also lists refunds before it repeats one.
     pub tracks_refunds: bool,
     /// A key returns its first response for as long as the shop repeats a call. Otherwise [`Rules`] has its lifetime.
     pub keeps_keys: bool,

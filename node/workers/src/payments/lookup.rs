@@ -1,11 +1,13 @@
 //! Looks payments and refunds up at the provider: whether a call was executed, and with what result.
 
 use shop::ids::RefundId;
+use shop::order::Orders;
 use shop::payment::{Call, MarkSending, Provider, ReportAbsent, ReportNoAnswer, Step};
 use shopnode_integrations::payment::{
     CallError, Cancel, Confirm, Find, HostedPayments, IdempotencyKey, Observed, ObservedRefund,
     PaymentProvider, PaymentStatus, RefundStatus, Retrieve, codes,
 };
+use storage::Read;
 use tracing::{error, info};
 
 use super::super::context::WorkerError;
@@ -49,12 +51,12 @@ impl Work<'_> {
                     refunds.retain(|refund| !has_failed(refund));
                     Ok(self.unknown_among(&refunds))
                 }
-                Err(error) if !self.capabilities().tracks_refunds && !self.call_context.was_refund_sent => {
+                Err(error) if !self.call_context.was_refund_sent => {
                     match error.code() {
                         // The refund will be refused for the same reason, and so fails instead of waiting.
                         codes::NOT_FOUND | CONNECTION_REMOVED => Ok(Vec::new()),
-                        // The refund must stay unsent: once it is recorded as sent, the case above cannot end it.
-                        code => return Err(WorkerError::RefundsNotListed(code.to_owned())),
+                        // Once it is recorded as sent, neither the case above nor an equal dashboard refund ends it.
+                        _ => return Err(WorkerError::RefundsNotListed(error.to_string())),
                     }
                 }
                 Err(error) => Err(error),
@@ -278,7 +280,8 @@ impl Work<'_> {
     ) -> Result<bool, WorkerError> {
         let (mut taken, mut unplaced) = (false, Vec::new());
         for answer in self.unknown_among(refunds) {
-            if self.observe(provider, &answer).await? {
+            // The shop also accepts some reports by ignoring them, and those would be reported again without end.
+            if self.observe(provider, &answer).await? && self.is_on_order(&answer)? {
                 taken = true;
             } else {
                 unplaced.push(answer);
@@ -290,6 +293,13 @@ impl Work<'_> {
             self.observe_all(provider, &unplaced).await?;
         }
         Ok(taken)
+    }
+
+    fn is_on_order(&self, answer: &Answer) -> Result<bool, WorkerError> {
+        let Answer::Refund(reported) = answer else { return Ok(false) };
+        let order = self.context.read_blocking(|view| view.get::<Orders>(&self.order))?;
+        let mut refunds = order.iter().flat_map(|order| &order.refunds);
+        Ok(refunds.any(|refund| refund.object.as_ref() == Some(&reported.provider_refund_id)))
     }
 
     fn unknown_among(&self, refunds: &[ObservedRefund]) -> Vec<Answer> {

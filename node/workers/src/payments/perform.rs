@@ -196,9 +196,8 @@ impl Work<'_> {
                     self.call_context.sent_at.is_some_and(|at| !self.shared.rate_limited.contains(call, at));
                 let may_exist = self.is_restored || (hosted.is_some() && was_sent);
                 let mut namesakes = 0;
-                let looks_first = match step {
+                let always_looks_first = match step {
                     Step::Authorize { .. } => may_exist,
-                    // The shop may not know of a refund that staff have made in the provider's dashboard.
                     Step::Refund { .. } => {
                         may_exist
                             || (!self.capabilities().tracks_refunds
@@ -209,9 +208,13 @@ impl Work<'_> {
                     // These concern an existing payment, which the provider cancels only once.
                     _ => false,
                 };
-                if looks_first {
+                // The shop may not know yet that staff have made this refund in the provider's dashboard.
+                let is_new_refund = matches!(step, Step::Refund { .. }) && self.call_context.tries == 0;
+                if always_looks_first || is_new_refund {
                     match self.find_earlier_call(adapter.as_ref(), &step, call, provider).await? {
-                        EarlierCall::NotMade { namesakes: found } => namesakes = found,
+                        EarlierCall::NotMade { namesakes: found } if always_looks_first => namesakes = found,
+                        // The key must be that of a repetition, which does not look.
+                        EarlierCall::NotMade { .. } => {}
                         EarlierCall::Recorded => return Ok(Progress::Continue),
                         EarlierCall::Unknown => return Ok(Progress::Wait),
                     }

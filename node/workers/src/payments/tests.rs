@@ -2,9 +2,9 @@
 //! payments whose responses were lost, and starts when the provider has forgotten their keys. A repeated request
 //! would then charge again.
 
+mod dashboard_refunds;
 mod hosted;
 mod kept_errors;
-mod refused_refunds;
 
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex};
