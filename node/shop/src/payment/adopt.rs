@@ -48,6 +48,17 @@ impl Refund {
                 .as_ref()
                 .is_some_and(|purpose| purpose.goodwill == self.amount && purpose.reason.is_none())
     }
+
+    /// Shows staff that the shop has sent nothing for their refund, because the provider had made it already.
+    pub(super) fn mark_made_at_provider(&mut self) {
+        self.origin = RefundOrigin::Provider;
+        // Staff have entered it as a plain amount, so it must not be assigned to items as well.
+        if self.is_unassigned()
+            && let Some(purpose) = &mut self.purpose
+        {
+            purpose.reason = Some(RefundReason::Goodwill);
+        }
+    }
 }
 
 impl Order {

@@ -159,8 +159,7 @@ impl Trade {
             self.history.borrow_mut().refunds_to_enter.push_back(id);
             return Ok(());
         };
-        let is_unassigned =
-            refund["status"] == "succeeded" && refund["purpose"]["goodwill"] == refund["amount"];
+        let is_unassigned = refund["status"] == "succeeded" && refund["unassigned"] == true;
         if !is_unassigned || !before["balance_due"].is_null() {
             return Ok(());
         }

@@ -372,7 +372,15 @@ impl Observer<'_> {
             }
             Some(_) if report.status == RefundStatus::Failed => Err(Mismatch::Unclaimed),
             Some(_) => match repeated {
-                Some(position) => Ok(position),
+                Some(position) => {
+                    let refund = &mut draft.order.refunds[position];
+                    // Otherwise it may be the shop's own refund without its id.
+                    let is_from_outside = tracks_refunds || refund.sent.is_none();
+                    if is_from_outside && ctx.active_version >= PAYMENT_CORRECTIONS_SINCE {
+                        refund.mark_made_at_provider();
+                    }
+                    Ok(position)
+                }
                 None => {
                     let mut adopted = adopt(ctx, draft, *payment, report)?;
                     if adopted.is_none() && refund_exchange(ctx, &draft.order, *payment, report.amount)? {

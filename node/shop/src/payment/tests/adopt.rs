@@ -13,8 +13,8 @@ use crate::order::{
 };
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
 use crate::payment::{
-    CaptureMode, ClassifyRefund, OpenAttempt, Operation, PaymentStatus, Provider, RefundClass, RefundReport,
-    RefundStatus, Report, RequestRefund, ResolveUnmatched, Source, has_failed_refund, queries,
+    CaptureMode, ClassifyRefund, OpenAttempt, Operation, PaymentStatus, Provider, RefundClass, RefundOrigin,
+    RefundReport, RefundStatus, Report, RequestRefund, ResolveUnmatched, Source, has_failed_refund, queries,
 };
 use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
@@ -567,6 +567,23 @@ fn an_unsent_refund_takes_a_lost_one_of_its_amount() {
     desk.harness.ok(CancelUnits { order: payment.order(), lines: vec![(0, 1)] });
     hear(&mut desk, payment, Some(2), "re_lost", 999);
     check(&desk, payment, &[(999, Succeeded)], 0);
+}
+
+#[test]
+fn a_refund_that_the_dashboard_had_made_says_so_and_pays_for_nothing_else() {
+    for (version, origin) in [(10, RefundOrigin::Shop), (VERSIONS.most, RefundOrigin::Provider)] {
+        for has_items in [false, true] {
+            let (mut desk, payment) = paid();
+            desk.harness.active_version = version;
+            let cancel = CancelUnits { order: payment.order(), lines: vec![(0, 1)] };
+            let request = RequestRefund { payment, amount: Some(999) };
+            desk.harness.ok(if has_items { Command::from(cancel.clone()) } else { request.into() });
+            hear(&mut desk, payment, None, "re_1", 999);
+            assert_eq!(desk.order(payment.order()).refunds[0].origin, origin);
+            desk.harness.ok(cancel);
+            check(&desk, payment, &[(999, Succeeded), (999, Created)], 0);
+        }
+    }
 }
 
 #[test]
