@@ -28,8 +28,9 @@ pub fn attempts(attempts: &[AttemptView]) -> Table {
 
 /// Makes a table with one line for each refund.
 pub fn refunds(refunds: &[RefundView]) -> Table {
-    let mut table =
-        Table::new(&["REFUND", "STATUS", "AMOUNT", "REASON", "PAYMENT", "FAILURE", "CHANGED", "FOR"]);
+    let mut table = Table::new(&[
+        "REFUND", "STATUS", "AMOUNT", "REASON", "PAYMENT", "FAILURE", "CHANGED", "ORIGIN", "FOR",
+    ]);
     for refund in refunds {
         table.row(vec![
             Cell::of(refund.id),
@@ -39,6 +40,7 @@ pub fn refunds(refunds: &[RefundView]) -> Table {
             Cell::of(refund.payment_id),
             Cell::maybe(refund.failure.as_ref()),
             Cell::time(refund.updated_at),
+            Cell::word(&refund.origin),
             Cell::maybe(refund.purpose.as_ref().map(purpose)),
         ]);
     }
