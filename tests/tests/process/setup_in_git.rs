@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use reqwest::Method;
@@ -10,6 +11,7 @@ use serde_json::{Value, json};
 use shopnode_tests::api::answer;
 use shopnode_tests::dev::Dev;
 use shopnode_tests::shopctl::{Ran, shopctl};
+use shopnode_tests::wait::until;
 
 use crate::first_minute::all;
 
@@ -58,6 +60,13 @@ pub async fn the_demo_can_be_rebuilt_from_its_set_up(demo: &Dev) -> Result<()> {
     assert_ne!(page(&shop, "/").await?, page(demo, "/").await?);
     on(&shop, "diff", &directory)?.ended(5)?;
     on(&shop, "apply", &directory)?.done()?;
+    // The read model selects the home page's products, and may lag.
+    let cards = |page: String| page.matches("<li class=\"card\">").count();
+    let shown = cards(page(demo, "/").await?);
+    until("the products on the home page", Duration::from_secs(60), || async {
+        page(&shop, "/").await.ok().map(cards).filter(|cards| *cards == shown)
+    })
+    .await?;
     for path in ["/", "/de", "/pages/about"] {
         assert_eq!(page(&shop, path).await?, page(demo, path).await?, "{path}");
     }
