@@ -9,7 +9,8 @@ use shop::ids::OrderId;
 use shop::order::{Order, Orders, OrdersByStatus, Status};
 use shop::payment::queries::failed_refunds_are_indexed;
 use shop::payment::{
-    FailedRefunds, OpenDisputes, PaymentWork, PaymentsByState, RefundsToSend, State, Warning, found_by_status,
+    FailedRefunds, OpenDisputes, PaymentWork, PaymentsByState, Refund, RefundState, RefundsToSend, State,
+    Warning, found_by_status,
 };
 use shop::webhook::{endpoints, oldest_undelivered};
 use shopnode_telemetry::metrics::Backlog;
@@ -27,6 +28,8 @@ const GROUPS_PER_STEP: usize = 10;
 const MAX_WARNINGS: usize = 20;
 /// How long before it expires an authorization needs attention: a weekend.
 const AUTHORIZATION_NOTICE_MS: u64 = 2 * 24 * 60 * 60 * 1_000;
+/// How long a refund may be without a response before it needs attention. The worker gets over a server error sooner.
+const REFUND_WAITS_MS: u64 = 15 * 60 * 1_000;
 
 /// The part that is counted next.
 #[derive(Debug, Clone)]
@@ -203,8 +206,15 @@ fn count_work(
     for entry in view.scan(span).take(RECORDS_PER_STEP) {
         let (id, _) = entry?;
         (last, found) = (Some(id), found + 1);
-        let due = view.get::<Orders>(&id)?.is_some_and(|order| is_due(id, &order, now));
-        backlog.payments_due += u64::from(due);
+        let Some(order) = view.get::<Orders>(&id)? else { continue };
+        backlog.payments_due += u64::from(is_due(id, &order, now));
+        let waits = |refund: &Refund| {
+            matches!(refund.state, RefundState::Created | RefundState::Sending | RefundState::Unknown)
+                && now.since(refund.created_at) >= REFUND_WAITS_MS
+        };
+        if order.refunds.iter().any(waits) && backlog.refunds_waiting.len() < MAX_WARNINGS {
+            backlog.refunds_waiting.push(order.number);
+        }
     }
     Ok(place.next(last, found))
 }

@@ -238,12 +238,19 @@ fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
             format!("orders with a refund that staff must send manually: {}", backlog.refunds_to_send);
         finding("refund_to_send", None, cause, "shopctl order list --refund-to-send")
     });
+    let waiting = backlog.refunds_waiting.iter().map(|number| {
+        let cause = format!("a refund of order {number} is waiting for its payment provider");
+        FindingView {
+            subject: Some(number.to_string()),
+            ..finding("refund_waits", None, cause, in_log("payment"))
+        }
+    });
     let groups = backlog.group_lag.iter().filter(|(_, lag)| **lag > MAX_GROUP_LAG).map(|(group, lag)| {
         let cause = format!("the consumer group {group} is {lag} events behind");
         let found = finding("group_behind", None, cause, format!("shopctl group get {group}"));
         FindingView { subject: Some(group.to_string()), ..found }
     });
-    payments.into_iter().chain(refunds).chain(to_send).chain(groups).collect()
+    payments.into_iter().chain(refunds).chain(to_send).chain(waiting).chain(groups).collect()
 }
 
 /// Finds messages that are not sent, and many that have failed. `noun` is that of `shopctl`.

@@ -293,6 +293,10 @@ fn work_may_wait_up_to_a_bound() {
     let expect = [("payments_wait", None), ("refund_failed", None), ("group_behind", None)];
     check(work_waits(&backlog(MAX_PAYMENTS_DUE + 1, 1, MAX_GROUP_LAG + 1)), &expect);
     check(work_waits(&Backlog { refunds_to_send: 1, ..Backlog::default() }), &[("refund_to_send", None)]);
+    check(
+        work_waits(&Backlog { refunds_waiting: vec![1001], ..Backlog::default() }),
+        &[("refund_waits", None)],
+    );
 }
 
 #[test]

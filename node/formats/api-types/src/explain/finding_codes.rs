@@ -110,6 +110,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "`shopctl order list --refund-failed` lists the orders. Retry a refund with the command that `shopctl order get` shows, or transfer the money and run `shopctl payment mark-refunded`.",
     ),
     page(
+        "refund_waits",
+        "A payment provider has not accepted a refund after 15 minutes",
+        "The shop keeps trying, and the nodes' logs have the cause. Do not refund the money in another way meanwhile, or the customer may get it twice.",
+    ),
+    page(
         "refund_to_send",
         "A manual payment has to be refunded by staff",
         "`shopctl order list --refund-to-send` lists the orders. Send the money, then record that with `shopctl payment mark-refunded`.",

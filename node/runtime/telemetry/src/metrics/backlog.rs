@@ -21,6 +21,8 @@ pub struct Backlog {
     pub refunds_failed: u64,
     /// Orders with a refund that staff have to send.
     pub refunds_to_send: u64,
+    /// The numbers of some orders with a refund that its provider should have answered by now.
+    pub refunds_waiting: Vec<u64>,
     /// Warnings about payments that staff must act on, with their orders' numbers: the oldest of each kind.
     pub payment_warnings: Vec<(u64, Warning)>,
 }

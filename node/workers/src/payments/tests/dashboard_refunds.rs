@@ -8,10 +8,13 @@ use shop::payment::{
     Observe, Outcome, PaymentReport, PaymentStatus, Provider, RefundReport, RefundState, Report,
     RequestRefund, ResolveUnmatched, Source, has_failed_refund,
 };
+use shopnode_base::terms::STORE;
 use shopnode_cluster::testing::until;
+use shopnode_telemetry::metrics::Backlog;
 
 use super::Harness;
 use super::kept_errors::newest;
+use crate::backlog::{self, Part};
 use crate::payments::failure::PASSING_MS;
 
 impl Harness {
@@ -104,7 +107,15 @@ async fn a_refund_stays_unsent_while_the_others_cannot_be_listed() {
     let faults = ["error_before", "rate_limit"].map(|fault| json!({"fault": fault, "on": "read"}));
     harness.control(json!({"faults": faults})).await;
     harness.request_refunds(order, &[300]).await;
+    let waiting = |minutes: u64| {
+        let (view, mut backlog) = (harness.replica().store.view().in_scope(STORE), Backlog::default());
+        let now = harness.cluster.clock(1).now().plus_millis(minutes * 60_000);
+        backlog::step(&mut backlog, &view, now, Part::QUEUES).unwrap();
+        backlog.refunds_waiting
+    };
+    assert_eq!((waiting(5), waiting(20)), (vec![], vec![harness.order(order).number]));
     assert_eq!(harness.finish_refunds(order).await, [300]);
+    assert!(waiting(20).is_empty());
     assert_eq!(harness.refunds_at_provider().await, 1);
     assert_eq!(harness.control(json!({})).await["faults"], json!([]));
     harness.cluster.close().await;
