@@ -200,7 +200,8 @@ pub const WHOLE_PACKS_SINCE: u32 = 11;
 /// A net buyer's documents show their discounts, and an order gets the company of its customer's account.
 pub const BILL_SINCE: u32 = 11;
 /// Staff can reverse a manual payment, and say what a refund at the provider was for. Such a refund takes the place of a
-/// refused one of its amount, and gives its origin to any whose place it takes. Goodwill does not repeat a failed refund for items.
+/// refused one of its amount, and gives its origin to any whose place it takes. If it fails, items of its value repeat it.
+/// Goodwill does not repeat a failed refund for items.
 pub const PAYMENT_CORRECTIONS_SINCE: u32 = 11;
 /// Swapped items are invoiced at once, and so are downloads and gift cards that wait for a manual payment.
 pub const PROMPT_INVOICES_SINCE: u32 = 11;

@@ -17,7 +17,7 @@ use crate::payment::{self, receivable};
 use crate::pricing::promotion::uses;
 use crate::pricing::tax::transactions;
 use crate::rejection::{Halt, Rejection};
-use crate::version::QUIET_UPDATES_SINCE;
+use crate::version::{PAYMENT_CORRECTIONS_SINCE, QUIET_UPDATES_SINCE};
 
 /// Stores a new order.
 pub(super) fn insert(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Halt> {
@@ -46,6 +46,7 @@ struct Loaded {
     /// The number of events that the command had emitted.
     events: usize,
     status: Status,
+    refunds: usize,
     share: customer_units::Share,
     entries: IndexEntries,
     gift_cards: gift_cards::Before,
@@ -72,6 +73,7 @@ impl Draft {
         let before = Loaded {
             events: ctx.events.len(),
             status: order.status,
+            refunds: order.refunds.len(),
             share: customer_units::share(&order),
             entries: IndexEntries::of(ctx, id, &order),
             gift_cards: gift_cards::Before::of(&order),
@@ -85,6 +87,9 @@ impl Draft {
     pub(crate) fn save(mut self, ctx: &mut Ctx<'_, '_>) -> Result<(OrderId, Order), Halt> {
         super::downloads::grant(ctx, &mut self)?;
         let ends_withdrawal = crate::withdrawal::settle(ctx, self.id, &mut self.order)?;
+        if ctx.active_version >= PAYMENT_CORRECTIONS_SINCE {
+            payment::repeat_unexplained(&mut self.order, self.before.refunds);
+        }
         guest_holds::release(ctx, &mut self.order)?;
         customer_units::count(ctx.tx, &self.before.share, &self.order)?;
         self.order.revision += 1;

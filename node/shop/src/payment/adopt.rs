@@ -19,6 +19,7 @@ use crate::payment::{
     Refundable, classification, queries,
 };
 use crate::rejection::Halt;
+use crate::version::PAYMENT_CORRECTIONS_SINCE;
 
 /// The failure code of a refund whose place later ones or a reversal have taken. Nothing is owed for it.
 pub const REPLACED: &str = "replaced";
@@ -40,8 +41,12 @@ impl Refund {
 
     /// Returns whether it was adopted, and has neither items nor a class yet.
     pub fn is_unassigned(&self) -> bool {
+        self.state != RefundState::Failed && self.is_unexplained()
+    }
+
+    /// As [`Refund::is_unassigned`], also if it has failed.
+    pub(super) fn is_unexplained(&self) -> bool {
         self.origin == RefundOrigin::Provider
-            && self.state != RefundState::Failed
             && self.classification.is_none()
             && self
                 .purpose
@@ -148,7 +153,15 @@ pub(super) fn adopt(
     draft.order.refunds[first].origin = RefundOrigin::Provider;
     let cause = if draft.order.cancel_wanted { RefundCause::OrderCanceled } else { RefundCause::Requested };
     give_back(ctx, draft, position, total - amount, cause)?;
-    purpose::record(ctx, &mut draft.order, first, purpose);
+    // As if the shop had heard of it before the cancellation, whose own refund names the items.
+    let is_before_cancellation = ctx.active_version >= PAYMENT_CORRECTIONS_SINCE
+        && draft.order.cancel_wanted
+        && total > amount
+        && !draft.order.refunds.iter().any(Refund::has_failed);
+    if is_before_cancellation {
+        draft.order.refunds[first].purpose = Some(Purpose::default().take(amount));
+    }
+    purpose::record(ctx, &mut draft.order, first + usize::from(is_before_cancellation), purpose);
     let how = if is_all || replaced.is_empty() || was_repetition { Repeat::Amount } else { Repeat::Return };
     repetition::record(&mut draft.order, first, how);
     Ok(Some(first))
@@ -193,9 +206,15 @@ pub(super) fn assign_matching(
 ) -> Result<i64, Halt> {
     let Some(Unassigned { position, amount, value, .. }) = found else { return Ok(0) };
     check_room(&draft.order, cause)?;
-    let adopted = replace(ctx, draft, position);
+    let mut adopted = replace(ctx, draft, position);
     let mut purpose = purpose.take(value);
     purpose.goodwill += amount - value;
+    // A failed refund from the dashboard was for the same items. The shop's own was not, and is owed again.
+    let mut repeats = adopted.repeats.take().unwrap_or_default();
+    repeats.retain(|(failed, _)| {
+        ctx.active_version >= PAYMENT_CORRECTIONS_SINCE
+            && draft.order.refunds[usize::from(*failed)].is_unexplained()
+    });
     let refund = Refund {
         cause,
         created_at: ctx.now,
@@ -203,7 +222,7 @@ pub(super) fn assign_matching(
         purpose: Some(purpose),
         origin: RefundOrigin::Assigned,
         corrected_tax: adopted.corrected_tax.max(amount - value),
-        repeats: Some(Vec::new()),
+        repeats: Some(repeats),
         ..adopted
     };
     append(ctx, draft, refund);

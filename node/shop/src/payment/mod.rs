@@ -74,8 +74,8 @@ pub use pay_later::{DEADLINE_PASSED, ManualPayers, PaymentDeadlines};
 pub(crate) use purpose::value_of;
 pub use purpose::{Purpose, RefundItems, RefundReason, RefundedLine};
 pub(crate) use refundable::Refundable;
-pub(crate) use repetition::owed_after;
 pub use repetition::still_owed;
+pub(crate) use repetition::{owed_after, repeat_unexplained};
 pub use report::{PaymentReport, PaymentStatus, RefundReport, RefundStatus, Report, Source};
 pub use rules::{CurrencyRule, Rules};
 pub(crate) use settle::{

@@ -4,7 +4,9 @@
 //! is still owed. A refund of the mug, or of 14.90 without items, repeats the failed one, and records that.
 
 use crate::order::Order;
-use crate::payment::{Attempt, Purpose, Refund, RefundCause, RefundReason, RefundState, RefundedLine};
+use crate::payment::{
+    Attempt, Purpose, Refund, RefundCause, RefundOrigin, RefundReason, RefundState, RefundedLine,
+};
 
 /// How new refunds can repeat failed ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -57,7 +59,7 @@ pub(super) fn record(order: &mut Order, first: usize, how: Repeat) {
     }
     for at in first..order.refunds.len() {
         let new = &order.refunds[at];
-        if new.repeats.is_none() {
+        if !new.repeats.as_ref().is_some_and(Vec::is_empty) {
             continue;
         }
         let mut debts = Vec::from_iter((0..=u8::MAX).zip(not_repeated(order)));
@@ -92,6 +94,24 @@ pub(super) fn record(order: &mut Order, first: usize, how: Repeat) {
             order.refunds[at].purpose = (has_purpose || left > 0).then(|| sum(&repeats, left));
         }
         order.refunds[at].repeats = Some(repeats);
+    }
+}
+
+/// Lets each refund for items, from position `first` on, repeat a failed refund of its amount from the provider's dashboard.
+/// That one would have been assigned to these items if it had not failed.
+pub(crate) fn repeat_unexplained(order: &mut Order, first: usize) {
+    for at in first..order.refunds.len() {
+        let new = &order.refunds[at];
+        let is_for_items = new.origin == RefundOrigin::Shop
+            && new.to_order().is_none()
+            && new.purpose.as_ref().is_some_and(|purpose| purpose.goodwill == 0);
+        if !is_for_items || !new.repeats.as_ref().is_some_and(Vec::is_empty) {
+            continue;
+        }
+        let repeated = (0..=u8::MAX).zip(not_repeated(order)).find(|(failed, debt)| {
+            order.refunds[usize::from(*failed)].is_unexplained() && debt.total() == new.amount
+        });
+        order.refunds[at].repeats = Some(Vec::from_iter(repeated));
     }
 }
 

@@ -13,8 +13,9 @@ use crate::order::{
 };
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
 use crate::payment::{
-    CaptureMode, ClassifyRefund, OpenAttempt, Operation, PaymentStatus, Provider, RefundClass, RefundOrigin,
-    RefundReport, RefundStatus, Report, RequestRefund, ResolveUnmatched, Source, has_failed_refund, queries,
+    CaptureMode, ClassifyRefund, OpenAttempt, Operation, PaymentStatus, Provider, Refund, RefundClass,
+    RefundOrder, RefundOrigin, RefundReport, RefundStatus, Report, RequestRefund, ResolveUnmatched, Source,
+    has_failed_refund, not_given_back, queries,
 };
 use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
@@ -480,6 +481,62 @@ fn items_of_the_same_value_are_not_refunded_twice() {
         let purpose = desk.order(order).refunds[1].purpose.clone().unwrap();
         assert_eq!((purpose.lines[0].quantity, purpose.lines[0].amount), (1, 4_500), "{way}");
     }
+}
+
+/// Returns an order of two teas and two pots, for which a dashboard refund of one pot has failed.
+fn failed_in_the_dashboard(has_shipped: bool) -> (Desk, OrderId) {
+    let (mut desk, _) = paid();
+    desk.issue_invoices(IssueOn::Payment);
+    let order = desk.place(lines(&[("TEA-1", 2), ("POT-1", 2)]));
+    desk.pay(order);
+    if has_shipped {
+        desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    }
+    for status in [RefundStatus::Pending, RefundStatus::Failed] {
+        let report = RefundReport { status, ..dashboard_refund(PaymentId::of(order, 1), "re_failed", 4_500) };
+        desk.observe(Report::Refund(report), Source::Webhook);
+    }
+    (desk, order)
+}
+
+/// Returns what has gone back or is on its way, what is still owed, and what credit notes have credited.
+fn money_back(desk: &Desk, id: OrderId) -> (i64, i64, i64) {
+    let order = desk.order(id);
+    let invoiced: i64 = desk.documents(id).iter().map(|it| it.kind.sign() * it.total().amount).sum();
+    (order.refunding(), not_given_back(&order, 0), order.captured() - invoiced)
+}
+
+#[test]
+fn items_of_its_value_repeat_a_dashboard_refund_that_has_failed() {
+    for way in 0..5 {
+        let (mut desk, order) = failed_in_the_dashboard(way >= 3);
+        desk.harness.ok(take_back(way, order, (0, 1), 999));
+        assert_eq!(money_back(&desk, order), (999, 4_500, 5_499), "{way}");
+        desk.harness.ok(take_back(way, order, (1, 1), 4_500));
+        assert_eq!(money_back(&desk, order), (5_499, 0, 5_499), "{way}");
+        desk.harness.ok(take_back(way, order, (1, 1), 4_500));
+        assert_eq!(money_back(&desk, order), (9_999, 0, 9_999), "{way}");
+    }
+}
+
+#[test]
+fn a_failed_refund_that_was_repeated_in_the_dashboard_stays_paid_when_staff_enter_it() {
+    for way in 0..6 {
+        let (mut desk, order) = failed_in_the_dashboard(way >= 3);
+        hear(&mut desk, PaymentId::of(order, 1), None, "re_again", 4_500);
+        let plain = RefundOrder { order, amount: Some(4_500), items: Default::default() };
+        desk.harness.ok(if way < 5 { take_back(way, order, (1, 1), 0) } else { plain.into() });
+        assert_eq!(money_back(&desk, order), (4_500, 0, 4_500), "{way}");
+    }
+}
+
+#[test]
+fn the_items_of_a_canceled_order_are_not_put_on_a_smaller_dashboard_refund() {
+    let (mut desk, payment) = paid();
+    desk.harness.ok(CancelOrder { order: payment.order(), caller: Caller::Staff });
+    hear(&mut desk, payment, None, "re_1", 500);
+    let units = |refund: &Refund| refund.purpose.iter().flat_map(|it| &it.lines).map(|it| it.quantity).sum();
+    assert_eq!(Vec::<u32>::from_iter(desk.order(payment.order()).refunds[1..].iter().map(units)), [0, 2]);
 }
 
 #[test]
