@@ -240,10 +240,8 @@ fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
     });
     let waiting = backlog.refunds_waiting.iter().map(|number| {
         let cause = format!("a refund of order {number} is waiting for its payment provider");
-        FindingView {
-            subject: Some(number.to_string()),
-            ..finding("refund_waits", None, cause, in_log("payment"))
-        }
+        let found = finding("refund_waits", None, cause, format!("shopctl logs --order {number}"));
+        FindingView { subject: Some(number.to_string()), ..found }
     });
     let groups = backlog.group_lag.iter().filter(|(_, lag)| **lag > MAX_GROUP_LAG).map(|(group, lag)| {
         let cause = format!("the consumer group {group} is {lag} events behind");
