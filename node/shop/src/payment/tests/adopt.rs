@@ -7,15 +7,15 @@ use crate::actor::Caller;
 use crate::ids::{OrderId, PaymentId, RefundId};
 use crate::invoice::IssueOn;
 use crate::invoice::tests::{buy, german_tax, sell, shop, to_berlin};
-use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, refund, report};
+use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, refund, refund_report, report};
 use crate::order::{
     AdjustOrder, AdjustmentKind, CancelOrder, CancelUnits, ExemptionProof, FulfilOrder, scenario,
 };
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
 use crate::payment::{
-    CaptureMode, ClassifyRefund, OpenAttempt, Operation, PaymentStatus, Provider, Refund, RefundClass,
-    RefundOrder, RefundOrigin, RefundReport, RefundStatus, Report, RequestRefund, ResolveUnmatched, Source,
-    has_failed_refund, not_given_back, queries,
+    CaptureMode, ClassifyRefund, MarkRefundSent, OpenAttempt, Operation, PaymentStatus, Provider, Refund,
+    RefundClass, RefundOrder, RefundOrigin, RefundReport, RefundStatus, Report, RequestRefund,
+    ResolveUnmatched, Source, has_failed_refund, not_given_back, queries,
 };
 use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
@@ -527,6 +527,46 @@ fn a_failed_refund_that_was_repeated_in_the_dashboard_stays_paid_when_staff_ente
         let plain = RefundOrder { order, amount: Some(4_500), items: Default::default() };
         desk.harness.ok(if way < 5 { take_back(way, order, (1, 1), 0) } else { plain.into() });
         assert_eq!(money_back(&desk, order), (4_500, 0, 4_500), "{way}");
+    }
+}
+
+#[test]
+fn a_failed_dashboard_refund_that_staff_have_repeated_still_finds_its_items() {
+    for (way, retry) in (0..6).flat_map(|way| (0..6).map(move |retry| (way, retry))) {
+        let (mut desk, order) = failed_in_the_dashboard(way >= 3);
+        let payment = PaymentId::of(order, 1);
+        let again = RequestRefund { payment, amount: Some(4_500) };
+        desk.harness.ok(match retry {
+            0 => RefundOrder { order, amount: Some(4_500), items: Default::default() }.into(),
+            1 => MarkRefundSent { refund: RefundId::of(order, 1) }.into(),
+            _ => Command::from(again.clone()),
+        });
+        match retry {
+            2 => {
+                _ = desk
+                    .harness
+                    .ok(ClassifyRefund { refund: RefundId::of(order, 2), class: RefundClass::Items })
+            }
+            3 => hear(&mut desk, payment, None, "re_again", 4_500),
+            4 => {
+                desk.observe(
+                    refund_report(RefundId::of(order, 2), RefundStatus::Failed, 4_500),
+                    Source::Webhook,
+                );
+                desk.harness.ok(again);
+            }
+            _ => {}
+        }
+        if way < 5 {
+            desk.harness.ok(take_back(way, order, (1, 1), 0));
+        } else {
+            reduce(&mut desk, order, 1, 4_500);
+        }
+        assert_eq!(money_back(&desk, order), (4_500, 0, 4_500), "{way} {retry}");
+        if way < 5 {
+            desk.harness.ok(take_back(way, order, (1, 1), 4_500));
+            assert_eq!(money_back(&desk, order), (9_000, 0, 9_000), "{way} {retry}");
+        }
     }
 }
 
