@@ -112,7 +112,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "refund_waits",
         "A payment provider has not accepted a refund after 15 minutes",
-        "The shop keeps trying, and the nodes' logs have the cause. Do not refund the money in another way meanwhile, or the customer may get it twice.",
+        "The shop keeps trying, and `shopctl logs --order NUMBER` shows the cause. Do not refund the money in another way meanwhile, or the customer may get it twice.",
     ),
     page(
         "refund_to_send",
