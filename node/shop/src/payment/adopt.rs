@@ -39,14 +39,14 @@ impl Refund {
         self.origin == RefundOrigin::Provider && self.is_replaced() && self.classification.is_none()
     }
 
-    /// Returns whether it was adopted or repeats one that was, and has neither items nor a class yet.
+    /// Returns whether it was adopted, and has neither items nor a class yet.
     pub fn is_unassigned(&self) -> bool {
-        self.state != RefundState::Failed && self.is_unexplained()
+        (self.state != RefundState::Failed || self.is_retried) && self.is_unexplained()
     }
 
     /// As [`Refund::is_unassigned`], also if it has failed.
     pub(super) fn is_unexplained(&self) -> bool {
-        (self.origin == RefundOrigin::Provider || self.repeats_unexplained)
+        self.origin == RefundOrigin::Provider
             && self.classification.is_none()
             && self
                 .purpose
@@ -59,7 +59,6 @@ impl Refund {
         self.origin = RefundOrigin::Provider;
         // Staff have entered it as a plain amount, so it must not be assigned to items as well.
         if self.is_unassigned()
-            && !self.repeats_unexplained
             && let Some(purpose) = &mut self.purpose
         {
             purpose.reason = Some(RefundReason::Goodwill);
@@ -207,8 +206,8 @@ pub(super) fn assign_matching(
 ) -> Result<i64, Halt> {
     let Some(Unassigned { position, amount, value, .. }) = found else { return Ok(0) };
     let matched = &mut draft.order.refunds[position];
-    if matched.origin == RefundOrigin::Shop {
-        // The shop may still be sending it, so it cannot be replaced.
+    if matched.is_retried {
+        // Its retries refer to it, so it cannot be replaced.
         matched.classification = Some(Classification { class: RefundClass::Items, used: 0 });
         classification::deduct(ctx, draft, position, cause, purpose.take(value))?;
         return Ok(value);
@@ -231,7 +230,6 @@ pub(super) fn assign_matching(
         origin: RefundOrigin::Assigned,
         corrected_tax: adopted.corrected_tax.max(amount - value),
         repeats: Some(repeats),
-        repeats_unexplained: false,
         ..adopted
     };
     append(ctx, draft, refund);

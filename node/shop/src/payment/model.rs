@@ -387,9 +387,9 @@ pub struct Refund {
     /// less, so only the rest can pay for items.
     #[serde(with = "Since::<11>")]
     pub corrected_tax: i64,
-    /// Whether it repeats a failed refund from the provider's dashboard, and so waits for items in its place.
+    /// Whether it was adopted and has failed, and staff have retried it by amount. It then waits for its items again.
     #[serde(with = "Since::<11>")]
-    pub repeats_unexplained: bool,
+    pub is_retried: bool,
 }
 
 /// Who made a refund. New releases may add values.
@@ -441,7 +441,7 @@ impl Refund {
             repeats: (ctx.active_version >= REPEATED_REFUNDS_SINCE).then(Vec::new),
             classification: None,
             corrected_tax: 0,
-            repeats_unexplained: false,
+            is_retried: false,
         }
     }
 

@@ -97,22 +97,22 @@ pub(super) fn record(order: &mut Order, first: usize, how: Repeat) {
     }
 }
 
-/// Connects the refunds from position `first` on with failed ones from the provider's dashboard, whose items are unknown.
-/// A refund for items repeats one of its amount. A retry by amount waits for those items instead.
+/// Connects the shop's refunds from position `first` on with failed ones from the provider's dashboard, whose items are
+/// unknown. A refund for items repeats one of its amount. After a retry by amount, the failed one waits for its items again.
 pub(crate) fn repeat_unexplained(order: &mut Order, first: usize) {
     for at in first..order.refunds.len() {
         let new = &order.refunds[at];
         let is_own = new.origin == RefundOrigin::Shop && new.to_order().is_none();
-        let Some(repeats) = new.repeats.as_ref().filter(|_| is_own) else { continue };
-        let is_unexplained = |failed: u8| order.refunds[usize::from(failed)].is_unexplained();
-        if !repeats.is_empty() {
-            let unexplained = repeats.iter().filter(|(failed, _)| is_unexplained(*failed));
-            let is_retry = unexplained.map(|(_, part)| part.total()).sum::<i64>() == new.amount;
-            order.refunds[at].repeats_unexplained = is_retry;
-        } else if new.purpose.as_ref().is_some_and(|purpose| purpose.goodwill == 0) {
-            let mut debts = (0..=u8::MAX).zip(not_repeated(order));
-            let repeated = debts.find(|(failed, debt)| is_unexplained(*failed) && debt.total() == new.amount);
+        let Some(repeats) = new.repeats.clone().filter(|_| is_own) else { continue };
+        if repeats.is_empty() && new.purpose.as_ref().is_some_and(|purpose| purpose.goodwill == 0) {
+            let repeated = (0..=u8::MAX).zip(not_repeated(order)).find(|(failed, debt)| {
+                order.refunds[usize::from(*failed)].is_unexplained() && debt.total() == new.amount
+            });
             order.refunds[at].repeats = Some(Vec::from_iter(repeated));
+        }
+        for (failed, _) in repeats {
+            let failed = &mut order.refunds[usize::from(failed)];
+            failed.is_retried |= failed.is_unexplained();
         }
     }
 }

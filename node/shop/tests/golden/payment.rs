@@ -100,7 +100,7 @@ pub fn refund() -> Refund {
         repeats: None,
         classification: None,
         corrected_tax: 0,
-        repeats_unexplained: false,
+        is_retried: false,
     }
 }
 
@@ -272,7 +272,7 @@ fn payments() {
             "refund that repeats",
             &Refund { repeats: Some(vec![(1, Purpose { goodwill: 5, ..Purpose::default() })]), ..refund() },
         ),
-        part("retry of a dashboard refund", &Refund { repeats_unexplained: true, ..refund() }),
+        part("retried dashboard refund", &Refund { is_retried: true, ..refund() }),
         part("refund before a tax correction", &Refund { corrected_tax: 3, ..refund() }),
         part(
             "classified refunds",

@@ -232,7 +232,7 @@ pub struct RefundView {
     /// True if staff have sent the money outside the shop, in place of a failed refund. Omitted otherwise.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub by_transfer: bool,
-    /// True if it was made at the payment provider or retries such a refund, and staff have yet to say what it is for. Omitted otherwise.
+    /// True if it was made at the payment provider, and staff have yet to say what it is for. Omitted otherwise.
     #[serde(default, skip_serializing_if = "shop::extended::is_default")]
     pub unassigned: bool,
     /// What the next returns, cancellations and price reductions refund less because of it: 0 for goodwill. Omitted unless

@@ -545,7 +545,7 @@ fn a_failed_dashboard_refund_that_staff_have_repeated_still_finds_its_items() {
             2 => {
                 _ = desk
                     .harness
-                    .ok(ClassifyRefund { refund: RefundId::of(order, 2), class: RefundClass::Items })
+                    .ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items })
             }
             3 => hear(&mut desk, payment, None, "re_again", 4_500),
             4 => {
@@ -567,6 +567,21 @@ fn a_failed_dashboard_refund_that_staff_have_repeated_still_finds_its_items() {
             desk.harness.ok(take_back(way, order, (1, 1), 4_500));
             assert_eq!(money_back(&desk, order), (9_000, 0, 9_000), "{way} {retry}");
         }
+    }
+}
+
+#[test]
+fn a_retry_need_not_have_the_amount_of_the_failed_dashboard_refund() {
+    // The shop's own refund of a tea fails too.
+    for (retries, owed) in [(&[5_499][..], 0), (&[2_000, 3_499], 0), (&[2_000], 3_499)] {
+        let (mut desk, order) = failed_in_the_dashboard(true);
+        desk.harness.ok(take_back(4, order, (0, 1), 999));
+        desk.observe(refund_report(RefundId::of(order, 2), RefundStatus::Failed, 999), Source::Webhook);
+        for &amount in retries {
+            desk.harness.ok(RequestRefund { payment: PaymentId::of(order, 1), amount: Some(amount) });
+        }
+        desk.harness.ok(take_back(4, order, (1, 1), 0));
+        assert_eq!(money_back(&desk, order), (5_499 - owed, owed, 5_499), "{retries:?}");
     }
 }
 
