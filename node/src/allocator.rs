@@ -25,7 +25,7 @@ const WORD: usize = align_of::<usize>();
 
 /// The sizes that come from the C library. For each class of them, every thread would keep a page of mimalloc's with up
 /// to 4 MiB, which no other thread can return (`MI_SMALL_MAX_OBJ_SIZE` and `MI_LARGE_MAX_OBJ_SIZE` in its `types.h`).
-/// glibc shares its free memory between sizes, and `trim_heap` returns that of all threads.
+/// glibc shares its free memory between sizes, and can return that of all threads. SQLite and libwebp also use it.
 const BUFFER_BYTES: Range<usize> = (10 << 10) + 1..512 << 10;
 
 #[inline]
@@ -33,8 +33,8 @@ fn is_buffer(size: usize) -> bool {
     BUFFER_BYTES.contains(&size)
 }
 
-/// How often each thread returns its empty pages. Mimalloc does that only after many allocations, so a thread with
-/// little to do would keep the pages of its busiest moment.
+/// How often free memory is returned. Mimalloc does that only after many allocations, and glibc only at the end of a
+/// heap, so each thread would keep the memory of its busiest moment.
 const COLLECT_EVERY: Duration = Duration::from_secs(10);
 
 /// The number of periods that have passed.
@@ -50,12 +50,36 @@ unsafe extern "C" {
     safe fn mi_collect(force: bool);
 }
 
-/// Makes all threads return their empty pages from time to time. Only its own thread can return a page, so each does
-/// that with its next allocation.
-pub async fn collect_periodically() {
-    loop {
-        tokio::time::sleep(COLLECT_EVERY).await;
-        PERIOD.fetch_add(1, Ordering::Relaxed);
+/// Stops glibc from keeping twice the largest freed buffer in each of its arenas (mallopt(3), "dynamic mmap
+/// threshold"). Call it before other threads start.
+pub fn return_large_buffers() {
+    // SAFETY: mallopt(3) takes integers and touches no memory of ours.
+    #[cfg(target_env = "gnu")]
+    unsafe {
+        libc::mallopt(libc::M_MMAP_THRESHOLD, 1 << 20);
+        libc::mallopt(libc::M_TRIM_THRESHOLD, 1 << 20);
+    }
+}
+
+/// Starts the thread that returns free memory to the system.
+pub fn collect_periodically() -> std::io::Result<()> {
+    let collector = std::thread::Builder::new().name("allocator".into()).spawn(|| {
+        loop {
+            std::thread::sleep(COLLECT_EVERY);
+            end_period();
+        }
+    });
+    collector.map(drop)
+}
+
+/// Returns glibc's free pages. Only its own thread can return a page of mimalloc's, so each does that with its next
+/// allocation.
+fn end_period() {
+    PERIOD.fetch_add(1, Ordering::Relaxed);
+    // SAFETY: any thread may call malloc_trim(3) at any time.
+    #[cfg(target_env = "gnu")]
+    unsafe {
+        libc::malloc_trim(0);
     }
 }
 
@@ -121,24 +145,47 @@ unsafe impl GlobalAlloc for Allocator {
 mod tests {
     use std::os::unix::fs::FileExt;
 
-    use super::{Allocator, BUFFER_BYTES, GlobalAlloc, Layout, Ordering, PERIOD};
+    use super::{Allocator, BUFFER_BYTES, GlobalAlloc, Layout, end_period};
+
+    const FILLING: u8 = 9;
+
+    /// The kernel drops the contents of a page that is returned.
+    fn is_still_filled(address: usize) -> bool {
+        let mut bytes = [0; 100];
+        std::fs::File::open("/proc/self/mem").unwrap().read_exact_at(&mut bytes, address as u64).unwrap();
+        bytes == [FILLING; 100]
+    }
 
     #[test]
     fn a_thread_returns_its_empty_page_in_the_next_period() {
         let [small, buffer] = [3_000, BUFFER_BYTES.start].map(|size| Layout::array::<u8>(size).unwrap());
         // SAFETY: no size is zero, and each block is freed once, with its layout.
-        let address = unsafe {
+        unsafe {
             let block = Allocator.alloc(small);
-            block.write_bytes(9, small.size());
+            block.write_bytes(FILLING, small.size());
             Allocator.dealloc(block, small);
-            PERIOD.fetch_add(1, Ordering::Relaxed);
+            end_period();
             Allocator.dealloc(Allocator.alloc(buffer), buffer);
-            block.addr() as u64
-        };
-        // The kernel has dropped the contents of a page that was returned.
-        let mut bytes = [0; 100];
-        std::fs::File::open("/proc/self/mem").unwrap().read_exact_at(&mut bytes, address + 1_000).unwrap();
-        assert_ne!(bytes, [9; 100]);
+            assert!(!is_still_filled(block.addr() + 1_000));
+        }
+    }
+
+    #[test]
+    #[cfg(target_env = "gnu")]
+    fn a_free_buffer_between_others_is_returned_at_the_end_of_the_period() {
+        let layout = Layout::array::<u8>(100_000).unwrap();
+        // SAFETY: the size is not zero, and each block is freed once, with its layout.
+        unsafe {
+            let mut blocks = [(); 3].map(|()| Allocator.alloc(layout));
+            blocks.sort_unstable();
+            let [below, block, above] = blocks;
+            block.write_bytes(FILLING, layout.size());
+            Allocator.dealloc(block, layout);
+            end_period();
+            assert!(!is_still_filled(block.addr() + layout.size() / 2));
+            Allocator.dealloc(below, layout);
+            Allocator.dealloc(above, layout);
+        }
     }
 
     #[test]

@@ -107,7 +107,7 @@ fn make_files_private() {
 /// Runs the subcommand of the command line. Wrong usage ends the process with exit code 2, as clap does.
 pub fn main() -> ExitCode {
     make_files_private();
-    shopnode_base::c_heap::return_large_buffers();
+    crate::allocator::return_large_buffers();
     let done = match Cli::parse().command {
         Command::Dev(arguments) => dev::dev(&arguments),
         Command::Init(arguments) => init::init(&arguments).map(|made| println!("{made}")),

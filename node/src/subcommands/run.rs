@@ -72,7 +72,7 @@ pub fn run(arguments: &RunArguments) -> Result<()> {
         .thread_name("gateway")
         .build()
         .context("cannot start threads")?;
-    runtime.spawn(crate::allocator::collect_periodically());
+    crate::allocator::collect_periodically().context("cannot start threads")?;
     let metrics = Metrics::new()?;
     let kept = Store::new(&data, &config.telemetry, metrics.clone());
     let name = node_name(&config);

@@ -1,7 +1,6 @@
 //! What all crates of the node share: the configuration, the clock, secrets and the data directory.
 
 pub mod backoff;
-pub mod c_heap;
 pub mod clock;
 pub mod config;
 pub mod data_dir;

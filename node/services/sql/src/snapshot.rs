@@ -52,15 +52,14 @@ impl Default for Readers {
 }
 
 impl Readers {
-    /// Closes all connections but one, and empties its cache, if none was used lately. Returns whether it did.
-    pub fn free_unused(&self, now: Instant) -> bool {
+    /// Closes all connections but one, and empties its cache, if none was used lately.
+    pub fn free_unused(&self, now: Instant) {
         if self.used_at().take_if(|at| now.duration_since(*at) > UNUSED).is_none() {
-            return false;
+            return;
         }
         let mut idle = self.idle();
         idle.truncate(1);
         idle.retain(|db| db.execute_batch("PRAGMA shrink_memory").is_ok());
-        true
     }
 
     fn used_at(&self) -> MutexGuard<'_, Option<Instant>> {

@@ -21,7 +21,6 @@ use rusqlite::ErrorCode;
 use shop::order::Orders;
 use shop::settings::settings;
 use shopnode_api_types::settings::time_zone;
-use shopnode_base::c_heap::trim_heap;
 use shopnode_base::terms::STORE;
 use storage::{Raw, ReadBytes, Table, View, Watch};
 
@@ -190,12 +189,9 @@ impl Follower {
             let is_idle = |at: &Instant| batch.is_empty() && at.elapsed() > IDLE;
             if changed_at.take_if(|at| is_idle(at) || freed_at.elapsed() > CACHE_PERIOD).is_some() {
                 writer.free_memory()?;
-                trim_heap();
                 freed_at = Instant::now();
             }
-            if self.shared.readers.free_unused(began) {
-                trim_heap();
-            }
+            self.shared.readers.free_unused(began);
             self.follow_time_zone(&mut writer)?;
             writer.purge()?;
             self.publish(position.index);
