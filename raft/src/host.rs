@@ -28,6 +28,10 @@ use crate::{
 /// The largest command, in bytes. Imports, trims and expiries go in steps below it.
 pub const MAX_COMMAND_BYTES: usize = 256 * 1024;
 
+/// How long a runtime keeps an idle thread for blocking work. Tokio wakes such threads in turn, so with its default
+/// of 10 s a trickle of work keeps all threads of the largest burst, and the memory that each has allocated from.
+pub const BLOCKING_KEEP_ALIVE: Duration = Duration::from_millis(100);
+
 /// A running member of the group. Clones share it. It stops when the last clone is dropped.
 #[derive(Clone)]
 pub struct Host {
@@ -242,7 +246,8 @@ fn run_thread(
     ready: oneshot::Sender<Result<Arc<Inner>, Fault>>,
     stopped: oneshot::Receiver<()>,
 ) {
-    let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+    let mut builder = tokio::runtime::Builder::new_current_thread();
+    let runtime = match builder.enable_all().thread_keep_alive(BLOCKING_KEEP_ALIVE).build() {
         Ok(runtime) => runtime,
         Err(_) => {
             let _ = ready.send(Err(Fault::Thread("raft")));

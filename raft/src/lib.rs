@@ -49,7 +49,7 @@ pub use codec::Malformed;
 pub use config::{Config, Timings};
 pub use electorate::Electorate;
 pub use error::{Fault, ReadError, SubmitError};
-pub use host::{Host, MAX_COMMAND_BYTES};
+pub use host::{BLOCKING_KEEP_ALIVE, Host, MAX_COMMAND_BYTES};
 pub use log::{LogDisk, MemoryLog, check_log};
 pub use machine::{Entry, Machine};
 pub use membership::MembershipError;

@@ -70,6 +70,7 @@ pub fn run(arguments: &RunArguments) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .thread_name("gateway")
+        .thread_keep_alive(raft::BLOCKING_KEEP_ALIVE)
         .build()
         .context("cannot start threads")?;
     crate::allocator::collect_periodically().context("cannot start threads")?;
