@@ -144,10 +144,14 @@ unsafe impl GlobalAlloc for Allocator {
 #[cfg(test)]
 mod tests {
     use std::os::unix::fs::FileExt;
+    use std::sync::Mutex;
 
     use super::{Allocator, BUFFER_BYTES, GlobalAlloc, Layout, end_period};
 
     const FILLING: u8 = 9;
+
+    /// Tests take turns, because mimalloc leaves an empty page for later while another thread returns pages.
+    static TURN: Mutex<()> = Mutex::new(());
 
     /// The kernel drops the contents of a page that is returned.
     fn is_still_filled(address: usize) -> bool {
@@ -158,6 +162,7 @@ mod tests {
 
     #[test]
     fn a_thread_returns_its_empty_page_in_the_next_period() {
+        let _turn = TURN.lock();
         let [small, buffer] = [3_000, BUFFER_BYTES.start].map(|size| Layout::array::<u8>(size).unwrap());
         // SAFETY: no size is zero, and each block is freed once, with its layout.
         unsafe {
@@ -173,6 +178,7 @@ mod tests {
     #[test]
     #[cfg(target_env = "gnu")]
     fn a_free_buffer_between_others_is_returned_at_the_end_of_the_period() {
+        let _turn = TURN.lock();
         let layout = Layout::array::<u8>(100_000).unwrap();
         // SAFETY: the size is not zero, and each block is freed once, with its layout.
         unsafe {
@@ -190,6 +196,7 @@ mod tests {
 
     #[test]
     fn a_resized_block_keeps_its_bytes_and_its_alignment() {
+        let _turn = TURN.lock();
         let (start, end) = (BUFFER_BYTES.start, BUFFER_BYTES.end);
         let sizes = [1, start - 1, start, end - 1, end, 2 * end];
         for align in [1, 64, 4_096] {
@@ -210,6 +217,7 @@ mod tests {
 
     #[test]
     fn blocks_have_their_alignment() {
+        let _turn = TURN.lock();
         for align in [1, 8, 16, 64, 4_096] {
             for size in [1, 8, 24, 80, 1_400, 100_000] {
                 let layout = Layout::from_size_align(size, align).unwrap();
