@@ -92,6 +92,7 @@ fn is_outdated(evidence: &Evidence, email: &Value) -> bool {
         "payment_received" => evidence.orders.iter().any(|order| {
             order["id"] == *id && each(order, "payment_attempts").any(|it| it["failure"] == "reversed")
         }),
+        "payment_under_way" => evidence.orders.iter().any(|order| order["id"] == *id && !is_alive(order)),
         // It asks for another payment.
         "payment_failed" => evidence.orders.iter().any(|order| {
             order["id"] == *id && (!is_alive(order) || each(order, "payment_attempts").count() > 1)
