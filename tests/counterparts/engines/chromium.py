@@ -11,7 +11,8 @@ QUIET = ["--disable-background-networking", "--disable-component-update", "--dis
 
 class Chromium(HttpSession):
     def __init__(self, programs: Programs, proxy_port: int) -> None:
-        programs.start("chromedriver", "--port=0")
+        # With `--port=0`, the driver takes a free port of IPv6, and exits if that one is in use in IPv4.
+        programs.start("chromedriver", f"--port={programs.reserve_port()}")
         self.port = programs.announced(r"started successfully on port (\d+)\.")
         # The tests run as root, for which Chromium has no sandbox.
         flags = [*QUIET, "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars", f"--proxy-server=127.0.0.1:{proxy_port}"]

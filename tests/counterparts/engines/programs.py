@@ -2,6 +2,7 @@
 
 import os
 import re
+import socket
 import subprocess
 import tempfile
 from pathlib import Path
@@ -18,7 +19,20 @@ class Programs:
         self.log = self.home / "output"
         self.log.touch()
         self.started: list[subprocess.Popen[bytes]] = []
+        self.reservations: list[socket.socket] = []
         self.watchdog = subprocess.Popen(["sh", "-c", WATCHDOG, self.home], stdin=subprocess.PIPE, text=True, start_new_session=True)
+
+    def reserve_port(self) -> int:
+        """Returns a port that is free in both IPv4 and IPv6, and that the system gives to no other program."""
+        is_dual = socket.has_dualstack_ipv6()
+        reservation = socket.socket(socket.AF_INET6 if is_dual else socket.AF_INET)
+        self.reservations.append(reservation)
+        if is_dual:
+            reservation.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
+        # This socket never listens, so a server that names the port and sets the same option can bind it (socket(7)).
+        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reservation.bind(("", 0))
+        return int(reservation.getsockname()[1])
 
     def start(self, *command: str, **variables: str) -> None:
         """Starts a program that knows nothing of the user's desktop, settings or proxy."""
@@ -37,6 +51,8 @@ class Programs:
         return int(until(f"the output {pattern}", lambda: re.search(pattern, self.output(), re.MULTILINE))[1])
 
     def close(self) -> None:
+        for reservation in self.reservations:
+            reservation.close()
         self.watchdog.communicate(timeout=TIMEOUT_S)
         for program in self.started:
             program.wait(TIMEOUT_S)

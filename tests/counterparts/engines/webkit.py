@@ -23,13 +23,9 @@ class WebKit(HttpSession):
         # Only an abstract socket remains, so a killed server leaves no file behind.
         programs.start("Xvfb", "-displayfd", "1", "-screen", "0", "1440x1000x24", "-nolisten", "tcp", "-nolisten", "unix", "-extension", "GLX")
         display = programs.announced(r"^(\d+)\n")
-        # The driver cannot choose a port. This socket reserves one until the driver listens on it.
-        with socket.socket() as reservation:
-            reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            reservation.bind(("127.0.0.1", 0))
-            self.port = reservation.getsockname()[1]
-            programs.start("WebKitWebDriver", "--host=127.0.0.1", f"--port={self.port}", DISPLAY=f":{display}", GSETTINGS_BACKEND="memory", **NO_GPU)
-            until("WebKitWebDriver to listen", self.is_listening)
+        self.port = programs.reserve_port()
+        programs.start("WebKitWebDriver", "--host=127.0.0.1", f"--port={self.port}", DISPLAY=f":{display}", GSETTINGS_BACKEND="memory", **NO_GPU)
+        until("WebKitWebDriver to listen", self.is_listening)
         address = f"127.0.0.1:{proxy_port}"
         proxy = {"proxyType": "manual", "httpProxy": address, "sslProxy": address, "noProxy": ["localhost", "127.0.0.0/8", "::1"]}
         self.begin({"webkitgtk:browserOptions": WINDOW, "proxy": proxy})
