@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
+use tempfile::NamedTempFile;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::process::Command;
 
@@ -28,6 +29,31 @@ pub enum Content {
     CopiedDemo,
 }
 
+/// A script of `counterparts/`. Its standard error joins the output of its test, which the harness prints last if the test
+/// fails. Otherwise a traceback would be lost among the lines of other tests.
+pub struct Script {
+    pub command: Command,
+    errors: NamedTempFile,
+}
+
+impl Script {
+    pub fn new(name: &str) -> Result<Script> {
+        let errors = NamedTempFile::new()?;
+        let mut command = Command::new(python()?);
+        command.arg("-B").arg(counterpart(name)).stderr(errors.reopen()?).kill_on_drop(true);
+        Ok(Script { command, errors })
+    }
+}
+
+impl Drop for Script {
+    fn drop(&mut self) {
+        match std::fs::read(&self.errors) {
+            Ok(errors) => eprint!("{}", String::from_utf8_lossy(&errors)),
+            Err(error) => eprintln!("cannot read the script's standard error: {error}"),
+        }
+    }
+}
+
 /// Runs a script in a shop of one node, with the URLs of the shop and the mail catcher, the path of `dev.json`, and `arguments`.
 pub async fn visit(script: &str, content: Content, arguments: &[&str]) -> Result<()> {
     turn::busy()?;
@@ -43,12 +69,11 @@ pub async fn visit(script: &str, content: Content, arguments: &[&str]) -> Result
 }
 
 /// As [`visit`], in a shop that the test has started.
-pub async fn visit_shop(dev: &Dev, script: &str, arguments: &[&str]) -> Result<()> {
-    let mut command = Command::new(python()?);
-    command.arg("-B").arg(counterpart(script)).args([&dev.node().http, &dev.file.mail]);
-    command.arg(dev.home().join("dev.json")).args(arguments).kill_on_drop(true);
-    let status = tokio::time::timeout(SCRIPT_LIMIT, command.status()).await;
-    ensure!(status.context("the script takes too long")??.success(), "{script} failed");
+pub async fn visit_shop(dev: &Dev, name: &str, arguments: &[&str]) -> Result<()> {
+    let mut script = Script::new(name)?;
+    script.command.args([&dev.node().http, &dev.file.mail]).arg(dev.home().join("dev.json")).args(arguments);
+    let status = tokio::time::timeout(SCRIPT_LIMIT, script.command.status()).await;
+    ensure!(status.context("the script takes too long")??.success(), "{name} failed");
     Ok(())
 }
 
@@ -85,22 +110,21 @@ impl Site {
         visited.context("the script takes too long").flatten().with_context(|| self.dev.output())
     }
 
-    async fn run(&mut self, script: &str, arguments: &[&str]) -> Result<()> {
-        let mut child = Command::new(python()?)
-            .arg("-B")
-            .arg(counterpart(script))
+    async fn run(&mut self, name: &str, arguments: &[&str]) -> Result<()> {
+        let mut script = Script::new(name)?;
+        let mut child = script
+            .command
             .args([&self.url, &self.dev.file.mail])
             .args(arguments)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .kill_on_drop(true)
             .spawn()?;
         let (mut input, output) = child.stdin.take().zip(child.stdout.take()).context("pipes")?;
         let asked = BufReader::new(output).lines().next_line().await?;
-        ensure!(asked.as_deref() == Some(KILL), "{script} ended before it had a node killed");
+        ensure!(asked.as_deref() == Some(KILL), "{name} ended before it had a node killed");
         self.kill_leader().await?;
         input.write_all(b"done\n").await?;
-        ensure!(child.wait().await?.success(), "{script} failed after the leader was killed");
+        ensure!(child.wait().await?.success(), "{name} failed after the leader was killed");
         Ok(())
     }
 

@@ -5,9 +5,8 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
 use shopnode_tests::Node;
-use shopnode_tests::browser::{Content, Site, visit};
+use shopnode_tests::browser::{Content, Script, Site, visit};
 use shopnode_tests::front::Front;
-use shopnode_tests::node::{counterpart, python};
 use shopnode_tests::ports::free_port;
 
 #[tokio::test]
@@ -28,9 +27,9 @@ async fn the_owner_of_a_shop_without_https_signs_in_through_a_tunnel() -> Result
     let invited = node.api.post("/admin/v1/staff", &owner).await?.expect(201)?;
     let (shop, link) = (format!("http://localhost:{port}"), invited["url"].as_str().context("a link")?);
     let link = link.replace(&node.url.replace("127.0.0.1", "localhost"), &shop);
-    let mut script = tokio::process::Command::new(python()?);
-    script.arg("-B").arg(counterpart("console_tunnel_check.py")).args([&shop, "", &link]).kill_on_drop(true);
-    let status = tokio::time::timeout(Duration::from_secs(300), script.status()).await??;
+    let mut script = Script::new("console_tunnel_check.py")?;
+    script.command.args([&shop, "", &link]);
+    let status = tokio::time::timeout(Duration::from_secs(300), script.command.status()).await??;
     ensure!(status.success(), "{}", node.output());
     Ok(())
 }

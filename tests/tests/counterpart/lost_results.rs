@@ -12,13 +12,12 @@ use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 use shopnode_fakes::harness::{Fault, Server};
 use shopnode_fakes::{paypal, sendcloud};
+use shopnode_tests::browser::Script;
 use shopnode_tests::front::Front;
-use shopnode_tests::node::{counterpart, python};
 use shopnode_tests::ports::free_port;
 use shopnode_tests::{Dev, turn, wait};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
-use tokio::process::Command;
 use tokio::time::timeout;
 
 const LIMIT: Duration = Duration::from_secs(120);
@@ -46,9 +45,9 @@ async fn nothing_is_paid_bought_or_refunded_twice_when_the_leader_dies_with_each
     let mut dev = Dev::cluster(3, &environment).await?;
     let nodes = dev.file.nodes.iter().map(|node| node.http.replace("http://", ""));
     let front = Front::listen(port, nodes.collect()).await?;
-    let mut script = Command::new(python()?)
-        .arg("-B")
-        .arg(counterpart("lost_results_check.py"))
+    let mut script = Script::new("lost_results_check.py")?;
+    let mut child = script
+        .command
         .args([&front.url, &dev.file.mail])
         .arg(dev.home().join("dev.json"))
         .args([
@@ -60,9 +59,8 @@ async fn nothing_is_paid_bought_or_refunded_twice_when_the_leader_dies_with_each
         ])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
-        .kill_on_drop(true)
         .spawn()?;
-    let (mut input, output) = script.stdin.take().zip(script.stdout.take()).context("pipes")?;
+    let (mut input, output) = child.stdin.take().zip(child.stdout.take()).context("pipes")?;
     let mut asked = BufReader::new(output).lines();
 
     let calls = [
@@ -92,7 +90,7 @@ async fn nothing_is_paid_bought_or_refunded_twice_when_the_leader_dies_with_each
         }
         input.write_all(b"done\n").await?;
     }
-    ensure!(timeout(LIMIT, script.wait()).await??.success(), "the script failed");
+    ensure!(timeout(LIMIT, child.wait()).await??.success(), "the script failed");
 
     let payments = paypal.ledger();
     let money = Vec::from_iter(payments.iter().map(|it| (it.captured(), it.refunds.len(), it.refunded())));
