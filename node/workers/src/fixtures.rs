@@ -140,7 +140,7 @@ pub fn order_of_sample(phone: Option<&str>) -> PlaceOrder {
     }
 }
 
-/// Captures the log lines of this thread.
+/// Captures the log lines of this thread. They have no timestamps, whose digits could match a code that a test looks for.
 #[derive(Clone, Default)]
 pub struct Log(Arc<Mutex<Vec<u8>>>);
 
@@ -159,16 +159,20 @@ impl Log {
         let writer = log.clone();
         let lines = tracing_subscriber::fmt()
             .with_ansi(false)
+            .without_time()
             .with_max_level(LevelFilter::INFO)
             .with_writer(move || writer.clone())
             .finish();
         (log, tracing::subscriber::set_default(lines))
     }
 
+    pub fn text(&self) -> String {
+        String::from_utf8(self.0.lock().unwrap().clone()).unwrap()
+    }
+
     /// Returns how many lines contain `part`.
     pub fn count(&self, part: &str) -> usize {
-        let text = String::from_utf8(self.0.lock().unwrap().clone()).unwrap();
-        text.lines().filter(|line| line.contains(part)).count()
+        self.text().lines().filter(|line| line.contains(part)).count()
     }
 }
 

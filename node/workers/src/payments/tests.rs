@@ -6,8 +6,7 @@ mod dashboard_refunds;
 mod hosted;
 mod kept_errors;
 
-use std::io::{self, Write};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use secrecy::SecretString;
 use serde_json::{Value, json};
@@ -31,11 +30,10 @@ use storage::Read;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
-use tracing::level_filters::LevelFilter;
 
 use super::{Payments, ReturnUrls, by_name, due_orders};
 use crate::WorkerContext;
-use crate::fixtures::order_by_card;
+use crate::fixtures::{Log, order_by_card};
 use crate::pipeline::Urgency;
 use crate::supervisor::Supervisor;
 
@@ -168,26 +166,6 @@ fn tea() -> Content {
     }
 }
 
-/// Captures the log.
-#[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<u8>>>);
-
-impl Log {
-    fn text(&self) -> String {
-        String::from_utf8(self.0.lock().unwrap().clone()).unwrap()
-    }
-}
-
-impl Write for Log {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.lock().unwrap().write(bytes)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
-}
-
 #[tokio::test]
 async fn new_orders_are_looked_at_unless_they_are_certain_from_the_beginning() {
     let harness = Harness::new().await;
@@ -309,14 +287,7 @@ async fn after_23_hours_payments_are_looked_up_with_an_alarm_and_never_sent_agai
     assert_eq!(harness.ledger().await, charges);
 
     harness.away(RESEND_MILLIS).await;
-    let log = Log::default();
-    let writer = log.clone();
-    let lines = tracing_subscriber::fmt()
-        .with_ansi(false)
-        .with_max_level(LevelFilter::ERROR)
-        .with_writer(move || writer.clone())
-        .finish();
-    let _logged = tracing::subscriber::set_default(lines);
+    let (log, _logged) = Log::begin();
     // Any request that changes something would use up the trap, and the one after it would charge. The first
     // look-ups fail, which is no reason to send either.
     let trap = json!({"fault": "error_before", "on": "create", "times": 1});
@@ -339,7 +310,7 @@ async fn after_23_hours_payments_are_looked_up_with_an_alarm_and_never_sent_agai
     let alarms = |order| {
         let payment = order::payment_id(order, 0).to_string();
         let what = "a payment could not be resolved in time";
-        text.lines().filter(|line| line.contains(what) && line.contains(&payment)).count()
+        text.lines().filter(|line| ["ERROR", what, &payment].iter().all(|part| line.contains(part))).count()
     };
     let alarms = (alarms(charged), alarms(never_arrived));
     assert!(
