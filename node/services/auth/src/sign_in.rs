@@ -168,7 +168,9 @@ mod tests {
         let (keys, _) = keys();
         let token = keys.device_token(&device()).unwrap();
         assert!(keys.device(&token) == Some(device()));
-        assert!(!token.contains("ada"));
+        assert!(
+            !String::from_utf8_lossy(&URL_SAFE_NO_PAD.decode(&token).unwrap()).contains("ada@example.com")
+        );
         for wrong in ["", "x", &token[1..], &token[..token.len() - 2], &"A".repeat(5_000), "\u{e9}"] {
             assert!(keys.device(wrong).is_none(), "{wrong}");
         }

@@ -145,6 +145,8 @@ mod tests {
     use std::collections::BTreeSet;
     use std::sync::Arc;
 
+    use base64::Engine;
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD;
     use shop::ids::{SessionId, StaffId, StaffSessionId};
     use shopnode_base::secrets::SealKey;
 
@@ -195,7 +197,10 @@ mod tests {
         let (keys, _) = keys();
         let device = StaffDevice { id: [7; 16], email: "ada@example.com".into() };
         let token = keys.device_token(&device).unwrap();
-        assert!(keys.device(&token) == Some(device) && !token.contains("ada"));
+        assert!(keys.device(&token) == Some(device));
+        assert!(
+            !String::from_utf8_lossy(&URL_SAFE_NO_PAD.decode(&token).unwrap()).contains("ada@example.com")
+        );
         for wrong in ["", "x", &token[1..], &"A".repeat(5_000), "\u{e9}"] {
             assert!(keys.device(wrong).is_none(), "{wrong}");
         }

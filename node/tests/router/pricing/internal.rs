@@ -6,7 +6,7 @@ use super::{Shop, each, id};
 use crate::pages::harness_with;
 
 fn internal() -> Value {
-    json!({"tags": ["suspect"], "metadata": {"erp": "K-7"}})
+    json!({"tags": ["suspect"], "metadata": {"erp": "ERP-4711"}})
 }
 
 async fn found(shop: &Shop, kind: &str, query: &str) -> Value {
@@ -21,7 +21,11 @@ async fn no_customer_reads_or_writes_internal_details() {
         let once = format!("idempotency-key: {}", shop.requests.replace(shop.requests.get() + 1));
         let body = if body.is_null() { String::new() } else { body.to_string() };
         let answer = shop.harness.call(line, &[&format!("authorization: Bearer {key}"), &once], &body).await;
-        assert!(!answer.text.contains("suspect") && !answer.text.contains("K-7"), "{line}: {}", answer.text);
+        assert!(
+            !answer.text.contains("suspect") && !answer.text.contains("ERP-4711"),
+            "{line}: {}",
+            answer.text
+        );
         answer
     };
     let customer =
@@ -57,10 +61,10 @@ async fn no_customer_reads_or_writes_internal_details() {
     }
     let all = async || {
         json!([
-            found(&shop, "customers", "value=K-7&internal=true").await,
-            found(&shop, "orders", "value=K-7&internal=true").await,
+            found(&shop, "customers", "value=ERP-4711&internal=true").await,
+            found(&shop, "orders", "value=ERP-4711&internal=true").await,
             found(&shop, "customers", "value=fake&internal=true").await,
-            found(&shop, "orders", "value=K-7").await,
+            found(&shop, "orders", "value=ERP-4711").await,
         ])
     };
     assert_eq!(all().await, json!([[customer["id"]], [order["id"]], [], []]));
