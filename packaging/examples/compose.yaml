@@ -15,7 +15,7 @@ name: shopnode
 
 services:
   shop:
-    image: registry.example/shopnode:0.5.0
+    image: registry.example/shopnode:0.6.0
     env_file: .env
     volumes:
       - data:/data

@@ -94,7 +94,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: shopnode }
       containers:
         - name: shopnode
-          image: registry.example/shopnode:0.5.0
+          image: registry.example/shopnode:0.6.0
           env:
             - { name: SHOPNODE_OWNER, value: ada@example.com }
             - { name: SHOPNODE_COUNTRY, value: US }

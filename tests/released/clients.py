@@ -2,7 +2,7 @@
 """Uses a shop that has every feature as clients of 0.3.0, of 0.4.0 and of today do.
 
   tests/released/clients.py PROGRAMS             validates responses against each document, and writes each resource back
-  tests/released/clients.py PROGRAMS SHOPCTL     runs the reading commands of 0.4.0's shopctl
+  tests/released/clients.py PROGRAMS SHOPCTL     runs the reading commands of the last release's shopctl
 
 It needs faketime, and the packages in tests/counterparts/requirements.txt.
 """

@@ -1,4 +1,4 @@
-"""Runs the reading commands of 0.4.0's shopctl. It prints tables, so it parses each response with its own strict types."""
+"""Runs the reading commands of the last release's shopctl. It prints tables, so it parses each response with its own strict types."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from pathlib import Path
 from openapi import Say
 from stored_shop import Node
 
-HELP = Path(__file__).with_name("fd7638ad") / "shopctl-help.txt"
+HELP = Path(__file__).with_name("51bf265d") / "shopctl-help.txt"
 # Besides these, each `list`, `get` and `show` runs that needs no argument. A path stands for the id of a record.
 COMMANDS = """
     status, search ring, setup, audit, upgrade status, logs, backup spans, design declarations, stock get RING,

@@ -1,4 +1,4 @@
-"""Serves a copy of the shop that a release has stored."""
+"""Serves a copy of the shop that a release has stored, or of its archive."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from urllib.parse import quote
 from openapi import Json, Object, Say
 
 READY_WITHIN_S = 60
+RESTORED_WITHIN_S = 120
 STOPPED_WITHIN_S = 40
 
 
@@ -76,42 +77,76 @@ def free_port(kind: socket.SocketKind) -> int:
 
 
 @contextmanager
-def serving(programs: Path, released: Path, say: Say) -> Iterator[Node | None]:
-    """Serves a copy of the stored shop. Yields nothing if the node does not start."""
-    with tempfile.TemporaryDirectory(prefix="released-") as home:
-        subprocess.run(["tar", "-C", home, "-xJf", released / "data.tar.xz"], check=True)
-        node = Node(free_port(socket.SOCK_STREAM), (released / "token").read_text().strip())
-        # Responses such as the next invoice number depend on the date, so the node runs a minute after its last write.
-        stored_at = max(path.stat().st_mtime for path in Path(home, "node-1").rglob("*"))
-        passphrase = Path(home, "passphrase")
-        passphrase.touch(0o600)
-        passphrase.write_text("a passphrase for test backups")
-        environment = os.environ | {
+def unpacked(file: Path) -> Iterator[tuple[Path, dict[str, str]]]:
+    """Yields a directory with the file's contents, and the environment for the programs that use it."""
+    with tempfile.TemporaryDirectory(prefix="released-") as name:
+        home = Path(name)
+        subprocess.run(["tar", "-C", home, "--no-same-owner", "-xJf", file], check=True)
+        # Responses such as the next invoice number depend on the date, so programs run a minute after the last write.
+        stored_at = max(path.stat().st_mtime for path in home.rglob("*") if path.is_file())
+        clock = {
             "LD_PRELOAD": "/usr/$LIB/faketime/libfaketimeMT.so.1",
             "FAKETIME": f"{stored_at + 60 - time.time():+.0f}",
             "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-            "SHOPNODE_HTTP__LISTEN": f"127.0.0.1:{node.port}",
-            "SHOPNODE_CLUSTER__LISTEN": f"127.0.0.1:{free_port(socket.SOCK_DGRAM)}",
-            "SHOPNODE_BACKUP__DIRECTORY": str(Path(home, "backups")),
-            "SHOPNODE_BACKUP__PASSPHRASE_FILE": str(passphrase),
-            "SHOPNODE_WORKERS__ENABLED": "false",
         }
-        log = Path(home, "log")
-        with log.open("wb") as output:
-            command: list[str | Path] = [programs / "shopnode", "run", "--data", Path(home, "node-1")]
-            process = subprocess.Popen(command, stdout=output, stderr=output, env=environment)
+        yield home, os.environ | clock
+
+
+@contextmanager
+def serving(programs: Path, released: Path, say: Say) -> Iterator[Node | None]:
+    """Serves a copy of the stored shop. Yields nothing if the node does not start."""
+    with unpacked(released / "data.tar.xz") as (home, environment):
+        passphrase = home / "passphrase"
+        passphrase.touch(0o600)
+        passphrase.write_text("a passphrase for test backups")
+        environment |= {"SHOPNODE_BACKUP__DIRECTORY": str(home / "backups"), "SHOPNODE_BACKUP__PASSPHRASE_FILE": str(passphrase)}
+        with running(programs, home / "node-1", environment, (released / "token").read_text().strip(), say) as node:
+            yield node
+
+
+@contextmanager
+def restoring(programs: Path, released: Path, say: Say) -> Iterator[tuple[Node, Object] | None]:
+    """Restores and serves the stored archive. Yields the node and its expected responses, or nothing if either fails."""
+    with unpacked(released / "archive.tar.xz") as (home, environment):
+        stored = json.loads((home / "expected.json").read_text())
+        data = home / "node-1"
+        command: list[str | Path] = [programs / "shopnode", "restore", "--data", data]
+        command += ["--from", home / "backup", "--passphrase-file", home / "passphrase"]
+        command += ["--http", f"127.0.0.1:{free_port(socket.SOCK_STREAM)}", "--cluster", f"127.0.0.1:{free_port(socket.SOCK_DGRAM)}"]
+        ran = subprocess.run(command, env=environment, capture_output=True, text=True, check=False, timeout=RESTORED_WITHIN_S)
+        if ran.returncode != 0:
+            say(f"the restore fails: {ran.stderr[-600:]}")
+            yield None
+            return
+        with running(programs, data, environment, stored["token"], say) as node:
+            yield (node, stored["expected"]) if node else None
+
+
+@contextmanager
+def running(programs: Path, data: Path, environment: dict[str, str], token: str, say: Say) -> Iterator[Node | None]:
+    """Runs a node without its workers. Yields nothing if it does not start."""
+    node = Node(free_port(socket.SOCK_STREAM), token)
+    environment = environment | {
+        "SHOPNODE_HTTP__LISTEN": f"127.0.0.1:{node.port}",
+        "SHOPNODE_CLUSTER__LISTEN": f"127.0.0.1:{free_port(socket.SOCK_DGRAM)}",
+        "SHOPNODE_WORKERS__ENABLED": "false",
+    }
+    log = data.with_name("log")
+    with log.open("wb") as output:
+        command: list[str | Path] = [programs / "shopnode", "run", "--data", data]
+        process = subprocess.Popen(command, stdout=output, stderr=output, env=environment)
+    try:
+        until = time.monotonic() + READY_WITHIN_S
+        while not (ready := node.is_ready()) and process.poll() is None and time.monotonic() < until:
+            time.sleep(0.1)
+        if not ready:
+            say(f"the node does not serve its data: {log.read_text(errors='replace')[-600:]}")
+        yield node if ready else None
+    finally:
+        process.send_signal(signal.SIGTERM)
         try:
-            until = time.monotonic() + READY_WITHIN_S
-            while not (ready := node.is_ready()) and process.poll() is None and time.monotonic() < until:
-                time.sleep(0.1)
-            if not ready:
-                say(f"the node does not serve its data: {log.read_text(errors='replace')[-600:]}")
-            yield node if ready else None
-        finally:
-            process.send_signal(signal.SIGTERM)
-            try:
-                process.wait(STOPPED_WITHIN_S)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.wait()
-                say(f"the node does not stop within {STOPPED_WITHIN_S} s")
+            process.wait(STOPPED_WITHIN_S)
+        except subprocess.TimeoutExpired:
+            process.kill()
+            process.wait()
+            say(f"the node does not stop within {STOPPED_WITHIN_S} s")

@@ -234,7 +234,7 @@ fn it_is_upgraded_put_back_upgraded_again_and_finished_while_it_sells() -> Resul
         let refused = ctl(&cluster, 0, &["upgrade", "finalize"]).await?.ended(1)?;
         let why = format!("nodes 2, 3 are older than version {current}");
         ensure!(refused.stderr.contains(&why), "{refused:#?}");
-        change_settings(&cluster, false).await?;
+        change_settings(&cluster).await?;
         upgrade(&mut cluster, &buyers, 1, 0).await?;
         buyers.more(100).await?;
         cluster.converged().await?;
@@ -260,7 +260,7 @@ fn it_is_upgraded_put_back_upgraded_again_and_finished_while_it_sells() -> Resul
         earlier_does_not_serve(&mut cluster, 2).await?;
         let ended = ctl(&cluster, 1, &["upgrade", "finalize", "-o", "json"]).await?.json()?;
         ensure!(ended["step"] == "none" && ended["active_version"] == current, "{ended:#}");
-        change_settings(&cluster, true).await?;
+        change_settings(&cluster).await?;
         ctl(&cluster, 1, &["tax", "set", "--home", "DE", "--prices-include-tax", "true"]).await?.done()?;
         buyers.more(100).await?;
         cluster.stop(0).await?;
@@ -316,7 +316,7 @@ fn a_restore_replays_the_archive_across_the_upgrade() -> Result<()> {
         admin.post("/store/v1/orders", &order).await?.expect(201)?;
         let before = mark(&admin).await?;
         admin.post("/admin/v1/cluster/upgrade/finalize", &json!({})).await?.expect(200)?;
-        change_settings(&cluster, true).await?;
+        change_settings(&cluster).await?;
         admin.post("/store/v1/orders", &order).await?.expect(201)?;
         let after = mark(&admin).await?;
         archived(&admin, after).await?;
@@ -331,9 +331,9 @@ fn a_restore_replays_the_archive_across_the_upgrade() -> Result<()> {
     })
 }
 
-/// Sends commands with fields of active versions 9 and 10. The second names an endpoint that does not exist. The
-/// third is of version 11, so it must get `level_too_low` until the upgrade is finalized.
-async fn change_settings(cluster: &Cluster, is_finalized: bool) -> Result<()> {
+/// Sends commands of active versions 9, 10 and 11. The second names an endpoint that does not exist. Once version 12
+/// has a command, send that one too: it must get `level_too_low` until the upgrade is finalized.
+async fn change_settings(cluster: &Cluster) -> Result<()> {
     let settings = json!({"payment_instructions": "Transfer the total to our account."});
     let request = cluster.admin(0).request(Method::PATCH, "/admin/v1/settings").header("If-Match", "*");
     answer(request.json(&settings)).await?.expect(200)?;
@@ -342,10 +342,6 @@ async fn change_settings(cluster: &Cluster, is_finalized: bool) -> Result<()> {
     let response = answer(request.json(&json!({"header": "X-Key: 1"}))).await?;
     ensure!(response.code() == "not_found", "{response:?}");
     let request = cluster.admin(0).request(Method::PUT, "/admin/v1/cluster/leader/preferred-zones");
-    let response = answer(request.json(&json!({"zones": ["default"]}))).await?;
-    match is_finalized {
-        true => ensure!(response.status == 200, "{response:?}"),
-        false => ensure!(response.code() == "level_too_low", "{response:?}"),
-    }
+    answer(request.json(&json!({"zones": ["default"]}))).await?.expect(200)?;
     Ok(())
 }

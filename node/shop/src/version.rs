@@ -15,7 +15,7 @@ pub const FIRST_VERSION: u32 = 1;
 pub const FOUNDED_AT: u32 = 7;
 
 /// The versions that this release supports.
-pub const VERSIONS: VersionRange = VersionRange { least: 7, most: 11 };
+pub const VERSIONS: VersionRange = VersionRange { least: 7, most: 12 };
 
 // What each version enables, apart from commands and fields: those name their version where they are declared.
 

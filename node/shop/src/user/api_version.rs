@@ -15,7 +15,7 @@ pub struct ApiVersion {
 impl ApiVersion {
     /// The only version whose requests and responses are converted. Today's fit all later ones.
     pub const V0_3: Self = Self { major: 0, minor: 3 };
-    pub const CURRENT: Self = Self { major: 0, minor: 5 };
+    pub const CURRENT: Self = Self { major: 0, minor: 6 };
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
