@@ -12,7 +12,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Ubuntu has no packages of the browsers. Machines of the tests are network namespaces, which need the privileges.
     container:
-      image: rust:1-bookworm
+      image: rust:1.100-bookworm
       options: --init --shm-size 2g --privileged
     timeout-minutes: 90
     steps:

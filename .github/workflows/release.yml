@@ -72,7 +72,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Ubuntu has no packages of the browsers.
     container:
-      image: rust:1-bookworm
+      image: rust:1.100-bookworm
       options: --init --shm-size 2g
     timeout-minutes: 90
     permissions:
@@ -95,7 +95,7 @@ jobs:
           - { architecture: arm64, runner: ubuntu-24.04-arm }
     runs-on: ${{ matrix.runner }}
     # Debian 12 (glibc 2.36). Binaries linked against the runner's newer glibc would not start there.
-    container: rust:1-bookworm
+    container: rust:1.100-bookworm
     # The node is built twice, and trained in between on its own architecture.
     timeout-minutes: 240
     permissions:

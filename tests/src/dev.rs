@@ -71,10 +71,14 @@ pub struct Dev {
     home: PathBuf,
 }
 
-/// Returns `target/PROFILE`.
+/// The path of this package's own program (The Cargo Book, "Environment Variables"). `tests/run` sets it as Cargo does.
+const OWN_PROGRAM: &str = "CARGO_BIN_EXE_shopnode-load";
+
+/// Returns the directory of the built programs.
 pub(crate) fn build_directory() -> Result<PathBuf> {
-    let test = std::env::current_exe()?;
-    Ok(test.parent().and_then(Path::parent).context("a test lives in target/PROFILE/deps")?.to_owned())
+    let program = std::env::var_os(OWN_PROGRAM)
+        .with_context(|| format!("{OWN_PROGRAM} is not set: run this test with `cargo test` or `tests/run`"))?;
+    Ok(Path::new(&program).with_file_name(""))
 }
 
 /// Returns the path of a built binary. Those that ship come from `SHOPNODE_TEST_BIN`, if that is set.

@@ -242,7 +242,7 @@ struct Breaking {
 
 impl Breaking {
     fn turn(&self) -> Result<(), Fault> {
-        let left = self.left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+        let left = self.left.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
         left.map(drop).map_err(|_| Fault::Engine { doing: "write", detail: "it broke".to_owned() })
     }
 }

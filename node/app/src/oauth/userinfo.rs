@@ -28,7 +28,7 @@ pub async fn claims(call: &Call) -> Result<ReadResult<UserInfoView>, Problem> {
                     sub: id.to_string(),
                     name: personal.name.filter(|_| named(Scope::Profile)),
                     email_verified: named(Scope::Email).then_some(true),
-                    email: Some(personal.email).filter(|_| named(Scope::Email)),
+                    email: named(Scope::Email).then_some(personal.email),
                     ..UserInfoView::default()
                 })
             });

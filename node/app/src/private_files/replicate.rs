@@ -22,7 +22,7 @@ const LOOKS_PER_PASS: u64 = 10;
 /// Runs until it is dropped.
 pub async fn follow(app: App) {
     let (store, mut seen, mut verified) = (app.files.pieces.blobs(), None, None);
-    for look in 1_u64.. {
+    for look in 1..=u64::MAX {
         tokio::time::sleep(EVERY).await;
         let is_due = look.is_multiple_of(LOOKS_PER_PASS);
         if is_due && app.files.settings.scrub_every_hours > 0 {

@@ -87,7 +87,7 @@ impl Language {
         let weighted = field.split(',').take(16).filter_map(|part| {
             let (range, parameters) = part.split_once(';').unwrap_or((part, ""));
             let weight: f32 = parameters.trim().strip_prefix("q=").unwrap_or("1").parse().ok()?;
-            Some((weight, Self::closest(range.trim())?)).filter(|_| weight > 0.0)
+            (weight > 0.0).then_some((weight, Self::closest(range.trim())?))
         });
         let mut weighted = Vec::from_iter(weighted);
         weighted.sort_by(|one, other| other.0.total_cmp(&one.0));

@@ -53,7 +53,7 @@ fn hex<const N: usize>(text: &str) -> Option<[u8; N]> {
         return None;
     }
     let mut bytes = [0; N];
-    for (byte, pair) in bytes.iter_mut().zip(digits.chunks_exact(2)) {
+    for (byte, pair) in bytes.iter_mut().zip(digits.as_chunks::<2>().0) {
         let digit = |at: usize| char::from(*pair.get(at)?).to_digit(16);
         *byte = (digit(0)? * 16 + digit(1)?) as u8;
     }

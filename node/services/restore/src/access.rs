@@ -154,7 +154,7 @@ impl Later {
         each_changed::<staff::Members>(then, end, |id, first, last| {
             // A new role or invitation is repeated from the log, or derived in `gap.rs`.
             decide! {
-                let Member { disabled_at, credentials, invitation, role: _, invited_at: _ } = last;
+                let Member { role: _, invited_at: _, disabled_at, credentials, invitation } = last;
                 discard: personal, joined_at
             }
             if first.disabled_at.is_none() && disabled_at.is_some() {

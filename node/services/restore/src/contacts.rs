@@ -13,7 +13,7 @@ use super::rules::decide;
 impl Later {
     pub fn compare_contact(&mut self, id: OrderId, first: &Order, last: &Order, lineage: Lineage) {
         decide! {
-            let Order { link_generation, personal: _ } = last;
+            let Order { personal: _, link_generation } = last;
             discard: number, status, revision, owner, customer, cart, currency, lines, totals, hold, cancel_wanted,
                 attempts, refunds, fulfilments, history, created_at, updated_at, pricing, promotion_uses,
                 cancel_reason, edits, returns, exchange_of, has_withdrawal, adjustments, ledger, is_test_exchange,

@@ -80,10 +80,10 @@ impl ImageType {
 
 /// Returns the brands of a file of the ISO base media format (ISO/IEC 14496-12, section 4.3): the major
 /// brand, then the compatible ones, which follow its version.
-fn brands(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
+fn brands(bytes: &[u8]) -> impl Iterator<Item = &[u8; 4]> {
     let length = bytes.first_chunk().map_or(0, |length| u32::from_be_bytes(*length) as usize);
     let brands = bytes.get(8..length.min(64).min(bytes.len())).unwrap_or_default();
-    brands.chunks_exact(4).enumerate().filter(|(at, _)| *at != 1).map(|(_, brand)| brand)
+    brands.as_chunks::<4>().0.iter().enumerate().filter(|(at, _)| *at != 1).map(|(_, brand)| brand)
 }
 
 /// Returns the URL of a stored image.

@@ -138,5 +138,5 @@ fn from_base32(text: &str) -> Vec<u8> {
         .filter_map(|letter| b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".iter().position(|known| *known == letter));
     let bits: Vec<u8> =
         digits.flat_map(|digit| (0..5).rev().map(move |bit| u8::from((digit >> bit) & 1 == 1))).collect();
-    bits.chunks_exact(8).map(|bits| bits.iter().fold(0, |byte, bit| (byte << 1) | bit)).collect()
+    bits.as_chunks::<8>().0.iter().map(|bits| bits.iter().fold(0, |byte, bit| (byte << 1) | bit)).collect()
 }

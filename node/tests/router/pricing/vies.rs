@@ -31,7 +31,7 @@ async fn check(State(vies): State<Arc<Vies>>, body: String) -> String {
     tokio::time::sleep(Duration::from_millis(20)).await;
     vies.running.fetch_sub(1, SeqCst);
     let error = |code: &str| json!({"actionSucceed": false, "errorWrappers": [{"error": code}]});
-    let is_busy = vies.busy.fetch_update(SeqCst, SeqCst, |left| left.checked_sub(1)).is_ok();
+    let is_busy = vies.busy.try_update(SeqCst, SeqCst, |left| left.checked_sub(1)).is_ok();
     match (asked["requesterNumber"].as_str(), asked["vatNumber"].as_str().unwrap()) {
         _ if is_busy => error(["MS_MAX_CONCURRENT_REQ", "GLOBAL_MAX_CONCURRENT_REQ_TIME"][number % 2]),
         (_, "403") => error("IP_BLOCKED"),

@@ -26,14 +26,14 @@ pub(super) async fn search(uri: Uri) -> Result<Response, Refusal> {
         let mut point =
             point(&i64::from_str_radix(&format!("{country}{postal_code}{at}"), 36).ok()?.to_string())?;
         point["distance"] = json!(meters);
-        Some(point).filter(|_| is_known && carrier == "dhl_de")
+        (is_known && carrier == "dhl_de").then_some(point)
     };
     let geocoding = json!({
         "status": if is_known { "matched" } else { "not_found" },
         "precision": is_known.then_some("postal_code"),
         "formatted_address": is_known.then_some(&postal_code),
     });
-    let geocoding = Some(geocoding).filter(|_| !postal_code.is_empty());
+    let geocoding = (!postal_code.is_empty()).then_some(geocoding);
     let results = Value::from_iter(POINTS.iter().enumerate().filter_map(nearby));
     Ok(data(StatusCode::OK, json!({"results": results, "geocoding": geocoding})))
 }

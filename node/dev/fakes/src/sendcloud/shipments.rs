@@ -191,7 +191,7 @@ impl Parcel {
         if let Some(point) = shipment.get_mut("to_service_point").filter(|point| point.is_object()) {
             point["carrier_service_point_id"] = point["id"].clone();
         }
-        let number = Some(self.tracking_number()).filter(|_| self.is_bought() && service != LETTER);
+        let number = (self.is_bought() && service != LETTER).then(|| self.tracking_number());
         let parcel = &mut shipment["parcels"][0];
         parcel["id"] = json!(self.id);
         parcel["status"] = json!({"code": self.status, "message": self.status});

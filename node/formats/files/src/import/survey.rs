@@ -84,7 +84,7 @@ impl Survey {
         self.columns =
             Arc::new(Columns::of(header).with_metafields(header, has_fields).with_qualifiers(header));
         // A file with handles is in Shopify's layout, whatever other columns it has. Without prices, it may have collections.
-        let foreign = Some(header).filter(|_| !self.columns.has(Column::Handle));
+        let foreign = (!self.columns.has(Column::Handle)).then_some(header);
         if let Some(refusal) = systems::refusal(header, None)
             && (foreign.is_some() || !self.columns.has_amounts())
         {

@@ -24,7 +24,7 @@ const START_BYTES: u64 = 64 * 1024;
 const ROWS_ABOVE: usize = 20;
 /// The separators that programs write: comma, semicolon where the comma is a decimal sign, tab, and the
 /// vertical bar.
-const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const SEPARATORS: [u8; 4] = *b",;\t|";
 
 /// An error in the file's content. It is wrapped in an [`io::Error`]; use `downcast` to extract it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -538,8 +538,8 @@ impl Opened {
             documents,
             returns,
             may_return: requestable.iter().any(|units| *units > 0),
-            withdrawal_url: Some(withdrawal_url)
-                .filter(|_| visit.frame.has_withdrawal && personal.is_some() && !is_waived),
+            withdrawal_url: (visit.frame.has_withdrawal && personal.is_some() && !is_waived)
+                .then_some(withdrawal_url),
             withdrawn_on: withdrawals
                 .iter()
                 .rfind(|(_, it)| it.is_from_buyer())

@@ -65,7 +65,7 @@ impl Revocable for Storefront {
 impl Revocable for StorefrontSettings {
     fn keep_revocations(&mut self, later: &Self) {
         decide! {
-            let Self { access, identity, order_emails: _ } = later;
+            let Self { order_emails: _, access, identity } = later;
             discard: languages, currencies, image_ratio, image_fit, announcement, home, menus,
                 translations, withdrawal_function, guarantee_notice, guarantee_images, forms
         }

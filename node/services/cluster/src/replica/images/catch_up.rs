@@ -45,7 +45,7 @@ impl Blobs {
             let files = tables::digests(&self.server.state.digest(), |table| table.has_private_files);
             (self.others(), self.voters(), (self.server.class == BlobClass::PrivateFiles).then_some(files))
         };
-        for turn in 0.. {
+        for turn in 0..=usize::MAX {
             let seen = watched();
             let began = Instant::now();
             let Ok(inventory) = self.inventory().await else {
