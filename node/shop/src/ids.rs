@@ -196,78 +196,186 @@ macro_rules! of_order {
     };
 }
 
-id!(/// An order.
-    OrderId, "ord_");
-id!(/// A payment attempt of an order.
-    PaymentId, "pay_");
-id!(/// A refund of an order.
-    RefundId, "ref_");
-id!(/// A fulfilment (shipment) of an order.
-    FulfilmentId, "ful_");
-id!(/// A return of units of an order.
-    ReturnId, "ret_");
-id!(/// A shipping label of an order.
-    LabelId, "lbl_");
-id!(/// A product.
-    ProductId, "prd_");
-id!(/// A product variant, which has a SKU.
-    VariantId, "var_");
-id!(/// A cart.
-    CartId, "car_");
-id!(/// A line of a cart.
-    CartItemId, "itm_");
-id!(/// A draft order.
-    DraftId, "dft_");
-id!(/// A customer.
-    CustomerId, "cus_");
-id!(/// An API client (OAuth 2 client).
-    ClientId, "cli_");
-id!(/// An API key.
-    ApiKeyId, "key_");
-id!(/// A stock location.
-    LocationId, "loc_");
-id!(/// A long-running job.
-    JobId, "job_");
-id!(/// An upload of a private file.
-    UploadId, "upl_");
-id!(/// A request to the API; also the dedupe key of commands without an idempotency key.
-    RequestId, "req_");
-id!(/// A provider's event or object that does not match any order.
-    UnmatchedId, "unm_");
-id!(/// An email notification.
-    NotificationId, "ntf_");
-id!(/// A token that lets a machine join the cluster.
-    JoinTokenId, "tok_");
-id!(/// A sign-in code that the shop sends by email.
-    SignInCodeId, "sic_");
-id!(/// An email about an account, such as one with a sign-in code.
-    AccountMailId, "aml_");
-id!(/// A customer's session.
-    SessionId, "ses_");
-id!(/// A staff member.
-    StaffId, "stf_");
-id!(/// A staff member's session.
-    StaffSessionId, "sts_");
-id!(/// A user's grant to an app, which is also the family of its refresh tokens.
-    GrantId, "grt_");
-id!(/// A declaration of withdrawal.
-    WithdrawalId, "wdr_");
-id!(/// A subscriber to the newsletter.
-    SubscriberId, "sub_");
-id!(/// An email that a visitor has asked for.
-    NoticeId, "ntc_");
-id!(/// A passkey.
-    PasskeyId, "pky_");
-id!(/// A gift card.
-    GiftCardId, "gft_");
-id!(/// An invoice or a credit note.
-    InvoiceId, "inv_");
-id!(/// An event, as identified in the API.
-    EventId, "evt_");
-id!(/// An order that was imported from another system.
-    PastOrderId, "pas_");
-id!(/// A webhook endpoint.
-    WebhookId, "whk_");
+id!(
+    /// An order.
+    OrderId,
+    "ord_"
+);
+id!(
+    /// A payment attempt of an order.
+    PaymentId,
+    "pay_"
+);
+id!(
+    /// A refund of an order.
+    RefundId,
+    "ref_"
+);
+id!(
+    /// A fulfilment (shipment) of an order.
+    FulfilmentId,
+    "ful_"
+);
+id!(
+    /// A return of units of an order.
+    ReturnId,
+    "ret_"
+);
+id!(
+    /// A shipping label of an order.
+    LabelId,
+    "lbl_"
+);
+id!(
+    /// A product.
+    ProductId,
+    "prd_"
+);
+id!(
+    /// A product variant, which has a SKU.
+    VariantId,
+    "var_"
+);
+id!(
+    /// A cart.
+    CartId,
+    "car_"
+);
+id!(
+    /// A line of a cart.
+    CartItemId,
+    "itm_"
+);
+id!(
+    /// A draft order.
+    DraftId,
+    "dft_"
+);
+id!(
+    /// A customer.
+    CustomerId,
+    "cus_"
+);
+id!(
+    /// An API client (OAuth 2 client).
+    ClientId,
+    "cli_"
+);
+id!(
+    /// An API key.
+    ApiKeyId,
+    "key_"
+);
+id!(
+    /// A stock location.
+    LocationId,
+    "loc_"
+);
+id!(
+    /// A long-running job.
+    JobId,
+    "job_"
+);
+id!(
+    /// An upload of a private file.
+    UploadId,
+    "upl_"
+);
+id!(
+    /// A request to the API; also the dedupe key of commands without an idempotency key.
+    RequestId,
+    "req_"
+);
+id!(
+    /// A provider's event or object that does not match any order.
+    UnmatchedId,
+    "unm_"
+);
+id!(
+    /// An email notification.
+    NotificationId,
+    "ntf_"
+);
+id!(
+    /// A token that lets a machine join the cluster.
+    JoinTokenId,
+    "tok_"
+);
+id!(
+    /// A sign-in code that the shop sends by email.
+    SignInCodeId,
+    "sic_"
+);
+id!(
+    /// An email about an account, such as one with a sign-in code.
+    AccountMailId,
+    "aml_"
+);
+id!(
+    /// A customer's session.
+    SessionId,
+    "ses_"
+);
+id!(
+    /// A staff member.
+    StaffId,
+    "stf_"
+);
+id!(
+    /// A staff member's session.
+    StaffSessionId,
+    "sts_"
+);
+id!(
+    /// A user's grant to an app, which is also the family of its refresh tokens.
+    GrantId,
+    "grt_"
+);
+id!(
+    /// A declaration of withdrawal.
+    WithdrawalId,
+    "wdr_"
+);
+id!(
+    /// A subscriber to the newsletter.
+    SubscriberId,
+    "sub_"
+);
+id!(
+    /// An email that a visitor has asked for.
+    NoticeId,
+    "ntc_"
+);
+id!(
+    /// A passkey.
+    PasskeyId,
+    "pky_"
+);
+id!(
+    /// A gift card.
+    GiftCardId,
+    "gft_"
+);
+id!(
+    /// An invoice or a credit note.
+    InvoiceId,
+    "inv_"
+);
+id!(
+    /// An event, as identified in the API.
+    EventId,
+    "evt_"
+);
+id!(
+    /// An order that was imported from another system.
+    PastOrderId,
+    "pas_"
+);
+id!(
+    /// A webhook endpoint.
+    WebhookId,
+    "whk_"
+);
 
 /// Declares an id that is made from a time and a place in a sequence, so that ids sort as the sequence does.
 macro_rules! in_sequence {

@@ -64,6 +64,7 @@ pub mod tables;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 pub mod time;
+pub mod unicode;
 pub mod user;
 pub mod version;
 pub mod views;

@@ -3,7 +3,7 @@
 use shop::bill::UnitPrice;
 use shop::catalog::{FileSize, SizeUnit};
 use shop::pricing::Percent;
-use shop::{Currency, Money};
+use shop::{Currency, Money, unicode};
 
 use crate::{Texts, fill};
 
@@ -28,8 +28,8 @@ impl Texts {
         let symbol = self.symbol(&money.currency);
         // A space keeps a letter apart from a digit (UTS 35, part 3, "currencySpacing").
         let space = |seam: &str, next: Option<char>| {
-            let is_needed =
-                next.is_some_and(|next| next.is_alphanumeric() || next == '.') && pattern.contains(seam);
+            let is_needed = next.is_some_and(|next| unicode::is_alphanumeric(next) || next == '.')
+                && pattern.contains(seam);
             is_needed.then_some('\u{a0}')
         };
         let mut number = String::with_capacity(2 * digits.len() + 2);

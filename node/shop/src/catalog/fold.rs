@@ -43,6 +43,7 @@ pub fn fold(text: &str) -> String {
 }
 
 /// After decomposition, each capital has a single lower-case letter.
+#[expect(clippy::disallowed_methods, reason = "it converts only the alphabets in `CASED`")]
 fn lower_case(letter: char) -> char {
     let is_cased = CASED.iter().any(|range| range.contains(&letter));
     letter.to_lowercase().next().filter(|_| is_cased).unwrap_or(letter)

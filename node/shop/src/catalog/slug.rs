@@ -6,6 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::ids::ProductId;
+use crate::unicode;
 
 /// The longest slug, in characters.
 pub const MAX_SLUG_CHARS: usize = 100;
@@ -24,6 +25,7 @@ impl Slug {
     }
 
     /// Makes a slug from a title; `None` if the title has no letter and no digit.
+    #[expect(clippy::disallowed_methods, reason = "the node derives a slug before it proposes the command")]
     pub fn derive(title: &str) -> Option<Self> {
         let mut slug = String::new();
         let mut count = 0;
@@ -49,7 +51,7 @@ impl Slug {
 }
 
 fn is_letter(c: char) -> bool {
-    c == '_' || (c.is_alphanumeric() && !c.is_uppercase())
+    c == '_' || (unicode::is_alphanumeric(c) && !unicode::is_uppercase(c))
 }
 
 /// The error for a text that is not a slug.

@@ -26,6 +26,7 @@ use crate::{Detail, detail};
 const MAX_TOLD: usize = 40;
 
 /// Returns the text of a rejection: the value, and what is expected in its place.
+#[expect(clippy::disallowed_methods, reason = "it quotes input before a command is proposed")]
 pub fn refused(typed: &str, expected: impl Into<Detail>) -> Detail {
     let told: String = typed.chars().take(MAX_TOLD).flat_map(char::escape_debug).collect();
     let rest = if typed.chars().nth(MAX_TOLD).is_some() { "\u{2026}" } else { "" };

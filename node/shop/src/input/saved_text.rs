@@ -45,6 +45,7 @@ fn utf16(bytes: &[u8], unit: impl Fn([u8; 2]) -> u16) -> Result<String, NotText>
 
 /// Returns a hint about a typographic character on a line, from 1, at which a parser failed; empty if the line has
 /// none. The hint quotes this one character, so it reveals nothing else of the line.
+#[expect(clippy::disallowed_methods, reason = "apply reads no files")]
 pub fn meant(text: &str, line: usize) -> String {
     let odd = text.lines().nth(line.saturating_sub(1)).and_then(typographic);
     odd.map_or(String::new(), |(char, plain)| {

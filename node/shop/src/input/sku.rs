@@ -11,6 +11,7 @@ const MAX_BEGINNINGS: usize = 16;
 
 /// Returns the shop's SKU for a typed one: the same one, or else the only one that differs by letter case and
 /// width alone.
+#[expect(clippy::disallowed_methods, reason = "the node finds the SKU before it proposes the command")]
 pub fn sku(read: &dyn ReadBytes, typed: &Sku) -> Result<Option<Sku>, Fault> {
     if read.contains::<Skus>(typed)? {
         return Ok(Some(typed.clone()));

@@ -26,7 +26,7 @@ use crate::time::Timestamp;
 const DAY: u64 = 86_400_000;
 
 pub(crate) fn sell(desk: &mut Desk, name: &str, price: i64, tax_category: Option<&str>) {
-    let mut content = tea(&name.to_lowercase(), name);
+    let mut content = tea(&name.to_ascii_lowercase(), name);
     content.variants[0].prices = vec![Money::new(price, Currency::EUR)];
     content.variants[0].details.tax_category = tax_category.map(|category| category.parse().unwrap());
     desk.harness.ok(CreateProduct { content });

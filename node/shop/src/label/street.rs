@@ -1,6 +1,7 @@
 //! Finds the house number in an address. Apply does this, so a change needs a new active version.
 
 use crate::label::Street;
+use crate::unicode;
 use crate::user::Address;
 use crate::version::PROVIDER_DETAILS_SINCE;
 
@@ -28,7 +29,7 @@ impl Street {
         // Many type `Hauptstr.5` or `Hauptweg5`, but `Q7` is a name.
         let first_digit = line.find(|c: char| c.is_ascii_digit())?;
         let (before, after) = line.split_at(first_digit);
-        let letters = before.chars().rev().take_while(|c| c.is_alphabetic()).count();
+        let letters = before.chars().rev().take_while(|c| unicode::is_alphabetic(*c)).count();
         let line =
             if before.ends_with('.') || letters > 3 { format!("{before} {after}") } else { line.to_owned() };
         let words = Vec::from_iter(line.split([' ', ',', '\u{a0}']).filter(|word| !word.is_empty()));

@@ -54,7 +54,7 @@ impl Desk {
 
     /// Publishes a product with this SKU, and sets its stock.
     pub fn sell(&mut self, name: &str, price: i64, on_hand: i64, backorder: Backorder) {
-        let mut content = tea(&name.to_lowercase(), name);
+        let mut content = tea(&name.to_ascii_lowercase(), name);
         content.variants[0].prices = vec![Money::new(price, Currency::EUR)];
         content.variants[0].backorder = backorder;
         self.harness.ok(CreateProduct { content });

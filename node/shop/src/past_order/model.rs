@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use crate::ids::{CustomerId, PastOrderId, ProductId};
 use crate::tables::Present;
-use crate::{Money, Timestamp, table};
+use crate::{Money, Timestamp, table, unicode};
 
 table!(
     /// Their ids sort by the time of the order.
@@ -101,5 +101,13 @@ pub enum PastFulfilment {
 
 /// Returns a number as people may type it.
 pub(super) fn number_key(number: &str) -> String {
-    number.trim().trim_start_matches('#').to_lowercase()
+    unicode::to_lowercase(number.trim().trim_start_matches('#'))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_capital_that_is_newer_than_stored_keys_stays() {
+        assert_eq!(super::number_key(" #Ä\u{a7dd}-1"), "ä\u{a7dd}-1");
+    }
 }

@@ -14,7 +14,7 @@ use super::{Event, StorefrontSettings, storefront};
 use crate::command::Execute;
 use crate::design::{EarlierDesigns, design_state, live_design};
 use crate::version::EDITED_TEXTS_SINCE;
-use crate::{Command, Ctx, Halt, Outcome, audit, broker, pricing, table};
+use crate::{Command, Ctx, Halt, Outcome, audit, broker, pricing, table, unicode};
 
 /// As many as a language can have translations.
 const MAX_TEXTS: usize = 500;
@@ -76,19 +76,19 @@ impl EditedTexts {
 }
 
 fn numbers(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|sign: char| !sign.is_numeric()).filter(|digits| !digits.is_empty())
+    text.split(|sign| !unicode::is_numeric(sign)).filter(|digits| !digits.is_empty())
 }
 
 /// Returns whether two texts share more than half of their words, or of their bytes at both ends.
 fn is_mostly_same(one: &str, other: &str) -> bool {
-    let [one, other] = [one, other].map(str::to_lowercase);
+    let [one, other] = [one, other].map(unicode::to_lowercase);
     let (words, others) = (words(&one), words(&other));
     words.intersection(&others).count() * 2 > words.len().max(others.len())
         || similarity(&one, &other) * 2 > one.len().max(other.len())
 }
 
 fn words(text: &str) -> BTreeSet<&str> {
-    text.split(|sign: char| !sign.is_alphanumeric()).filter(|word| !word.is_empty()).collect()
+    text.split(|sign| !unicode::is_alphanumeric(sign)).filter(|word| !word.is_empty()).collect()
 }
 
 pub fn edited_texts(read: &dyn ReadBytes) -> Result<EditedTexts, Fault> {

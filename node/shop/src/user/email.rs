@@ -1,6 +1,7 @@
 //! Email addresses, brought into the one form in which they are stored and looked up.
 
 use crate::input::visible;
+use crate::unicode;
 
 /// The longest address, in bytes (RFC 5321, section 4.5.3.1.3, without the angle brackets).
 pub const MAX_EMAIL_BYTES: usize = 254;
@@ -11,17 +12,16 @@ pub const MAX_EMAIL_BYTES: usize = 254;
 pub struct ParseEmailError;
 
 /// The normalised address: no spaces around it, all in lower case, because no provider that people use tells cases
-/// apart; without the name that mail programs put in front, and the `mailto:` of a copied link. Lower case depends on
-/// Unicode's tables: done before a command is proposed, never in apply.
+/// apart; without the name that mail programs put in front, and the `mailto:` of a copied link.
 pub fn normalize_email(text: &str) -> Result<String, ParseEmailError> {
-    let email = bare(&visible(text)).to_lowercase();
+    let email = unicode::to_lowercase(bare(&visible(text)));
     let (local, domain) = email.rsplit_once('@').ok_or(ParseEmailError)?;
     let label = |label: &str| {
         let ends = label.starts_with('-') || label.ends_with('-');
         !label.is_empty()
             && label.len() <= 63
             && !ends
-            && label.chars().all(|c| c == '-' || c.is_alphanumeric())
+            && label.chars().all(|c| c == '-' || unicode::is_alphanumeric(c))
     };
     let dots = local.starts_with('.') || local.ends_with('.') || local.contains("..");
     // Quoted local parts are allowed by RFC 5321 and used by nobody but attackers.
