@@ -5,6 +5,8 @@
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 export SHOPNODE_TEST_PYTHON=$target/counterparts/bin/python
 export SHOPNODE_TEST_NODE_MODULES=$target/counterparts-node/node_modules
+# Has Node.js only if the machine's own is missing or too old.
+export PATH=$target/nodejs/bin:$PATH
 
 # Waits for a lock, and holds it until the calling subshell exits.
 lock() { # NAME
@@ -48,12 +50,31 @@ python_environment() ( # NAME REQUIREMENTS
   cp "$wanted" "$home/requirements.txt"
 )
 
+find_conda() { command -v micromamba || command -v mamba || command -v conda; }
+
+# Installs Node.js 26 and npm as target/nodejs, unless the machine has them. Debian's own Node.js is older.
+node_js() (
+  major=26 home=$target/nodejs
+  lock nodejs
+  found=$(node --print 'parseInt(process.versions.node)' 2>/dev/null) || found=0
+  [ "$found" -ge $major ] && command -v npm >/dev/null && exit
+  rm -rf "$home"
+  if conda=$(find_conda); then
+    "$conda" create --quiet --yes --prefix "$home" --override-channels --channel conda-forge nodejs=$major >&2
+  else
+    # Any npm can install the release's binary, which the package `node` has.
+    debian npm
+    npm install --prefix "$home" --silent --no-audit --no-fund node@$major npm
+    ln -s node_modules/.bin "$home/bin"
+  fi
+)
+
 # Installs the counterparts from npm, and again when their list changes.
 node_environment() (
   wanted=tests/counterparts/package.json home=$target/counterparts-node
+  node_js
   lock counterparts-node
   cmp -s "$wanted" "$home/installed" && exit
-  debian node:nodejs npm
   rm -rf "$home" && mkdir -p "$home" && cp "$wanted" "$home/package.json"
   npm install --prefix "$home" --silent --no-audit --no-fund --no-package-lock
   cp "$wanted" "$home/installed"
@@ -63,7 +84,7 @@ node_environment() (
 conda_environment() ( # NAME
   lock "$1"
   [ ! -x "$target/$1/bin/$1" ] || exit 0
-  if ! conda=$(command -v micromamba || command -v mamba || command -v conda); then
+  if ! conda=$(find_conda); then
     echo "$1 is missing: install micromamba, mamba or conda, which can install it" >&2
     exit 1
   fi

@@ -17,6 +17,9 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       # The checkout belongs to another user than the container's.
       - run: git config --global safe.directory "$PWD" && rustup toolchain install
       - run: .ci/run

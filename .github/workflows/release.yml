@@ -81,6 +81,9 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       # The checkout belongs to another user than the container's.
       - run: git config --global safe.directory "$PWD" && rustup toolchain install
       - run: tests/run pages
