@@ -10,21 +10,13 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use libmimalloc_sys::{
-    mi_free, mi_malloc, mi_malloc_aligned, mi_realloc_aligned, mi_zalloc, mi_zalloc_aligned,
-};
+use mimalloc::MiMalloc;
 
-/// Mimalloc, which is asked for an alignment only where that is needed.
-///
-/// The crate `mimalloc` always asks. Unless the size is a power of two or a free block is at hand, mimalloc 3.3 then
-/// takes a slow path, and pads the block (`mi_malloc_is_naturally_aligned` in its `alloc-aligned.c`).
+/// Mimalloc, with the C library for buffers.
 pub struct Allocator;
 
-/// Every block has this alignment, because a free block holds a pointer.
-const WORD: usize = align_of::<usize>();
-
 /// The sizes that come from the C library. For each class of them, every thread would keep a page of mimalloc's with up
-/// to 4 MiB, which no other thread can return (`MI_SMALL_MAX_OBJ_SIZE` and `MI_LARGE_MAX_OBJ_SIZE` in its `types.h`).
+/// to 4 MiB, which no other thread can return (`MI_SMALL_MAX_OBJ_SIZE` and `MI_LARGE_MAX_OBJ_SIZE` in its `config.h`).
 /// glibc shares its free memory between sizes, and can return that of all threads. SQLite and libwebp also use it.
 const BUFFER_BYTES: Range<usize> = (10 << 10) + 1..512 << 10;
 
@@ -43,11 +35,6 @@ static PERIOD: AtomicU32 = AtomicU32::new(0);
 thread_local! {
     /// The period in which this thread last returned its empty pages.
     static COLLECTED_IN: Cell<u32> = const { Cell::new(0) };
-}
-
-// SAFETY: this is its signature in `mimalloc.h`. Any thread may call it at any time.
-unsafe extern "C" {
-    safe fn mi_collect(force: bool);
 }
 
 /// Stops glibc from keeping twice the largest freed buffer in each of its arenas (mallopt(3), "dynamic mmap
@@ -88,7 +75,7 @@ fn collect_if_due() {
     let period = PERIOD.load(Ordering::Relaxed);
     if COLLECTED_IN.get() != period {
         COLLECTED_IN.set(period);
-        mi_collect(true);
+        mimalloc::collect(true);
     }
 }
 
@@ -98,27 +85,26 @@ unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         collect_if_due();
-        match layout.align() {
-            _ if is_buffer(layout.size()) => unsafe { System.alloc(layout) },
-            ..=WORD => unsafe { mi_malloc(layout.size()).cast() },
-            align => unsafe { mi_malloc_aligned(layout.size(), align).cast() },
+        if is_buffer(layout.size()) {
+            unsafe { System.alloc(layout) }
+        } else {
+            unsafe { MiMalloc.alloc(layout) }
         }
     }
 
     #[inline]
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
-        match layout.align() {
-            _ if is_buffer(layout.size()) => unsafe { System.alloc_zeroed(layout) },
-            ..=WORD => unsafe { mi_zalloc(layout.size()).cast() },
-            align => unsafe { mi_zalloc_aligned(layout.size(), align).cast() },
+        if is_buffer(layout.size()) {
+            unsafe { System.alloc_zeroed(layout) }
+        } else {
+            unsafe { MiMalloc.alloc_zeroed(layout) }
         }
     }
 
     #[inline]
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         match (is_buffer(layout.size()), is_buffer(size)) {
-            // This function asks for an alignment only where that is needed.
-            (false, false) => unsafe { mi_realloc_aligned(block.cast(), size, layout.align()).cast() },
+            (false, false) => unsafe { MiMalloc.realloc(block, layout, size) },
             (true, true) => unsafe { System.realloc(block, layout, size) },
             _ => unsafe {
                 let moved = self.alloc(Layout::from_size_align_unchecked(size, layout.align()));
@@ -136,7 +122,7 @@ unsafe impl GlobalAlloc for Allocator {
         if is_buffer(layout.size()) {
             unsafe { System.dealloc(block, layout) }
         } else {
-            unsafe { mi_free(block.cast()) }
+            unsafe { MiMalloc.dealloc(block, layout) }
         }
     }
 }

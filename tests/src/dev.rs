@@ -76,8 +76,9 @@ const OWN_PROGRAM: &str = "CARGO_BIN_EXE_shopnode-load";
 
 /// Returns the directory of the built programs.
 pub(crate) fn build_directory() -> Result<PathBuf> {
-    let program = std::env::var_os(OWN_PROGRAM)
-        .with_context(|| format!("{OWN_PROGRAM} is not set: run this test with `cargo test` or `tests/run`"))?;
+    let program = std::env::var_os(OWN_PROGRAM).with_context(|| {
+        format!("{OWN_PROGRAM} is not set: run this test with `cargo test` or `tests/run`")
+    })?;
     Ok(Path::new(&program).with_file_name(""))
 }
 

@@ -136,11 +136,11 @@ impl Block {
             let (key, value) = self.record(position);
             Entry::after(std::mem::replace(&mut before, key), key, value)
         };
-        lz4_flex::compress_prepend_size(&encode_block(&(0..self.len()).map(entry).collect::<Vec<_>>()))
+        lz4_flex::block::compress_prepend_size(&encode_block(&(0..self.len()).map(entry).collect::<Vec<_>>()))
     }
 
     pub(super) fn decompress(stored: &[u8]) -> Option<Block> {
-        let bytes = lz4_flex::decompress_size_prepended(stored).ok()?;
+        let bytes = lz4_flex::block::decompress_size_prepended(stored).ok()?;
         let mut block = Block { bytes: Vec::with_capacity(bytes.len()), records: Vec::new() };
         let mut reader = Reader::new(&bytes).ok()?;
         while let Some(value) = reader.next_value().ok()? {

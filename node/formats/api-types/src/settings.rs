@@ -242,7 +242,7 @@ pub fn time_zone(name: Option<&str>) -> TimeZone {
 /// Returns a time as the clocks of this zone show it, such as `2026-01-31T13:00:00 CET`.
 pub fn local_time(at: shop::Timestamp, zone: Option<&str>) -> String {
     let at = jiff::Timestamp::from_millisecond(at.millis().cast_signed()).unwrap_or_default();
-    at.to_zoned(time_zone(zone)).strftime("%Y-%m-%dT%H:%M:%S %Z").to_string()
+    at.to_zoned_datetime(time_zone(zone)).strftime("%Y-%m-%dT%H:%M:%S %Z").to_string()
 }
 
 /// Returns the command for a merge patch (RFC 7396) of the settings as they were read.

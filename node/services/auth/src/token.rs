@@ -273,7 +273,7 @@ mod tests {
                 "{header}.{}.{signature}",
                 URL_SAFE_NO_PAD.encode(text(claims).replace("cli_1", "cli_2"))
             ),
-            sign("at+jwt", id, Algorithm::HS256, &forged, &EncodingKey::from_secret(&public)),
+            sign("at+jwt", id, Algorithm::HS256, &forged, &EncodingKey::from_secret(&public).unwrap()),
             sign("JWT", id, Algorithm::EdDSA, &forged, signer),
             sign("at+jwt", "another", Algorithm::EdDSA, &forged, signer),
             sign("at+jwt", id, Algorithm::EdDSA, &long, signer),

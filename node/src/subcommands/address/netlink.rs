@@ -6,15 +6,17 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use netlink_packet_core::{
-    Emitable, ErrorBuffer, NLM_F_ACK, NLM_F_CREATE, NLM_F_DUMP, NLM_F_REPLACE, NLM_F_REQUEST, NLMSG_DONE,
-    NLMSG_ERROR, NetlinkBuffer, NetlinkMessage, NlasIterator, Parseable,
+    Emitable, NLM_F_ACK, NLM_F_CREATE, NLM_F_DUMP, NLM_F_REPLACE, NLM_F_REQUEST, NetlinkBuffer,
+    NetlinkMessage, NlasIterator, Parseable,
 };
-use netlink_packet_route::address::{AddressAttribute, AddressFlags, AddressMessage, CacheInfo};
+use netlink_packet_route::address::{AddressAttribute, AddressCacheInfo, AddressFlags, AddressMessage};
 use netlink_packet_route::link::{LinkFlags, LinkHeader, LinkLayerType, LinkMessage};
 use netlink_packet_route::{AddressFamily, RouteNetlinkMessage};
 use socket2::{Socket, Type};
 
 const ALIGNMENT: usize = 4;
+/// The size of `struct ifinfomsg`.
+const LINK_HEADER_BYTES: usize = 16;
 const DATAGRAM_BYTES: usize = 64 << 10;
 const RESPONSE_LIMIT: Duration = Duration::from_millis(500);
 
@@ -47,11 +49,11 @@ pub(super) fn addresses() -> io::Result<Vec<Address>> {
 /// The kernel does not choose it as the source of outgoing traffic: in IPv4 it has no network, and in IPv6 it is
 /// deprecated (RFC 6724, section 5, rule 3). The lease replaces duplicate address detection, which takes a second.
 pub(super) fn add(address: IpAddr, link: u32, lifetime_s: u32) -> io::Result<()> {
-    let mut lifetimes = CacheInfo::default();
+    let mut lifetimes = AddressCacheInfo::default();
     lifetimes.ifa_valid = lifetime_s;
     let mut message = describe(address, link);
     message.attributes.push(AddressAttribute::CacheInfo(lifetimes));
-    message.attributes.push(AddressAttribute::Flags(AddressFlags::Nodad | AddressFlags::Noprefixroute));
+    message.attributes.push(AddressAttribute::Flags(AddressFlags::NoDad | AddressFlags::NoPrefixRoute));
     request(RouteNetlinkMessage::NewAddress(message), NLM_F_ACK | NLM_F_CREATE | NLM_F_REPLACE).map(drop)
 }
 
@@ -75,9 +77,9 @@ fn describe(address: IpAddr, link: u32) -> AddressMessage {
 /// Decodes only two attributes. `LinkMessage` decodes dozens, and fails if a newer kernel has changed one.
 fn link(message: &[u8]) -> Option<Link> {
     let header = LinkHeader::parse(message).ok()?;
-    let attributes = message.get(header.buffer_len()..)?;
+    let attributes = message.get(LINK_HEADER_BYTES..)?;
     let value = |kind| {
-        let found = NlasIterator::new(attributes).map_while(Result::ok).find(|found| found.kind() == kind)?;
+        let found = NlasIterator::new(attributes).ok()?.find(|found| found.kind_bare() == kind)?;
         Some(found.value().to_vec())
     };
     let mac = value(libc::IFLA_ADDRESS).filter(|_| header.link_layer_type == LinkLayerType::Ether);
@@ -111,9 +113,8 @@ fn request(message: RouteNetlinkMessage, flags: u16) -> io::Result<Vec<Vec<u8>>>
     socket.set_read_timeout(Some(RESPONSE_LIMIT))?;
     let mut message = NetlinkMessage::from(message);
     message.header.flags = NLM_F_REQUEST | flags;
-    message.finalize();
-    let mut datagram = vec![0; message.buffer_len()];
-    message.serialize(&mut datagram);
+    let mut datagram = Vec::new();
+    message.emit(&mut datagram).map_err(io::Error::other)?;
     socket.send(&datagram)?;
 
     let mut bodies = Vec::new();
@@ -122,12 +123,13 @@ fn request(message: RouteNetlinkMessage, flags: u16) -> io::Result<Vec<Vec<u8>>>
         let length = socket.read(&mut datagram)?;
         let mut rest = &datagram[..length];
         while !rest.is_empty() {
-            let response = NetlinkBuffer::new_checked(rest).map_err(io::Error::other)?;
+            let response = NetlinkBuffer::new(rest).map_err(io::Error::other)?;
             // Both start with a negated error number, or with 0.
-            if matches!(response.message_type(), NLMSG_DONE | NLMSG_ERROR) {
-                return match ErrorBuffer::new_checked(response.payload()).map_err(io::Error::other)?.code() {
-                    None => Ok(bodies),
-                    Some(code) => Err(io::Error::from_raw_os_error(code.get().saturating_neg())),
+            if matches!(response.message_type().into(), libc::NLMSG_DONE | libc::NLMSG_ERROR) {
+                let code = response.payload().first_chunk().ok_or(io::ErrorKind::InvalidData)?;
+                return match i32::from_ne_bytes(*code) {
+                    0 => Ok(bodies),
+                    code => Err(io::Error::from_raw_os_error(code.saturating_neg())),
                 };
             }
             bodies.push(response.payload().to_vec());

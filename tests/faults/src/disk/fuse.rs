@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use fuser::{
-    BsdFileFlags, Errno, FileAttr, FileHandle, FileType, FopenFlags, Generation, INodeNo, LockOwner,
-    OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyEmpty, ReplyEntry,
-    ReplyOpen, ReplyStatfs, ReplyWrite, Request, TimeOrNow, WriteFlags,
+    Errno, FileAttr, FileHandle, FileType, FopenFlags, Generation, INodeNo, LockOwner, Mode, OpenFlags,
+    Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen,
+    ReplyStatfs, ReplyWrite, Request, SecurityContext, SetAttr, WriteFlags,
 };
 use net::sim::Random;
 
@@ -184,8 +184,8 @@ fn kind(is_directory: bool) -> FileType {
     if is_directory { FileType::Directory } else { FileType::RegularFile }
 }
 
-fn permissions(mode: u32, umask: u32) -> u16 {
-    (mode & !umask & 0o777) as u16
+fn permissions(mode: Mode, umask: Mode) -> u16 {
+    mode.difference(umask).bits() & 0o777
 }
 
 impl fuser::Filesystem for FileSystem {
@@ -216,23 +216,13 @@ impl fuser::Filesystem for FileSystem {
         &self,
         _: &Request,
         inode: INodeNo,
-        mode: Option<u32>,
-        _: Option<u32>,
-        _: Option<u32>,
-        size: Option<u64>,
-        _: Option<TimeOrNow>,
-        _: Option<TimeOrNow>,
-        _: Option<SystemTime>,
+        SetAttr { mode, size, .. }: SetAttr,
         _: Option<FileHandle>,
-        _: Option<SystemTime>,
-        _: Option<SystemTime>,
-        _: Option<SystemTime>,
-        _: Option<BsdFileFlags>,
         _: bool,
         reply: ReplyAttr,
     ) {
         let changed = self.attributes(inode, |disk, id| {
-            mode.into_iter().for_each(|mode| disk.inode(id).mode = permissions(mode, 0));
+            mode.into_iter().for_each(|mode| disk.inode(id).mode = permissions(mode, Mode::empty()));
             size.map_or(Ok(()), |size| disk.set_length(id, size as usize)).map(|()| id)
         });
         answer!(reply, changed, changed => reply.attr(&CACHED, &changed));
@@ -243,9 +233,10 @@ impl fuser::Filesystem for FileSystem {
         _: &Request,
         parent: INodeNo,
         name: &OsStr,
-        mode: u32,
-        umask: u32,
+        mode: Mode,
+        umask: Mode,
         _: Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
         let created =
@@ -258,11 +249,12 @@ impl fuser::Filesystem for FileSystem {
         _: &Request,
         parent: INodeNo,
         name: &OsStr,
-        mode: u32,
-        umask: u32,
-        _: i32,
+        mode: Mode,
+        umask: Mode,
+        _: OpenFlags,
         _: bool,
         _: Owner,
+        _: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
         let created =

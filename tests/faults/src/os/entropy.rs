@@ -25,7 +25,7 @@ struct Methods {
 
 unsafe extern "C" {
     /// The name has the version of `aws-lc-sys`. After an update, compare [`Methods`] with the header.
-    #[link_name = "aws_lc_0_47_0_override_entropy_source_method_FOR_TESTING"]
+    #[link_name = "aws_lc_0_48_0_override_entropy_source_method_FOR_TESTING"]
     safe fn override_entropy_source(methods: &'static Methods);
 }
 

@@ -125,7 +125,8 @@ impl MarkPaidInput {
 
 /// Returns the last millisecond of a day, so that a payment comes after an order of the same day.
 fn end_of(day: &str, zone: &TimeZone) -> Option<Timestamp> {
-    let next = day.parse::<jiff::civil::Date>().ok()?.tomorrow().ok()?.to_zoned(zone.clone()).ok()?;
+    let next =
+        day.parse::<jiff::civil::Date>().ok()?.tomorrow().ok()?.to_zoned_datetime(zone.clone()).ok()?;
     u64::try_from(next.timestamp().as_millisecond() - 1).ok().map(Timestamp::from_millis)
 }
 

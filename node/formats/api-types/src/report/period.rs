@@ -63,7 +63,7 @@ impl Days {
         let now = jiff::Timestamp::from_millisecond(now.millis().cast_signed()).unwrap_or_default();
         let (first, last) = first_and_last(from, to, month, zone.to_datetime(now).date())?;
         let start = |day: Date| {
-            let millis = day.to_zoned(zone.clone()).ok()?.timestamp().as_millisecond();
+            let millis = day.to_zoned_datetime(zone.clone()).ok()?.timestamp().as_millisecond();
             Some(Timestamp::from_millis(u64::try_from(millis).unwrap_or(0)))
         };
         let days = std::iter::successors(Some(first), |day| day.tomorrow().ok());

@@ -42,7 +42,8 @@ async fn screen(page: &Page, id: Option<GiftCardId>, form: Option<&Form>) -> Res
 fn body(page: &Page, form: &Form) -> Result<Value, Problem> {
     let (mut body, day) = (form.json()?, form.text("_last_day"));
     if !day.is_empty() {
-        let end = day.parse::<Date>().and_then(|day| day.tomorrow()?.to_zoned(page.zone.clone())).ok();
+        let end =
+            day.parse::<Date>().and_then(|day| day.tomorrow()?.to_zoned_datetime(page.zone.clone())).ok();
         let end = end
             .and_then(|end| u64::try_from(end.timestamp().as_millisecond()).ok())
             .map(Timestamp::from_millis);

@@ -68,7 +68,7 @@ fn start_of(
     shift: fn(Date) -> Result<Date, jiff::Error>,
 ) -> Result<Option<Timestamp>, Problem> {
     let Some(text) = page.parameter(parameter) else { return Ok(None) };
-    let start = text.parse().and_then(shift).and_then(|day| day.to_zoned(page.zone.clone()));
+    let start = text.parse().and_then(shift).and_then(|day| day.to_zoned_datetime(page.zone.clone()));
     let start = start.map_err(|_| Problem::new(Code::InvalidParameter, "enter a date"))?;
     Ok(Some(Timestamp::from_millis(start.timestamp().as_millisecond().try_into().unwrap_or(0))))
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use minijinja::value::{Kwargs, Serde, Value};
 use minijinja::{Environment, Error, ErrorKind, State};
 use serde_json::json;
@@ -209,12 +209,12 @@ fn figure(state: &State, value: f64) -> Result<String, Error> {
     Ok(if language(state)? == Language::GERMAN { text.replace('.', ",") } else { text })
 }
 
-pub(super) fn in_zone(reader: &Reader, time: Timestamp) -> Zoned {
+pub(super) fn in_zone(reader: &Reader, time: Timestamp) -> ZonedDateTime {
     let time = jiff::Timestamp::from_millisecond(time.millis().cast_signed()).unwrap_or(jiff::Timestamp::MAX);
-    time.to_zoned(reader.page.zone.clone())
+    time.to_zoned_datetime(reader.page.zone.clone())
 }
 
-fn zoned(reader: &Reader, time: &str) -> Result<Zoned, Error> {
+fn zoned(reader: &Reader, time: &str) -> Result<ZonedDateTime, Error> {
     Ok(in_zone(reader, time.parse().map_err(invalid)?))
 }
 

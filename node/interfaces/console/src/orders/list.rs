@@ -26,7 +26,7 @@ pub(super) fn query(page: &Page, own: &[&str]) -> Result<OrdersQuery, Problem> {
     let invalid = |detail: Detail| Problem::new(Code::InvalidParameter, detail);
     let midnight = |text: &str, is_end: bool| {
         let day = text.parse::<Date>().and_then(|day| if is_end { day.tomorrow() } else { Ok(day) });
-        let start = day.and_then(|day| day.to_zoned(page.zone.clone()));
+        let start = day.and_then(|day| day.to_zoned_datetime(page.zone.clone()));
         let start = start.map_err(|_| invalid(detail!("{text:?} is not a date", text)))?;
         Ok::<_, Problem>(Timestamp::from_millis(start.timestamp().as_millisecond().max(0).cast_unsigned()))
     };

@@ -105,6 +105,10 @@ impl Availability {
     pub fn date(self, visit: &Visit, pattern: &str) -> Option<String> {
         let Self::PreOrder(at) = self else { return None };
         let at = jiff::Timestamp::from_millisecond(at.millis().cast_signed()).ok()?;
-        Some(at.to_zoned(time_zone(visit.settings.time_zone.as_deref())).strftime(pattern).to_string())
+        Some(
+            at.to_zoned_datetime(time_zone(visit.settings.time_zone.as_deref()))
+                .strftime(pattern)
+                .to_string(),
+        )
     }
 }

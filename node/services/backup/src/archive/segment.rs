@@ -28,7 +28,7 @@ pub(super) struct Segment {
 
 impl Segment {
     pub(super) fn encode(&self) -> Vec<u8> {
-        let entries = lz4_flex::compress_prepend_size(&ArchivedEntry::encode_all(&self.entries));
+        let entries = lz4_flex::block::compress_prepend_size(&ArchivedEntry::encode_all(&self.entries));
         let digest = self.digest.unwrap_or(0).to_be_bytes();
         [&[u8::from(self.digest.is_some())][..], &digest, &encode_hashes(&self.images), &entries].concat()
     }
@@ -37,7 +37,7 @@ impl Segment {
         let (has_digest, rest) = bytes.split_first()?;
         let (digest, mut rest) = rest.split_first_chunk()?;
         let images = decode_hashes(|length| rest.split_off(..length).map(<[u8]>::to_vec).ok_or(())).ok()?;
-        let entries = lz4_flex::decompress_size_prepended(rest).ok()?;
+        let entries = lz4_flex::block::decompress_size_prepended(rest).ok()?;
         Some(Segment {
             digest: (*has_digest == 1).then(|| u128::from_be_bytes(*digest)),
             images,

@@ -93,7 +93,7 @@ pub fn agreed(own: NodeId, readings: &[Reading], voters: &BTreeSet<NodeId>) -> V
 #[cfg(test)]
 mod tests {
     use rand::rngs::StdRng;
-    use rand::{Rng, SeedableRng};
+    use rand::{RngExt, SeedableRng};
 
     use super::{Comparison, Reading, SAME_TIME_MS, agreed, compare};
 

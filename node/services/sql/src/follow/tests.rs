@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rusqlite::Connection;
 use shop::actor::Caller;
 use shop::catalog::{Backorder, Content, DeleteProduct, Products, SkuRecord, Skus, Status, UpdateProduct};

@@ -1,6 +1,6 @@
 //! Draws orders, and the commands of their histories.
 
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use serde_json::{from_value, json};
@@ -32,7 +32,7 @@ pub fn observe(report: Report) -> Command {
 
 pub fn place(desk: &mut Desk, random: &mut StdRng) -> OrderId {
     let count = random.random_range(1..=4);
-    let skus: Vec<_> = SKUS.choose_multiple(random, count).copied().collect();
+    let skus: Vec<_> = SKUS.sample(random, count).copied().collect();
     let lines: Vec<_> = skus.into_iter().map(|sku| (sku, random.random_range(1..=4))).collect();
     let mut order = order_to(PLACES.choose(random).unwrap(), &lines);
     order.payment =

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use shop::VERSIONS;
 use shop::ids::{OrderId, PaymentId};
 use shop::invoice::testing::settings;

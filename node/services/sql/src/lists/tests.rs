@@ -2,7 +2,7 @@ use std::cell::RefCell;
 
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rusqlite::Connection;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -239,7 +239,7 @@ async fn any_mix_of_filters_gives_the_orders_that_match() {
         for round in 0..120 {
             let sort = ["created_at", "-created_at", "-number", "total", "-total"][round % 5];
             let (mut parameters, mut expected) = (json!({"sort": sort}), all.iter().collect::<Vec<_>>());
-            for (filter, accepts) in filters.choose_multiple(&mut random, round % 4) {
+            for (filter, accepts) in filters.sample(&mut random, round % 4) {
                 if filter.get("q").is_none() || parameters.get("q").is_none() {
                     parameters.as_object_mut().unwrap().extend(filter.as_object().unwrap().clone());
                     expected.retain(|order| accepts(order));

@@ -38,7 +38,7 @@ const MAX_HELD: usize = 100_000;
 type Stored = [i64; 12];
 const MAX_SIZE: i64 = 1 << 30;
 
-type Key = SmallVec<[u8; 32]>;
+type Key = SmallVec<u8, 32>;
 
 /// What entries add to the stored sums.
 pub(crate) struct Changes {
@@ -90,8 +90,8 @@ impl Changes {
         for (part, items) in parts {
             part.split(figures, items, |currency, name, figures| {
                 let mut key = first_key(part, self.day.start.max(0).cast_unsigned());
-                key.extend_from_slice(&currency);
-                key.extend_from_slice(name);
+                key.extend(currency);
+                key.extend(name);
                 let size = figures.iter().map(|figure| (figure.unsigned_abs() >> 32).cast_signed()).max();
                 let values = [1, size.unwrap_or(0)].into_iter().chain(figures);
                 add_times(
@@ -141,8 +141,9 @@ fn first_key(part: Part, millis: u64) -> Key {
 }
 
 fn day_of(millis: i64, zone: &TimeZone) -> Option<Range<i64>> {
-    let start =
-        |date: jiff::civil::Date| Some(date.to_zoned(zone.clone()).ok()?.timestamp().as_millisecond());
+    let start = |date: jiff::civil::Date| {
+        Some(date.to_zoned_datetime(zone.clone()).ok()?.timestamp().as_millisecond())
+    };
     let date = zone.to_datetime(jiff::Timestamp::from_millisecond(millis).ok()?).date();
     Some(start(date)?..start(date.tomorrow().ok()?)?)
 }

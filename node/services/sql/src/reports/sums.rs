@@ -79,12 +79,12 @@ pub(super) struct Item<'a> {
 }
 
 /// A product's id is stored inline, which saves a cache miss for each item.
-pub(super) type Key = SmallVec<[u8; 16]>;
+pub(super) type Key = SmallVec<u8, 16>;
 
 pub(super) struct Sum {
     pub figures: Figures,
     /// One of the orders that were summed.
-    pub order_id: SmallVec<[u8; 32]>,
+    pub order_id: SmallVec<u8, 32>,
 }
 
 pub(super) type Sums = HashMap<Key, Sum, RandomState>;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 use shop::{Detail, Timestamp, detail};
@@ -19,7 +19,7 @@ pub(in crate::kit) enum Bound {
 
 impl Bound {
     /// Returns the day that starts or ends at exactly this time.
-    pub fn day(self, time: &Zoned) -> Option<Date> {
+    pub fn day(self, time: &ZonedDateTime) -> Option<Date> {
         let day = time.start_of_day().ok().filter(|start| start == time)?.date();
         match self {
             Bound::Start => Some(day),
@@ -52,6 +52,6 @@ pub(super) fn read(text: &str, bound: Bound, zone: &TimeZone) -> Result<Timestam
 
 pub(super) fn write(stored: &str, bound: Bound, zone: &TimeZone) -> String {
     let Ok(time) = stored.parse::<jiff::Timestamp>() else { return String::new() };
-    let time = time.to_zoned(zone.clone());
+    let time = time.to_zoned_datetime(zone.clone());
     bound.day(&time).map_or_else(|| time.strftime("%Y-%m-%dT%H:%M").to_string(), |day| day.to_string())
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raft::Electorate;
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use tokio::time::Instant;
 
 use super::{Ballot, Claim, Claimant, HOLD, KERNEL_DELAY, PROMISE, ROUND_LIMIT, Voter};
