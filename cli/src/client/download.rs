@@ -83,7 +83,7 @@ impl Client {
             .and_then(Result::ok)
             .unwrap_or_default();
         let request = format!("{} {}", target.method, response.url().path());
-        let body = String::from_utf8_lossy(&body).into_owned();
+        let body = String::from_utf8_lossy_owned(body);
         Box::new(Refusal::read(request, response.status().as_u16(), body, id, None))
     }
 }

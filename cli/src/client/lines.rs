@@ -42,7 +42,7 @@ impl Client {
             return Ok(());
         }
         let request = format!("{} {}", target.method, response.url().path());
-        let body = String::from_utf8_lossy(&pending).into_owned();
+        let body = String::from_utf8_lossy_owned(pending);
         Err(Failure::Refused(Box::new(Refusal::read(request, status.as_u16(), body, None, None))))
     }
 

@@ -193,7 +193,7 @@ pub async fn send(
             .map_err(|_| Failure::Unreadable("the response is not valid UTF-8".into()))?;
         return Ok(Seen::Answer(Answer { body, ..answer }));
     }
-    let body = String::from_utf8_lossy(&body).into_owned();
+    let body = String::from_utf8_lossy_owned(body);
     Ok(Seen::Refused(Refusal::read(shown, status.as_u16(), body, request_id, retry_after)))
 }
 

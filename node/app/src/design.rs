@@ -136,7 +136,7 @@ pub async fn roll_back(call: &Call, expected: Option<u64>) -> Changed {
 pub fn preview(call: &Call, path: &str) -> Result<ThemePreview, Problem> {
     let (expires_at, base) = (preview_expiry(call)?, call.app.public_base.trim_end_matches('/'));
     let mut checks = Checks::new();
-    let path = read_url(&mut checks, "/path", path.strip_prefix(base).unwrap_or(path), &[]);
+    let path = read_url(&mut checks, "/path", path.trim_prefix(base), &[]);
     if !checks.is_clean() {
         return Err(Problem::at(
             Code::InvalidValue,

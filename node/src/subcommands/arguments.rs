@@ -93,7 +93,7 @@ pub fn parse_domain(text: &str) -> Result<Url, String> {
         return Err("the shop serves HTTPS: omit http://".to_owned());
     }
     let wrong = || "expected only a host name, such as shop.example".to_owned();
-    let host = text.strip_prefix("https://").unwrap_or(&text).trim_end_matches('/').trim_end_matches('.');
+    let host = text.trim_prefix("https://").trim_end_matches('/').trim_end_matches('.');
     let url = Url::parse(&format!("https://{host}")).map_err(|_| wrong())?;
     let name = url.domain().ok_or("a certificate needs a host name, not an IP address")?;
     // RFC 1123, section 2.1. The parser has converted an international name to ASCII.

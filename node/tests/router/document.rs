@@ -44,7 +44,7 @@ async fn every_reference_leads_somewhere_and_ids_are_unique() {
     collect(&document, &mut references);
     assert!(!references.is_empty());
     for reference in references {
-        let pointer = reference.strip_prefix('#').unwrap_or(&reference);
+        let pointer = reference.trim_prefix('#');
         assert!(document.pointer(pointer).is_some(), "{reference}");
     }
     let mut ids = BTreeSet::new();

@@ -26,7 +26,7 @@ fn ctl(dev: &Dev, arguments: &[&str]) -> Result<String> {
 
 fn peak_memory(pid: u32) -> Result<u64> {
     let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
-    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
+    let peak = status.lines().find_map(|line| line.strip_circumfix("VmHWM:", "kB"));
     Ok(peak.context("no VmHWM")?.trim().parse::<u64>()? * 1024)
 }
 

@@ -9,7 +9,7 @@ pub fn steps(steps: &[TimelineStepView]) -> Table {
     let mut table = Table::new(&["INDEX", "TIME", "SEQ", "EVENT", "ACTOR", "DETAIL"]);
     for step in steps {
         for event in &step.events {
-            let kind = event.kind.strip_prefix("shopnode.").unwrap_or(&event.kind);
+            let kind = event.kind.trim_prefix("shopnode.");
             table.row(vec![
                 Cell::number(step.index),
                 Cell::time(step.at),

@@ -92,7 +92,7 @@ pub async fn end_of_feed(context: &Context, target: &Target) -> Result<u64, Fail
 
 /// Returns an event as one line. Its columns have fixed widths, because the next events are not known yet.
 fn line(event: &CloudEvent) -> String {
-    let kind = event.kind.strip_prefix("shopnode.").unwrap_or(&event.kind);
+    let kind = event.kind.trim_prefix("shopnode.");
     let text = format!(
         "{:>8}  {}  {kind:<26}  {}  {}",
         event.seq,

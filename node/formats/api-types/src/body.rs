@@ -66,7 +66,7 @@ fn place(code: Code, error: &Error, path: &Path) -> Rejection {
     {
         detail.truncate(end);
     }
-    let keyed = match detail.strip_prefix("missing field `").and_then(|rest| rest.strip_suffix('`')) {
+    let keyed = match detail.strip_circumfix("missing field `", '`') {
         Some(missing) => detail!("missing field `{missing}`", missing),
         None => read_refusal(&detail),
     };

@@ -63,7 +63,7 @@ pub fn if_match(header: Option<&str>) -> Result<IfMatch, Rejection> {
 
 /// Returns the revision in a tag of this shop.
 fn revision(tag: &str) -> Option<u64> {
-    let revision = tag.strip_prefix("\"r")?.strip_suffix('"')?;
+    let revision = tag.strip_circumfix("\"r", '"')?;
     revision.bytes().all(|byte| byte.is_ascii_digit()).then(|| revision.parse().ok())?
 }
 

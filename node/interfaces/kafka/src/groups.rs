@@ -40,7 +40,7 @@ pub fn code(outcome: Outcome<()>) -> i16 {
 }
 
 pub fn check_name(group: &str) -> Outcome<()> {
-    (1..=MAX_NAME_BYTES).contains(&group.len()).then_some(()).ok_or(ResponseError::InvalidGroupId)
+    (1..=MAX_NAME_BYTES).contains(&group.len()).ok_or(ResponseError::InvalidGroupId)
 }
 
 impl Broker {

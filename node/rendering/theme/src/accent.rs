@@ -25,7 +25,7 @@ impl fmt::Display for Accent {
 impl Accent {
     /// Reads six hexadecimal digits, with or without `#`.
     pub fn parse(text: &str) -> Option<Self> {
-        let digits = text.strip_prefix('#').unwrap_or(text);
+        let digits = text.trim_prefix('#');
         let is_colour = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
         let [_, red, green, blue] = u32::from_str_radix(digits, 16).ok().filter(|_| is_colour)?.to_be_bytes();
         Some(Self([red, green, blue]))

@@ -201,7 +201,7 @@ fn tidy(code: &mut String) {
 
 fn require(holds: bool, otherwise: &str) -> Result<(), CallError> {
     let code = codes::MALFORMED_ANSWER;
-    holds.then_some(()).ok_or_else(|| CallError::Unknown {
+    holds.ok_or_else(|| CallError::Unknown {
         code: code.to_owned(),
         detail: format!("the response {otherwise}"),
     })

@@ -146,9 +146,7 @@ impl LiveRate {
 }
 
 fn require(is_met: bool, field: &str, expected: &str) -> Result<(), InvalidAdvice> {
-    is_met
-        .then_some(())
-        .ok_or_else(|| InvalidAdvice { field: field.to_owned(), expected: expected.to_owned() })
+    is_met.ok_or_else(|| InvalidAdvice { field: field.to_owned(), expected: expected.to_owned() })
 }
 
 /// Pages escape the text anyway. A tag is rejected because shoppers would see it, while `< 2 kg` is meant as it stands.

@@ -23,8 +23,8 @@ pub enum NotText {
 pub fn saved_text(bytes: &[u8]) -> Result<Cow<'_, str>, NotText> {
     match bytes {
         [0xef, 0xbb, 0xbf, rest @ ..] => utf8(rest).map(Cow::Borrowed),
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes).map(Cow::Owned),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes).map(Cow::Owned),
+        [0xff, 0xfe, rest @ ..] => String::from_utf16le(rest).map(Cow::Owned).map_err(|_| NotText::Torn),
+        [0xfe, 0xff, rest @ ..] => String::from_utf16be(rest).map(Cow::Owned).map_err(|_| NotText::Torn),
         _ => utf8(bytes).map(Cow::Borrowed),
     }
 }
@@ -35,12 +35,6 @@ fn utf8(bytes: &[u8]) -> Result<&str, NotText> {
         return Err(NotText::Zeros { line: line_at(at) });
     }
     std::str::from_utf8(bytes).map_err(|error| NotText::Bytes { line: line_at(error.valid_up_to()) })
-}
-
-fn utf16(bytes: &[u8], unit: impl Fn([u8; 2]) -> u16) -> Result<String, NotText> {
-    let (pairs, rest) = bytes.as_chunks::<2>();
-    let text = String::from_utf16(&pairs.iter().map(|pair| unit(*pair)).collect::<Vec<_>>());
-    text.ok().filter(|_| rest.is_empty()).ok_or(NotText::Torn)
 }
 
 /// Returns a hint about a typographic character on a line, from 1, at which a parser failed; empty if the line has

@@ -220,7 +220,7 @@ fn read_british(
     typed: &str,
     plain: impl Fn(&str) -> String,
 ) -> Result<(String, Extent), &'static str> {
-    let typed = typed.strip_prefix("GB-").unwrap_or(typed);
+    let typed = typed.trim_prefix("GB-");
     if let Some((first, last)) = typed.split_once('-') {
         return read_range(country, plain(first), plain(last));
     }

@@ -81,7 +81,7 @@ pub fn matches(patterns: &[String], topic: &str, kind: &str) -> bool {
 
 /// Returns `order.placed` for `shopnode.order.placed.v1`, and `None` for a partner's type.
 pub fn short_type(kind: &str) -> Option<&str> {
-    kind.strip_prefix("shopnode.")?.strip_suffix(".v1")
+    kind.strip_circumfix("shopnode.", ".v1")
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -16,7 +16,7 @@ impl Usage {
     pub fn sample(&mut self, pid: u32) -> Result<()> {
         let status =
             std::fs::read_to_string(format!("/proc/{pid}/status")).context("the spared node has ended")?;
-        let resident = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"));
+        let resident = status.lines().find_map(|line| line.strip_circumfix("VmRSS:", "kB"));
         self.memory_mb.push(resident.context("the spared node has ended")?.trim().parse::<u64>()? / 1_024);
         self.descriptors.push(std::fs::read_dir(format!("/proc/{pid}/fd"))?.count() as u64);
         Ok(())

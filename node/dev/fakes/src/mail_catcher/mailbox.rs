@@ -98,7 +98,7 @@ fn decode_words(text: &str) -> String {
 
 /// Decodes `=?utf-8?b?…?=` or `=?utf-8?q?…?=`. Other character sets stay as they are.
 fn decode_word(word: &str) -> Option<String> {
-    let inner = word.strip_prefix("=?")?.strip_suffix("?=")?;
+    let inner = word.strip_circumfix("=?", "?=")?;
     let mut parts = inner.splitn(3, '?');
     let (charset, encoding, text) = (parts.next()?, parts.next()?, parts.next()?);
     if !charset.eq_ignore_ascii_case("utf-8") {

@@ -76,7 +76,7 @@ impl Form {
             self.0.iter().map(|(name, _)| name).filter(|name| name.starts_with(&prefix)).cloned().collect();
         let mut metadata = Metadata::new();
         for name in names {
-            let key = name.strip_prefix(&prefix).and_then(|rest| rest.strip_suffix(']'));
+            let key = name.strip_circumfix(&prefix, ']');
             let value = self.take(&name).unwrap_or_default();
             let fits = value.chars().count() <= MAX_METADATA_CHARS && metadata.len() < MAX_METADATA;
             match key {

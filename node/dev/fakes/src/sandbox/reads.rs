@@ -139,7 +139,7 @@ pub(super) async fn search(
         let limit = limit(&mut form)?;
         form.finish()?;
         // The search supports only the query that the shop needs: metadata['key']:'value'.
-        let parts = text.strip_prefix("metadata['").and_then(|rest| rest.strip_suffix('\''));
+        let parts = text.strip_circumfix("metadata['", '\'');
         let (key, value) = parts
             .and_then(|rest| rest.split_once("']:'"))
             .ok_or_else(|| Refusal::parameter("query", "parameter_invalid"))?;

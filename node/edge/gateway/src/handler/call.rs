@@ -122,7 +122,7 @@ impl Call {
     /// `forbidden`.
     pub fn require(&self, scope: Scope) -> Result<(), Problem> {
         let lacking = || Problem::new(Code::Forbidden, format!("these credentials lack the scope {scope}"));
-        self.principal.has(scope).then_some(()).ok_or_else(lacking)
+        self.principal.has(scope).ok_or_else(lacking)
     }
 
     /// Returns the call as if the request had this header. A page gets from a cookie or a form what a client sends there.

@@ -41,7 +41,7 @@ impl<T: DeserializeOwned> Query<T> {
             Ok(axum::extract::Query(value)) => Ok(Self(value)),
             Err(rejection) => {
                 let text = rejection.body_text();
-                let detail = text.strip_prefix("Failed to deserialize query string: ").unwrap_or(&text);
+                let detail = text.trim_prefix("Failed to deserialize query string: ");
                 Err(Problem::new(Code::InvalidParameter, detail))
             }
         }

@@ -45,7 +45,7 @@ static CLEANER: LazyLock<Builder<'static>> = LazyLock::new(|| {
 
 /// Older embed codes have no scheme, or `http`.
 pub(super) fn with_https(url: &str) -> String {
-    let rest = url.strip_prefix("http:").unwrap_or(url).strip_prefix("//");
+    let rest = url.trim_prefix("http:").strip_prefix("//");
     rest.map_or_else(|| url.to_owned(), |rest| format!("https://{rest}"))
 }
 

@@ -134,7 +134,7 @@ fn is_html(text: &str) -> bool {
 
 /// Returns whether the text behind a `<` starts or ends one of these elements.
 fn is_one_of(names: &[&str], rest: &str) -> bool {
-    let rest = rest.strip_prefix('/').unwrap_or(rest);
+    let rest = rest.trim_prefix('/');
     let name = rest.split_once(|c: char| c.is_ascii_whitespace() || c == '/' || c == '>');
     name.is_some_and(|(name, _)| names.iter().any(|known| known.eq_ignore_ascii_case(name)))
 }

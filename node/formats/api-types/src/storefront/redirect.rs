@@ -135,7 +135,7 @@ fn follow(
     for _ in 0..=MAX_HOPS {
         let target = changes.get(&key).cloned().map_or_else(|| redirect(state, &key), Ok)?;
         let Some(Target { url }) = target else { return Ok(None) };
-        let path = url.strip_prefix(base).unwrap_or(&url);
+        let path = url.trim_prefix(base);
         if !path.starts_with('/') {
             return Ok(None);
         }

@@ -388,7 +388,7 @@ impl<'a> Row<'a> {
     /// Returns the SKU as it is written. Spreadsheets write an apostrophe before a number that is meant as text.
     pub(super) fn sku(&self) -> &'a str {
         let text = self.marked(Column::VariantSku);
-        text.strip_prefix('\'').unwrap_or(text)
+        text.trim_prefix('\'')
     }
 
     /// Returns whether the row repeats the header, as in files that were joined.

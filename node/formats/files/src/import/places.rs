@@ -25,7 +25,7 @@ impl Places {
     /// Returns the row and the column of an error in the product, or in a command with this product alone.
     pub fn of(&self, rejection: &Rejection) -> (u32, &'static str) {
         let Some(first) = rejection.errors.first() else { return (self.line, "") };
-        let pointer = first.pointer.strip_prefix("/products/0").unwrap_or(&first.pointer);
+        let pointer = first.pointer.trim_prefix("/products/0");
         self.at(pointer)
     }
 

@@ -74,7 +74,7 @@ pub fn grams(typed: &str, default: WeightUnit, sign: Decimal) -> Result<u32, Det
 fn split(text: &str) -> (&str, &str, &str) {
     let (number, rest) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
     let (name, rest) = rest.split_at(rest.find(|c: char| !c.is_alphabetic()).unwrap_or(rest.len()));
-    (number.trim(), name, rest.strip_prefix('.').unwrap_or(rest).trim())
+    (number.trim(), name, rest.trim_prefix('.').trim())
 }
 
 /// Writes a weight without its unit, with the fewest decimals that give the same grams.

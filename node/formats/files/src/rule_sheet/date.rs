@@ -170,7 +170,7 @@ fn clock_and_offset(text: &str) -> Option<(String, Option<String>)> {
 fn split(text: &str) -> (&str, &str) {
     let Some((before, _)) = text.split_once(':') else { return (text, "") };
     let (date, time) = text.split_at(before.trim_end_matches(|c: char| c.is_ascii_digit()).len());
-    (date.strip_suffix(['t', 'T']).unwrap_or(date), time)
+    (date.trim_suffix(['t', 'T']), time)
 }
 
 fn parts(date: &str) -> Vec<&str> {

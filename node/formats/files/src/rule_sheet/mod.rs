@@ -170,9 +170,8 @@ fn object(columns: &[Option<&Column>], record: &StringRecord, dates: &mut Dates)
             .copied()
             .flatten()
             .ok_or(": a cell has no column header: check for an unquoted comma")?;
-        let value = kind
-            .read(text.strip_prefix('\'').unwrap_or(text), dates)
-            .map_err(|error| format!(", column {name}: {error}"))?;
+        let value =
+            kind.read(text.trim_prefix('\''), dates).map_err(|error| format!(", column {name}: {error}"))?;
         put(&mut object, pointer, value);
     }
     Ok(object)

@@ -50,7 +50,7 @@ pub async fn save(page: Page, form: Form) -> Response {
     let saved = async {
         let (mut patch, mut renamed) = (RedirectsPatch::default(), Vec::new());
         for change in form.changes()? {
-            let name = change.name.strip_prefix('_').unwrap_or(change.name);
+            let name = change.name.trim_prefix('_');
             let path = name.replace("~1", "/").replace("~0", "~");
             if !form.text(&format!("_{name}")).is_empty() {
                 patch.0.insert(path, None);

@@ -1,6 +1,7 @@
 //! Writes the operators that draw a page (ISO 32000-1, sections 8.5 and 9.4). `pdf_writer::Content` would spell most codes
 //! in octal, which leaves several times as much to compress.
 
+use core::fmt::NumBuffer;
 use std::io::Write;
 
 use super::subset::Subset;
@@ -60,12 +61,12 @@ pub fn draw(fonts: &Fonts, subsets: &[&Subset], page_height: f32, marks: &[Mark]
 
 /// Writes an operator behind its operands, which get at most three decimals. Formatting floats would take longer.
 fn operate(out: &mut Vec<u8>, operands: &[f32], operator: &str) {
-    let mut digits = itoa::Buffer::new();
+    let mut digits = NumBuffer::new();
     for operand in operands {
         let thousandths = (operand.abs() * 1000.0).round() as u32;
         out.extend((*operand < 0.0).then_some(b'-'));
-        out.extend(digits.format(thousandths / 1000).as_bytes());
-        let decimals = digits.format(1000 + thousandths % 1000)[1..].trim_end_matches('0');
+        out.extend((thousandths / 1000).format_into(&mut digits).as_bytes());
+        let decimals = (1000 + thousandths % 1000).format_into(&mut digits)[1..].trim_end_matches('0');
         out.extend((!decimals.is_empty()).then_some(b'.'));
         out.extend(decimals.as_bytes());
         out.push(b' ');

@@ -46,7 +46,7 @@ impl FromStr for BucketUrl {
         if !(3..=63).contains(&bucket.len()) || !inner || !ends || bucket.contains("..") {
             return Err(NotABucketUrl::Bucket);
         }
-        let key = key.strip_suffix('/').unwrap_or(key);
+        let key = key.trim_suffix('/');
         let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte);
         let segment = |part: &str| !part.is_empty() && part != "." && part != ".." && part.bytes().all(plain);
         if key.len() > MAX_KEY_BYTES || !(key.is_empty() || key.split('/').all(segment)) {

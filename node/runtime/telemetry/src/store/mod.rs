@@ -11,6 +11,7 @@ mod segments;
 #[cfg(test)]
 pub(crate) mod tests;
 
+use core::fmt::NumBuffer;
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, mpsc};
@@ -136,8 +137,8 @@ impl Store {
 
     /// Appends a record with these members of a JSON object, each of which has a comma before it.
     pub fn append(&self, kind: Kind, time_us: u64, members: &[u8]) {
-        let mut digits = itoa::Buffer::new();
-        let time = digits.format(time_us).as_bytes();
+        let mut digits = NumBuffer::new();
+        let time = time_us.format_into(&mut digits).as_bytes();
         let mut waiting = lock(&self.waiting[kind as usize]);
         let before = waiting.len();
         if before + members.len() > WAITING_BYTES {

@@ -63,7 +63,7 @@ impl Mail {
     /// Returns the message to send, with the same bytes every time.
     pub(super) fn message(&self, from: &Mailbox, reply_to: Option<&Mailbox>) -> Result<Message, MailError> {
         let to = address::read(&self.to).ok_or(refused("mail_address_invalid"))?;
-        let id = self.message_id.strip_prefix('<').and_then(|id| id.strip_suffix('>'));
+        let id = self.message_id.strip_circumfix('<', '>');
         let word = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'-' | b'_' | b'@');
         if !id.is_some_and(|id| (3..=250).contains(&id.len()) && id.bytes().all(word)) {
             return Err(refused("mail_message_id_invalid"));

@@ -118,6 +118,6 @@ impl Follower {
     fn check_room(&self) -> io::Result<()> {
         let full =
             || io::Error::new(io::ErrorKind::StorageFull, "the disk has less free space than its reserve");
-        (self.shared.replica.has_room)().then_some(()).ok_or_else(full)
+        (self.shared.replica.has_room)().ok_or_else(full)
     }
 }

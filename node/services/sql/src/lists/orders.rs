@@ -226,7 +226,7 @@ fn identify(db: &Connection, word: &str) -> Result<Vec<i64>, Error> {
     if let Ok(payment) = word.parse::<PaymentId>() {
         found.extend(rowids(db, "SELECT number FROM orders WHERE id = ?", &payment.order().to_string())?);
     }
-    let digits = word.strip_prefix('#').unwrap_or(word);
+    let digits = word.trim_prefix('#');
     // A leading zero belongs to a postal code.
     if !digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit()) {
         found.extend(rowids(db, "SELECT number FROM orders WHERE number = ?", digits)?);

@@ -16,12 +16,12 @@ pub(super) fn describe(route: Route, description: &Description, schemas: &mut Sc
     let mut operation = Operation::new();
     operation.operation_id = Some(snake_case(description.name));
     operation.tags = Some(vec![description.tag.to_owned()]);
-    let lines = description.text.iter().map(|line| line.strip_prefix(' ').unwrap_or(line));
+    let lines = description.text.iter().map(|line| line.trim_prefix(' '));
     let text = Vec::from_iter(lines).join("\n");
     let mut paragraphs = text.splitn(2, "\n\n").map(str::to_owned);
     (operation.summary, operation.description) = (paragraphs.next(), paragraphs.next());
 
-    let mut names = route.path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
+    let mut names = route.path.split('/').filter_map(|segment| segment.strip_circumfix('{', '}'));
     let mut in_path = |input: &InputDescription| {
         let parameter = ParameterBuilder::new().name(names.next().unwrap_or_default());
         let parameter = parameter.parameter_in(ParameterIn::Path).required(Required::True);

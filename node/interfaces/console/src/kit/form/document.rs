@@ -42,7 +42,7 @@ fn position(array: &Value, step: &str) -> Option<usize> {
 }
 
 fn member_name(step: &str) -> String {
-    unescaped(step.strip_prefix('=').unwrap_or(step))
+    unescaped(step.trim_prefix('='))
 }
 
 /// Returns the value of a field in a record.

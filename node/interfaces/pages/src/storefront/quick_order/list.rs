@@ -154,7 +154,7 @@ fn cells(line: &str, separator: char) -> Option<Vec<String>> {
 }
 
 fn unquoted(text: &str) -> String {
-    let inner = text.strip_prefix(['"', '“', '„']).and_then(|rest| rest.strip_suffix(['"', '”', '“']));
+    let inner = text.strip_circumfix(['"', '“', '„'], ['"', '”', '“']);
     inner.map_or_else(|| text.to_owned(), |inner| inner.trim().replace("\"\"", "\""))
 }
 

@@ -16,7 +16,7 @@ const HOSTS: &str = "/etc/hosts";
 
 /// Reads a configured name: a domain, or an address in brackets. `None` if it is neither.
 pub(super) fn read(written: &str) -> Option<ClientId> {
-    let literal = written.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
+    let literal = written.strip_circumfix('[', ']');
     match literal {
         Some(literal) => {
             let v6 = literal.strip_prefix("IPv6:").map(|address| address.parse().map(ClientId::Ipv6));
