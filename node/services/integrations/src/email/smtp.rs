@@ -229,7 +229,7 @@ impl Mailer {
         let message = mail.message(&self.from, self.reply_to.as_ref())?;
         let span = info_span!("mail_send", message_id = %mail.message_id);
         let is_asked = &AtomicBool::new(false);
-        let data = data(&message.formatted());
+        let data = message.formatted();
         let exchange = self.exchange(message.envelope(), &data, is_asked);
         match timeout(self.total_timeout, exchange.instrument(span)).await {
             Ok(Ok((session, handed_over))) => {
@@ -249,7 +249,7 @@ impl Mailer {
     async fn exchange(
         &self,
         envelope: &Envelope,
-        data: &str,
+        data: &[u8],
         is_asked: &AtomicBool,
     ) -> Result<(Session, Result<(), MailError>), MailError> {
         let freed = async {
@@ -342,33 +342,12 @@ async fn xoauth2(connection: &mut AsyncSmtpConnection, user: &str, tokens: &Toke
     reply.map(drop).map_err(failed)
 }
 
-/// Returns what follows `DATA`: the message with its leading dots doubled, and its end (RFC 5321, section 4.5.2).
-///
-/// The library writes the end separately. Nagle's algorithm then holds it back until the server's delayed acknowledgement.
-fn data(message: &[u8]) -> String {
-    // Bodies are encoded as ASCII, and headers are UTF-8, so nothing is lost.
-    // The strict check is much faster than the lossy one.
-    let text = match std::str::from_utf8(message) {
-        Ok(text) => std::borrow::Cow::Borrowed(text),
-        Err(_) => String::from_utf8_lossy(message),
-    };
-    let mut data = String::with_capacity(text.len() + 64);
-    // Base64 has no dots, so the search skips an attachment in one step.
-    for piece in text.split_inclusive('.') {
-        data.push_str(piece);
-        if piece.ends_with("\r\n.") {
-            data.push('.');
-        }
-    }
-    data + "\r\n.\r\n"
-}
-
 /// Sends one mail in an open session. The library's own method does not say which command the server refused.
 /// `is_asked` is set once the server starts to receive the message.
 async fn hand_over(
     connection: &mut AsyncSmtpConnection,
     envelope: &Envelope,
-    data: &str,
+    data: &[u8],
     is_asked: &AtomicBool,
 ) -> Result<(), MailError> {
     let parameters = parameters(envelope, connection.server_info())?;
@@ -380,7 +359,7 @@ async fn hand_over(
     }
     connection.command(Data).await.map_err(|error| classify(Stage::Message, &error))?;
     is_asked.store(true, Ordering::Relaxed);
-    connection.command(data).await.map_err(|error| match error.status() {
+    connection.message(data).await.map_err(|error| match error.status() {
         Some(_) => classify(Stage::Message, &error),
         None => MailError::Unanswered { code: UNANSWERED },
     })?;
