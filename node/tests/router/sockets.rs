@@ -391,6 +391,19 @@ async fn who_never_asks_does_not_keep_the_place_of_others() {
 }
 
 #[tokio::test]
+async fn the_preface_of_http_2_may_arrive_in_parts() {
+    let server = Server::start(|_| {}).await;
+    let mut client = server.connect().await;
+    for part in [&PREFACE[..20], &PREFACE[20..]] {
+        client.write_all(part).await.unwrap();
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    let mut frame = [0; 9];
+    client.read_exact(&mut frame).await.unwrap();
+    assert_eq!(frame[3], SETTINGS[3], "{}", frame.escape_ascii());
+}
+
+#[tokio::test]
 async fn who_asks_no_more_does_not_keep_the_place_of_others() {
     let change: fn(&mut Config) = |config| config.http.idle_timeout_ms = 300;
     let answer = who_falls_silent_goes(b"GET /livez HTTP/1.1\r\nHost: shop\r\n\r\n", change).await;

@@ -25,7 +25,9 @@ use super::idle::IdleTimer;
 /// field itself only gets that error.
 pub const REFUSED: &str = "shopnode-refused";
 
+/// The first line of HTTP/2's connection preface, and the length of all of it (RFC 9113, section 3.4).
 const HTTP2_PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n";
+const HTTP2_PREFACE_BYTES: usize = 24;
 const READ_BYTES: usize = 8 * 1024;
 /// How long, and for how many bytes, the guard reads on after the connection is closed. Without this the client may
 /// see a reset instead of the response.
@@ -63,6 +65,8 @@ enum State {
     },
     Sized(u64),
     Chunked(Chunks),
+    /// The library rejects a preface that it gets in parts.
+    Preface,
     Http2,
     /// The guard has rejected a head, or the body was malformed. It reads nothing more.
     Ended,
@@ -91,11 +95,13 @@ impl<T> HeadGuard<T> {
                     if self.inbox[..seen] != HTTP2_PREFACE[..seen] {
                         self.state = State::Head { scanned: 0 };
                     } else if seen == HTTP2_PREFACE.len() {
-                        self.state = State::Http2;
+                        self.state = State::Preface;
                     } else {
                         return;
                     }
                 }
+                State::Preface if self.inbox.len() < HTTP2_PREFACE_BYTES => return,
+                State::Preface => self.state = State::Http2,
                 State::Head { scanned } => {
                     let from = scanned.saturating_sub(3);
                     let Some(end) = head_end(&self.inbox[from..]) else {
