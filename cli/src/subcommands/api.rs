@@ -150,7 +150,7 @@ fn header(text: &str) -> Result<(HeaderName, HeaderValue), String> {
     if [HOST, CONTENT_LENGTH, TRANSFER_ENCODING].contains(&name) {
         return Err(format!("shopctl sets {name} itself"));
     }
-    Ok((name, HeaderValue::try_from(value.trim()).map_err(|error| error.to_string())?))
+    Ok((name, HeaderValue::from_bytes(value.trim().as_bytes()).map_err(|error| error.to_string())?))
 }
 
 /// Splits a path. The client appends the segments to the server's URL, so they cannot lead to another host.

@@ -88,6 +88,8 @@ async fn a_rule_is_tried_without_a_request() {
     assert_eq!(found["rules"][0]["name"], "bots");
     let found = harness.admin(&format!("{test}192.0.2.1"), &[], "").await.expect(200);
     assert_eq!(found["rules"], json!([]));
+    let other = test.replace("bot", "b%C3%A4r");
+    assert_eq!(harness.admin(&format!("{other}203.0.113.9"), &[], "").await.expect(200)["rules"], json!([]));
     assert_eq!(harness.admin(&format!("{test}nowhere"), &[], "").await.status, 400);
 }
 

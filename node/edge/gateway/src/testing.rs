@@ -574,7 +574,7 @@ impl<S: Site> Harness<S> {
         }
         for field in fields {
             let (name, value) = field.split_once(": ").unwrap();
-            request = request.header(name, value);
+            request = request.header(name, value.as_bytes());
         }
         self.send(request.body(Body::from(body.to_owned())).unwrap()).await
     }

@@ -79,7 +79,10 @@ async fn test(call: Call, query: GuardTestQuery) -> Result<Response, Problem> {
     let mut headers = HeaderMap::new();
     if let Some(field) = &query.header {
         let named = field.split_once(':').and_then(|(name, value)| {
-            Some((HeaderName::try_from(name.trim()).ok()?, HeaderValue::try_from(value.trim()).ok()?))
+            Some((
+                HeaderName::try_from(name.trim()).ok()?,
+                HeaderValue::from_bytes(value.trim().as_bytes()).ok()?,
+            ))
         });
         let (name, value) =
             named.ok_or_else(|| invalid("header: expected a name and a value, such as `User-Agent: bot`"))?;

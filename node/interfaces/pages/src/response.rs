@@ -6,11 +6,10 @@ use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER};
 use http::{StatusCode, header};
-use percent_encoding::{CONTROLS, utf8_percent_encode};
 use serde::Serialize;
 use shop::Code;
 use shop::settings::settings;
-use shopnode_gateway::{App, Call, OwnErrorBody, Problem, is_console_host};
+use shopnode_gateway::{App, Call, OwnErrorBody, Problem, is_console_host, url_value};
 use shopnode_languages::Texts;
 
 use super::render::render;
@@ -136,10 +135,9 @@ pub fn moved(url: &str) -> Response {
 
 /// Answers 303 after a form: the browser goes on with a GET (RFC 9110, section 15.4.4).
 pub fn see_other(path: &str) -> Response {
-    let path = utf8_percent_encode(path, CONTROLS).to_string();
     let mut response = Response::new(Body::empty());
     *response.status_mut() = StatusCode::SEE_OTHER;
-    let location = HeaderValue::try_from(path).unwrap_or_else(|_| HeaderValue::from_static("/"));
+    let location = url_value(path).unwrap_or(HeaderValue::from_static("/"));
     response.headers_mut().insert(header::LOCATION, location);
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     response

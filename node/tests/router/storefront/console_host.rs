@@ -77,6 +77,10 @@ async fn each_host_serves_only_its_own_pages() {
         assert!(page.contains("<h1>") && !page.contains("/assets/theme/"), "{path}: {page}");
     }
     assert_eq!(get(&format!("{CONSOLE}{}", shop.tea["images"][0].as_str().unwrap())).await.status, 200);
+    assert_eq!(
+        get("/console/orders?q=Müller").await.header("location"),
+        format!("{CONSOLE}/console/orders?q=M%C3%BCller")
+    );
     assert_eq!(get(&format!("{CONSOLE}/")).await.header("location"), "/console");
     assert_eq!(get("/console/orders?q=1").await.header("location"), format!("{CONSOLE}/console/orders?q=1"));
     has(&get("https://backend.example/console").await.text, &["Host header"]);

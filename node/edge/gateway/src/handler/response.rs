@@ -81,8 +81,7 @@ impl CommandResult {
     /// As [`CommandResult::answer`].
     pub fn created(&self, location: &str, value: &impl Serialize) -> Result<Response, Problem> {
         let mut response = self.answer(StatusCode::CREATED, value)?;
-        // A slug may have letters that a URI must encode (RFC 3986, section 2.1).
-        if let Ok(location) = HeaderValue::from_str(&Cow::from(utf8_percent_encode(location, CONTROLS))) {
+        if let Some(location) = url_value(location) {
             response.headers_mut().insert(LOCATION, location);
         }
         Ok(response)
@@ -188,4 +187,9 @@ fn respond(status: StatusCode, body: impl Into<Body>, index: Option<u64>) -> Res
         headers.insert(INDEX, HeaderValue::from(index));
     }
     response
+}
+
+/// Returns a URL as the value of a header field. Slugs and searches have letters that it must encode (RFC 3986, section 2.1).
+pub fn url_value(url: &str) -> Option<HeaderValue> {
+    HeaderValue::from_str(&Cow::from(utf8_percent_encode(url, CONTROLS))).ok()
 }

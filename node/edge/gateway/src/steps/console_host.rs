@@ -17,6 +17,7 @@ use shopnode_theme::format::encoded;
 use super::authenticate::signed_in_member;
 use crate::handler::cookies::{self, FETCH_SITE, cookie, set_cookie};
 use crate::handler::problem::{OwnErrorBody, Problem};
+use crate::handler::response::url_value;
 use crate::state::app::App;
 
 /// The paths that both hosts serve, with all below them. The files of themes are excepted.
@@ -118,7 +119,8 @@ pub(crate) async fn redirect(
         Some(pass) => format!("{base}/password?staff={pass}&next={}", encoded(target)),
         None => format!("{base}{target}"),
     };
-    Ok((StatusCode::SEE_OTHER, [(LOCATION, location.as_str()), (CACHE_CONTROL, "no-store")]).into_response())
+    let location = url_value(&location).map(|location| [(LOCATION, location)]);
+    Ok((StatusCode::SEE_OTHER, location, [(CACHE_CONTROL, "no-store")], ()).into_response())
 }
 
 /// Returns the pass with which a member who is signed in sees a storefront that has a password.

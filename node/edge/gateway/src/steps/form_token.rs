@@ -36,7 +36,7 @@ pub async fn take(request: &mut Request) -> Result<(), Problem> {
     let pairs = form_pairs(&String::from_utf8_lossy(&form));
     let token = pairs.into_iter().find(|(name, _)| name == "access_token").map(|(_, token)| token);
     if let Some(token) = token.filter(|token| !token.is_empty())
-        && let Ok(mut value) = HeaderValue::try_from(format!("Bearer {token}"))
+        && let Ok(mut value) = HeaderValue::from_bytes(format!("Bearer {token}").as_bytes())
     {
         value.set_sensitive(true);
         request.headers_mut().insert(AUTHORIZATION, value);

@@ -11,6 +11,7 @@ use shop::Code;
 use super::console_host::is_console_host;
 use crate::connection::listener::Channel;
 use crate::handler::problem::Problem;
+use crate::handler::response::url_value;
 use crate::state::app::App;
 
 /// The routes of health probes. Load balancers do not follow redirects.
@@ -46,7 +47,7 @@ pub fn redirect(app: &App, request: &Request) -> Option<Response> {
 /// Returns the same path at the host of `public`.
 fn location(public: &Url, asked: &Uri) -> Option<HeaderValue> {
     let path = asked.path_and_query().map_or("/", |path| path.as_str());
-    HeaderValue::try_from(format!("{}{path}", public.origin().ascii_serialization())).ok()
+    url_value(&format!("{}{path}", public.origin().ascii_serialization()))
 }
 
 /// Adds `Strict-Transport-Security`, which a server sends over https only (RFC 6797, section 7.2).
@@ -60,15 +61,14 @@ pub fn add_hsts(channel: Option<Channel>, max_age_s: u32, headers: &mut HeaderMa
 
 #[cfg(test)]
 mod tests {
-    use http::Uri;
     use reqwest::Url;
 
     use super::location;
 
     #[test]
     fn the_redirect_keeps_the_path_and_uses_the_public_host() {
-        let check = |public: &str, asked: &'static str, expect: &str| {
-            let location = location(&Url::parse(public).unwrap(), &Uri::from_static(asked));
+        let check = |public: &str, asked: &str, expect: &str| {
+            let location = location(&Url::parse(public).unwrap(), &asked.parse().unwrap());
             assert_eq!(location.unwrap(), expect, "{public} {asked}");
         };
         check("https://shop.example", "/", "https://shop.example/");
@@ -78,6 +78,11 @@ mod tests {
             "https://shop.example/store/v1/products?q=tea&q=%C3%A9",
         );
         check("https://shop.example:8443", "http://other.example/a", "https://shop.example:8443/a");
+        check(
+            "https://shop.example",
+            "/products/grüner-tee",
+            "https://shop.example/products/gr%C3%BCner-tee",
+        );
         check("https://müller.example", "//evil.example", "https://xn--mller-kva.example//evil.example");
     }
 }

@@ -226,7 +226,7 @@ mod tests {
         let check = |peer: &str, forwarded: &[&str], trusted: &[&str], expect: &str| {
             let mut headers = HeaderMap::new();
             for text in forwarded {
-                headers.append("x-forwarded-for", text.parse().unwrap());
+                headers.append("x-forwarded-for", text.as_bytes().try_into().unwrap());
             }
             let trusted: Vec<_> = trusted.iter().map(|range| range.parse().unwrap()).collect();
             let address = client_address(peer.parse().unwrap(), &headers, &trusted);

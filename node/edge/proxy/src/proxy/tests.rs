@@ -67,7 +67,7 @@ async fn exchange(
     let client = Client { address: [127, 0, 0, 1].into(), scheme: "http", host: "shop.example".to_owned() };
     let mut request = Request::builder().method(method).uri("/page");
     for (name, value) in fields {
-        request = request.header(*name, *value);
+        request = request.header(*name, value.as_bytes());
     }
     // The node's own bodies are `Send` only, and its handlers have to be `Send`.
     let body = Full::new(body).map_err(Into::into).boxed_unsync();

@@ -23,7 +23,7 @@ use shopnode_app::orders::waiting::wait_while;
 use shopnode_app::orders::{cancel_order, cancel_payment, pay_order};
 use shopnode_app::payments::returning::look_up_session;
 use shopnode_auth::ORDER_TOKEN;
-use shopnode_gateway::{Call, Problem, ReadResult};
+use shopnode_gateway::{Call, Problem, ReadResult, url_value};
 use shopnode_theme::{PaymentDue, address};
 
 use super::bill::{Amount, BillView, other_refunds};
@@ -279,7 +279,7 @@ pub async fn continue_payment(visit: Visit, call: Call, link: Link) -> Result<Re
         "pages/pay.html",
         &LeavePage { head: visit.head(&opened.path), url, may_change_payment },
     )?;
-    if let Ok(refresh) = HeaderValue::try_from(format!("{after_s}; url={url}")) {
+    if let Some(refresh) = url_value(&format!("{after_s}; url={url}")) {
         response.headers_mut().insert(REFRESH, refresh);
     }
     purchase::expect(&visit, &opened, response)
