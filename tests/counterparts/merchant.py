@@ -4,6 +4,7 @@ Controls are found by their visible names only. A script that uses this gets the
 """
 
 import json
+import re
 import urllib.request
 import uuid
 from collections.abc import Callable, Mapping
@@ -54,12 +55,12 @@ class Merchant(Visitor):
         dialog = self.page.locator("dialog[open]")
         return dialog if dialog.count() else self.page.locator("body")
 
-    def control(self, name: str, within: Locator | None = None) -> Locator:
+    def control(self, name: str | re.Pattern[str], within: Locator | None = None) -> Locator:
         area = within or self.front()
         roles = area.get_by_role("button", name=name, exact=True).or_(area.get_by_role("link", name=name, exact=True))
         return roles.or_(area.get_by_role("checkbox", name=name, exact=True)).or_(area.locator("summary").get_by_text(name, exact=True)).first
 
-    def click(self, name: str, within: Locator | None = None) -> None:
+    def click(self, name: str | re.Pattern[str], within: Locator | None = None) -> None:
         self.steps += 1
         self.control(name, within).click()
         self.page.wait_for_load_state()
@@ -78,7 +79,7 @@ class Merchant(Visitor):
             else:
                 field.fill(value)
 
-    def send(self, button: str, fields: Fields | None = None, within: Locator | None = None) -> None:
+    def send(self, button: str | re.Pattern[str], fields: Fields | None = None, within: Locator | None = None) -> None:
         self.fill(fields or {}, within)
         with self.page.expect_navigation() as navigation:
             self.click(button, within)

@@ -79,7 +79,7 @@ def t29_enter_a_phone_order_and_send_a_payment_link(merchant: Merchant) -> None:
     merchant.start()
     merchant.click("Orders")
     merchant.click("Create order")
-    merchant.send(f"Add {title}", {"Find a product by name or SKU": title})
+    merchant.send(re.compile(f"^Add {re.escape(title)}"), {"Find a product by name or SKU": title})
     address = {"Full name": "Nora Quist", "Street and number": "Lindenweg 4", "Postal code": "10115", "City": "Berlin", "Country": "Germany"}
     merchant.fill({f"Quantity of {title}": "2", f"Price of {title}": "35", "Email": to, "Own price for shipping": "3", **address})
     expect(merchant.page.locator("dd.total")).to_have_text("€73.00")
