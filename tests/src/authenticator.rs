@@ -21,7 +21,11 @@ pub struct Authenticator {
 
 impl Authenticator {
     pub fn new(origin: &str) -> Result<Self> {
-        Ok(Self { key: KeyPair::generate()?, origin: origin.to_owned(), user: Value::Null })
+        Ok(Self {
+            key: KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?,
+            origin: origin.to_owned(),
+            user: Value::Null,
+        })
     }
 
     /// Makes the passkey, as `navigator.credentials.create()` does.

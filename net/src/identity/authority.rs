@@ -27,7 +27,7 @@ impl Authority {
     /// # Errors
     /// [`IdentityError`] if the system has no randomness.
     pub fn generate(cluster: ClusterId, validity: Validity) -> Result<Authority, IdentityError> {
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let [a, b, c, d, ..] = sha256(&key.subject_public_key_info());
         let name = format!("{AUTHORITY_NAME}{cluster} {:08x}", u32::from_be_bytes([a, b, c, d]));
         let mut params = CertificateParams::new(Vec::new())?;

@@ -25,7 +25,7 @@ impl NodeKey {
     /// # Errors
     /// [`IdentityError`] if the system has no randomness.
     pub fn generate() -> Result<NodeKey, IdentityError> {
-        Ok(NodeKey(KeyPair::generate()?))
+        Ok(NodeKey(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?))
     }
 
     /// Loads a key pair from its stored form (PKCS #8).

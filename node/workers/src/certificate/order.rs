@@ -157,7 +157,7 @@ impl Orders {
             Err(Error::Api(problem)) => return Err(unproven(&mut order, Some(Error::Api(problem))).await),
             Err(error) => return Err(error.into()),
         }
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let mut request = CertificateParams::new(self.names.clone())?;
         request.distinguished_name = DistinguishedName::new();
         let request = request.serialize_request(&key)?;

@@ -33,7 +33,7 @@ pub fn answer(hello: &ClientHello<'_>, answers: &Answers) -> Option<ServerConfig
 }
 
 fn server(name: &str, key_authorization: &str) -> Result<ServerConfig> {
-    let key = KeyPair::generate()?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
     let mut params = CertificateParams::new([name.to_owned()])?;
     let proof = CustomExtension::new_acme_identifier(&Sha256::digest(key_authorization));
     params.custom_extensions = vec![proof];
