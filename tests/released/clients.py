@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Uses a shop that has every feature as clients of 0.3.0, of 0.4.0 and of today do.
+"""Uses a shop that has every feature as clients of the last release and of today do.
 
   tests/released/clients.py PROGRAMS             validates responses against each document, and writes each resource back
   tests/released/clients.py PROGRAMS SHOPCTL     runs the reading commands of the last release's shopctl
@@ -12,7 +12,6 @@ from __future__ import annotations
 import json
 import re
 import sys
-from dataclasses import replace
 from functools import cache
 from pathlib import Path
 from urllib.parse import quote
@@ -23,26 +22,11 @@ sys.path.insert(0, str(HERE))
 
 from client import Client
 from earlier_shopctl import run_reading_commands
-from features import PRICE, add_features
-from openapi import Document, Object, Say, as_list, as_object
+from features import add_features
+from openapi import Document, Json, Say, as_list, as_object
 from round_trips import write_back_all
-from stored_shop import Node, serving
+from stored_shop import LAST_RELEASE, LAST_VERSION, Node, serving
 
-# The one exception: the released documents forbid negative amounts in these fields, and 0.4.0 returns some.
-MAY_BE_NEGATIVE = {
-    "InvoiceLineView": ["net", "tax"],
-    "InvoiceTaxGroupView": ["net"],
-    "InvoiceTaxView": ["amount"],
-    "InvoiceView": ["net", "tax", "local_tax"],
-    "LedgerEntryView": ["money"],
-    "LedgerTaxGroupView": ["net", "tax"],
-    "LedgerTaxView": ["amount"],
-    "RefundPreview": ["adjustment"],
-}
-# Without `Shopnode-Version`, the document of 0.3.0 must reject each of these. That shows that the shop uses them.
-LATER = """account_number available_from checkout_fields connected deduction downloads field_translations line_fields
-    max_per_customer customer_required overrides_quantity_rules pickup_address price_reduction purchase_order quantity_rules
-    service ships_from test_restore"""
 # The values of required query parameters.
 QUERY = {
     "address": "203.0.113.9",
@@ -65,18 +49,21 @@ OTHER_RECORDS = {
 NOT_READ = re.compile(r"/me\b|/business-application$|/userinfo|/carrier-services|/pickup-points|/last-restore|/imports/|/traces/")
 
 
-def released_document(commit: str) -> Document:
-    document = Document(json.loads((HERE / commit / "openapi.json").read_text()))
-    money = document.resolve({"$ref": "#/components/schemas/Money"})
-    signed: Object = {**money, "properties": {**as_object(money["properties"]), "amount": {"type": "integer"}}}
-    for title, schema in document.resolve({"$ref": "#/components/schemas"}).items():
-        fields = as_object(as_object(schema).get("properties"))
-        # A page has its own copy of its items' schema.
-        if title.startswith("Page_"):
-            fields = as_object(as_object(as_object(fields["data"])["items"]).get("properties"))
-        for name in fields.keys() & MAY_BE_NEGATIVE.get(title.removeprefix("Page_"), []):
-            fields[name] = {"anyOf": [fields[name], signed]}
-    return document
+def tolerant(document: Json) -> Json:
+    """Returns a document as a client must read it: with any field in an object, and any value in a set."""
+    if isinstance(document, list):
+        return [tolerant(item) for item in document]
+    if not isinstance(document, dict):
+        return document
+    result = {name: tolerant(value) for name, value in document.items()}
+    if result.get("additionalProperties") is False:
+        del result["additionalProperties"]
+    if isinstance(result.get("enum"), list):
+        del result["enum"]
+    # Without their `enum`, the variants of a union overlap.
+    if "oneOf" in result:
+        result["anyOf"] = result.pop("oneOf")
+    return result
 
 
 class Shop:
@@ -113,41 +100,13 @@ class Shop:
 
 
 def use_as_each_client(shop: Shop, say: Say) -> None:
-    today, rejected = shop.today, list[str]()
-    versioned = today.headers | {"Shopnode-Version": "0.3"}
-    v0_3 = Client(today.node, released_document("cf063a29"), versioned, lambda what: say(f"0.3.0: {what}"))
-    v0_4 = Client(today.node, released_document("fd7638ad"), today.headers, lambda what: say(f"0.4.0: {what}"))
-    shop.read_all(replace(v0_3, headers=today.headers, say=rejected.append))
-    for name in LATER.split():
-        if not any(name in reason for reason in rejected):
-            say(f"no response has `{name}`, so its conversion is not tested")
-    for client in (v0_3, v0_4, today):
+    today = shop.today
+    document = Document(tolerant(json.loads((LAST_RELEASE / "openapi.json").read_text())))
+    headers = today.headers | {"Shopnode-Version": LAST_VERSION}
+    earlier = Client(today.node, document, headers, lambda what: say(f"{LAST_VERSION}: {what}"))
+    for client in (earlier, today):
         shop.read_all(client)
         write_back_all(client, today, shop.target_of)
-    check_what_0_3_cannot_show(v0_3, today, shop.ids)
-
-
-def check_what_0_3_cannot_show(v0_3: Client, today: Client, ids: dict[str, str]) -> None:
-    order = f"/admin/v1/orders/{ids['orders']}"
-    for street in ("", "Lindenweg 4"):
-        today.ok("PATCH", f"{order}/contact", {"shipping_address": {"line1": street}}, "*")
-        v0_3.ok("PATCH", f"{order}/contact", {"shipping_address": {"line1": "-", "name": "Ada King"}}, "*")
-        stored = as_object(today.ok("GET", order)["shipping_address"])["line1"]
-        if stored != ("-" if street else ""):
-            v0_3.say(f"writing `-` over the street `{street}` stores `{stored}`")
-
-    long: Object = {"currency": "EUR", "lines": [{"title": f"Part {number}", "quantity": 1, "unit_price": PRICE} for number in range(101)]}
-    draft = f"/admin/v1/drafts/{today.ok('POST', '/admin/v1/drafts', long)['id']}"
-    v0_3.ok("GET", "/admin/v1/drafts")
-    if v0_3.call("PUT", draft, v0_3.ok("GET", draft)["content"], "*").status != 409:
-        v0_3.say("a draft can be replaced although some of its lines are not shown")
-
-    guest = replace(v0_3, headers=v0_3.headers | {"Authorization": ""})
-    for hidden, paths in (("prices", "products?sort=price"), ("products", "products products/ring categories availability?sku=RING")):
-        today.ok("PATCH", "/admin/v1/settings", {"wholesale_groups": ["trade"], "hidden_from_public": hidden}, "*")
-        for path in paths.split():
-            if "business customers" not in str(guest.call("GET", f"/store/v1/{path}").body.get("detail")):
-                v0_3.say(f"{path} does not say that {hidden} are hidden")
 
 
 def main() -> int:

@@ -9,9 +9,9 @@ from collections.abc import Callable
 from pathlib import Path
 
 from openapi import Say
-from stored_shop import Node
+from stored_shop import LAST_RELEASE, Node
 
-HELP = Path(__file__).with_name("51bf265d") / "shopctl-help.txt"
+HELP = LAST_RELEASE / "shopctl-help.txt"
 # Besides these, each `list`, `get` and `show` runs that needs no argument. A path stands for the id of a record.
 COMMANDS = """
     status, search ring, setup, audit, upgrade status, logs, backup spans, design declarations, stock get RING,

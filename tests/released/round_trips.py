@@ -48,8 +48,8 @@ NOT_WRITTEN_BACK = (
     "/admin/v1/staff/me",
     "/store/v1/me",
 )
-# The first value of a field that is empty, unless any text will do.
-FIRST_VALUES: dict[str, Json] = {"api_version": "0.3", "zones": ["a"]}
+# The new value of each field for which not any text will do.
+NEW_VALUES: dict[str, Json] = {"api_version": "0.5", "zones": ["a"]}
 # Some responses have the request's body in one of these fields.
 WRAPPERS = ("content", "design", "promotion")
 # These follow from a change.
@@ -103,6 +103,8 @@ def change(resource: Json, place: list[str]) -> None:
         resource = resource[int(step)] if isinstance(resource, list) else as_object(resource)[step]
     holder, name = as_object(resource), place[-1]
     match holder.get(name):
+        case _ if name in NEW_VALUES:
+            holder[name] = NEW_VALUES[name]
         case bool(flag):
             holder[name] = not flag
         case int(number):
@@ -110,7 +112,7 @@ def change(resource: Json, place: list[str]) -> None:
         case str(text):
             holder[name] = f"{text}1"
         case _:
-            holder[name] = FIRST_VALUES.get(name, "Changed")
+            holder[name] = "Changed"
 
 
 def differences(expected: Json, found: Json, where: str) -> Iterator[str]:

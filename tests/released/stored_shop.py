@@ -18,6 +18,8 @@ from urllib.parse import quote
 
 from openapi import Json, Object, Say
 
+LAST_COMMIT, LAST_VERSION = Path(__file__).with_name("commits").read_text().splitlines()[-1].split()
+LAST_RELEASE = Path(__file__).with_name(LAST_COMMIT)
 READY_WITHIN_S = 60
 RESTORED_WITHIN_S = 120
 STOPPED_WITHIN_S = 40
