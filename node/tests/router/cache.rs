@@ -178,7 +178,7 @@ async fn fields_tell_other_caches_what_they_may_do() {
             assert_eq!(answer.header(name), value, "{name}");
         }
         let varies = Vec::from_iter(answer.headers.get_all("vary"));
-        assert_eq!(varies, ["shopnode-version", "accept-encoding", "origin"]);
+        assert_eq!(varies, ["accept-encoding", "origin"]);
         let known = format!("if-none-match: {}", answer.header("etag"));
         let again = harness.call(TEA, &[&known], "").await;
         assert_eq!((again.status.as_u16(), again.text.as_str()), (304, ""));

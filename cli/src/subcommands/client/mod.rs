@@ -10,7 +10,7 @@ use shopnode_api_types::Reference;
 use shopnode_api_types::oauth::AppSettings;
 use shopnode_api_types::pricing::read_time;
 use shopnode_api_types::user::{
-    ApiKeyCreated, ApiKeyInput, ClientCreated, ClientInput, ClientPatch, ClientView, ClientsQuery,
+    ApiKeyCreated, ApiKeyInput, ClientCreated, ClientInput, ClientView, ClientsQuery,
 };
 use shopnode_operations::{self as op, Operation};
 
@@ -31,11 +31,12 @@ pub enum Client {
         #[command(flatten)]
         app: AppArgs,
     },
-    /// Set the API version of a client that cannot send Shopnode-Version
+    /// No longer supported
+    #[command(hide = true)]
     Set {
         /// The client's name or id
         id: Reference<ClientId>,
-        /// The release that the client was written for, e.g. 0.3; `none` removes it
+        /// No longer supported
         #[arg(long, value_name = "VERSION")]
         api_version: String,
     },
@@ -147,14 +148,10 @@ impl Client {
                     (format!("created client {}", made.client_id), view::created(made))
                 })
             }
-            Self::Set { id, api_version } => {
-                let api_version = Some(api_version).filter(|version| version != "none");
-                let body = Payload::json(&ClientPatch { api_version })?;
-                let answer = context.client.change(&op::PatchClient.at([&id]), body).await?;
-                context.changed(&answer, |client: &ClientView| {
-                    (format!("changed client {}", client.id), view::one(client))
-                })
-            }
+            Self::Set { id, api_version } => Err(Failure::Usage(format!(
+                "`--api-version {api_version}` is no longer supported, because all clients get the same API. To remove \
+                 a stored version, run: shopctl api PATCH clients/{id} -d '{{\"api_version\": null}}'"
+            ))),
             Self::SetApp { id, app } => {
                 let settings = app.settings();
                 let missing = || Failure::Usage("no app settings given: use --redirect URI".into());

@@ -57,4 +57,4 @@ pub use steps::waiting_room::{
     Place as WaitingPlace, orders_need_ticket, place as place_in_waiting_room, ticket_for_order,
 };
 pub use upstream::UpstreamProxy;
-pub use viewer::{Viewer, forbid_caching};
+pub use viewer::Viewer;

@@ -27,7 +27,7 @@ operations! { "clients":
     GetClient: GET "/admin/v1/clients/{id}", Policy::staff(ClientsWrite),
         (Named<ClientId>) -> 200 "The client": ClientView;
 
-    /// Sets the API version of a client that cannot send `Shopnode-Version`.
+    /// Sets or removes the release that a client was written for.
     ///
     /// Requires active version 11.
     PatchClient: PATCH "/admin/v1/clients/{id}", Policy::staff(ClientsWrite).recent(),

@@ -3,21 +3,18 @@
 use std::str::FromStr;
 use std::sync::Arc;
 
-use axum::body::Body;
 use axum::extract::{FromRequest, FromRequestParts, RawPathParams, Request};
 use axum::response::{IntoResponse, Response};
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use http::header::{CONTENT_TYPE, HeaderValue};
-use http::{Method, Uri};
+use http::Uri;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use shopnode_app::names::{Nameable, Place, resolve};
-use shopnode_gateway::steps::version::wants_0_3;
 use shopnode_gateway::{Call, Document, Json, MaybeJson, Problem, Query, Raw, Routes, parse_id};
 use shopnode_operations::{Description, Operation, Route, input};
 
-use crate::{conventions, v0_3};
+use crate::conventions;
 
 pub type Handler = Arc<dyn Fn(Received) -> BoxFuture<'static, Result<Response, Problem>> + Send + Sync>;
 
@@ -41,7 +38,7 @@ impl Api {
                 handler(received.call, input).await.map(R::into_response)
             })
         });
-        self.0.push((O::ROUTE, O::DESCRIPTION, conventions::around(O::ROUTE, O::DESCRIPTION, handler)));
+        self.0.push((O::ROUTE, O::DESCRIPTION, conventions::around(O::ROUTE, handler)));
     }
 
     pub fn document(self) -> Document {
@@ -49,42 +46,17 @@ impl Api {
     }
 
     pub fn serve(self, routes: Routes) -> Routes {
-        self.0.iter().fold(routes, |routes, &(route, description, ref handler)| {
-            let read =
-                self.0.iter().find(|(other, ..)| other.path == route.path && other.method == Method::GET);
-            let read = read.map(|(.., handler)| Arc::clone(handler));
-            let endpoint = Arc::new(Endpoint { description, handler: Arc::clone(handler), read });
+        self.0.into_iter().fold(routes, |routes, (route, description, handler)| {
             let adapter = move |call: Call, request: Request| {
                 let (mut parts, body) = request.into_parts();
                 // The router has found the parameters already, so this never waits.
                 let path =
                     RawPathParams::from_request_parts(&mut parts, &()).now_or_never().and_then(Result::ok);
                 let ids = Vec::from_iter(path.iter().flatten().map(|(_, id)| id.to_owned()));
-                endpoint.serve(Received::new(call, ids.into_iter(), Request::from_parts(parts, body)))
+                handler(Received { call, ids: ids.into_iter(), request: Request::from_parts(parts, body) })
             };
             routes.operation(route, description, Arc::new(adapter))
         })
-    }
-}
-
-/// An operation that is being served.
-pub(crate) struct Endpoint {
-    pub description: &'static Description,
-    pub handler: Handler,
-    /// The handler of `GET` at the same path.
-    pub read: Option<Handler>,
-}
-
-impl Endpoint {
-    fn serve(self: &Arc<Self>, received: Received) -> BoxFuture<'static, Result<Response, Problem>> {
-        match wants_0_3(&received.call.headers) {
-            Ok(false) => (self.handler)(received),
-            Ok(true) => {
-                let endpoint = Arc::clone(self);
-                Box::pin(async move { v0_3::serve(&endpoint, received).await })
-            }
-            Err(problem) => Box::pin(std::future::ready(Err(problem))),
-        }
     }
 }
 
@@ -96,23 +68,9 @@ pub struct Received {
     pub call: Call,
     pub ids: Ids,
     pub request: Request,
-    /// The fingerprint of the client's body, if the node has changed that body.
-    fingerprint: Option<[u8; 32]>,
 }
 
 impl Received {
-    pub fn new(call: Call, ids: Ids, request: Request) -> Self {
-        Self { call, ids, request, fingerprint: None }
-    }
-
-    /// Makes a request without a query from a body that was read already.
-    pub fn with_body(call: Call, ids: Ids, body: &Json<Value>) -> Self {
-        let mut request = Request::new(Body::from(body.value.to_string()));
-        request.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-        request.extensions_mut().insert(call.clone());
-        Self { call, ids, request, fingerprint: Some(body.fingerprint) }
-    }
-
     fn next_id<T: FromStr>(&mut self) -> Result<T, Problem> {
         parse_id(self.ids.next().as_deref())
     }
@@ -154,8 +112,7 @@ extract! {
     };
     [T: 'static] input::RawQuery<T> => Uri: |received| Ok(received.request.uri().clone());
     [T: DeserializeOwned + Send + 'static, S: 'static] input::Json<T, S> => Json<T>: |received| {
-        let body = Json::<T>::from_request(received.take_request(), &received.call.app).await?;
-        Ok(Json { fingerprint: received.fingerprint.unwrap_or(body.fingerprint), ..body })
+        Json::from_request(received.take_request(), &received.call.app).await
     };
     [T: DeserializeOwned + Send + 'static] input::MaybeJson<T> => MaybeJson<T>: |received| {
         MaybeJson::from_request(received.take_request(), &received.call.app).await

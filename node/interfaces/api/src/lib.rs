@@ -47,7 +47,6 @@ mod subscribers;
 mod telemetry;
 mod themes;
 mod users;
-mod v0_3;
 mod views;
 mod waiting_room;
 mod webhooks;

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// A release without its patch number, such as 0.3.
+/// A release without its patch number, such as 0.5.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ApiVersion {
     major: u16,
@@ -13,13 +13,19 @@ pub struct ApiVersion {
 }
 
 impl ApiVersion {
-    /// The only version whose requests and responses are converted. Today's fit all later ones.
+    /// No longer served, but stored clients and commands may have it.
     pub const V0_3: Self = Self { major: 0, minor: 3 };
+    /// The oldest version that is served. All from here on get the same responses.
+    pub const OLDEST: Self = Self { major: 0, minor: 4 };
     pub const CURRENT: Self = Self { major: 0, minor: 6 };
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("expected a version from {} to {}", ApiVersion::V0_3, ApiVersion::CURRENT)]
+#[error(
+    "expected a version from {} to {}. Update a program for an earlier release, and then remove its version",
+    ApiVersion::OLDEST,
+    ApiVersion::CURRENT
+)]
 pub struct ParseApiVersionError;
 
 impl FromStr for ApiVersion {
@@ -31,7 +37,7 @@ impl FromStr for ApiVersion {
             return Err(ParseApiVersionError);
         };
         let version = Self { major, minor };
-        (Self::V0_3..=Self::CURRENT).contains(&version).then_some(version).ok_or(ParseApiVersionError)
+        (Self::OLDEST..=Self::CURRENT).contains(&version).then_some(version).ok_or(ParseApiVersionError)
     }
 }
 
@@ -48,8 +54,8 @@ mod tests {
     #[test]
     fn a_version_is_a_release_with_or_without_its_patch_number() {
         assert_eq!(env!("CARGO_PKG_VERSION").parse(), Ok(ApiVersion::CURRENT));
-        assert_eq!("0.3".parse(), Ok(ApiVersion::V0_3));
-        for wrong in ["", "3", "0.2", "0.30", "0,3", "0.3.0.0", "99.0"] {
+        assert_eq!("0.4".parse(), Ok(ApiVersion::OLDEST));
+        for wrong in ["", "4", "0.3", "0.40", "0,4", "0.4.0.0", "99.0"] {
             assert!(wrong.parse::<ApiVersion>().is_err(), "{wrong}");
         }
     }

@@ -133,14 +133,6 @@ impl Call {
         authorized.into()
     }
 
-    /// Returns the call as if the request lacked this header.
-    #[must_use]
-    pub fn without_header(&self, name: HeaderName) -> Call {
-        let mut authorized = Authorized::clone(self);
-        authorized.headers.remove(name);
-        authorized.into()
-    }
-
     /// Returns the call as if the request had this `Idempotency-Key`. A form has it in a field.
     #[must_use]
     pub fn with_key(&self, key: String) -> Call {

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use axum::body::Body;
 use axum::response::Response;
 use http::StatusCode;
-use http::header::{CACHE_CONTROL, CONTENT_TYPE, ETAG, HeaderName, HeaderValue, LOCATION, VARY};
+use http::header::{CACHE_CONTROL, CONTENT_TYPE, ETAG, HeaderName, HeaderValue, LOCATION};
 use percent_encoding::{CONTROLS, utf8_percent_encode};
 use serde::Serialize;
 use shop::{Code, Reply};
@@ -18,7 +18,6 @@ use super::problem::Problem;
 use crate::cache::SURROGATE_KEY;
 use crate::state::app::App;
 use crate::steps::idempotency::REPLAYED;
-use crate::steps::version::VERSION;
 
 /// The applied index that a response reflects. A rejection, and a response that is not from the state, reflect at least
 /// this index.
@@ -126,7 +125,6 @@ impl<T: Serialize> ReadResult<T> {
         let tag = body_tag(&body);
         let mut response = respond(StatusCode::OK, body, Some(self.index));
         call.app.response_cache.outside.add_to(response.headers_mut());
-        response.headers_mut().append(VARY, VERSION.into());
         if let Ok(shows) = HeaderValue::from_str(shows) {
             response.headers_mut().insert(SURROGATE_KEY, shows);
         }

@@ -10,7 +10,7 @@
 use std::time::{Duration, Instant};
 
 use axum::extract::Request;
-use http::header::{AUTHORIZATION, HeaderMap, HeaderValue};
+use http::header::{AUTHORIZATION, HeaderMap};
 use http::{Method, Uri};
 use shop::Timestamp;
 use shopnode_auth::Principal;
@@ -24,7 +24,7 @@ use super::hygiene::ClientAddress;
 use super::rate_limit::{LimitStatus, RouteClass};
 use super::route::min_index;
 use super::verify::{self, BearerError};
-use super::version::{self, VERSION};
+use super::version;
 use crate::handler::cookies::{self, cookie, refuse_cross_site};
 use crate::handler::problem::Problem;
 use crate::state::app::App;
@@ -54,8 +54,9 @@ const YOUNG: Duration = Duration::from_secs(60);
 /// # Errors
 /// `unauthenticated` for bad credentials. `rate_limited` after too many requests. `index_not_reached` when this node
 /// stays behind `Shopnode-Min-Index` for too long. `no_quorum`, `not_ready` or `overloaded` when this node does not
-/// know the credentials and cannot catch up with the cluster.
+/// know the credentials and cannot catch up with the cluster. `invalid_parameter` for a version that is not served.
 pub async fn authenticate(app: &App, request: &mut Request) -> Result<Option<LimitStatus>, Problem> {
+    version::check_header(request.headers())?;
     if authenticates_itself(request.uri().path()) {
         return Ok(None);
     }
@@ -90,10 +91,7 @@ pub async fn authenticate(app: &App, request: &mut Request) -> Result<Option<Lim
     {
         standing = Some(app.rate_limits.charge_customer(address, class)?);
     }
-    let version = version::of_client(app, &principal, request.headers()).await?;
-    if let Some(value) = version.and_then(|version| HeaderValue::try_from(version.to_string()).ok()) {
-        request.headers_mut().entry(VERSION).or_insert(value);
-    }
+    version::check_client(app, &principal, request.headers()).await?;
     request.extensions_mut().insert(principal);
     Ok(standing.flatten())
 }

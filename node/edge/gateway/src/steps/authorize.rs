@@ -107,7 +107,7 @@ pub fn recent_sign_in(signed_in_at: Timestamp, now: Timestamp, max_age_s: u64) -
     Err(challenge(Problem::new(Code::RecentSignInNeeded, detail), &error))
 }
 
-pub(super) fn challenge(problem: Problem, error: &str) -> Problem {
+fn challenge(problem: Problem, error: &str) -> Problem {
     match HeaderValue::try_from(format!("Bearer realm=\"shopnode\"{error}")) {
         Ok(value) => problem.header(WWW_AUTHENTICATE, value),
         Err(_) => problem,

@@ -20,14 +20,13 @@ use http::header::{
 };
 use http::{HeaderMap, Method, StatusCode};
 use shop::Code;
-use shop::user::ApiVersion;
 use shopnode_auth::Principal;
 use shopnode_base::clock::fresh_request_id;
 
 use super::balance::NODE;
 use super::observe::{Arrival, REQUEST_ID, proxy_request_id};
 use super::route::{CONSISTENCY, MIN_INDEX, RouteName, min_index};
-use super::{authenticate, console_host, guard, https, hygiene, limits, rate_limit, version};
+use super::{authenticate, console_host, guard, https, hygiene, limits, rate_limit};
 use crate::cache::{CACHE_STATUS, Entry, Found, MAX_BODY_BYTES, MadeAt, SURROGATE_KEY};
 use crate::handler::conditional::tagged;
 use crate::handler::problem::Problem;
@@ -62,8 +61,7 @@ pub fn find(app: &App, request: &Request) -> Option<Found> {
 /// Returns whether a caller who is not authenticated yet may get what [`find`] has found.
 pub async fn is_for_caller(app: &App, headers: &HeaderMap, path: &str) -> bool {
     let Some(principal) = authenticate::peek(app, headers).await else { return false };
-    let version = version::of_client(app, &principal, headers).await;
-    version.is_ok_and(|version| version != Some(ApiVersion::V0_3)) && shares_cache(app, &principal, path)
+    shares_cache(app, &principal, path)
 }
 
 /// Answers a request with what [`find`] has found. An overloaded node does this, too: it takes no slot.
@@ -257,8 +255,5 @@ fn with_conditions(mut response: Response, conditions: &HeaderMap) -> Response {
 
 /// Returns the key of a request's response, or `None` if the request bypasses the cache.
 pub fn key(request: &Request) -> Option<Cow<'_, str>> {
-    match version::wants_0_3(request.headers()) {
-        Ok(false) => cache_key(request.uri(), request.headers()),
-        Ok(true) | Err(_) => None,
-    }
+    cache_key(request.uri(), request.headers())
 }

@@ -48,7 +48,7 @@ pub mod route;
 mod translated;
 /// Verifies an API key or an access token.
 pub mod verify;
-/// Finds the version of the API that the caller expects.
-pub mod version;
+/// Refuses programs for releases that are no longer served.
+mod version;
 /// Lets visitors begin to buy in turn, while the shop has a waiting room.
 pub(crate) mod waiting_room;

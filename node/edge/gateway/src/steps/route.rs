@@ -21,7 +21,7 @@ use super::guard::OwnersOnly;
 use super::hygiene::ClientAddress;
 use super::limits::Deadline;
 use super::observe::Arrival;
-use super::{authorize, cache, idempotency, version};
+use super::{authorize, cache, idempotency};
 use crate::handler::call::{Authorized, Call};
 use crate::handler::erased::{Erased, Methods};
 use crate::handler::own_writes::OwnWrites;
@@ -144,7 +144,6 @@ fn admit_page(
 
 async fn admit(contract: Arc<Contract>, mut request: Request, target: Target) -> Response {
     let (name, since) = (contract.name.clone(), contract.app.core.applied());
-    let lacks_forbidden = version::lacks_forbidden(&name.0, request.headers());
     let conditions = match contract.policy.is_same_for_all {
         true => cache::take_conditions(&contract.app, &mut request),
         false => None,
@@ -160,9 +159,6 @@ async fn admit(contract: Arc<Contract>, mut request: Request, target: Target) ->
         (Ok(call), None) => build(&contract, call, request, target).await,
         (Err(problem), _) => problem.into_response(),
     };
-    if lacks_forbidden {
-        response = version::without_forbidden(response);
-    }
     response.extensions_mut().insert(name);
     response::add_freshness(&contract.app, since, &mut response);
     response

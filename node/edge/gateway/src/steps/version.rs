@@ -1,58 +1,37 @@
-//! `Shopnode-Version` names the release that a program was written for. If a request lacks it, its API client's setting is added
-//! as that field, so later steps look at the field alone.
+//! Refuses a program that was written for a release which this one no longer serves: its writes could erase the fields that it
+//! does not know. A program names its release in `Shopnode-Version`, or else in its API client's `api_version`.
 
-use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, HeaderName};
 use shop::Code;
 use shop::user::{ApiVersion, client};
 use shopnode_auth::Principal;
 
-use super::{authenticate, authorize, verify};
+use super::{authenticate, verify};
 use crate::handler::problem::Problem;
 use crate::state::app::App;
 
-pub const VERSION: HeaderName = HeaderName::from_static("shopnode-version");
+const VERSION: HeaderName = HeaderName::from_static("shopnode-version");
 
-/// Returns whether a request asks for the API of 0.3.0.
-///
 /// # Errors
-/// `invalid_parameter` for a version that this node does not serve.
-pub fn wants_0_3(headers: &HeaderMap) -> Result<bool, Problem> {
-    let Some(value) = headers.get(VERSION) else { return Ok(false) };
+/// `invalid_parameter` if the request names a version that this node does not serve.
+pub(super) fn check_header(headers: &HeaderMap) -> Result<(), Problem> {
+    let Some(value) = headers.get(VERSION) else { return Ok(()) };
     match value.to_str().unwrap_or_default().parse::<ApiVersion>() {
-        Ok(version) => Ok(version == ApiVersion::V0_3),
+        Ok(_) => Ok(()),
         Err(error) => Err(Problem::new(Code::InvalidParameter, format!("Shopnode-Version: {error}"))),
     }
 }
 
-/// Returns whether the caller's document lacks the 403 with which this route hides the catalogue.
-pub(super) fn lacks_forbidden(route: &str, headers: &HeaderMap) -> bool {
-    matches!(
-        route,
-        "/store/v1/availability"
-            | "/store/v1/categories"
-            | "/store/v1/products"
-            | "/store/v1/products/{id_or_slug}"
-    ) && wants_0_3(headers).unwrap_or(false)
-}
-
-/// Replaces that response by a 401.
-pub(super) fn without_forbidden(response: Response) -> Response {
-    match response.extensions().get::<Problem>() {
-        Some(problem) if problem.code() == Code::CustomerGroupRequired => {
-            authorize::challenge(Problem::new(Code::Unauthenticated, problem.detail().clone()), "")
-                .into_response()
-        }
-        _ => response,
-    }
-}
-
-/// Returns the version that is set on the caller's API client.
-pub(super) async fn of_client(
+/// # Errors
+/// `invalid_parameter` if the request names no version, and this node does not serve that of the caller's API client.
+pub(super) async fn check_client(
     app: &App,
     principal: &Principal,
     headers: &HeaderMap,
-) -> Result<Option<ApiVersion>, Problem> {
+) -> Result<(), Problem> {
+    if headers.contains_key(VERSION) {
+        return Ok(());
+    }
     let id = match principal {
         Principal::CustomerApp { client, .. } => Some(*client),
         // An app acts for a staff member, and only its token names the client.
@@ -63,6 +42,13 @@ pub(super) async fn of_client(
         }
         _ => principal.client(),
     };
-    let Some(id) = id else { return Ok(None) };
-    Ok(app.read_now(|view| Ok(client(view, id)?))?.value.and_then(|client| client.api_version))
+    let Some(id) = id else { return Ok(()) };
+    let stored = app.read_now(|view| Ok(client(view, id)?))?.value.and_then(|client| client.api_version);
+    let Some(version) = stored.filter(|version| *version < ApiVersion::OLDEST) else { return Ok(()) };
+    let detail = format!(
+        "this client's `api_version` is {version}, which is no longer served: update the program. Then send \
+         `Shopnode-Version: {}`, or set `api_version` to null with PATCH /admin/v1/clients/{id}",
+        ApiVersion::CURRENT
+    );
+    Err(Problem::new(Code::InvalidParameter, detail))
 }

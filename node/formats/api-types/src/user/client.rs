@@ -37,7 +37,7 @@ impl ClientInput {
 #[serde(deny_unknown_fields)]
 pub struct ClientPatch {
     /// The `Shopnode-Version` of the client's requests that have none. Null removes it.
-    #[schema(example = "0.3")]
+    #[schema(example = "0.5")]
     pub api_version: Option<String>,
 }
 

@@ -98,8 +98,7 @@ fn frame(app: &App) -> OpenApi {
              `clock_ahead`, or 507 `disk_full`, was not executed. After `outcome_unknown`, retry with the \
              same `Idempotency-Key`: the request is executed only once.\n\n\
              Later releases add operations, optional parameters, fields of open objects, and values of strings \
-             that have no `enum`. Clients must tolerate them. A client that was written for 0.3.0 sends \
-             `Shopnode-Version: 0.3` with each request.",
+             that have no `enum`. Clients must tolerate them.",
         ))
         .license(Some(LicenseBuilder::new().name("Apache-2.0").identifier(Some("Apache-2.0")).build()))
         .build();
@@ -121,7 +120,7 @@ fn frame(app: &App) -> OpenApi {
         |text| text.pattern(Some("^[0-9]{1,19}$")),
     );
     components.parameters.insert("Shopnode-Min-Index".to_owned(), RefOr::T(min_index));
-    let about_version = "The release that the client was written for, such as `0.3`.";
+    let about_version = "The release that the client was written for, such as `0.5`. One that is no longer served is refused.";
     let version = header("Shopnode-Version", about_version, false, |text| text);
     components.parameters.insert("Shopnode-Version".to_owned(), RefOr::T(version));
     for (status, (title, extra)) in problems() {
