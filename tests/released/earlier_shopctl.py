@@ -27,6 +27,8 @@ COMMANDS = """
     payment get /payments/{id}, promotion show /promotions/{name}, return get /returns/{id}, staff show /staff/{id},
     subscriber get /subscribers/{id}, webhook get /webhooks/{id}, webhook deliveries /webhooks/{id},
     withdrawal get /withdrawals/{id}"""
+# These always send a filter that was removed, so they must fail with an error that names the right one.
+REFUSED = {"webhook deliveries": "accepts status"}
 
 
 def run_reading_commands(shopctl: Path, node: Node, target_of: Callable[[str], str], say: Say) -> None:
@@ -38,5 +40,8 @@ def run_reading_commands(shopctl: Path, node: Node, target_of: Callable[[str], s
         for command in plain + COMMANDS.split(","):
             words = [target_of(f"/admin/v1{word}").rpartition("/")[2] if word[0] == "/" else word for word in command.split()]
             ran = subprocess.run([shopctl, *words], env=environment, capture_output=True, text=True, check=False, timeout=60)
-            if ran.returncode != 0:
+            if error := REFUSED.get(" ".join(words[:2])):
+                if error not in ran.stderr:
+                    say(f"`shopctl {' '.join(words)}` is not refused with `{error}`: {ran.stderr.strip()}")
+            elif ran.returncode != 0:
                 say(f"`shopctl {' '.join(words)}`: exit code {ran.returncode}: {ran.stderr.strip()}")

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use shop::ids::{OrderId, WithdrawalId};
 use shop::withdrawal::Resolution;
 use shopnode_api_types::Reference;
-use shopnode_api_types::withdrawal::{WithdrawalView, WithdrawalsQuery, WithdrawnLine};
+use shopnode_api_types::withdrawal::{WithdrawalFilter, WithdrawalView, WithdrawalsQuery, WithdrawnLine};
 use shopnode_operations::{self as op, Operation, Target};
 
 use super::words::word;
@@ -71,7 +71,7 @@ impl Withdrawal {
                 let query = |limit, cursor| WithdrawalsQuery {
                     limit,
                     cursor,
-                    open: open.then_some(true),
+                    status: open.then_some(WithdrawalFilter::Open),
                     order_id: None,
                 };
                 paging::list(context, &op::ListWithdrawals.at([]), paging, query, list).await

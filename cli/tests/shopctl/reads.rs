@@ -222,7 +222,8 @@ fn the_audit_trail_is_searched_and_shown() {
     }
     let targets: Vec<String> = shop.received().into_iter().map(|request| request.target).collect();
     assert!(
-        targets[0].contains("object=categories%2Ftea") && targets[0].contains("since=2026-01-01"),
+        targets[0].contains("object=categories%2Ftea")
+            && targets[0].contains("created_at%5Bgte%5D=2026-01-01"),
         "{targets:?}"
     );
     assert_eq!(targets[1], "/admin/v1/audit/70412");

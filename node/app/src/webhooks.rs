@@ -9,8 +9,8 @@ use shop::webhook::{
 };
 use shop::{Code, Private, Rejection, input};
 use shopnode_api_types::webhook::{
-    DeliveriesQuery, WebhookCreated, WebhookDelivery, WebhookInput, WebhookPatch, WebhookRotation,
-    WebhookSecret, WebhookView, read_patterns, secret_text,
+    DeliveriesQuery, DeliveryFilter, WebhookCreated, WebhookDelivery, WebhookInput, WebhookPatch,
+    WebhookRotation, WebhookSecret, WebhookView, read_patterns, secret_text,
 };
 use shopnode_api_types::{Checks, Cursor, IfMatch, Page, item};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, unexpected};
@@ -62,10 +62,11 @@ pub async fn list_deliveries(
     query: DeliveriesQuery,
 ) -> Result<ReadResult<Page<WebhookDelivery>>, Problem> {
     let before = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let only_failed = query.status == Some(DeliveryFilter::Failed);
     call.read(move |view| {
         shown(view, id)?;
         let found =
-            webhook::deliveries(view, id, query.failed, before, query.limit.unwrap_or_default().get())?;
+            webhook::deliveries(view, id, only_failed, before, query.limit.unwrap_or_default().get())?;
         Ok(Page::of(found.try_map(|(_, (at, delivery))| WebhookDelivery::of(view, at, delivery))?, |it| it))
     })
     .await

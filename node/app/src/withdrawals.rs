@@ -8,8 +8,8 @@ use shop::withdrawal::queries::{self, Entry};
 use shop::withdrawal::{self, AcceptWithdrawal, CancelWithdrawn, Contract, DeclareWithdrawal};
 use shop::{Code, Money, Outcome, Private, Timestamp, order};
 use shopnode_api_types::withdrawal::{
-    AcceptWithdrawalInput, WithdrawalInput, WithdrawalReceipt, WithdrawalStatus, WithdrawalView,
-    WithdrawalsQuery, WithdrawnLine, number_in,
+    AcceptWithdrawalInput, WithdrawalFilter, WithdrawalInput, WithdrawalReceipt, WithdrawalStatus,
+    WithdrawalView, WithdrawalsQuery, WithdrawnLine, number_in,
 };
 use shopnode_api_types::{Cursor, Page};
 use shopnode_gateway::{Call, ClientAddress, CommandResult, Problem, ReadResult, unexpected};
@@ -129,8 +129,9 @@ pub async fn list_withdrawals(
     query: WithdrawalsQuery,
 ) -> Result<ReadResult<Page<WithdrawalView>>, Problem> {
     let after: Option<WithdrawalId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let (limit, only_open, now) =
-        (query.limit.unwrap_or_default().get(), query.open == Some(true), call.app.clock.now());
+    let limit = query.limit.unwrap_or_default().get();
+    let only_open = query.status == Some(WithdrawalFilter::Open);
+    let now = call.app.clock.now();
     call.read(move |view| {
         let found = match query.order_id {
             Some(order) => {

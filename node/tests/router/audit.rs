@@ -66,12 +66,12 @@ async fn the_list_is_searched_and_goes_on() {
         ("?actor=key_0".to_owned(), 0),
         ("?command=catalog.create_category".to_owned(), 3),
         ("?command=catalog.create_product".to_owned(), 0),
-        ("?since=2020-01-01T00:00:00Z".to_owned(), 3),
-        ("?until=2020-01-01T00:00:00Z".to_owned(), 0),
+        ("?created_at[gte]=2020-01-01T00:00:00Z".to_owned(), 3),
+        ("?created_at[lt]=2020-01-01T00:00:00Z".to_owned(), 0),
     ] {
         assert_eq!(names(&get(&harness, &query).await).len(), expect, "{query}");
     }
-    for wrong in ["?cursor=x", "?since=soon", "?who=me"] {
+    for wrong in ["?cursor=x", "?created_at[gte]=soon", "?who=me"] {
         let answer = harness.admin(&format!("GET /admin/v1/audit{wrong}"), &[], "").await;
         assert_eq!(answer.status, 400, "{wrong}");
     }

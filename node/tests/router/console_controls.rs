@@ -85,13 +85,13 @@ async fn reports_compare_with_the_previous_period() {
     let (mut browser, _) = owner(&harness, "ada@example.com").await;
     let start = harness.app.clock.now().minus_millis(6 * DAY_MS).to_string();
     for report in ["reports?", "reports?by=product&", "reports/tax?"] {
-        let page = browser.page(&format!("/console/{report}from={}", &start[..10])).await;
+        let page = browser.page(&format!("/console/{report}date[gte]={}", &start[..10])).await;
         has(&page, &["€50.00", "+67&nbsp;%", "previously €30.00"]);
     }
     for (period, previous) in [
         ("month=2024-03", "1 Feb 2024 – 29 Feb 2024"),
-        ("from=2024-01-01&to=2024-03-31", "1 Oct 2023 – 31 Dec 2023"),
-        ("from=2024-03-01&to=2024-03-07", "23 Feb 2024 – 29 Feb 2024"),
+        ("date[gte]=2024-01-01&date[lte]=2024-03-31", "1 Oct 2023 – 31 Dec 2023"),
+        ("date[gte]=2024-03-01&date[lte]=2024-03-07", "23 Feb 2024 – 29 Feb 2024"),
         ("month=1970-01", "not available for comparison"),
     ] {
         has(&browser.page(&format!("/console/reports?{period}")).await, &[previous]);

@@ -131,7 +131,7 @@ async fn a_batch_names_each_refusal_and_prints_in_the_order_of_its_slips() {
     let numbers = slips.split("Packing slip #").skip(1).map(|rest| &rest[..4]);
     assert_eq!(Vec::from_iter(numbers), ["1003", "1002", "1001"]);
     assert_eq!(printed(&fake, &packer.open(&print_link(&page)).await), "1003,1002,1001");
-    let labels = api(&harness, "GET /admin/v1/labels?state=bought", Value::Null).await;
+    let labels = api(&harness, "GET /admin/v1/labels?status=bought", Value::Null).await;
     let mut grams = [0, 1, 2].map(|at| labels["data"][at]["weight_grams"].as_u64().unwrap());
     grams.sort_unstable();
     assert_eq!((grams, fake.parcels().len()), ([250, 500, 1_200], 4));

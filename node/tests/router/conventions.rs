@@ -12,17 +12,8 @@ use shopnode_gateway::testing::TestResponse;
 
 use crate::{Harness, sign_in, staff};
 
-/// Released names of filters, each with the conventional one that must stand beside it.
-const SPELLINGS: [(&str, &str); 8] = [
-    ("since", "created_at[gte]"),
-    ("until", "created_at[lt]"),
-    ("from", "date[gte]"),
-    ("to", "date[lte]"),
-    ("state", "status"),
-    ("open", "status"),
-    ("failed", "status"),
-    ("unsubscribed", "status"),
-];
+/// Names that suggest themselves for a filter, but for which the conventions have another.
+const UNCONVENTIONAL: [&str; 8] = ["since", "until", "from", "to", "state", "open", "failed", "unsubscribed"];
 
 /// A shop with a record of each kind that has a tag.
 struct Shop {
@@ -120,7 +111,6 @@ async fn takes_limit(shop: &Shop, operation: &Operation<'_>, schema: &Value) -> 
 fn spells_filters(operation: &Operation<'_>) -> Result<(), String> {
     for parameter in operation.parameters().filter(|it| operation.method == "GET" && it["in"] == "query") {
         let name = parameter["name"].as_str().unwrap();
-        let name = SPELLINGS.iter().find(|(old, _)| *old == name).map_or(name, |(_, new)| *new);
         let schema = &parameter["schema"];
         let kind = schema["$ref"].as_str().or(schema["format"].as_str()).unwrap_or_default();
         let endings: &[&str] = match kind.rsplit('/').next().unwrap() {
@@ -129,7 +119,7 @@ fn spells_filters(operation: &Operation<'_>) -> Result<(), String> {
             kind if kind.ends_with("Status") || kind.ends_with("State") => &["status"],
             _ => &[""],
         };
-        require(operation.takes(name), format!("the filter {name} is missing"))?;
+        require(!UNCONVENTIONAL.contains(&name), format!("the filter {name} needs its conventional name"))?;
         require(
             endings.iter().any(|end| name.ends_with(end)),
             format!("{name} must end in one of {endings:?}"),
@@ -179,7 +169,7 @@ async fn a_change_while_the_body_arrives_fails_the_precondition() {
 }
 
 #[tokio::test]
-async fn cursors_and_aliases_select_the_right_items() {
+async fn cursors_and_filters_select_the_right_items() {
     let harness = sign_in::harness();
     harness.admin("POST /admin/v1/locations", &[], r#"{"name": "Main"}"#).await.expect(201);
     let get = async |target: &str, status| {
@@ -194,9 +184,28 @@ async fn cursors_and_aliases_select_the_right_items() {
     assert!(items("audit?created_at%5Blt%5D=2001-01-01T00:00:00Z").await.is_empty());
     get("withdrawals?status=open", 200).await;
     for wrong in
-        ["roles?limit=0", "roles?cursor=x", "withdrawals?status=x", "withdrawals?status=open&open=true"]
+        ["roles?limit=0", "roles?cursor=x", "withdrawals?status=x", "withdrawals?status=open&status=open"]
     {
         assert_eq!(get(wrong, 400).await["code"], "invalid_parameter", "{wrong}");
+    }
+}
+
+#[tokio::test]
+async fn the_error_for_an_unknown_filter_names_the_right_one() {
+    let harness = sign_in::harness();
+    for (target, right) in [
+        ("audit?since=2001-01-01T00:00:00Z", "created_at[gte]"),
+        ("logs?until=1h", "created_at[lt]"),
+        ("invoices?from=2001-01-01", "date[gte]"),
+        ("reports/sales?to=2001-01-01", "date[lte]"),
+        ("promotions?state=active", "status"),
+        ("withdrawals?open=true", "status"),
+        ("traces?failed=true", "status"),
+        ("exports/subscribers?unsubscribed=true", "status"),
+    ] {
+        let problem = harness.admin(&format!("GET /admin/v1/{target}"), &[], "").await.expect(400);
+        assert_eq!(problem["code"], "unknown_parameter", "{target}");
+        assert!(problem["detail"].as_str().unwrap().contains(right), "{target}: {problem}");
     }
 }
 

@@ -85,7 +85,7 @@ async fn past_orders_count_in_reports_and_histories_and_change_nothing_else() {
         ["shopnode.customer.created.v1", "shopnode.job.completed.v1", "shopnode.job.completed.v1"]
     );
 
-    let period = "from=2024-03-01&to=2024-03-31";
+    let period = "date[gte]=2024-03-01&date[lte]=2024-03-31";
     let sales = get(&harness, &format!("reports/sales?by=product&{period}")).await;
     let figures = |row: &Value| {
         ["orders", "units", "sales", "shipping", "refunds", "tax", "total"]

@@ -71,8 +71,10 @@ async fn a_report_names_its_period_and_downloads_as_csv() {
 
     let orders = harness.admin("GET /admin/v1/orders", &[], "").await.expect(200);
     let year: u32 = orders["data"][0]["created_at"].as_str().unwrap()[..4].parse().unwrap();
-    let line =
-        format!("GET /admin/v1/reports/sales?by=product&from={year}-01-01&to={}-01-01&format=csv", year + 1);
+    let line = format!(
+        "GET /admin/v1/reports/sales?by=product&date[gte]={year}-01-01&date[lte]={}-01-01&format=csv",
+        year + 1
+    );
     let file = harness.admin(&line, &[], "").await;
     assert_eq!(file.header("content-type"), "text/csv; charset=utf-8");
     assert!(
@@ -81,7 +83,9 @@ async fn a_report_names_its_period_and_downloads_as_csv() {
         file.text
     );
 
-    for query in ["by=week", "from=1.11.2026", "month=last&to=2026-11-30", "limit=0", "format=xlsx"] {
+    for query in
+        ["by=week", "date[gte]=1.11.2026", "month=last&date[lte]=2026-11-30", "limit=0", "format=xlsx"]
+    {
         let refused = harness.admin(&format!("GET /admin/v1/reports/sales?{query}"), &[], "").await;
         assert_eq!(refused.verdict(), (400, "invalid_parameter".into()), "{query}");
     }

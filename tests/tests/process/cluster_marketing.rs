@@ -9,7 +9,7 @@ use shopnode_tests::dev::signal;
 use shopnode_tests::{Api, Dev, api, orders, wait};
 
 const WITHIN: Duration = Duration::from_secs(60);
-const REPORT: &str = "/admin/v1/reports/traffic?from=2025-01-01";
+const REPORT: &str = "/admin/v1/reports/traffic?date[gte]=2025-01-01";
 const META: &str = "/admin/v1/providers/meta";
 const SECRET: &str = "0123456789abcdefghijklmnopqrstuvwxyz";
 

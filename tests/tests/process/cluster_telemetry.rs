@@ -107,7 +107,7 @@ async fn one_order_is_one_trace_also_when_a_node_is_gone_for_good() -> Result<()
             })
             .await?;
         }
-        for other in ["sku=TEA", "until=1h", "text=coffee", &format!("node={}", mailing + 1)] {
+        for other in ["sku=TEA", "created_at[lt]=1h", "text=coffee", &format!("node={}", mailing + 1)] {
             let found =
                 admin.get(&format!("/admin/v1/{kind}?request_id={request}&{other}")).await?.expect(200)?;
             ensure!(found["data"] == json!([]), "{kind} {other}: {found:#}");
@@ -253,7 +253,8 @@ async fn following_prints_each_line_once_and_pages_lose_none() -> Result<()> {
         [("since", "yesterday"), ("level", "loud"), ("node", "9"), ("order", "77"), ("limit", "0")]
     {
         let refused = run(&dev, 0, &["logs", &format!("--{name}"), wrong])?.ended(1)?;
-        ensure!(refused.stderr.contains(&format!("{name}: ")), "{refused:#?}");
+        let parameter = if name == "since" { "created_at[gte]" } else { name };
+        ensure!(refused.stderr.contains(&format!("{parameter}: ")), "{refused:#?}");
     }
     wait::until("a row for each node and for all", WITHIN, || async {
         let shown = run(&dev, 1, &["top"]).ok()?.stdout;

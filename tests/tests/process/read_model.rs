@@ -272,8 +272,8 @@ async fn trade_and_compare(cluster: &mut Cluster) -> Result<()> {
         for (name, expected) in &reports {
             let path = match *name {
                 "stock" => "stock?currency=EUR".to_owned(),
-                "tax" => format!("tax?from={day}&to={day}"),
-                by => format!("sales?by={by}&from={day}&to={day}"),
+                "tax" => format!("tax?date[gte]={day}&date[lte]={day}"),
+                by => format!("sales?by={by}&date[gte]={day}&date[lte]={day}"),
             };
             let report = get(&nodes[place..=place], &format!("/admin/v1/reports/{path}")).await?;
             let found = expected::in_report(name, &report);

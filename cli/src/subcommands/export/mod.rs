@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use indicatif::HumanBytes;
 use serde::Serialize;
 use shop::payment::State;
-use shopnode_api_types::subscriber::SubscribersExportQuery;
+use shopnode_api_types::subscriber::{ExportedSubscribers, SubscribersExportQuery};
 use shopnode_operations::{self as op, Operation, Target};
 
 use super::customer::CustomerFilters;
@@ -116,7 +116,9 @@ impl Export {
                 to.download(context, &op::ExportCustomers.at([]), &filters.query()).await
             }
             Self::Subscribers { to, unsubscribed } => {
-                let query = SubscribersExportQuery { unsubscribed: unsubscribed.then_some(true) };
+                let query = SubscribersExportQuery {
+                    status: unsubscribed.then_some(ExportedSubscribers::Unsubscribed),
+                };
                 to.download(context, &op::ExportSubscribers.at([]), &query).await
             }
             Self::Products { to, filters } => {

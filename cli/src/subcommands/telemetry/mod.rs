@@ -15,9 +15,11 @@ use crate::output::clean;
 struct Search {
     /// Start time: 2026-12-01, 2026-12-01T10:00:00Z, or relative to now: 90s, 15m, 2h, 7d
     #[arg(long, value_name = "TIME")]
+    #[serde(rename = "created_at[gte]")]
     since: Option<String>,
     /// End time (exclusive)
     #[arg(long, value_name = "TIME")]
+    #[serde(rename = "created_at[lt]")]
     until: Option<String>,
     /// Only records from this node
     #[arg(long, value_name = "ID|NAME")]

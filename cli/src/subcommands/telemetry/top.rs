@@ -59,7 +59,7 @@ impl Top {
         let is_live = !self.once && !context.output.is_json() && Term::stdout().is_term();
         loop {
             // After a second every node has written its sample.
-            let recent = BTreeMap::from([("since", "25s"), ("until", "1s")]);
+            let recent = BTreeMap::from([("created_at[gte]", "25s"), ("created_at[lt]", "1s")]);
             let answer = context.client.watch(&op::GetMetricsRange.at([]), &recent).await?;
             if is_live {
                 let _ = Term::stdout().clear_screen();

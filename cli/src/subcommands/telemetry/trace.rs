@@ -1,6 +1,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use shop::Timestamp;
+use shopnode_api_types::telemetry::SpanStatus;
 use shopnode_operations::{self as op, Operation};
 
 use super::{Missing, Search, warn};
@@ -20,8 +21,10 @@ pub struct Trace {
     search: Search,
     /// Only failures
     #[arg(long)]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip)]
     failed: bool,
+    #[arg(skip)]
+    status: Option<SpanStatus>,
     /// Minimum duration
     #[arg(long, value_name = "MILLISECONDS")]
     min_ms: Option<u32>,
@@ -49,7 +52,8 @@ struct Span {
 }
 
 impl Trace {
-    pub async fn run(self, context: &Context) -> Result<(), Failure> {
+    pub async fn run(mut self, context: &Context) -> Result<(), Failure> {
+        self.status = self.failed.then_some(SpanStatus::Failed);
         let answer = match &self.id {
             Some(id) => context.client.get(&op::GetTrace.at([&id]), &()).await?,
             None => context.client.get(&op::SearchTraces.at([]), &self).await?,

@@ -10,8 +10,8 @@ use shop::{Private, Timestamp};
 use shopnode_api_types::Page;
 use shopnode_api_types::pricing::read_time;
 use shopnode_api_types::webhook::{
-    DeliveriesQuery, EVENT_TYPES, WebhookCreated, WebhookDelivery, WebhookInput, WebhookPatch, WebhookReplay,
-    WebhookResend, WebhookRotation, WebhookSecret, WebhookView,
+    DeliveriesQuery, DeliveryFilter, EVENT_TYPES, WebhookCreated, WebhookDelivery, WebhookInput,
+    WebhookPatch, WebhookReplay, WebhookResend, WebhookRotation, WebhookSecret, WebhookView,
 };
 use shopnode_operations::{self as op, Operation};
 
@@ -151,7 +151,8 @@ impl Webhook {
                 context.ended(&answer, "deleted the endpoint")
             }
             Self::Deliveries { id, failed, paging } => {
-                let query = |limit, cursor| DeliveriesQuery { failed, limit, cursor };
+                let status = failed.then_some(DeliveryFilter::Failed);
+                let query = |limit, cursor| DeliveriesQuery { status, limit, cursor };
                 paging::list(context, &op::ListWebhookDeliveries.at([&id]), paging, query, deliveries).await
             }
             Self::Resend { id, event } => {

@@ -6,7 +6,7 @@ use shop::Code;
 use shop::subscriber::{EmailKey, Status, Subscribers, queries};
 use shop::user::Customers;
 use shop::version::SUBSCRIBERS_SINCE;
-use shopnode_api_types::subscriber::SubscribersExportQuery;
+use shopnode_api_types::subscriber::{ExportedSubscribers, SubscribersExportQuery};
 use shopnode_files::export::subscribers::{Recipient, Record, SUBSCRIBERS, UNSUBSCRIBED};
 use shopnode_gateway::{Call, Problem, ReadResult};
 
@@ -27,7 +27,7 @@ pub async fn export(call: &Call, query: SubscribersExportQuery) -> Result<CsvExp
     }
     let place = take(&call.app.csv_exports, "this node is running too many exports")?;
     let index = call.read_records(|_| Ok(())).await?.index;
-    let accepts = query.unsubscribed != Some(true);
+    let accepts = query.status != Some(ExportedSubscribers::Unsubscribed);
     let (status, sheet) =
         if accepts { (Status::Subscribed, &SUBSCRIBERS) } else { (Status::Unsubscribed, &UNSUBSCRIBED) };
     let app = call.app.clone();

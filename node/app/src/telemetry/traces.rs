@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use shop::Code;
-use shopnode_api_types::telemetry::{MissingNode, OutcomeQuery, SearchQuery, SpanView, SpansView, TraceView};
+use shopnode_api_types::telemetry::{
+    MissingNode, OutcomeQuery, SearchQuery, SpanStatus, SpanView, SpansView, TraceView,
+};
 use shopnode_gateway::{App, Problem};
 use shopnode_telemetry::store::{self, Condition, Kind, Test, Wanted};
 
@@ -20,12 +22,13 @@ const MAX_SPANS: usize = 5_000;
 pub async fn search(app: &App, params: &SearchQuery, outcome: &OutcomeQuery) -> Result<SpansView, Problem> {
     let mut query = store_query(params, Kind::Spans)?;
     query.conditions.extend(subject_conditions(app, params).await?);
-    query.conditions.extend(
-        outcome.failed.map(|failed| Condition { is_negated: !failed, ..Condition::equals("failed", true) }),
-    );
+    if let Some(status) = outcome.status {
+        let is_negated = status != SpanStatus::Failed;
+        query.conditions.push(Condition { is_negated, ..Condition::equals("failed", true) });
+    }
     let slow = |millis| Condition::of("duration_us", Test::Between(f64::from(millis) * 1e3, f64::MAX));
     query.conditions.extend(outcome.min_ms.map(slow));
-    if params.text.is_none() && outcome.failed.is_none() {
+    if params.text.is_none() && outcome.status.is_none() {
         query.conditions.push(root_spans());
     }
     let mut merged = Merged::of(app, &members(app, params.node.as_ref())?, &query).await;

@@ -53,10 +53,10 @@ pub struct AuditQuery {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
     /// Only changes at this time or later.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "created_at[gte]", skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
     /// Only changes before this time.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "created_at[lt]", skip_serializing_if = "Option::is_none")]
     pub until: Option<Timestamp>,
 }
 

@@ -202,7 +202,7 @@ pub struct LabelsQuery {
     pub limit: Option<Limit>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "status", skip_serializing_if = "Option::is_none")]
     pub state: Option<State>,
     /// Returns only the labels that need attention, or only the others.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -148,9 +148,17 @@ pub struct SubscribersQuery {
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct SubscribersExportQuery {
-    /// With `true`, exports those who must get no marketing instead.
+    /// With `unsubscribed`, exports those who must get no marketing instead.
+    #[param(inline)]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub unsubscribed: Option<bool>,
+    pub status: Option<ExportedSubscribers>,
+}
+
+/// The status by which the export of subscribers can be filtered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ExportedSubscribers {
+    Unsubscribed,
 }
 
 /// New releases may add values.

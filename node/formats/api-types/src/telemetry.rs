@@ -15,8 +15,10 @@ use crate::cluster::NodeId;
 #[into_params(parameter_in = Query)]
 pub struct SearchQuery {
     /// The start of the range: RFC 3339, a date, or a duration before now, such as `90s`, `15m`, `2h` or `7d`.
+    #[serde(rename = "created_at[gte]")]
     pub since: Option<String>,
     /// The end of the range (exclusive), in the same formats.
+    #[serde(rename = "created_at[lt]")]
     pub until: Option<String>,
     /// Only data recorded by this node, specified by id or name.
     #[param(value_type = Option<String>)]
@@ -89,10 +91,19 @@ pub struct LogLineView {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct OutcomeQuery {
-    /// If true, only failed spans. If false, only successful spans.
-    pub failed: Option<bool>,
+    /// Only spans that have ended this way.
+    #[param(inline)]
+    pub status: Option<SpanStatus>,
     /// Only spans that took at least this many milliseconds.
     pub min_ms: Option<u32>,
+}
+
+/// How a span has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum SpanStatus {
+    Failed,
+    Succeeded,
 }
 
 #[derive(Debug, Default, Serialize, ToSchema)]
@@ -139,9 +150,11 @@ pub struct SpanView {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct RangeQuery {
-    /// The start of the range: RFC 3339, or a duration before now, such as `15m` or `30d`. Default: one hour before `until`.
+    /// The start of the range: RFC 3339, or a duration before now, such as `15m` or `30d`. Default: one hour before its end.
+    #[serde(rename = "created_at[gte]")]
     pub since: Option<String>,
     /// The end of the range, in the same formats. Default: now.
+    #[serde(rename = "created_at[lt]")]
     pub until: Option<String>,
     /// The minimum number of seconds between points. It is rounded up to the stored resolution, and increased so that
     /// there are at most 2,000 points.

@@ -174,12 +174,20 @@ pub struct WithdrawalsQuery {
     pub limit: Option<Limit>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<Cursor>,
-    /// With `true`, returns only those that are not resolved, oldest first.
+    /// With `open`, returns only those that are not resolved, oldest first.
+    #[param(inline)]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub open: Option<bool>,
+    pub status: Option<WithdrawalFilter>,
     /// Returns only those that name this order, oldest first and in one page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order_id: Option<OrderId>,
+}
+
+/// The status by which withdrawals can be filtered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum WithdrawalFilter {
+    Open,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

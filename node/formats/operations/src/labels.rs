@@ -29,7 +29,7 @@ operations! { "orders":
 
     /// Lists labels, newest first.
     ///
-    /// With `state`, a page can be empty although more follow.
+    /// With `status`, a page can be empty although more follow.
     ListLabels: GET "/admin/v1/labels", Policy::only(OrdersRead),
         (Query<LabelsQuery>) -> 200 "Labels": List<LabelView>;
 

@@ -24,7 +24,7 @@ operations! { "operations":
 
     /// Searches the traces of all nodes, newest first.
     ///
-    /// Lists the top-level spans of requests, payments, emails, SMS messages and jobs. With `text` or `failed`, their child
+    /// Lists the top-level spans of requests, payments, emails, SMS messages and jobs. With `text` or `status`, their child
     /// spans are included.
     SearchTraces: GET "/admin/v1/traces", Policy::only(LogsRead).stateless(),
         (Query<SearchQuery>, Query<OutcomeQuery>) -> 200 "Spans, and the nodes whose spans are missing": SpansView;

@@ -10,7 +10,7 @@ use shop::withdrawal::{self, Resolution, ResolveWithdrawal, ShipWithdrawn};
 use shop::{Code, detail};
 use shopnode_api_types::order::OrderView;
 use shopnode_api_types::withdrawal::{
-    AcceptWithdrawalInput, ResolveWithdrawalInput, WithdrawalsQuery, WithdrawnLine,
+    AcceptWithdrawalInput, ResolveWithdrawalInput, WithdrawalFilter, WithdrawalsQuery, WithdrawnLine,
 };
 use shopnode_api_types::{Cursor, Limit};
 use shopnode_app::orders::packing::image_of;
@@ -47,7 +47,7 @@ async fn list(page: Page) -> Result<Screen, Problem> {
     let query = WithdrawalsQuery {
         limit: Limit::new(PER_PAGE),
         cursor: page.parameter("cursor").map(Cursor::from_text),
-        open: Some(page.parameter("view") != Some("all")),
+        status: (page.parameter("view") != Some("all")).then_some(WithdrawalFilter::Open),
         order_id: None,
     };
     let withdrawals = list_withdrawals(&page.call, query).await?.value;

@@ -231,7 +231,7 @@ async fn a_no_in_any_column_wins() {
         let job = import(&shop, kind, file).await;
         assert!(!job.to_string().contains("unused"), "{job:#}");
     }
-    assert_eq!(export(&shop, "subscribers?unsubscribed=true").await.matches('@').count(), 6);
+    assert_eq!(export(&shop, "subscribers?status=unsubscribed").await.matches('@').count(), 6);
 }
 
 #[tokio::test]

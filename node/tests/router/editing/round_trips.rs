@@ -96,7 +96,7 @@ static KINDS: [Kind; 5] = [
         refused: &[("email", "new@example.com"), ("accepts_email_marketing", "yes"), ("country", "Atlantis")],
     },
     Kind {
-        exports: &["subscribers", "subscribers?unsubscribed=true"],
+        exports: &["subscribers", "subscribers?status=unsubscribed"],
         import: "subscribers",
         records: include_str!("subscribers.csv"),
         key: "email",
@@ -240,10 +240,10 @@ async fn a_subscriber_who_is_a_customer_keeps_their_record() {
     }
     let table = Table::of(&first, &KINDS[4]).await;
     check(&second, &table.shuffled(&mut Random(0)), &table, None).await;
-    assert!(export(&second, "subscribers?unsubscribed=true").await.contains("2025-03-01"));
+    assert!(export(&second, "subscribers?status=unsubscribed").await.contains("2025-03-01"));
 
     import(&second, "unsubscribed", "email,unsubscribed_at\ncy@example.com,2025-04-01 12:00:00").await;
-    assert!(export(&second, "subscribers?unsubscribed=true").await.contains("2025-04-01"));
+    assert!(export(&second, "subscribers?status=unsubscribed").await.contains("2025-04-01"));
 }
 
 #[tokio::test]

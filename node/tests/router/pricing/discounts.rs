@@ -220,7 +220,7 @@ async fn generated_codes_are_used_once_exported_and_deleted_with_their_promotion
     let csv = shop.harness.admin(&get, &[], "").await.text;
     assert_eq!((csv.lines().count(), csv.matches(",unused").count()), (2002, 2000));
     assert!(code.starts_with("TEA-") && !csv.contains(&format!("{code},unused")));
-    let found = shop.get(&format!("/admin/v1/promotions?q={code}&state=active")).await;
+    let found = shop.get(&format!("/admin/v1/promotions?q={code}&status=active")).await;
     assert_eq!(found["data"][0]["codes"], 2001);
 
     let stale = format!("if-match: \"r{}\"", found["data"][0]["revision"]);

@@ -92,10 +92,10 @@ async fn staff_find_and_download_documents() {
     assert_eq!((&first["net"], &first["tax"]), (&shop.money(1000), &shop.money(190)));
     let day = first["date"].as_str().unwrap();
     assert_eq!(
-        numbers(&shop, &format!("from={day}&to={day}&kind=invoice")).await,
+        numbers(&shop, &format!("date[gte]={day}&date[lte]={day}&kind=invoice")).await,
         json!(["R/000042", "R/000041"])
     );
-    assert_eq!(numbers(&shop, "to=2001-01-01").await, json!([]));
+    assert_eq!(numbers(&shop, "date[lte]=2001-01-01").await, json!([]));
     for filter in ["", "&q=1001"] {
         let page = shop.get(&format!("/admin/v1/invoices?limit=2&sort=created_at{filter}")).await;
         let rest = format!("sort=created_at{filter}&cursor={}", page["next_cursor"].as_str().unwrap());
@@ -104,7 +104,7 @@ async fn staff_find_and_download_documents() {
             (&json!("R/000042"), json!(["K000001"]))
         );
     }
-    assert_eq!(shop.harness.admin("GET /admin/v1/invoices?from=1.1.2027", &[], "").await.status, 400);
+    assert_eq!(shop.harness.admin("GET /admin/v1/invoices?date[gte]=1.1.2027", &[], "").await.status, 400);
     assert_eq!(shop.get("/admin/v1/search?q=K000001").await["data"][0]["title"], "#1001");
 
     let archive = shop.harness.admin("GET /admin/v1/exports/invoices?month=this", &[], "").await.bytes;

@@ -97,6 +97,6 @@ async fn times_may_have_an_offset_in_bodies_and_queries() {
     let issued = shop.send("POST /admin/v1/gift-cards", card).await.expect(201);
     assert_eq!(issued["expires_at"], "2099-01-31T08:00:00.000Z");
     for offset in ["+01:00", "%2B01:00"] {
-        shop.get(&format!("/admin/v1/audit?since=2027-01-31T09:00:00{offset}")).await;
+        shop.get(&format!("/admin/v1/audit?created_at[gte]=2027-01-31T09:00:00{offset}")).await;
     }
 }

@@ -34,8 +34,8 @@ async fn a_sale_is_listed_under_discounts_and_on_its_product() {
     shop.change("POST /admin/v1/product-changes", sale).await;
     for (path, is_listed) in [
         ("discounts", true),
-        ("discounts?state=active&q=Spring", true),
-        ("discounts?state=ended", false),
+        ("discounts?status=active&q=Spring", true),
+        ("discounts?status=ended", false),
         ("discounts?q=winter", false),
         (product.as_str(), true),
     ] {

@@ -200,7 +200,7 @@ async fn customers_subscribers_and_the_export_agree() {
     let patch = format!("PATCH /admin/v1/{ada}");
     shop.admin(&patch, consent(ADA, false)).await;
     assert_eq!(
-        (export("").await.lines().count(), export("?unsubscribed=true").await.lines().count()),
+        (export("").await.lines().count(), export("?status=unsubscribed").await.lines().count()),
         (1, 3)
     );
     shop.harness.admin(&patch, &["if-match: *"], &consent(ADA, true).to_string()).await.expect(422);

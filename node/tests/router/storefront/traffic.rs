@@ -9,7 +9,7 @@ use shopnode_telemetry::traffic::{Counters, Counts, Hit, Source, Sums};
 
 use super::{AGENT, Shop, has};
 
-const REPORT: &str = "GET /admin/v1/reports/traffic?from=2025-01-01";
+const REPORT: &str = "GET /admin/v1/reports/traffic?date[gte]=2025-01-01";
 
 impl Shop {
     async fn land(&self, agent: &str, target: &str, field: &str) -> TestResponse {

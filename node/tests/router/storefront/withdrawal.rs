@@ -98,7 +98,7 @@ async fn the_public_form_tells_nothing_and_only_staff_move_money() {
     let cancel = format!("POST /admin/v1/withdrawals/{}/cancel-items", found["id"].as_str().unwrap());
     assert_eq!(shop.harness.admin(&cancel, &["idempotency-key: c"], "{}").await.status, 204);
     assert_eq!(shop.read(&order).await["refunds"][0]["amount"]["amount"], 1_290);
-    let open = shop.read("/admin/v1/withdrawals?open=true").await;
+    let open = shop.read("/admin/v1/withdrawals?status=open").await;
     assert_eq!(
         (&open["data"][0]["declaration"]["contract"], &open["data"][1]),
         (&json!("#4711"), &Value::Null)

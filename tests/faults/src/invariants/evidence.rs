@@ -130,7 +130,7 @@ impl Evidence {
         self.taxes_in_sql = serde_json::from_value(result["rows"].take())?;
         let Some(order) = self.orders.first() else { return Ok(()) };
         let year: u32 = text(order, "created_at").get(..4).context("the year of an order")?.parse()?;
-        let period = format!("from={}-12-01&to={}-01-31", year - 1, year + 1);
+        let period = format!("date[gte]={}-12-01&date[lte]={}-01-31", year - 1, year + 1);
         for (name, report) in
             [("tax", &mut self.tax_report), ("sales", &mut self.sales_report), ("books", &mut self.books)]
         {

@@ -21,11 +21,13 @@ pub struct BooksQuery {
     pub quarter: Option<String>,
     /// `2026`, `this` or `last`.
     pub year: Option<String>,
-    /// The first day, in the shop's time zone. Defaults to the first day of the month of `to`.
+    /// The first day, in the shop's time zone. Defaults to the first day of the month of `date[lte]`.
     #[param(format = Date)]
+    #[serde(rename = "date[gte]")]
     pub from: Option<String>,
     /// The last day, which is included. Defaults to today.
     #[param(format = Date)]
+    #[serde(rename = "date[lte]")]
     pub to: Option<String>,
 }
 
@@ -40,11 +42,13 @@ pub struct BooksExportQuery {
     pub quarter: Option<String>,
     /// `2026`, `this` or `last`.
     pub year: Option<String>,
-    /// The first day, in the shop's time zone. Defaults to the first day of the month of `to`.
+    /// The first day, in the shop's time zone. Defaults to the first day of the month of `date[lte]`.
     #[param(format = Date)]
+    #[serde(rename = "date[gte]")]
     pub from: Option<String>,
     /// The last day, which is included. Defaults to today.
     #[param(format = Date)]
+    #[serde(rename = "date[lte]")]
     pub to: Option<String>,
     /// One CSV file. Without it, the response is a ZIP archive of all.
     #[param(inline)]
@@ -101,7 +105,7 @@ impl BooksQuery {
         let kinds = [month, quarter, year].into_iter().flatten().count()
             + usize::from(from.is_some() || to.is_some());
         if kinds > 1 {
-            let detail = "use only one of `month`, `quarter`, `year`, and `from` with `to`";
+            let detail = "use only one of `month`, `quarter`, `year`, and `date[gte]` with `date[lte]`";
             return Err(Rejection::new(Code::InvalidParameter, detail));
         }
         if let Some(quarter) = quarter {
@@ -206,7 +210,7 @@ mod tests {
             (r#"{"year": "last"}"#, Some("2026-01-01 2026-12-31")),
             (r#"{"quarter": "2026-Q5"}"#, None),
             (r#"{"year": "26"}"#, None),
-            (r#"{"year": "2026", "to": "2026-03-01"}"#, None),
+            (r#"{"year": "2026", "date[lte]": "2026-03-01"}"#, None),
         ] {
             assert_eq!(days(query).as_deref(), expected, "{query}");
         }

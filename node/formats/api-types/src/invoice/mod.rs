@@ -28,13 +28,13 @@ pub const INVOICES_KEPT_UNTIL: &str = "shopnode-invoices-kept-until";
 pub struct InvoicesQuery {
     /// The first day.
     #[param(format = Date)]
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "date[gte]", skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
     /// The last day.
     #[param(format = Date)]
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "date[lte]", skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// Instead of `from` and `to`: a month such as `2026-11`, `this` or `last`.
+    /// Instead of `date[gte]` and `date[lte]`: a month such as `2026-11`, `this` or `last`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub month: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -70,10 +70,10 @@ impl InvoicesQuery {
             let found = text.map(|text| Days::of(Some(text), Some(text), None, zone, now)).transpose();
             found.map_err(|_| invalid(&format!("{name}: expected a date such as 2026-11-30")))
         };
-        let start = day("from", from)?.map(|days| days.period.starts_at);
-        let end = day("to", to)?.map(|days| days.period.ends_at);
+        let start = day("date[gte]", from)?.map(|days| days.period.starts_at);
+        let end = day("date[lte]", to)?.map(|days| days.period.ends_at);
         match start.zip(end) {
-            Some((start, end)) if start >= end => Err(invalid("from: must not be after `to`")),
+            Some((start, end)) if start >= end => Err(invalid("date[gte]: must not be after `date[lte]`")),
             _ => Ok((start, end)),
         }
     }

@@ -58,7 +58,7 @@ pub struct PromotionsQuery {
     /// A part of the name, title or code, or a whole single-use code.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub q: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "status", skip_serializing_if = "Option::is_none")]
     pub state: Option<PromotionState>,
 }
 

@@ -58,13 +58,15 @@ pub struct SalesReportQuery {
     /// Defaults to `day`.
     #[param(inline)]
     pub by: Option<SalesGrouping>,
-    /// The first day, in the shop's time zone. Defaults to the first day of the month of `to`.
+    /// The first day, in the shop's time zone. Defaults to the first day of the month of `date[lte]`.
     #[param(format = Date, example = "2026-11-01")]
+    #[serde(rename = "date[gte]")]
     pub from: Option<String>,
     /// The last day, which is included. Defaults to today.
     #[param(format = Date, example = "2026-11-30")]
+    #[serde(rename = "date[lte]")]
     pub to: Option<String>,
-    /// A whole month instead of `from` and `to`: `2026-11`, `this` or `last`.
+    /// A whole month instead of `date[gte]` and `date[lte]`: `2026-11`, `this` or `last`.
     pub month: Option<String>,
     /// The maximum number of rows for each currency. Defaults to 1,000 for JSON, and to all rows for CSV.
     #[param(minimum = 1, maximum = 100_000)]
@@ -78,13 +80,15 @@ pub struct SalesReportQuery {
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct TaxReportQuery {
-    /// The first day, in the shop's time zone. Defaults to the first day of the month of `to`.
+    /// The first day, in the shop's time zone. Defaults to the first day of the month of `date[lte]`.
     #[param(format = Date, example = "2026-11-01")]
+    #[serde(rename = "date[gte]")]
     pub from: Option<String>,
     /// The last day, which is included. Defaults to today.
     #[param(format = Date, example = "2026-11-30")]
+    #[serde(rename = "date[lte]")]
     pub to: Option<String>,
-    /// A whole month instead of `from` and `to`: `2026-11`, `this` or `last`.
+    /// A whole month instead of `date[gte]` and `date[lte]`: `2026-11`, `this` or `last`.
     pub month: Option<String>,
     /// The maximum number of rows for each currency. Defaults to 1,000 for JSON, and to all rows for CSV.
     #[param(minimum = 1, maximum = 100_000)]

@@ -52,7 +52,7 @@ pub struct Days {
 }
 
 impl Days {
-    /// Reads the parameters `from`, `to` and `month`. Without any, the period is the current month up to today.
+    /// Reads the parameters `date[gte]`, `date[lte]` and `month`. Without any, the period is the current month up to today.
     pub fn of(
         from: Option<&str>,
         to: Option<&str>,
@@ -73,10 +73,10 @@ impl Days {
             .map_while(|day| Some((day, start(day)?)))
             .collect();
         if starts.len() > MAX_DAYS {
-            return Err(invalid("from", "a report can cover at most ten years: use a later date"));
+            return Err(invalid("date[gte]", "a report can cover at most ten years: use a later date"));
         }
         let Some((starts_at, ends_at)) = start(first).zip(last.tomorrow().ok().and_then(start)) else {
-            return Err(invalid("to", "the date is too far in the future"));
+            return Err(invalid("date[lte]", "the date is too far in the future"));
         };
         let time_zone = zone.iana_name().unwrap_or("UTC").to_owned();
         let period = Period { time_zone, from: first.to_string(), to: last.to_string(), starts_at, ends_at };
@@ -92,7 +92,7 @@ fn first_and_last(
 ) -> Result<(Date, Date), Rejection> {
     if let Some(month) = month {
         if from.is_some() || to.is_some() {
-            return Err(invalid("month", "use either `month`, or `from` and `to`"));
+            return Err(invalid("month", "use either `month`, or `date[gte]` and `date[lte]`"));
         }
         let day = match month {
             "this" => Some(today),
@@ -104,10 +104,10 @@ fn first_and_last(
         return Ok((day.first_of_month(), day.last_of_month()));
     }
     let read = |name, text| date(text).ok_or_else(|| invalid(name, "expected a date such as 2026-11-30"));
-    let last = to.map_or(Ok(today), |text| read("to", text))?;
-    let first = from.map_or(Ok(last.first_of_month()), |text| read("from", text))?;
+    let last = to.map_or(Ok(today), |text| read("date[lte]", text))?;
+    let first = from.map_or(Ok(last.first_of_month()), |text| read("date[gte]", text))?;
     if first > last {
-        return Err(invalid("from", &format!("must not be after the last day of the report, {last}")));
+        return Err(invalid("date[gte]", &format!("must not be after the last day of the report, {last}")));
     }
     Ok((first, last))
 }

@@ -171,9 +171,17 @@ impl WebhookDelivery {
 #[into_params(parameter_in = Query)]
 pub struct DeliveriesQuery {
     /// Only attempts that have failed.
-    pub failed: bool,
+    #[param(inline)]
+    pub status: Option<DeliveryFilter>,
     pub limit: Option<Limit>,
     pub cursor: Option<Cursor>,
+}
+
+/// The status by which deliveries can be filtered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum DeliveryFilter {
+    Failed,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -1,6 +1,5 @@
-//! What all operations have in common, so that no handler can forget it: `If-Match`, `limit`, and the spelling of filters.
+//! What all operations have in common, so that no handler can forget it: `If-Match` and `limit`.
 
-mod filters;
 mod if_match;
 mod paging;
 mod resources;
@@ -8,13 +7,12 @@ mod resources;
 use http::Uri;
 use shop::Code;
 use shopnode_gateway::Problem;
-use shopnode_operations::query::aliases;
-use shopnode_operations::{Description, Route};
+use shopnode_operations::Route;
 
 use crate::adapter::Handler;
 
 /// Wraps a handler in the conventions that apply to its operation.
-pub fn around(route: Route, description: &Description, mut handler: Handler) -> Handler {
+pub fn around(route: Route, mut handler: Handler) -> Handler {
     if route.honours_if_match() && !route.policy.compares_revision() {
         handler = if_match::checked(route.path, handler);
     }
@@ -24,8 +22,7 @@ pub fn around(route: Route, description: &Description, mut handler: Handler) -> 
     if route.policy.is_whole_list {
         handler = paging::paged(handler);
     }
-    let aliases = aliases(route, description);
-    if aliases.is_empty() { handler } else { filters::with_aliases(aliases, handler) }
+    handler
 }
 
 fn with_query(uri: &Uri, pairs: &[(String, String)]) -> Result<Uri, Problem> {
