@@ -253,8 +253,7 @@ async fn following_prints_each_line_once_and_pages_lose_none() -> Result<()> {
         [("since", "yesterday"), ("level", "loud"), ("node", "9"), ("order", "77"), ("limit", "0")]
     {
         let refused = run(&dev, 0, &["logs", &format!("--{name}"), wrong])?.ended(1)?;
-        let parameter = if name == "since" { "created_at[gte]" } else { name };
-        ensure!(refused.stderr.contains(&format!("{parameter}: ")), "{refused:#?}");
+        ensure!(refused.stderr.contains(&format!("{name}: ")), "{refused:#?}");
     }
     wait::until("a row for each node and for all", WITHIN, || async {
         let shown = run(&dev, 1, &["top"]).ok()?.stdout;

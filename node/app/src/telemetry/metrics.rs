@@ -18,8 +18,8 @@ const MAX_SAMPLES: usize = 12_000;
 
 /// Returns the metrics of the requested time range.
 pub async fn range(app: &App, params: &RangeQuery) -> Result<MetricsRangeView, Problem> {
-    let until_us = moment("created_at[lt]", &params.until)?.unwrap_or_else(wall_us);
-    let since_us = moment("created_at[gte]", &params.since)?.unwrap_or(until_us.saturating_sub(DAY_US / 24));
+    let until_us = moment("until", &params.until)?.unwrap_or_else(wall_us);
+    let since_us = moment("since", &params.since)?.unwrap_or(until_us.saturating_sub(DAY_US / 24));
     let usual_us = until_us.saturating_sub(since_us) / DEFAULT_POINTS;
     let step_us = params.step_s.map_or(usual_us, |seconds| u64::from(seconds) * 1_000_000);
     Ok(between(app, &members(app, params.node.as_ref())?, since_us, until_us, step_us).await)

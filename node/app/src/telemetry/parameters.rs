@@ -19,8 +19,8 @@ pub fn store_query(params: &SearchQuery, kind: Kind) -> Result<Query, Problem> {
         return Err(invalid("limit", &limit.to_string(), "a number from 1 to 1000"));
     }
     let mut query = Query::newest(kind, limit);
-    query.since_us = moment("created_at[gte]", &params.since)?.unwrap_or(query.since_us);
-    query.until_us = moment("created_at[lt]", &params.until)?.unwrap_or(query.until_us);
+    query.since_us = moment("since", &params.since)?.unwrap_or(query.since_us);
+    query.until_us = moment("until", &params.until)?.unwrap_or(query.until_us);
     if params.oldest_first == Some(true) {
         query.wanted = Wanted::Oldest(limit);
         query.since_us = query.since_us.max(params.cursor.map_or(0, |last_us| last_us.saturating_add(1)));

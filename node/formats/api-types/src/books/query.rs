@@ -105,7 +105,7 @@ impl BooksQuery {
         let kinds = [month, quarter, year].into_iter().flatten().count()
             + usize::from(from.is_some() || to.is_some());
         if kinds > 1 {
-            let detail = "use only one of `month`, `quarter`, `year`, and `date[gte]` with `date[lte]`";
+            let detail = "use only one of `month`, `quarter`, `year`, and a first with a last day";
             return Err(Rejection::new(Code::InvalidParameter, detail));
         }
         if let Some(quarter) = quarter {

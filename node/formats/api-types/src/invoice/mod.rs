@@ -70,10 +70,10 @@ impl InvoicesQuery {
             let found = text.map(|text| Days::of(Some(text), Some(text), None, zone, now)).transpose();
             found.map_err(|_| invalid(&format!("{name}: expected a date such as 2026-11-30")))
         };
-        let start = day("date[gte]", from)?.map(|days| days.period.starts_at);
-        let end = day("date[lte]", to)?.map(|days| days.period.ends_at);
+        let start = day("first day", from)?.map(|days| days.period.starts_at);
+        let end = day("last day", to)?.map(|days| days.period.ends_at);
         match start.zip(end) {
-            Some((start, end)) if start >= end => Err(invalid("date[gte]: must not be after `date[lte]`")),
+            Some((start, end)) if start >= end => Err(invalid("the first day must not be after the last")),
             _ => Ok((start, end)),
         }
     }

@@ -73,10 +73,10 @@ impl Days {
             .map_while(|day| Some((day, start(day)?)))
             .collect();
         if starts.len() > MAX_DAYS {
-            return Err(invalid("date[gte]", "a report can cover at most ten years: use a later date"));
+            return Err(invalid("first day", "a report can cover at most ten years: use a later date"));
         }
         let Some((starts_at, ends_at)) = start(first).zip(last.tomorrow().ok().and_then(start)) else {
-            return Err(invalid("date[lte]", "the date is too far in the future"));
+            return Err(invalid("last day", "the date is too far in the future"));
         };
         let time_zone = zone.iana_name().unwrap_or("UTC").to_owned();
         let period = Period { time_zone, from: first.to_string(), to: last.to_string(), starts_at, ends_at };
@@ -92,7 +92,7 @@ fn first_and_last(
 ) -> Result<(Date, Date), Rejection> {
     if let Some(month) = month {
         if from.is_some() || to.is_some() {
-            return Err(invalid("month", "use either `month`, or `date[gte]` and `date[lte]`"));
+            return Err(invalid("month", "use either `month`, or a first and a last day"));
         }
         let day = match month {
             "this" => Some(today),
@@ -104,10 +104,10 @@ fn first_and_last(
         return Ok((day.first_of_month(), day.last_of_month()));
     }
     let read = |name, text| date(text).ok_or_else(|| invalid(name, "expected a date such as 2026-11-30"));
-    let last = to.map_or(Ok(today), |text| read("date[lte]", text))?;
-    let first = from.map_or(Ok(last.first_of_month()), |text| read("date[gte]", text))?;
+    let last = to.map_or(Ok(today), |text| read("last day", text))?;
+    let first = from.map_or(Ok(last.first_of_month()), |text| read("first day", text))?;
     if first > last {
-        return Err(invalid("date[gte]", &format!("must not be after the last day of the report, {last}")));
+        return Err(invalid("first day", &format!("must not be after the last day of the report, {last}")));
     }
     Ok((first, last))
 }
@@ -117,6 +117,7 @@ fn date(text: &str) -> Option<Date> {
     text.parse().ok().filter(|date: &Date| date.to_string() == text && date.year() >= 1970)
 }
 
-fn invalid(parameter: &str, detail: &str) -> Rejection {
-    Rejection::new(Code::InvalidParameter, format!("{parameter}: {detail}"))
+/// `subject` is in plain words, because the API, the console and shopctl each have their own name for a day.
+fn invalid(subject: &str, detail: &str) -> Rejection {
+    Rejection::new(Code::InvalidParameter, format!("{subject}: {detail}"))
 }

@@ -136,11 +136,11 @@ fn a_period_is_made_of_the_shops_days() {
         assert_eq!(period.ends_at.since(period.starts_at), hours * 3_600_000);
     }
     for (from, to, month, field) in [
-        (Some("2026-11-01T12:00"), None, None, "date[gte]:"),
-        (Some("2027-01-02"), None, None, "date[gte]:"),
-        (Some("2001-01-01"), None, None, "date[gte]:"),
-        (None, Some("2026-02-30"), None, "date[lte]:"),
-        (None, Some("9999-12-31"), None, "date[lte]:"),
+        (Some("2026-11-01T12:00"), None, None, "first day:"),
+        (Some("2027-01-02"), None, None, "first day:"),
+        (Some("2001-01-01"), None, None, "first day:"),
+        (None, Some("2026-02-30"), None, "last day:"),
+        (None, Some("9999-12-31"), None, "last day:"),
         (None, None, Some("11"), "month:"),
         (Some("2026-11-01"), None, Some("last"), "month:"),
     ] {
