@@ -147,7 +147,7 @@ impl DiskReserveWatch {
             Some((_, load)) => Voter {
                 id,
                 answers: load.at.elapsed() < SILENT_AFTER,
-                // An earlier program does not report its disk.
+                // A node that has just started has not measured its disk yet.
                 has_room: load.disk.is_none_or(|disk| disk.room != Room::Short),
                 free_bytes: load.disk.map_or(0, |disk| disk.free_bytes),
                 serves: load.serves,

@@ -5,7 +5,6 @@
 //!
 //! ```text
 //! has       question  version u8 = 1 | hash 32 ...            answer  version u8 = 1 | 0 or 1 for each
-//! list      question  version u8 = 1 | hash 32, or nothing    answer  version u8 = 1 | hash 32 ...
 //! give      frames    version u8 = 1 | hash 32 | length u32 BE, then pieces, then the end
 //!           answer    version u8 = 1: it is durable
 //! take      frame     version u8 = 1 | hash 32, then the end
@@ -132,19 +131,6 @@ impl Peers {
         (has.len() == hashes.len()).then(|| has.iter().map(|has| *has == 1).collect())
     }
 
-    /// Returns a page of the blobs that `node` has, in order, after the hash `after`. The page is empty at the end.
-    /// Returns `None` if the node does not answer.
-    pub async fn list_blobs(
-        &self,
-        node: NodeId,
-        after: Option<BlobHash>,
-        deadline: Instant,
-    ) -> Option<Vec<BlobHash>> {
-        let answer =
-            self.call(node, kind::LIST_BLOBS, hashes_after(after.as_slice()), deadline).await.ok()?;
-        hashes_in(&answer)
-    }
-
     /// Sends a blob to `node`. When this returns, the node has written it durably.
     ///
     /// # Errors
@@ -227,12 +213,6 @@ impl BlobServer {
         let hashes = hashes_in(question).ok_or("unknown format of a blob request")?;
         let has = hashes.into_iter().map(|hash| u8::from(self.store.claim(hash)));
         Ok(std::iter::once(VERSION).chain(has).collect())
-    }
-
-    /// Answers with a page of this node's blobs.
-    pub(super) fn list(&self, question: &[u8]) -> Result<Bytes, String> {
-        let after = hashes_in(question).ok_or("unknown format of a blob request")?;
-        Ok(hashes_after(&self.store.list(after.first().copied(), MAX_HASHES)))
     }
 
     /// Stores a blob that a peer sends. If the channel is dropped, the peer knows that the blob was not stored.

@@ -70,13 +70,10 @@ impl Peers {
         let own = server.store.list(None, usize::MAX);
         let mut asked = Vec::new();
         for node in nodes.iter().copied().filter(|node| *node != self.node()) {
-            let (own, named) = (&own, named.as_ref());
+            let own = &own;
             asked.push(async move {
-                let held = match self.compare(server.class, node, own, urgency).await {
-                    Err(NetError::Refused { .. }) => self.list_all(node, named).await,
-                    compared => compared.ok(),
-                };
-                Some((node, held?))
+                let held = self.compare(server.class, node, own, urgency).await.ok()?;
+                Some((node, held))
             });
         }
         let answers = join_all(asked).await;
@@ -112,28 +109,6 @@ impl Peers {
             }
         }
         Err(NetError::BadFrame("unknown format of a list of blobs".to_owned()))
-    }
-
-    /// Asks a node of release 0.4.0 or earlier, which cannot compare. It lists its images, but not its pieces.
-    async fn list_all(&self, node: NodeId, pieces: Option<&BTreeSet<BlobHash>>) -> Option<Vec<BlobHash>> {
-        let deadline = || Instant::now() + PAGE_LIMIT;
-        let mut held = Vec::new();
-        if let Some(pieces) = pieces {
-            let pieces = Vec::from_iter(pieces.iter().copied());
-            for page in pieces.chunks(MAX_HASHES) {
-                let has = self.has_blobs(BlobClass::PrivateFiles, node, page, deadline()).await?;
-                held.extend(page.iter().zip(has).filter_map(|(hash, has)| has.then_some(*hash)));
-            }
-            return Some(held);
-        }
-        for _ in 0..MAX_PAGES {
-            let page = self.list_blobs(node, held.last().copied(), deadline()).await?;
-            if page.is_empty() {
-                return Some(held);
-            }
-            held.extend(page);
-        }
-        None
     }
 }
 

@@ -1,9 +1,8 @@
 //! The kinds of requests between nodes. Nodes of different versions rely on these numbers: append, retire, never reuse.
+//! The numbers 1 and 14 are retired.
 
 use net::Kind;
 
-/// Submits a command to the leader: see [`super::submit`].
-pub const SUBMIT: Kind = Kind(1);
 /// Asks for a node's status: see [`super::status`].
 pub const STATUS: Kind = Kind(2);
 /// Submits a membership change to the leader: see [`super::membership`].
@@ -23,9 +22,8 @@ pub const CLOCK: Kind = Kind(10);
 pub const SUBMIT_MANY: Kind = Kind(11);
 /// Forwards a consumer's heartbeat: see [`super::heartbeat`].
 pub const HEARTBEAT: Kind = Kind(12);
-/// Which blobs a node has, the list of all its blobs, and the channels that transfer one: see [`super::blobs`].
+/// Which blobs a node has, and the channels that transfer one: see [`super::blobs`].
 pub const HAS_BLOBS: Kind = Kind(13);
-pub const LIST_BLOBS: Kind = Kind(14);
 pub const GIVE_BLOB: Kind = Kind(15);
 pub const TAKE_BLOB: Kind = Kind(16);
 /// Confirms that a node's clock is right: see [`super::clock`].

@@ -184,15 +184,10 @@ async fn send_answers(mut sender: Box<dyn FrameSender>, mut answers: mpsc::Recei
 }
 
 impl Service for NodeService {
-    fn call(&self, from: NodeId, kind: Kind, body: Bytes) -> BoxFuture<'_, Result<Bytes, String>> {
+    fn call(&self, _: NodeId, kind: Kind, body: Bytes) -> BoxFuture<'_, Result<Bytes, String>> {
         Box::pin(async move {
             let shared = self.shared.upgrade().ok_or_else(|| "this node is stopping".to_owned())?;
             match kind {
-                // Earlier programs send one command by itself after they lost two channels.
-                kind::SUBMIT => {
-                    let answer = self.submit(&shared.host, &shared.disk_reserve, from, body, Instant::now());
-                    Ok(answer.await.encode())
-                }
                 kind::STATUS => {
                     let asked = StatusRequest::decode(&body)?;
                     shared.report(asked).encode(asked)
@@ -215,7 +210,6 @@ impl Service for NodeService {
                 kind::HEARTBEAT => heartbeat::answer(shared.on_heartbeat.get(), body),
                 kind::AUTHORITY => authority::answer(shared.own_authority.get(), &body),
                 kind::HAS_BLOBS | kind::HAS_PIECES => shared.blob_server(kind).ok_or(STARTING)?.has(&body),
-                kind::LIST_BLOBS => shared.blob_server(kind).ok_or(STARTING)?.list(&body),
                 kind::COMPARE_BLOBS | kind::COMPARE_PIECES => {
                     shared.blob_server(kind).ok_or(STARTING)?.compare(&body)
                 }

@@ -1,22 +1,15 @@
 //! Asks a node for its status.
 //!
 //! ```text
-//! question  version u8 = 1 | flags u8 (bit 0: with digests; bits 1 to 7: answers of versions 2 to 8 are understood)
+//! question  version u8 = 1 | 254, or 255 with digests: asks for the short answer
 //!           version u8 = 2 | with digests u8 | the newest version of an answer that is understood (from active version 10)
-//! answer    version u8 = 2 | the report, as the state's values are written (bincode, positional)
-//!                          | of the program: least level, most level, when it was started
-//!           version u8 = 3 | as version 2 | whether it charges cards, sends mails, sends text messages, orders certificates
-//!           version u8 = 4 | as version 3 | its disks, once it has measured them
-//!           version u8 = 5 | as version 4 | when its certificates expire
-//!           version u8 = 6 | as version 5 | the condition of its read model
-//!           version u8 = 7 | as version 6 | the condition of its backups
-//!           version u8 = 8 | as version 7 | its address for Kafka consumers | the condition of its copy in PostgreSQL
-//!           version u8 = 9 | as version 8 | the condition of its destination for backups
-//!           version u8 = 10 | as version 9 | its health | the files to archive. Only the newest digests have tables
+//! answer    version u8 = 8 | the report | the program | its services: the short answer
+//!           version u8 = 10 | as version 8 | its health. Only the newest digests have tables
 //! ```
 //!
-//! A node responds in the newest version that the sender understands, and ignores unknown flags. So nodes of different
-//! versions can ask each other. The tests below pin the bytes.
+//! The parts are written as the state's values are (bincode, positional). A node responds in the newest version that the
+//! sender understands, so nodes of different versions can ask each other. A node that has no state yet asks for the short
+//! answer, and so does [`namesake`]. The tests below pin the bytes.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
@@ -36,24 +29,15 @@ use tokio::time::Instant;
 
 use super::{Peers, kind};
 
-const VERSION: u8 = 1;
+/// The versions of a question.
+const WITH_FLAGS: u8 = 1;
 const NUMBERED: u8 = 2;
-const WITH_PROGRAM: u8 = 2;
-const WITH_SERVICES: u8 = 3;
-const WITH_DISK: u8 = 4;
-const WITH_CERTIFICATES: u8 = 5;
-const WITH_READ_MODEL: u8 = 6;
-const WITH_BACKUP: u8 = 7;
-const WITH_MIRROR: u8 = 8;
-const WITH_HEALTH: u8 = 10;
 const DIGESTS_FLAG: u8 = 1;
-const PROGRAM_FLAG: u8 = 2;
-const SERVICES_FLAG: u8 = 4;
-const DISK_FLAG: u8 = 8;
-const CERTIFICATES_FLAG: u8 = 16;
-const READ_MODEL_FLAG: u8 = 32;
-const BACKUP_FLAG: u8 = 64;
-const MIRROR_FLAG: u8 = 128;
+/// The other flags of a question, which must all be set.
+const SHORT_FLAGS: u8 = !DIGESTS_FLAG;
+/// The versions of an answer. The other numbers up to 10 are retired.
+const SHORT: u8 = 8;
+const WITH_HEALTH: u8 = 10;
 /// How long a node may take to report its status.
 const DEADLINE: Duration = Duration::from_millis(500);
 /// How long a report is reused for later requests.
@@ -63,7 +47,7 @@ const MAX_REASONS: usize = 8;
 /// The number of digests that are sent with their tables. All of them would take many round trips on a link with loss.
 const DETAILED_DIGESTS: usize = 3;
 
-/// The part of a node's status that only the node itself knows.
+/// The part of a node's status that only the node itself knows. The skipped fields follow the report on the wire.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Condition {
     /// The version of its program.
@@ -78,34 +62,32 @@ pub struct Condition {
     pub unready: Vec<String>,
     /// Requests in flight in its gateway, in thousandths of its limit.
     pub load_per_mille: u32,
-    /// Reported since version 3.
     #[serde(skip)]
     pub services: ExternalServices,
-    /// Reported since version 4. `None` if the node does not report it.
+    /// `None` until the node has measured its disks.
     #[serde(skip)]
     pub disk: Option<DiskSpace>,
-    /// Reported since version 5.
     #[serde(skip)]
     pub certificates: CertificateExpiry,
-    /// Reported since version 6. `None` if the node does not report it.
+    /// `None` if the node does not report it.
     #[serde(skip)]
     pub read_model: Option<ReadModelCondition>,
-    /// Reported since version 7. `None` if the node makes no backups by itself.
+    /// `None` if the node makes no backups by itself.
     #[serde(skip)]
     pub backup: Option<BackupCondition>,
-    /// Reported since version 8: the address at which it serves Kafka consumers.
+    /// The address at which it serves Kafka consumers.
     #[serde(skip)]
     pub kafka: Option<String>,
-    /// Reported since version 8. `None` if the node is not configured for it.
+    /// `None` if the node is not configured for a copy in PostgreSQL.
     #[serde(skip)]
     pub mirror: Option<MirrorCondition>,
-    /// Reported since version 9.
+    /// Not in the short answer.
     #[serde(skip)]
     pub backup_destination: Option<DestinationCondition>,
-    /// Reported since version 10.
+    /// Not in the short answer.
     #[serde(skip)]
     pub health: Option<NodeHealth>,
-    /// Reported since version 10, by the node that is archiving.
+    /// Reported by the node that is archiving. Not in the short answer.
     #[serde(skip)]
     pub files_to_archive: Option<u64>,
 }
@@ -150,7 +132,7 @@ pub(super) fn lacking(condition: Option<&Condition>) -> impl Iterator<Item = Ext
 }
 
 impl Default for ExternalServices {
-    /// The services of a node that does not report them. It may have all of them, but its program orders no certificates.
+    /// The services that a node is assumed to have until it reports them.
     fn default() -> ExternalServices {
         ExternalServices { cards: true, mail: true, sms: true, certificates: false }
     }
@@ -234,6 +216,26 @@ pub struct Report {
     pub program: Release,
 }
 
+/// What follows the report and the program in every answer. Positional.
+#[derive(Serialize, Deserialize)]
+struct ServicesPart {
+    services: ExternalServices,
+    disk: Option<DiskSpace>,
+    certificates: CertificateExpiry,
+    read_model: Option<ReadModelCondition>,
+    backup: Option<BackupCondition>,
+    kafka: Option<String>,
+    mirror: Option<MirrorCondition>,
+}
+
+/// What the short answer leaves out. Positional.
+#[derive(Default, Serialize, Deserialize)]
+struct HealthPart {
+    backup_destination: Option<DestinationCondition>,
+    health: Option<NodeHealth>,
+    files_to_archive: Option<u64>,
+}
+
 impl Report {
     pub(super) fn new(
         host: &Host,
@@ -244,7 +246,7 @@ impl Report {
         let status = host.status();
         condition.unready.truncate(MAX_REASONS);
         let mut digests = if asked.with_digests { known_digests(host) } else { Vec::new() };
-        if asked.newest >= WITH_HEALTH {
+        if asked.with_health {
             digests.iter_mut().rev().skip(DETAILED_DIGESTS).for_each(|digest| digest.tables.clear());
         }
         Report {
@@ -261,64 +263,54 @@ impl Report {
 
     /// Encodes the report in the newest version that the sender understands.
     pub(super) fn encode(&self, asked: StatusRequest) -> Result<Bytes, String> {
-        let version = asked.newest.clamp(WITH_PROGRAM, WITH_HEALTH);
-        let mut bytes = vec![version];
-        bytes.extend(storage::encode(&(self, self.program)).map_err(|fault| fault.to_string())?);
-        for part in added_parts(&self.condition).into_iter().take(usize::from(version - WITH_PROGRAM)) {
-            bytes.extend(part.map_err(|fault| fault.to_string())?);
-        }
-        Ok(bytes.into())
+        let condition = self.condition.clone();
+        let services = ServicesPart {
+            services: condition.services,
+            disk: condition.disk,
+            certificates: condition.certificates,
+            read_model: condition.read_model,
+            backup: condition.backup,
+            kafka: condition.kafka,
+            mirror: condition.mirror,
+        };
+        let health = HealthPart {
+            backup_destination: condition.backup_destination,
+            health: condition.health,
+            files_to_archive: condition.files_to_archive,
+        };
+        let bytes = match asked.with_health {
+            true => storage::encode(&(WITH_HEALTH, self, self.program, services, health)),
+            false => storage::encode(&(SHORT, self, self.program, services)),
+        };
+        bytes.map(Bytes::from).map_err(|fault| fault.to_string())
     }
 
     fn decode(body: &[u8]) -> Result<Report, String> {
-        type Newest = (Report, Release, ExternalServices, Option<DiskSpace>, CertificateExpiry);
-        let known = body.split_first().filter(|(version, _)| (WITH_PROGRAM..=WITH_HEALTH).contains(version));
-        let (version, report) = known.ok_or("unknown version of a status report")?;
-        // An older report gets the parts that it lacks from a node that has reported nothing.
-        let defaults = added_parts(&Condition::starting());
-        let mut whole = report.to_vec();
-        for part in defaults.into_iter().skip(usize::from(version - WITH_PROGRAM)) {
-            whole.extend(part.map_err(|fault| fault.to_string())?);
-        }
-        let (
-            (report, program, services, disk, certificates),
-            read_model,
-            backup,
-            kafka,
-            mirror,
-            backup_destination,
-            health,
-            files_to_archive,
-        ): (Newest, _, _, _, _, _, _, _) = storage::decode(&whole).map_err(|fault| fault.to_string())?;
+        let parts = match body {
+            [WITH_HEALTH, rest @ ..] => storage::decode::<(Report, Release, ServicesPart, HealthPart)>(rest),
+            [SHORT, rest @ ..] => storage::decode::<(Report, Release, ServicesPart)>(rest)
+                .map(|(report, program, services)| (report, program, services, HealthPart::default())),
+            [version, ..] if *version < WITH_HEALTH => {
+                return Err("the node runs a release before 0.5.0: upgrade it".to_owned());
+            }
+            _ => return Err("unknown version of a status report".to_owned()),
+        };
+        let (report, program, services, health) = parts.map_err(|fault| fault.to_string())?;
         let condition = Condition {
-            services,
-            disk,
-            certificates,
-            read_model,
-            backup,
-            kafka,
-            mirror,
-            backup_destination,
-            health,
-            files_to_archive,
+            services: services.services,
+            disk: services.disk,
+            certificates: services.certificates,
+            read_model: services.read_model,
+            backup: services.backup,
+            kafka: services.kafka,
+            mirror: services.mirror,
+            backup_destination: health.backup_destination,
+            health: health.health,
+            files_to_archive: health.files_to_archive,
             ..report.condition
         };
         Ok(Report { program, condition, ..report })
     }
-}
-
-/// Encodes what each version from 3 on adds to a report, in the order on the wire.
-fn added_parts(condition: &Condition) -> [Result<Vec<u8>, storage::Fault>; 8] {
-    [
-        storage::encode(&condition.services),
-        storage::encode(&condition.disk),
-        storage::encode(&condition.certificates),
-        storage::encode(&condition.read_model),
-        storage::encode(&condition.backup),
-        storage::encode(&(&condition.kafka, &condition.mirror)),
-        storage::encode(&condition.backup_destination),
-        storage::encode(&(&condition.health, condition.files_to_archive)),
-    ]
 }
 
 fn known_digests(host: &Host) -> Vec<DigestAt> {
@@ -344,48 +336,29 @@ fn known_digests(host: &Host) -> Vec<DigestAt> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct StatusRequest {
     pub with_digests: bool,
-    /// The newest version of an answer that the sender understands.
-    pub newest: u8,
+    /// Whether it asks for more than the short answer.
+    pub with_health: bool,
 }
 
 impl StatusRequest {
-    /// Returns a request that every release understands.
-    pub(super) fn new(with_digests: bool) -> StatusRequest {
-        StatusRequest { with_digests, newest: WITH_MIRROR }
-    }
-
     fn encode(self) -> Bytes {
-        if self.newest > WITH_MIRROR {
-            return Bytes::copy_from_slice(&[NUMBERED, self.with_digests.into(), self.newest]);
+        let with_digests = u8::from(self.with_digests);
+        match self.with_health {
+            true => Bytes::copy_from_slice(&[NUMBERED, with_digests, WITH_HEALTH]),
+            false => Bytes::copy_from_slice(&[WITH_FLAGS, SHORT_FLAGS | with_digests]),
         }
-        let flag = |set: bool, flag: u8| if set { flag } else { 0 };
-        let flags = flag(self.with_digests, DIGESTS_FLAG)
-            | PROGRAM_FLAG
-            | flag(self.newest >= WITH_SERVICES, SERVICES_FLAG)
-            | flag(self.newest >= WITH_DISK, DISK_FLAG)
-            | flag(self.newest >= WITH_CERTIFICATES, CERTIFICATES_FLAG)
-            | flag(self.newest >= WITH_READ_MODEL, READ_MODEL_FLAG)
-            | flag(self.newest >= WITH_BACKUP, BACKUP_FLAG)
-            | flag(self.newest >= WITH_MIRROR, MIRROR_FLAG);
-        Bytes::copy_from_slice(&[VERSION, flags])
     }
 
     pub(super) fn decode(body: &[u8]) -> Result<StatusRequest, String> {
-        match body {
-            [NUMBERED, with_digests, newest] => {
-                Ok(StatusRequest { with_digests: *with_digests != 0, newest: *newest })
+        match *body {
+            [NUMBERED, with_digests, WITH_HEALTH..=u8::MAX] => {
+                Ok(StatusRequest { with_digests: with_digests != 0, with_health: true })
             }
-            [VERSION, flags] => {
-                let newest = match flags & (SERVICES_FLAG | DISK_FLAG | CERTIFICATES_FLAG | READ_MODEL_FLAG) {
-                    0 => WITH_PROGRAM,
-                    SERVICES_FLAG => WITH_SERVICES,
-                    _ if flags & MIRROR_FLAG != 0 => WITH_MIRROR,
-                    _ if flags & BACKUP_FLAG != 0 => WITH_BACKUP,
-                    known if known & READ_MODEL_FLAG != 0 => WITH_READ_MODEL,
-                    known if known & CERTIFICATES_FLAG == 0 => WITH_DISK,
-                    _ => WITH_CERTIFICATES,
-                };
-                Ok(StatusRequest { with_digests: flags & DIGESTS_FLAG != 0, newest })
+            [WITH_FLAGS, flags] if flags & SHORT_FLAGS == SHORT_FLAGS => {
+                Ok(StatusRequest { with_digests: flags & DIGESTS_FLAG != 0, with_health: false })
+            }
+            [NUMBERED, _, _] | [WITH_FLAGS, _] => {
+                Err("this node does not report to a release before 0.5.0: upgrade the other nodes".to_owned())
             }
             _ => Err(format!(
                 "unsupported status request version {}: this node supports {NUMBERED}",
@@ -399,7 +372,8 @@ impl StatusRequest {
 /// is no such process.
 pub async fn namesake(endpoint: &QuicTransport, address: &str) -> Option<u64> {
     let route = (GroupId::NODE, kind::STATUS);
-    let answer = endpoint.call_self_at(address, route, StatusRequest::new(false).encode()).await.ok()?;
+    let asked = StatusRequest { with_digests: false, with_health: false };
+    let answer = endpoint.call_self_at(address, route, asked.encode()).await.ok()?;
     Report::decode(&answer).ok().map(|report| report.program.started_ms)
 }
 
@@ -461,10 +435,7 @@ impl Peers {
     }
 
     fn status_request(&self, with_digests: bool) -> StatusRequest {
-        match self.0.host.active_version() >= NUMBERED_STATUS_SINCE {
-            true => StatusRequest { with_digests, newest: WITH_HEALTH },
-            false => StatusRequest::new(with_digests),
-        }
+        StatusRequest { with_digests, with_health: self.0.host.active_version() >= NUMBERED_STATUS_SINCE }
     }
 
     /// Adds the tables that a report leaves out, wherever this node has the same digest.
@@ -496,26 +467,40 @@ mod tests {
 
     use super::{Condition, DigestAt, ExternalServices, Release, Report, StatusRequest};
 
-    #[test]
-    fn the_bytes_are_pinned_and_fuzzed() {
-        let old = |with_digests| StatusRequest { with_digests, newest: 2 };
-        assert_eq!(old(true).encode().as_ref(), [1, 3]);
-        assert_eq!(StatusRequest::new(true).encode().as_ref(), [1, 255]);
-        assert_eq!(StatusRequest::decode(&[1, 2]), Ok(old(false)));
-        assert_eq!(StatusRequest::decode(&[1, 6]), Ok(StatusRequest { with_digests: false, newest: 3 }));
-        assert_eq!(StatusRequest::decode(&[1, 14]), Ok(StatusRequest { with_digests: false, newest: 4 }));
-        assert_eq!(StatusRequest::decode(&[1, 30]), Ok(StatusRequest { with_digests: false, newest: 5 }));
-        assert_eq!(StatusRequest::decode(&[1, 62]), Ok(StatusRequest { with_digests: false, newest: 6 }));
-        assert_eq!(StatusRequest::decode(&[1, 126]), Ok(StatusRequest { with_digests: false, newest: 7 }));
-        assert_eq!(StatusRequest::decode(&[1, 254]), Ok(StatusRequest::new(false)));
-        assert_eq!(
-            StatusRequest::decode(&[1, 0xc0]),
-            Ok(old(false)),
-            "flags of newer programs are overlooked"
-        );
-        assert!(StatusRequest::decode(&[2, 0]).is_err() && StatusRequest::decode(&[]).is_err());
+    const SHORT: StatusRequest = StatusRequest { with_digests: true, with_health: false };
+    const WITH_HEALTH: StatusRequest = StatusRequest { with_digests: true, with_health: true };
 
-        let report = Report {
+    /// The short answer for [`report`], after its version.
+    const SHORT_PARTS: [&[u8]; 9] = [
+        &[1, b'1', 1, b'h', 1, 0, 1, 1, b'u', 3],
+        &[4, 1, 5, 6, 7, 1, 8, 1, 9, 10, 1, 0x20, 11],
+        &[2, 3, 12],
+        &[1, 0, 1, 1],
+        &[1, 13, 2, 1],
+        &[0, 1, 14],
+        &[1, 2, 15, 16],
+        &[1, 1, 1, b'd', 1, 17, 1, 18, 1, 0, 1, 19, 1, 1, b'e', 0],
+        &[1, 1, b'k', 1, 1, 20, 1, 21, 1, 1, b'e'],
+    ];
+
+    /// Returns a report with all that the short answer has.
+    fn report() -> Report {
+        let archive = ArchiveCondition {
+            archived_index: 17,
+            unsaved_since: Some(Timestamp::from_millis(18)),
+            is_behind: true,
+            backup_at: None,
+            proven_at: Some(Timestamp::from_millis(19)),
+            error: Some("e".into()),
+            proof_error: None,
+        };
+        let read_model = ReadModelCondition { state: ReadModelState::Failed, lag_ms: 15, percent_built: 16 };
+        let mirror = MirrorCondition {
+            log_index: Some(20),
+            failing_since: Some(Timestamp::from_millis(21)),
+            error: Some("e".into()),
+        };
+        Report {
             condition: Condition {
                 version: "1".into(),
                 http: "h".into(),
@@ -523,14 +508,14 @@ mod tests {
                 works: false,
                 unready: vec!["u".into()],
                 load_per_mille: 3,
-                services: ExternalServices::default(),
-                disk: None,
-                certificates: CertificateExpiry::default(),
-                read_model: None,
-                backup: None,
+                services: ExternalServices { cards: true, mail: false, sms: true, certificates: true },
+                disk: Some(DiskSpace { free_bytes: 13, room: Room::Short, refuses: true }),
+                certificates: CertificateExpiry { cluster: None, https: Some(Timestamp::from_millis(14)) },
+                read_model: Some(read_model),
+                backup: Some(BackupCondition { destination: Some("d".into()), archive: Some(archive) }),
                 backup_destination: None,
-                kafka: None,
-                mirror: None,
+                kafka: Some("k".into()),
+                mirror: Some(mirror),
                 health: None,
                 files_to_archive: None,
             },
@@ -541,67 +526,32 @@ mod tests {
             silence_ms: Some(8),
             digests: vec![DigestAt { index: 9, overall: 10, tables: vec![(0x20, 11)] }],
             program: Release { levels: VersionRange { least: 2, most: 3 }, started_ms: 12 },
+        }
+    }
+
+    #[test]
+    fn the_bytes_of_a_question_are_pinned() {
+        let check = |asked: StatusRequest, bytes: &[u8]| {
+            assert_eq!(asked.encode().as_ref(), bytes);
+            assert_eq!(StatusRequest::decode(bytes), Ok(asked));
         };
-        let bytes = report.encode(old(true)).unwrap();
-        let expect =
-            [2, 1, b'1', 1, b'h', 1, 0, 1, 1, b'u', 3, 4, 1, 5, 6, 7, 1, 8, 1, 9, 10, 1, 0x20, 11, 2, 3, 12];
-        assert_eq!(bytes.as_ref(), expect);
-        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
-        assert!(Report::decode(&[9]).is_err() && Report::decode(&bytes[..9]).is_err());
+        check(SHORT, &[1, 255]);
+        check(StatusRequest { with_digests: false, ..SHORT }, &[1, 254]);
+        check(WITH_HEALTH, &[2, 1, 10]);
+        check(StatusRequest { with_digests: false, ..WITH_HEALTH }, &[2, 0, 10]);
+        assert_eq!(StatusRequest::decode(&[2, 1, 11]), Ok(WITH_HEALTH), "a newer release asks");
+        assert!(StatusRequest::decode(&[2, 0]).is_err() && StatusRequest::decode(&[]).is_err());
+    }
 
-        let mut report = report;
-        report.condition.services =
-            ExternalServices { cards: true, mail: false, sms: true, certificates: true };
-        let bytes = report.encode(StatusRequest { with_digests: true, newest: 3 }).unwrap();
-        assert_eq!(bytes.as_ref(), [&[3][..], &expect[1..], &[1, 0, 1, 1]].concat());
-        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
+    #[test]
+    fn the_bytes_of_an_answer_are_pinned_and_fuzzed() {
+        let mut report = report();
+        let short = report.encode(SHORT).unwrap();
+        assert_eq!(short[0], 8);
+        assert_eq!(short[1..], SHORT_PARTS.concat());
+        assert_eq!(Report::decode(&short), Ok(report.clone()));
+        assert!(Report::decode(&[10]).is_err() && Report::decode(&short[..9]).is_err());
 
-        report.condition.disk = Some(DiskSpace { free_bytes: 13, room: Room::Short, refuses: true });
-        let bytes = report.encode(StatusRequest { with_digests: true, newest: 4 }).unwrap();
-        assert_eq!(bytes.as_ref(), [&[4][..], &expect[1..], &[1, 0, 1, 1, 1, 13, 2, 1]].concat());
-        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
-
-        let https = Some(Timestamp::from_millis(14));
-        report.condition.certificates = CertificateExpiry { cluster: None, https };
-        let bytes = report.encode(StatusRequest { with_digests: true, newest: 5 }).unwrap();
-        assert_eq!(bytes.as_ref(), [&[5][..], &expect[1..], &[1, 0, 1, 1, 1, 13, 2, 1, 0, 1, 14]].concat());
-        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
-
-        report.condition.read_model =
-            Some(ReadModelCondition { state: ReadModelState::Failed, lag_ms: 15, percent_built: 16 });
-        assert_eq!(report.encode(StatusRequest { with_digests: true, newest: 5 }), Ok(bytes.clone()));
-        let expect = [&[6][..], &bytes[1..], &[1, 2, 15, 16]].concat();
-        let bytes = report.encode(StatusRequest { with_digests: true, newest: 6 }).unwrap();
-        assert_eq!(bytes.as_ref(), expect);
-        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
-
-        let archive = ArchiveCondition {
-            archived_index: 17,
-            unsaved_since: Some(Timestamp::from_millis(18)),
-            is_behind: true,
-            backup_at: None,
-            proven_at: Some(Timestamp::from_millis(19)),
-            error: Some("e".into()),
-            proof_error: None,
-        };
-        report.condition.backup =
-            Some(BackupCondition { destination: Some("d".into()), archive: Some(archive) });
-        let expect =
-            [&[7][..], &bytes[1..], &[1, 1, 1, b'd', 1, 17, 1, 18, 1, 0, 1, 19, 1, 1, b'e', 0]].concat();
-        let bytes = report.encode(StatusRequest { with_digests: true, newest: 7 }).unwrap();
-        assert_eq!(bytes.as_ref(), expect);
-        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
-
-        let (failing_since, error) = (Some(Timestamp::from_millis(21)), Some("e".into()));
-        report.condition.kafka = Some("k".into());
-        report.condition.mirror = Some(MirrorCondition { log_index: Some(20), failing_since, error });
-        let expect = [&[8][..], &bytes[1..], &[1, 1, b'k', 1, 1, 20, 1, 21, 1, 1, b'e']].concat();
-        let bytes = report.encode(StatusRequest::new(true)).unwrap();
-        assert_eq!(bytes.as_ref(), expect);
-        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
-
-        let asked = StatusRequest { with_digests: true, newest: 9 };
-        assert_eq!((asked.encode().as_ref(), StatusRequest::decode(&[2, 1, 9])), (&[2, 1, 9][..], Ok(asked)));
         report.condition.backup_destination = Some(DestinationCondition {
             passphrase_fingerprint: Some("p".into()),
             is_versioned: true,
@@ -609,11 +559,6 @@ mod tests {
             other_cluster: Some("c".into()),
             abandoned_timeline: Some("a".into()),
         });
-        let expect = [&[9][..], &bytes[1..], &[1, 1, 1, b'p', 1, 0, 1, 1, b'c', 1, 1, b'a']].concat();
-        let bytes = report.encode(asked).unwrap();
-        assert_eq!(bytes.as_ref(), expect);
-        assert_eq!(Report::decode(&bytes), Ok(report.clone()));
-
         report.condition.files_to_archive = Some(28);
         report.condition.health = Some(NodeHealth {
             stuck: Some("s".into()),
@@ -623,11 +568,22 @@ mod tests {
             crashes: 25,
             round_trips: vec![RoundTrip { node: 26, time_us: 27 }],
         });
-        assert_eq!(report.encode(asked), Ok(bytes.clone()));
-        let expect = [&[10][..], &bytes[1..], &[1, 1, 1, b's', 1, 22, 23, 24, 25, 1, 26, 27, 1, 28]].concat();
-        let bytes = report.encode(StatusRequest { newest: 10, ..asked }).unwrap();
-        assert_eq!(bytes.as_ref(), expect);
+        assert_eq!(report.encode(SHORT), Ok(short.clone()));
+        let destination = [1, 1, 1, b'p', 1, 0, 1, 1, b'c', 1, 1, b'a'];
+        let health = [1, 1, 1, b's', 1, 22, 23, 24, 25, 1, 26, 27, 1, 28];
+        let bytes = report.encode(WITH_HEALTH).unwrap();
+        assert_eq!(bytes.as_ref(), [&[10][..], &short[1..], &destination, &health].concat());
         assert_eq!(Report::decode(&bytes), Ok(report));
-        shopnode_fuzz::fuzz(&[bytes], |bytes| Report::decode(bytes).is_ok());
+        shopnode_fuzz::fuzz(&[short, bytes], |bytes| Report::decode(bytes).is_ok());
+    }
+
+    #[test]
+    fn a_release_before_0_5_is_named() {
+        for question in [&[1, 3][..], &[1, 126], &[2, 1, 9]] {
+            assert!(StatusRequest::decode(question).unwrap_err().contains("before 0.5.0"));
+        }
+        for version in [2, 7, 9] {
+            assert!(Report::decode(&[version]).unwrap_err().contains("before 0.5.0"));
+        }
     }
 }

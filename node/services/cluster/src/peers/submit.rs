@@ -14,8 +14,7 @@
 //!   7 stopped          8 not understood   why (UTF-8)
 //! ```
 //!
-//! Tag 4 may be followed by a byte 1: the disks are nearly full. Earlier programs ignore the byte and see an
-//! overloaded node.
+//! Tag 4 may be followed by a byte 1: the disks are nearly full.
 //!
 //! Every response except 0 and 3 means that nothing was proposed.
 

@@ -115,7 +115,7 @@ impl Blobs {
                 Some(true) => fetched += 1,
                 Some(false) => {
                     failed += 1;
-                    // Release 0.4.0 ends a transfer that shares a slow link with others.
+                    // The link may be too slow to share.
                     at_once = 1;
                 }
                 None => break,
