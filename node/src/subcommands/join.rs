@@ -21,7 +21,7 @@ use shopnode_base::peers_file::PeersFile;
 use shopnode_base::secrets::SealKey;
 use shopnode_cluster::enrolment::address_check::{self, ADDRESS_UNREACHABLE, NO_CLUSTER};
 use shopnode_cluster::enrolment::credentials::Credentials;
-use shopnode_cluster::enrolment::message::{Answer, BAD_REQUEST, Enrolled, Inheritance, Request, decode};
+use shopnode_cluster::enrolment::message::{Answer, Enrolled, Inheritance, Request, decode};
 use shopnode_cluster::enrolment::token::JoinTokenText;
 use zeroize::Zeroizing;
 
@@ -55,6 +55,10 @@ pub enum Failed {
     Request(String),
     #[error("the cluster's response cannot be decoded: {0} [join_bad_answer]")]
     BadAnswer(String),
+    #[error(
+        "that node runs a release before 0.5.0: upgrade the cluster, and retry this command [join_bad_answer]"
+    )]
+    OldRelease,
 }
 
 /// Enrols this machine and creates its data directory.
@@ -175,18 +179,7 @@ async fn enrol_if_reachable(
     request.listener_sha256 = Some(pin);
     let enrolled = enrol(peer, token, &request).await;
     endpoint.stop().await;
-    match enrolled {
-        // Releases up to 0.4.0 do not know this request.
-        Err(Failed::Refused { code, .. }) if code == BAD_REQUEST => {
-            eprintln!(
-                "shopnode: {peer} cannot check that {} is reachable; joining without that check",
-                request.info.cluster
-            );
-            request.listener_sha256 = None;
-            enrol(peer, token, &request).await
-        }
-        enrolled => enrolled,
-    }
+    enrolled
 }
 
 /// Sends the request until it gets an answer that a retry would not change.
@@ -200,7 +193,7 @@ async fn enrol(
     loop {
         let failed = match request_join(peer, token.pin, request.clone(), ASK_LIMIT).await {
             Ok(answer) => match decode(&answer).map_err(|error| Failed::BadAnswer(error.to_string()))? {
-                Answer::Enrolled(enrolled) => return Ok((enrolled, Inheritance::default())),
+                Answer::Enrolled(_) => return Err(Failed::OldRelease),
                 Answer::Configured(enrolled, inheritance) => return Ok((enrolled, inheritance)),
                 Answer::Refused { code, detail } => return Err(Failed::Refused { code, detail }),
                 Answer::Unavailable { detail } => Failed::Unavailable { detail },

@@ -82,6 +82,15 @@ impl JoinServer {
             );
             return Ok(refused("active_version_unsupported", detail));
         }
+        // Such a program could not read the answer.
+        if request.levels.most < SHARED_CONFIG_SINCE {
+            let detail = format!(
+                "shopnode {} is too old to join: install the version that this node runs ({})",
+                request.info.version,
+                env!("CARGO_PKG_VERSION")
+            );
+            return Ok(refused(BAD_REQUEST, detail));
+        }
         // Checked before the token is used up.
         let key = match CertificateRequest::from_der(&request.certificate_request) {
             Ok(key) => key,
@@ -117,9 +126,6 @@ impl JoinServer {
         match reply.result {
             Ok(Outcome::Cluster(cluster::Outcome::Node { id })) => {
                 let enrolled = self.enrol(id, &key)?;
-                if request.levels.most < SHARED_CONFIG_SINCE {
-                    return Ok(Answer::Enrolled(enrolled));
-                }
                 // The configuration may just have been changed on another node.
                 let deadline = Instant::now() + READ_TIMEOUT;
                 if let Err(error) =

@@ -53,17 +53,13 @@ impl Drop for Request {
 /// The answer to a join request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {
+    /// Retired: only releases before 0.5.0 send it. It keeps the positions of the others.
     Enrolled(Enrolled),
     /// A repeated request gets the same answer.
-    Refused {
-        code: String,
-        detail: String,
-    },
+    Refused { code: String, detail: String },
     /// The node cannot answer now. Repeating the request may help and does no harm.
-    Unavailable {
-        detail: String,
-    },
-    /// Instead of `Enrolled`, for a program that supports active version 11.
+    Unavailable { detail: String },
+    /// The machine is a node now.
     Configured(Enrolled, Inheritance),
 }
 
