@@ -29,7 +29,7 @@ pub fn start(node: &Arc<Node>, app: &App) -> impl Future<Output = ()> + use<> {
     let watch = Watch::new(app.clone(), node.replica.clone());
     match load(&file) {
         Ok(Some(ledger)) => app.alerts.ledger().merge(ledger),
-        Ok(None) => watch.adopt_mailed_findings(),
+        Ok(None) => {}
         Err(error) => tracing::warn!(%error, "cannot read {FILE}: alerts may be repeated"),
     }
     node.replica.peers.set_alerts(app.alerts.clone());

@@ -134,7 +134,7 @@ fn differences<'a>(ledger: &'a Ledger, found: &'a BTreeMap<String, &FindingView>
     new.chain(over.map(|(name, _)| name)).collect()
 }
 
-pub fn name(topic: &str, node: Option<u64>) -> String {
+fn name(topic: &str, node: Option<u64>) -> String {
     node.map_or_else(|| line(topic), |node| format!("{} (node {node})", line(topic)))
 }
 

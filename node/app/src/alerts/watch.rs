@@ -6,11 +6,9 @@ use std::time::Duration;
 
 use shop::Timestamp;
 use shop::cluster::Standing;
-use shop::email::MailedFindingsTable;
-use shopnode_cluster::alerts::{Attempt, Delivered, Incident, Presence, Rank, Side};
+use shopnode_cluster::alerts::{Attempt, Incident, Presence, Rank, Side};
 use shopnode_cluster::replica::Replica;
 use shopnode_gateway::App;
-use storage::Read;
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::decide::{self, Observation, Observer};
@@ -22,8 +20,6 @@ const FIND_LIMIT: Duration = Duration::from_secs(15);
 /// How late a pass may be, if everything in it takes its longest.
 const LATE_LIMIT: Duration = Duration::from_secs(25);
 const HEARTBEAT_EVERY: Duration = Duration::from_secs(60);
-/// The last active version at which a node may have recorded its emails in the state.
-const MAILED_FINDINGS_UNTIL: u32 = 10;
 
 pub struct Watch {
     app: App,
@@ -61,26 +57,6 @@ impl Watch {
     /// Returns whether any responding node has a destination.
     pub fn is_wanted(&self) -> bool {
         self.side.observer().is_some()
-    }
-
-    /// Takes over what an earlier release has emailed, so that an upgrade repeats nothing and the ends are reported.
-    pub fn adopt_mailed_findings(&self) {
-        if self.replica.host.active_version() > MAILED_FINDINGS_UNTIL {
-            return;
-        }
-        let Ok(mailed) = self.app.read_now(|view| Ok(view.get::<MailedFindingsTable>(&())?)) else { return };
-        let addresses = &self.app.connections.config.telemetry.notify;
-        for (topic, node) in mailed.value.unwrap_or_default().0 {
-            let incident = Incident {
-                code: topic.split(' ').next().unwrap_or_default().to_owned(),
-                node,
-                cause: "this was found before the upgrade".to_owned(),
-                command: "shopctl doctor".to_owned(),
-                delivered: addresses.iter().map(|to| (to.clone(), Delivered::Beginning)).collect(),
-                ..Incident::default()
-            };
-            self.app.alerts.ledger().begin(decide::name(&topic, node), incident);
-        }
     }
 
     pub async fn pass(&mut self) {
