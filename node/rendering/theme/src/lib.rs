@@ -17,7 +17,6 @@ pub mod guarantee;
 mod guards;
 mod look;
 mod once;
-mod outdated;
 mod payment_due;
 mod plain_text;
 mod samples;

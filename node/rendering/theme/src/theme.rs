@@ -8,7 +8,6 @@ use minijinja::value::{Serde, Value};
 use minijinja::{Environment, context};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
-use shop::Detail;
 use shop::design::{BODY, Values};
 use shopnode_api_types::design::Declarations;
 use shopnode_languages::{Language, Texts};
@@ -17,7 +16,7 @@ use crate::files::{BUILT_IN, EXAMPLES, Kind, MAX_FILE_BYTES, MAX_FILES, MAX_THEM
 use crate::samples::Sample;
 use crate::sandbox::Source;
 use crate::texts::Locales;
-use crate::{Accent, Frame, Prepared, ThemeError, declarations, look, outdated, sandbox, warnings};
+use crate::{Accent, Frame, Prepared, ThemeError, declarations, look, sandbox, warnings};
 
 /// The style sheet of every page. The shop appends the built-in [`STYLE_PARTS`], the design's variables and [`CUSTOM_STYLES`].
 pub(crate) const STYLES: &str = "assets/shop.css";
@@ -43,7 +42,6 @@ static BUILT_IN_THEME: LazyLock<Arc<Theme>> = LazyLock::new(|| {
             files_without_fields: Vec::new(),
             lacks_waiver: false,
             lacks_pickup_points: false,
-            outdated_files: Vec::new(),
         }
     }))
 });
@@ -68,8 +66,6 @@ pub struct Theme {
     pub lacks_waiver: bool,
     /// Whether it has its own checkout without the list of pickup points.
     pub lacks_pickup_points: bool,
-    /// What the merchant is told about own files that have a known fault.
-    pub outdated_files: Vec<Detail>,
 }
 
 /// Returns whether the theme has its own copy of a page, and neither that nor one of the theme's parts mentions `value`.
@@ -109,7 +105,6 @@ impl Theme {
         let files_without_fields = files_without_fields(&own);
         let lacks_pickup_points = lacks(&own, "pages/checkout.html", "pickup_points");
         let lacks_waiver = lacks(&own, "pages/checkout.html", "waiver");
-        let outdated_files = outdated::find(&own);
         let kind_of = |path: &String| Some(path.strip_prefix("sections/")?.rsplit_once('.')?.0.to_owned());
         let own_sections = BTreeSet::from_iter(own.keys().filter_map(kind_of));
         for (path, bytes) in built_in.chain(own.into_iter().map(|(path, bytes)| (path, Cow::Owned(bytes)))) {
@@ -162,7 +157,6 @@ impl Theme {
             files_without_fields,
             lacks_waiver,
             lacks_pickup_points,
-            outdated_files,
             version: hash.finalize().iter().take(6).map(|byte| format!("{byte:02x}")).collect(),
         })
     }

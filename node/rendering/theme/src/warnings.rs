@@ -77,8 +77,7 @@ impl Theme {
         design: &Design,
         sends_email: bool,
     ) -> Result<Vec<DesignWarning>, Fault> {
-        let outdated = |detail: &Detail| DesignWarning::new(String::new(), "outdated_file", detail.clone());
-        let mut found = Vec::from_iter(self.outdated_files.iter().map(outdated));
+        let mut found = Vec::new();
         for group in &self.declarations.groups(design) {
             check_contrast(group, &mut found);
             check_values(read, group, &mut found)?;

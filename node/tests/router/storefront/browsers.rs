@@ -115,27 +115,15 @@ async fn an_autofilled_state_counts_unless_the_shopper_has_chosen_one() {
 }
 
 #[tokio::test]
-async fn an_older_theme_gets_the_fallbacks_and_the_console_names_its_faulty_files() {
+async fn a_themes_own_style_sheet_gets_the_fallbacks_for_older_browsers() {
     let shop = Shop::open().await;
-    let owner = shop.cookie_of_owner();
-    let home = async || shop.harness.call("GET /console", &[&owner], "").await.text;
     let styles = async || {
         let page = shop.browser().page("/").await;
         shop.browser().page(between(&page, "rel=\"stylesheet\" href=\"", "\"")).await
     };
-    let files = [
-        ("assets/shop.css", ":root { --page: light-dark(#fff, #000); }"),
-        ("assets/shop.js", "old.replaceChildren(...fresh.childNodes);"),
-        ("pages/checkout.html", "{% set of = page.address %}{% for each in of.place %}{% endfor %}"),
-    ];
-    publish_theme(&shop, &files).await;
-    has(
-        &home().await,
-        &["Your theme needs an update", "shop.css has styles", "shop.js can lose", "checkout.html can lose"],
-    );
+    publish_theme(&shop, &[("assets/shop.css", ":root { --page: light-dark(#fff, #000); }")]).await;
     has(&styles().await, &["@supports not (color: light-dark", "@supports not selector(:popover-open)"]);
 
     publish_theme(&shop, &[("assets/shop.css", ":root { --page: #000; }")]).await;
-    assert!(!home().await.contains("Your theme needs an update"));
     assert!(!styles().await.contains("@supports not (color: light-dark"), "the theme keeps its colours");
 }

@@ -24,8 +24,7 @@ pub struct DesignWarning {
     /// A JSON Pointer into the design.
     #[schema(example = "/settings/text")]
     pub pointer: String,
-    /// `low_contrast`, `incomplete`, `undeclared`, `no_page`, `no_collection`, `not_shown`, `outdated_file` or
-    /// `outdated_translation`.
+    /// `low_contrast`, `incomplete`, `undeclared`, `no_page`, `no_collection`, `not_shown` or `outdated_translation`.
     pub code: String,
     #[schema(value_type = String)]
     pub detail: Detail,

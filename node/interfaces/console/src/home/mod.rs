@@ -17,7 +17,7 @@ use shopnode_app::{findings, labels, reports};
 use shopnode_gateway::{Policy, Problem, Routes};
 use shopnode_operations as op;
 
-use crate::kit::{ConsoleRoutes, Page, Screen, keyed};
+use crate::kit::{ConsoleRoutes, Page, Screen};
 use crate::reports::chart::{points, today};
 use crate::{orders, returns, stock};
 
@@ -77,11 +77,6 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         .flatten()
         .map(|restore| restore.restored_at)
         .filter(|at| page.call.app.clock.now().since(*at) < RESTORE_NOTICE_MILLIS);
-    let outdated_files = part(&page, Scope::ThemesWrite, async {
-        let theme = page.call.app.read_now(|view| Ok(page.call.app.themes.live(view)?))?.value;
-        Ok(Vec::from_iter(theme.outdated_files.iter().map(keyed)))
-    })
-    .await?;
     let content = json!({
         "to_ship": to_ship?, "unpaid": unpaid?, "payment_problems": payment_problems?, "low_stock": low_stock?,
         "sales": sales?, "newest": newest?, "findings": findings?.map(crate::system::keyed_findings), "checklist": checklist?, "sample": sample?.flatten().map(|sample| sample.path),
@@ -90,7 +85,6 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         "tax_rules": crate::invoices::country::tax_rules(&page, page.settings.country.as_deref()),
         "can_skip": page.call.app.health.active_version() >= COUNTRY_SINCE,
         "hidden_from_public": page.settings.hidden_from_public,
-        "outdated_files": outdated_files,
         "omits_tests": crate::reports::omits_tests(&page),
     });
     Ok(page.show("home/home.html", content))

@@ -24,8 +24,6 @@ pub struct BillView {
     pub shipping: Option<Amount>,
     /// Taxes that are added to the prices.
     pub added_taxes: Vec<Amount>,
-    /// Always null. Older themes read it.
-    pub tax_removed: (),
     pub total: Money,
     pub included_taxes: Vec<Amount>,
     /// What comes off the total: gift cards, and on an order's page also adjustments, returns and payments.
@@ -53,7 +51,6 @@ impl BillView {
             discounts: discounts.collect(),
             shipping: method.map(|title| row(title, bill.shipping)),
             added_taxes,
-            tax_removed: (),
             total: bill.money(bill.total),
             included_taxes,
             due: bill.money(if deductions.is_empty() { bill.total } else { bill.balance.unpaid }),

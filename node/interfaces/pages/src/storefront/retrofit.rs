@@ -1,7 +1,7 @@
 //! The only code that edits rendered HTML. Anything new belongs into a template instead.
 //!
-//! Themes of 0.4.0 and earlier may replace any template, and keep working. Theirs may lack a required notice, have no block
-//! for the consent banner, and write their links by hand. So the shop has to find the place in the finished page.
+//! A theme may replace any template. Its own may lack a required notice, have no block for the consent banner, and write
+//! its links by hand. So the shop has to find the place in the finished page.
 
 use serde::Serialize;
 use shop::settings::Hidden;
@@ -29,7 +29,7 @@ pub fn complete(
         match template {
             "pages/checkout.html" => add_guarantee(visit, values, &mut page),
             "pages/home.html" | "pages/product.html" | "pages/collection.html" | "pages/search.html" => {
-                explain_hidden_prices(visit, &mut page)?;
+                add_sign_in_prompt(visit, &mut page)?;
             }
             _ => {}
         }
@@ -70,17 +70,9 @@ fn add_withdrawal_link(visit: &Visit, page: &mut String) {
     }
 }
 
-/// A template that does not know hidden prices would blame the currency.
-fn explain_hidden_prices(visit: &Visit, page: &mut String) -> Result<(), Problem> {
-    if visit.frame.hidden == Hidden::Nothing {
-        return Ok(());
-    }
-    let [wrong, right] =
-        ["product", "members"].map(|name| Escaped(&visit.text(name, "no_price")).to_string());
-    if !wrong.is_empty() {
-        *page = page.replace(&wrong, &right);
-    }
-    if !page.contains("data-members-only")
+fn add_sign_in_prompt(visit: &Visit, page: &mut String) -> Result<(), Problem> {
+    if visit.frame.hidden != Hidden::Nothing
+        && !page.contains("data-members-only")
         && let Some(at) = after_tag(page, "<main").or_else(|| after_tag(page, "<body"))
     {
         let prompt = wholesale::prompt(visit, &visit.frame.link(&visit.path))?;

@@ -173,7 +173,7 @@ impl Line {
                 line.quantity_field = sku(view, &item.sku)?
                     .map(|record| Box::new(QuantityField::of_item(visit, &record, choices)));
             }
-            // `left` is the only number that older themes put into the text of a problem.
+            // `left` is the only number that templates put into the text of a problem.
             line.problems.iter_mut().for_each(|it| it.left = it.left.or(it.quantity.map(i64::from)));
             line.described(visit, view, &item.sku)
         };

@@ -200,10 +200,12 @@ async fn outsiders_learn_how_to_get_in_and_nothing_else() {
     let careless = "{{ page.offer.price|money }}";
     shop.harness.run(PublishTheme { number: Some(shop.push(&[("pages/product.html", careless)])) });
     has(&guest.page("/products/shirt").await, &prompt);
-    let older =
-        "<body><main>{{ page.offer.price|money if page.offer else t.product.no_price }}</main></body>";
-    shop.harness.run(PublishTheme { number: Some(shop.push(&[("pages/product.html", older)])) });
-    has(&guest.page("/products/shirt").await, &[prompt[0], prompt[1], "Price for business customers only"]);
+    let plain =
+        "<body><main>{{ page.offer.price|money if page.offer else t.members.no_price }}</main></body>";
+    shop.harness.run(PublishTheme { number: Some(shop.push(&[("pages/product.html", plain)])) });
+    let page = guest.page("/products/shirt").await;
+    has(&page, &["<body><main><div class=\"wide\">", prompt[0], prompt[1]]);
+    assert!(!page.contains('€'), "{page}");
 
     hide(&shop, "products").await;
     let missing = guest.get("/products/zzzzzz").await;
