@@ -201,32 +201,29 @@ impl Client {
         revision: Option<u64>,
     ) -> Result<Answer, Failure> {
         let tag = revision.map_or_else(|| "*".to_owned(), shopnode_api_types::etag);
-        self.write_if(target, payload, Some(&tag)).await
+        self.write_if(target, payload, &tag).await
     }
 
-    /// Changes a resource if it is still as in `read`. An older node may have sent no `ETag`.
+    /// Changes a resource if it is still as in `read`.
     pub async fn write_back(
         &self,
         target: &Target,
         payload: Payload,
         read: &Answer,
     ) -> Result<Answer, Failure> {
-        self.write_if(target, payload, read.etag.as_deref()).await
+        let Some(tag) = &read.etag else {
+            let advice = "upgrade nodes that run a release before 0.5.0, or let your proxy pass it on";
+            return Err(Failure::Unreadable(format!("the response has no ETag: {advice}")));
+        };
+        self.write_if(target, payload, tag).await
     }
 
     /// The key keeps a retry from failing on the revision that the lost attempt has raised. The user never needs it,
     /// because repeating the command does no harm.
-    async fn write_if(
-        &self,
-        target: &Target,
-        payload: Payload,
-        tag: Option<&str>,
-    ) -> Result<Answer, Failure> {
+    async fn write_if(&self, target: &Target, payload: Payload, tag: &str) -> Result<Answer, Failure> {
         let mut headers = HeaderMap::new();
-        if let Some(tag) = tag {
-            headers.insert(IF_MATCH, header_value(tag)?);
-            headers.insert("idempotency-key", header_value(&fresh_key())?);
-        }
+        headers.insert(IF_MATCH, header_value(tag)?);
+        headers.insert("idempotency-key", header_value(&fresh_key())?);
         self.write(Request { target, query: Vec::new(), payload, headers, is_raw: false }, None).await
     }
 

@@ -193,16 +193,13 @@ fn one_stop_shop(output: &Output, report: &OneStopShopReport) -> Vec<Table> {
     }
     let mut rows = Table::new(&["KIND", "QUARTER", "STATE", "RATE", "TYPE", "TAXABLE", "VAT", "FOR"]);
     for (kind, list) in [("supply", &report.supplies), ("correction", &report.corrections)] {
-        let parts = list.iter().flat_map(|row| {
-            let services = [row.services.taxable, row.services.tax];
-            // A node of an earlier release sends only the sums.
-            [(row, "goods", [row.taxable - services[0], row.tax - services[1]]), (row, "services", services)]
-        });
-        for (row, supply, amounts) in parts.filter(|(_, _, amounts)| *amounts != [0, 0]) {
+        let parts = list.iter().flat_map(|row| [(row, "goods", row.goods), (row, "services", row.services)]);
+        for (row, supply, part) in parts.filter(|(_, _, part)| part.taxable != 0 || part.tax != 0) {
             let names = [kind, &row.quarter, &row.member_state].map(Cell::text);
             let rate =
                 [Cell::number(format!("{}%", row.percent)), Cell::maybe(row.rate_type.map(RateType::as_str))];
-            let amounts = amounts.map(|amount| Cell::money(Money::new(amount, row.currency)));
+            let amounts =
+                [part.taxable, part.tax].map(|amount| Cell::money(Money::new(amount, row.currency)));
             rows.row(names.into_iter().chain(rate).chain(amounts).chain([Cell::text(supply)]).collect());
         }
     }

@@ -192,6 +192,14 @@ fn a_guessed_verb_destroys_nothing_that_it_does_not_name() {
 }
 
 #[test]
+fn a_record_without_an_etag_is_not_written_back() {
+    let shop = FakeShop::start(vec![crate::support::json(200, "{}")]);
+    let ran = User::new().run(&["--server", &shop.url(), "shipping", "carrier", "DHL"]);
+    assert!(ran.code == 1 && ran.stderr.contains("no ETag"), "{ran:?}");
+    assert!(shop.received().iter().all(|request| request.method == "GET"));
+}
+
+#[test]
 fn a_quote_is_in_the_shops_currency() {
     let (_, sent) = run("price quote TEA-1 -o json", "", &json!({"currency": "JPY"}));
     assert!(sent.unwrap().body.contains("JPY"));

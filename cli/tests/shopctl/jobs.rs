@@ -41,7 +41,7 @@ fn a_file_is_sent_once_and_its_job_watched_to_the_end() {
     assert_eq!(ran.code, 0, "{ran:?}");
     assert!(ran.stdout.contains("3 of 3") && ran.stdout.contains("completed"), "{ran:?}");
     let received = shop.received();
-    assert_eq!(received[0].target, "/admin/v1/imports?dry_run=true");
+    assert_eq!(received[0].target, "/admin/v1/imports?dry_run=true&name=products.csv");
     assert_eq!((received[1].header("content-type"), received[1].body.as_str()), (Some("text/csv"), CSV));
     assert_eq!(shop.keys().len(), 2);
     assert_eq!(shop.keys()[0], shop.keys()[1]);
@@ -56,7 +56,7 @@ fn json_is_the_job_as_the_api_says() {
     let shop = FakeShop::start(vec![accepted(), job("completed")]);
     let ran = import(&shop, &["-o", "json"]);
     assert_eq!((ran.code, ran.stdout), (0, format!("{}\n", job_text("completed", 0, ""))));
-    assert_eq!(shop.received()[0].target, "/admin/v1/imports");
+    assert_eq!(shop.received()[0].target, "/admin/v1/imports?name=products.csv");
 }
 
 #[test]
@@ -86,7 +86,10 @@ fn warnings_are_listed_and_are_no_failure() {
 fn how_a_file_is_written_can_be_said() {
     let shop = FakeShop::start(vec![accepted(), job("completed")]);
     assert_eq!(import(&shop, &["--encoding", "windows-1252", "--decimal", "comma"]).code, 0);
-    assert_eq!(shop.received()[0].target, "/admin/v1/imports?decimal=comma&encoding=windows-1252");
+    assert_eq!(
+        shop.received()[0].target,
+        "/admin/v1/imports?decimal=comma&encoding=windows-1252&name=products.csv"
+    );
     let ran = import(&shop, &["--decimal", "dot"]);
     assert!(ran.code == 2 && ran.stderr.contains("`point`"), "{ran:?}");
 }

@@ -6,7 +6,11 @@ use crate::support::{Canned, FakeShop, Ran, User};
 
 /// Imports a file into a shop that gives these responses. Returns the bodies of its `PUT` requests.
 fn import(command: &str, responses: &[Value], file: impl AsRef<[u8]>) -> (Ran, Vec<Value>) {
-    let script = responses.iter().map(|body| crate::support::json(200, &body.to_string()));
+    let script = responses.iter().map(|body| Canned::Answer {
+        status: 200,
+        headers: vec![("content-type", "application/json".into()), ("etag", "\"r5\"".into())],
+        body: body.to_string(),
+    });
     let (shop, user) = (FakeShop::start(script.collect()), User::new());
     let (url, path) = (shop.url(), user.home.path().join("file"));
     std::fs::write(&path, file).unwrap();

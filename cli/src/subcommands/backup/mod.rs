@@ -94,11 +94,7 @@ impl Backup {
 
 /// Prints the spans. Unless they are all that was asked for, it prints nothing for a node without any.
 async fn spans(context: &Context, is_alone: bool) -> Result<(), Failure> {
-    let answer = match context.client.get(&op::ListBackupSpans.at([]), &()).await {
-        // The node has an earlier release.
-        Err(Failure::Refused(problem)) if !is_alone && problem.status == 404 => return Ok(()),
-        answer => answer?,
-    };
+    let answer = context.client.get(&op::ListBackupSpans.at([]), &()).await?;
     if !is_alone {
         if output::read::<BackupSpansView>(&answer.body)?.data.is_empty() {
             return Ok(());

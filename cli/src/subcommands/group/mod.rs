@@ -78,7 +78,7 @@ impl Group {
     }
 }
 
-/// Mentions the groups of Kafka consumers, if there are any. An older node cannot list them, which is no error.
+/// Mentions the groups of Kafka consumers, if there are any. This is only a hint, so it ignores errors.
 async fn point_to_kafka(context: &Context) {
     if context.output.is_json() {
         return;

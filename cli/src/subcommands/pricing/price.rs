@@ -197,10 +197,6 @@ async fn shop_currency(context: &Context) -> Result<Currency, Failure> {
         currency: Option<Currency>,
     }
     let answer = context.client.get(&op::GetStoreStorefront.at([]), &()).await?;
-    Ok(output::read::<Storefront>(&answer.body)?.currency.unwrap_or_else(|| {
-        context
-            .output
-            .say("warning: a shop before 0.5.0 does not name its currency: assuming --currency EUR");
-        Currency::EUR
-    }))
+    let currency = output::read::<Storefront>(&answer.body)?.currency;
+    currency.ok_or_else(|| Failure::Failed("the shop does not name its currency: pass --currency".into()))
 }

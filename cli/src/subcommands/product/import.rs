@@ -132,8 +132,7 @@ impl Options {
             date_order: self.date_order,
             copy_images: self.copy_images,
             keep_file: self.preview,
-            // Older nodes reject this parameter.
-            name: file.file_name().filter(|_| self.preview).map(|name| name.to_string_lossy().into_owned()),
+            name: file.file_name().map(|name| name.to_string_lossy().into_owned()),
         };
         let answer = context.client.change_with(&op::ImportProducts.at([]), &query, payload).await?;
         let JobAccepted { id } = output::read(&answer.body)?;

@@ -94,7 +94,7 @@ impl SetLineField {
         })
     }
 
-    /// Scripts for 0.4.0 always give the label, and remove a value by leaving it out.
+    /// Returns whether the options replace the whole field, so that a value that is left out is removed.
     fn defines_field(&self) -> bool {
         let has_more = self.kind.is_some()
             || self.required

@@ -100,15 +100,14 @@ impl<'a> Remote<'a> {
 
     async fn list(&self, route: Route) -> Result<Vec<Value>, Failure> {
         let mut all = Vec::new();
-        // Older nodes refuse `limit` for a list that has only one page.
-        let mut query = Value::Null;
+        let mut query = json!({"limit": 100});
         for _ in 0..MAX_PAGES {
             let page: Value = read(&self.client.get(&target(route, ""), &query).await?.body)?;
             all.extend_from_slice(items(&page["data"]));
             if page["next_cursor"].is_null() {
                 return Ok(all);
             }
-            query = json!({"cursor": page["next_cursor"], "limit": 100});
+            query["cursor"] = page["next_cursor"].clone();
         }
         Err(Failure::Failed(format!(
             "{} has more than {MAX_PAGES} pages, the limit for a set-up",

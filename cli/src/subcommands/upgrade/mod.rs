@@ -43,7 +43,7 @@ impl Upgrade {
             Self::All(all) => all.run(context).await,
             Self::Finalize => {
                 let target = op::FinalizeUpgrade.at([]);
-                let answer = context.client.change(&target, Payload::Nothing).await.map_err(too_old)?;
+                let answer = context.client.change(&target, Payload::Nothing).await?;
                 context.changed(&answer, |view: &View| {
                     (format!("the active version is {}", view.active_version), view.tables())
                 })
@@ -53,17 +53,5 @@ impl Upgrade {
 }
 
 async fn read(context: &Context) -> Result<crate::client::Answer, Failure> {
-    context.client.get(&op::GetUpgrade.at([]), &()).await.map_err(too_old)
-}
-
-/// Rewrites the error of a node that is too old to know the route.
-fn too_old(failure: Failure) -> Failure {
-    match failure {
-        Failure::Refused(refusal) if refusal.status == 404 => Failure::Failed(
-            "this node's release does not support `shopctl upgrade`: upgrade it first \
-             (`shopctl node drain`, install and restart, `shopctl node undrain`), or select another node with --server"
-                .to_owned(),
-        ),
-        failure => failure,
-    }
+    context.client.get(&op::GetUpgrade.at([]), &()).await
 }

@@ -42,10 +42,8 @@ pub struct OneStopShopRow {
     pub taxable: i64,
     pub tax: i64,
     /// The part for goods and their shipping. It includes all of an order from before active version 10.
-    #[serde(default)]
     pub goods: OneStopShopAmounts,
     /// The part for downloads and other items that need no shipping.
-    #[serde(default)]
     pub services: OneStopShopAmounts,
 }
 
