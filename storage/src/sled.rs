@@ -41,7 +41,7 @@ use crate::removal;
 
 /// The smallest useful page cache, in bytes. Below it, every read goes to the disk.
 const MIN_CACHE_BYTES: u64 = 8 << 20;
-/// A scan of up to so many values, such as those of apply, cannot overfill the cache.
+/// A scan of up to this many values, such as those of apply, cannot overfill the cache.
 const SHORT_SCAN: usize = 4;
 /// The name of the file of [`Flushes`], of its tree, and of its key.
 pub(crate) const FLUSHES: &str = "flushes";

@@ -10,7 +10,7 @@ use crate::txn::Written;
 
 /// The approximate memory limit, in bytes. A full cache is emptied.
 const LIMIT_BYTES: usize = 16 << 20;
-/// The cache is also emptied after so many commits, so that a quiet shop's old orders do not fill it.
+/// The cache is also emptied after this many commits, so that a quiet shop's old orders do not fill it.
 const MAX_COMMITS: u64 = 4_096;
 /// The overhead of an entry, in bytes: two fat pointers, two counters each, and its share of the table.
 const ENTRY_BYTES: usize = 80;

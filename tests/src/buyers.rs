@@ -147,7 +147,7 @@ impl Buyers {
         lock(&self.memory).acknowledged.values().cloned().collect()
     }
 
-    /// Orders at full speed until so many more orders are acknowledged.
+    /// Orders at full speed until the given number of further orders is acknowledged.
     ///
     /// # Errors
     /// When no order is acknowledged for a minute.

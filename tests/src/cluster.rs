@@ -356,7 +356,7 @@ impl Cluster {
         .map_err(|error| self.explain(&error))
     }
 
-    /// Waits until there are exactly so many voters.
+    /// Waits until the cluster has exactly the given number of voters.
     ///
     /// # Errors
     /// When it takes longer than a minute.

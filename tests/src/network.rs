@@ -89,7 +89,7 @@ impl Machine {
         self.run(&["nft", &format!("add rule ip cut in ip saddr {} drop", from.address)])
     }
 
-    /// Drops so many of 1,000 UDP datagrams that arrive from now on.
+    /// Drops the given number out of every 1,000 UDP datagrams that arrive from now on.
     ///
     /// # Errors
     /// When the rule cannot be set.

@@ -22,7 +22,7 @@ pub fn free_port() -> Result<u16> {
     free_ports(1)
 }
 
-/// Returns the first of so many consecutive ports for this process alone.
+/// Returns the first of `count` consecutive ports for this process alone.
 pub fn free_ports(count: u16) -> Result<u16> {
     for _ in 0..1_000 {
         let drawn = RandomState::new().hash_one(()) % u64::from(BEHIND_LAST - FIRST - count);

@@ -48,7 +48,7 @@ pub enum Payload {
     Query(String),
     /// A CSV file (RFC 4180) from a source that cannot be read twice.
     Csv(bytes::Bytes),
-    /// A CSV file of so many bytes, which each attempt reads again.
+    /// A CSV file and its size in bytes. Each attempt reads it again.
     CsvFile(PathBuf, u64),
     /// A file of this media type.
     Image(&'static str, bytes::Bytes),

@@ -83,7 +83,7 @@ pub enum Draft {
     Link {
         /// Order number or id
         order: Reference<OrderId>,
-        /// Make the link work for at least so many more days (default with --email: 7)
+        /// Make the link work for at least this many more days (default with --email: 7)
         #[arg(long)]
         days: Option<u16>,
         /// Email the link to the buyer

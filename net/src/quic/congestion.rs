@@ -20,7 +20,7 @@ const LONG_QUEUE: Duration = Duration::from_millis(50);
 
 /// Loss above this share is congestion even without a queue, for example at a rate limiter.
 const MAX_LOSS_PERCENT: u64 = 5;
-/// The share is measured over about so many bytes.
+/// The share is measured over about this many bytes.
 const LOSS_SAMPLE_BYTES: u64 = 512 << 10;
 
 /// Below this round trip CUBIC recovers from a loss at once, and queues are too short to measure.

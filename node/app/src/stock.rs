@@ -16,7 +16,7 @@ use storage::{Read, Span, View};
 use crate::lists::stock_of;
 use crate::names::{Place, resolve};
 
-/// So many fit into one command.
+/// The most changes that fit into one command.
 const MAX_CHANGES: usize = 1_000;
 
 pub fn location_not_found() -> Problem {

@@ -89,7 +89,7 @@ impl<'de> Deserialize<'de> for Date {
     }
 }
 
-/// The times from which the shop's clocks are so many seconds ahead of UTC, in ascending order.
+/// The shop's offsets from UTC in seconds, each with the time from which it applies. Sorted by time.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UtcOffsets(pub Vec<(Timestamp, i32)>);
 

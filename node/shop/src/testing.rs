@@ -152,7 +152,7 @@ impl Harness {
         self.store.commit(tx).expect("a commit");
     }
 
-    /// Moves the feed forward by so many numbers without events, as if a large shop had been at work.
+    /// Skips sequence numbers in the feed without writing events, as if a large shop had been at work.
     pub fn skip_events(&mut self, events: u64) {
         let last = self.view().scan::<Events>(Span::all().reversed()).next();
         let (seq, mut batch) = last.expect("an event").expect("a batch");

@@ -24,7 +24,7 @@ fn order(typed: &Fields) -> String {
     body.to_string()
 }
 
-/// Places the order as a client, because guests may not place so many at once.
+/// Places the order as a client, because guests may not place this many orders at once.
 async fn check(harness: &Harness, row: &str, typed: Fields, right: Result<Fields, &str>) {
     let client = format!("authorization: Bearer {}", harness.client("orders:place").1);
     let key = format!("idempotency-key: {row}");

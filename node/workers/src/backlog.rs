@@ -18,7 +18,7 @@ use storage::{Fault, Read, Span, View};
 
 use super::payments::is_due;
 
-/// The most records counted of each list. A metric at this value means: at least so many.
+/// The most records counted of each list. A metric at this value means that there may be more.
 const MAX_COUNTED: usize = 5_000;
 /// Records read in one step. An open view delays the applier.
 const RECORDS_PER_STEP: usize = 250;

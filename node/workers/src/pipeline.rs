@@ -23,7 +23,7 @@ const MAX_WAITING: usize = 20_000;
 const MAX_RUNNING: usize = 512;
 /// Jobs start only this long after a pass, so that a node that has lost its lease soon stops calling.
 const RENEWED_FOR: Duration = Duration::from_secs(1);
-/// Every so many starts go to the backlog, so that urgent jobs cannot starve it.
+/// One in this many starts goes to the backlog, so that urgent jobs cannot starve it.
 const BACKLOG_TURN: u32 = 4;
 
 /// Decides which waiting job starts next.

@@ -30,7 +30,7 @@ use super::supervisor::{Fences, Pass, Reconciler};
 const MAX_REQUESTS_IN_FLIGHT: usize = 32;
 /// A round starts requests for this long. That bounds what is sent twice after a crash.
 const ROUND_TIME: Duration = Duration::from_secs(1);
-/// From so many deliveries on, a round reads no more events.
+/// A round stops reading events once it has this many deliveries.
 const MAX_REPORTED: usize = 2_000;
 const PAUSE_AFTER_ERROR: Duration = Duration::from_secs(1);
 

@@ -16,7 +16,7 @@ use crate::{
     types::TypeConfig,
 };
 
-/// So many appends are sent without a pause. More would turn a few large appends into many small ones.
+/// This many appends are sent without a pause. More would turn a few large appends into many small ones.
 const UNPACED: usize = 2;
 
 /// The pause before each further append. A near peer answers sooner, and a far one must not hold up new commands

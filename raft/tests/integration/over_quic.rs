@@ -147,7 +147,7 @@ async fn three_nodes_survive_the_loss_of_one() {
 
     let leader = hosts.iter().position(|host| host.status().role == Role::Leader).unwrap();
     hosts.remove(leader).shutdown().await;
-    // So many that the log no longer has the entries that the stopped node lacks.
+    // Enough writes that the log no longer has the entries that the stopped node lacks.
     let last = write(&hosts, 600).await;
     hosts.push(nodes[leader].start().await);
     for host in &hosts {

@@ -42,7 +42,7 @@ use scan::BlockScan;
 /// The approximate size limit of a block with more than one record, in bytes. Larger blocks make each change
 /// more expensive. Smaller blocks make it more expensive to change neighbouring records.
 const MAX_BLOCK_BYTES: usize = 1_536;
-/// A block may have so many records whatever [`MAX_BLOCK_BYTES`] says, up to [`FEW_RECORDS_BYTES`]. Otherwise each order would be a
+/// A block may have this many records despite [`MAX_BLOCK_BYTES`], up to [`FEW_RECORDS_BYTES`]. Otherwise each order would be a
 /// value of its own. 16 such blocks stay below the size at which sled moves a page into a file.
 const FEW_RECORDS: usize = 6;
 const FEW_RECORDS_BYTES: usize = 4_096;

@@ -16,12 +16,12 @@ use super::run::{Run, RunWriter, Sizes};
 use super::segment::Segment;
 use super::tree::Tree;
 
-/// A run is merged once the newer runs together are so many times as large. The number of runs then grows
+/// A run is merged once the newer runs together are this many times as large. The number of runs then grows
 /// with the logarithm of the table's size.
 const SIZE_RATIO: u64 = 2;
 /// The most runs of a table before its newer half is merged whatever the sizes are.
 const MAX_RUNS: usize = 16;
-/// All runs of a table are merged once one in so many records is deleted or replaced.
+/// All runs of a table are merged once one in this many records is deleted or replaced.
 const GARBAGE_RATIO: u64 = 5;
 /// The work pauses after this many bytes of records.
 const PIECE_BYTES: usize = 256 << 10;

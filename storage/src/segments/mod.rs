@@ -56,7 +56,7 @@ pub struct SegmentPolicy {
     /// Returns whether a state with these records may get its first segments. Older programs cannot open it
     /// afterwards.
     pub is_allowed: fn(&Records<'_>) -> Result<bool, Fault>,
-    /// Returns whether the disk of a directory has room for so many more bytes. If not, the work waits.
+    /// Returns whether the disk of a directory has room for the given number of further bytes. If not, the work waits.
     pub has_room: fn(&Path, u64) -> bool,
 }
 

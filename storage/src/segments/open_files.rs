@@ -1,5 +1,5 @@
 //! Keeps the files of the most recently read segments open. The number of segments grows with the state, but a
-//! process has only so many descriptors.
+//! process has a limited number of descriptors.
 
 use std::collections::VecDeque;
 use std::fs::File;

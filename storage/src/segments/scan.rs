@@ -10,7 +10,7 @@ use super::tree::Tree;
 const FIRST_CHUNK: usize = 4;
 const MAX_CHUNK: usize = 256;
 const CHUNK_BYTES: usize = 256 << 10;
-/// So many tombstones in a row are remembered as a gap.
+/// This many tombstones in a row are remembered as a gap.
 const GAP_TOMBSTONES: usize = 64;
 
 pub(super) struct ChunkedScan<'a> {

@@ -16,7 +16,7 @@ use super::cache::Caches;
 use super::files::Files;
 use super::format::{Block, Child, Extent, Index, Summary, decode, encode};
 
-/// An index ends at so many blocks or keys. A lookup that misses the cache reads one index, of some 8 KiB.
+/// An index ends at this many blocks or keys. A lookup that misses the cache reads one index, of some 8 KiB.
 const INDEX_BLOCKS: usize = 64;
 const INDEX_KEYS: usize = 4_096;
 /// A file is synced in steps of this size, so that the small writes of the log need not wait long for it.

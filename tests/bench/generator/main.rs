@@ -147,13 +147,13 @@ struct Length {
     clients: usize,
     #[arg(long, default_value_t = 5.0)]
     seconds: f64,
-    /// Stop after so many operations, if that is sooner.
+    /// Stop after this many operations, if that is sooner.
     #[arg(long)]
     operations: Option<u64>,
     /// Go on at the next server after an error or 300 ms, and tell the longest time without a success.
     #[arg(long)]
     through_failures: bool,
-    /// Send so many a second, however long the answers take, on at most `clients` connections. SIGTERM ends it early.
+    /// Send this many operations a second, however long the answers take, on at most `clients` connections. SIGTERM ends it early.
     #[arg(long, conflicts_with_all = ["operations", "through_failures"])]
     rate: Option<f64>,
     /// Have the clients that read pages on two threads.

@@ -1,4 +1,4 @@
-//! Places orders. Each has so many lines of different SKUs, which are all equally likely.
+//! Places orders. Each has a given number of lines with different SKUs, which are all equally likely.
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hasher};

@@ -17,7 +17,7 @@ class Case:
     row: str
     subject: str
     clients: int
-    #: Applies the load for so many seconds, and returns the generator's output.
+    #: Applies the load for the given number of seconds, and returns the generator's output.
     operate: Callable[[float], Sample]
     #: The processes of the subject, by their roles.
     roles: Callable[[], Roles] = dict

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NotRequired, TypedDict, TypeVar
 
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
-#: A process rests when it uses less than so many cores for so long. After a rush, a node is quiet for up to 0.6 s before
+#: A process rests when it uses less than this many cores for this long. After a rush, a node is quiet for up to 0.6 s before
 #: its read model resumes.
 RESTING_CORES, REST_S = 0.05, 1.0
 REST_STEP_S = 0.25

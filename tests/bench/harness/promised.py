@@ -49,7 +49,7 @@ BOUNDS = [
     ("distance / shopnode, 80 ms, joining 100,000 orders / 0", "share of the link", "at least", 0.5),
 ]
 RELATIONS = {"at least": operator.ge, "at most": operator.le, "under": operator.lt, "exactly": operator.eq}
-#: The disk is bounded only from so many orders on. In a smaller shop, the log and telemetry take most of it.
+#: The disk is bounded only for shops with at least this many orders. In a smaller shop, the log and telemetry take most of it.
 FULL_SIZE = 10_000_000
 #: The longest time in ms without a success after the leader is killed: the median of all kills.
 LONGEST_GAP_MS = {

@@ -28,7 +28,7 @@ CONNECTIONS = 256
 #: The length of one load. An access token is valid for 15 minutes, so longer steps have several loads, one
 #: after the other.
 LEG_SECONDS = 600
-#: The measured step begins so long after the load.
+#: The measured step begins this long after the load.
 AHEAD_SECONDS = 0.5
 #: The longest time that the row waits for a step.
 WITHIN_SECONDS = 3_600

@@ -43,7 +43,7 @@ def run(bench: Bench) -> list[Figure]:
             steps.sample(0)
         figures.append(steps.figure())
 
-        # Few clients, because a node scales only so many new images at once.
+        # Few clients, because a node scales only a few new images at once.
         demo.sold += load.run("shoppers", 600, operation="visits", clients=2, operations=len(demo.products) // 10, **demo.storefront())["operations"]
         visits = Case(ROW, "one in ten buys", CLIENTS, lambda seconds: _load(demo, "visits", seconds), demo.roles)
         figures = interleaved([visits], bench.rounds, bench.seconds) + figures

@@ -91,7 +91,7 @@ class Postgres:
         return done.stdout.strip()
 
     def pool(self, connections: int) -> None:
-        """Starts pgbouncer in front, with so many connections to the server. Each transaction has one of them to itself."""
+        """Starts pgbouncer in front, with the given number of connections to the server. Each transaction has one of them to itself."""
         (port,) = machine.free_ports(1)
         settings, users = self.directory / "pgbouncer.ini", self.directory / "pgbouncer.users"
         users.write_text('"postgres" ""\n')

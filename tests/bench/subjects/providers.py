@@ -65,7 +65,7 @@ class Providers:
             return int(session.docmd("XPDFS")[1])
 
     def check(self, orders: int) -> None:
-        """Fails unless each of so many orders has one charge and one email, and no webhook was dropped."""
+        """Fails unless each order has one charge and one email, and no webhook was dropped."""
         ledger = self._call("/sandbox/ledger")["data"]
         kinds, charged = Counter(entry["kind"] for entry in ledger), {entry["metadata"]["order"] for entry in ledger}
         emails, recipients = self.emails()

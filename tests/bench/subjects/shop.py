@@ -283,7 +283,7 @@ class Shop:
         self.call("PUT", "/admin/v1/cluster/autopilot", {**settings, "stable_ms": 500})
 
     def voters(self, count: int, within: float = 60) -> None:
-        """Waits until there are so many voters."""
+        """Waits until there are `count` voters."""
         processes.until(f"{count} voters", lambda: count == sum(
             node["role"] == "voter" for node in self.view()["nodes"]), within, pause=0.1)
 

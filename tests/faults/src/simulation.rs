@@ -21,7 +21,7 @@ use crate::platform::{Simulated, links};
 use crate::scenario::{self, Counts, DestinationFault, Fault, Plan};
 
 const FAULTS_PER_SEED: usize = 6;
-/// One in so many seeds ends with two restores.
+/// One in this many seeds ends with two restores.
 const SEEDS_PER_DISASTER: u64 = 3;
 /// The planted bugs that only a restore reveals.
 const BUGS_OF_RESTORES: [&str; 2] = ["archive-not-checked", "lost-charge-not-reported"];

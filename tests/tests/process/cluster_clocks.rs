@@ -11,7 +11,7 @@ use shopnode_tests::{Cluster, orders, wait};
 const DAY: u64 = 24 * 3_600;
 const WITHIN: Duration = Duration::from_secs(60);
 
-/// Returns the environment that sets a program's wall clock so many seconds ahead (Debian's faketime). The
+/// Returns the environment that sets a program's wall clock ahead by `seconds` (Debian's faketime). The
 /// loader replaces `$LIB` with the machine's own library directory.
 fn ahead(seconds: u64) -> [(&'static str, String); 4] {
     [
@@ -23,7 +23,7 @@ fn ahead(seconds: u64) -> [(&'static str, String); 4] {
     ]
 }
 
-/// Stops all nodes and starts them again so many seconds later, each by its own clock.
+/// Stops all nodes and starts them again, each with its clock ahead by its entry in `seconds`.
 async fn off(cluster: &mut Cluster, seconds: &[u64]) -> Result<()> {
     for place in cluster.running() {
         cluster.stop(place).await?;

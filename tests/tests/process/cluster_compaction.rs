@@ -26,7 +26,7 @@ async fn stocked(cluster: &Cluster) -> Result<Buyers> {
     Ok(Buyers::start(nodes, 4, shopping))
 }
 
-/// Makes a file of products as Shopify exports it, each with a description of so many letters.
+/// Makes a file of products as Shopify exports it, each with a description of the given length.
 fn products(count: usize, description: usize) -> String {
     let mut csv = "Handle,Title,Body (HTML),Published,Variant SKU,Variant Price,Status\n".to_owned();
     for number in 0..count {

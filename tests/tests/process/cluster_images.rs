@@ -18,7 +18,7 @@ use shopnode_tests::{Cluster, wait};
 const LARGEST: usize = 5 * 1024 * 1024;
 const LIMIT: Duration = Duration::from_secs(90);
 
-/// Makes a file of so many bytes that begins like a PNG.
+/// Makes a file of `length` bytes that begins like a PNG.
 fn png(seed: u8, length: usize) -> Vec<u8> {
     let noise = (0..length).map(|at| (at as u32).wrapping_mul(2_654_435_761).to_be_bytes()[0] ^ seed);
     b"\x89PNG\r\n\x1a\n".iter().copied().chain(noise).take(length).collect()

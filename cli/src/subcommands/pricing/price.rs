@@ -23,7 +23,7 @@ use crate::subcommands::payment::amount;
 use crate::subcommands::product::Variant;
 use crate::table::{Cell, Table};
 
-/// So many variants fit into one command, also with all the rules that they may have.
+/// This many variants fit into one command, even with all the rules that they may have.
 const VARIANTS_PER_COMMAND: usize = 25;
 
 /// Manage sales, quantity prices and price lists, and quote orders

@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output::read;
 
-/// So many redirects, or SKUs with all their rules, go into one request.
+/// The number of redirects, or of SKUs with all their rules, in one request.
 const ENTRIES_PER_REQUEST: usize = 25;
 
 /// Bring the shop to the set-up in a directory, as `dump` writes it

@@ -25,7 +25,7 @@ const CERTIFICATE_LEFT_MS: u64 = 7 * DAY_MS;
 const DUE_MS: u64 = 10 * MINUTE_MS;
 /// More failures than this in a day suggest a problem other than a few invalid addresses.
 pub const MAX_FAILED: usize = 10;
-/// So many of the newest messages show a fault in a shop that sends fewer than [`MAX_FAILED`] a day.
+/// If this many of the newest messages have failed, that is a fault even below [`MAX_FAILED`] failures a day.
 pub const NEWEST: usize = 3;
 /// As in the alert `PaymentsWait`.
 const MAX_PAYMENTS_DUE: u64 = 100;

@@ -10,9 +10,9 @@ use super::nodes::{Merged, Record, members};
 use super::parameters::{invalid, store_query, subject_conditions, timestamp};
 
 const LEVELS: [&str; 5] = ["ERROR", "WARN", "INFO", "DEBUG", "TRACE"];
-/// Of an order or a SKU, the traces of so many recent spans of each node are searched.
+/// A search for an order or a SKU follows the traces of this many recent spans on each node.
 const MAX_SPANS: usize = 100;
-/// Such a span may have begun so long before its lines.
+/// How long before its log lines such a span may have begun.
 const EARLIER_US: u64 = 600_000_000;
 
 impl From<&Record> for LogLineView {

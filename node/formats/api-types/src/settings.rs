@@ -59,7 +59,7 @@ pub struct SettingsInput {
     #[serde(default)]
     #[schema(maximum = 1000000)]
     pub guest_hold_units: Option<u32>,
-    /// An order that is paid online is exempt from the limit for guests with up to so many units of a variant.
+    /// An order that is paid online is exempt from the limit for guests if it has at most this many units of a variant.
     /// Requires active version 10.
     #[serde(default)]
     #[schema(maximum = 10000)]

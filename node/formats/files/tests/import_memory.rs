@@ -27,7 +27,7 @@ fn memory_does_not_grow_with_the_file() {
     assert!(peaks[1] - peaks[0] < MORE_KIB, "{peaks:?} KiB");
 }
 
-/// Imports a file of so many products, and returns how many were found.
+/// Imports a file of the given number of products, and returns how many were found.
 fn import(products: usize) -> usize {
     let mut file = tempfile::tempfile().expect("a file");
     write(&mut file, products);

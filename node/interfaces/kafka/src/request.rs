@@ -10,7 +10,7 @@ use kafka_protocol::protocol::Decodable;
 /// The most items in all arrays of a request.
 const MAX_ITEMS: usize = 20_000;
 
-/// The fields of some versions of a request, up to its last array: a digit is a number of so many bytes, `s` a string, `b`
+/// The fields of some versions of a request, up to its last array: a digit is an integer of that many bytes, `s` a string, `b`
 /// bytes, and brackets enclose the item of an array.
 type Layout = (RangeInclusive<i16>, &'static str);
 

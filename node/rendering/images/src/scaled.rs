@@ -26,7 +26,7 @@ const LANES: usize = 2;
 /// The most requests that wait for a scaled image, and how long each waits.
 const MAX_WAITING: usize = 64;
 const WAIT_LIMIT: Duration = Duration::from_secs(10);
-/// An image that nobody has requested for so long is removed.
+/// An image that nobody has requested for this long is removed.
 const UNUSED_LIMIT: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 /// The space that each image needs besides its bytes, on disk and in memory.
 const ENTRY_BYTES: u64 = 4_096;

@@ -5,7 +5,7 @@ use image::{DynamicImage, GrayImage, RgbImage, RgbaImage};
 
 use crate::{resize, resize_with};
 
-/// So many bytes of rows are resized together.
+/// The size of a strip of rows that are resized together.
 const STRIP_BYTES: usize = 2 << 20;
 /// How many rows of the result the Lanczos filter reaches in each direction.
 const REACH: f64 = 3.0;

@@ -1,4 +1,4 @@
-//! Lets a template take only so many steps, so much memory and so much time.
+//! Limits a template's steps, memory and time.
 //!
 //! MiniJinja counts steps, and 64 bytes of text as one step. Templates get only filters that cannot make much more than they
 //! are given, or that count what they make. [`guards`] covers what MiniJinja does not count.

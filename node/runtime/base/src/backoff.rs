@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::clock;
 
-/// Returns the delay after so many failures in a row. It doubles from `min` to `max`. A random part of up to half is
+/// Returns the delay after a number of consecutive failures. It doubles from `min` to `max`. A random part of up to half is
 /// taken off, so that operations that failed together do not all retry at the same moment.
 pub fn delay(failures: u32, min: Duration, max: Duration) -> Duration {
     let full = min.saturating_mul(1u32 << failures.saturating_sub(1).min(20)).min(max);

@@ -39,7 +39,7 @@ impl SystemClock {
         SystemClock { started_at_ms: wall_ms(), started: Instant::now() }
     }
 
-    /// Returns a clock that is ahead of the wall clock by so many milliseconds.
+    /// Returns a clock that is ahead of the wall clock by `ahead_ms`.
     pub fn ahead_by(ahead_ms: i64) -> SystemClock {
         let right = SystemClock::start();
         SystemClock { started_at_ms: right.started_at_ms.saturating_add_signed(ahead_ms), ..right }

@@ -17,7 +17,7 @@ pub const ROLLUP_US: u64 = 300_000_000;
 /// How the values of several samples become one.
 #[derive(Clone, Copy)]
 enum Combined {
-    /// The growth of a counter in so many seconds: the mean over time, the sum over nodes.
+    /// The growth of a counter in this many seconds: the mean over time, the sum over nodes.
     Rate(f64),
     Highest,
     Lowest,
@@ -183,7 +183,7 @@ mod tests {
     use super::{Reading, Sample};
     use crate::Metrics;
 
-    /// Returns the sample of ten seconds with so many requests that each took so long, after others that do not count.
+    /// Returns a ten-second sample of `requests` requests that each took `took_ms`. Earlier requests do not count.
     fn sample(requests: u64, took_ms: u64, status: StatusCode) -> Sample {
         let metrics = Metrics::new().unwrap();
         let answer =

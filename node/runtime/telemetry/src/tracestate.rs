@@ -15,7 +15,7 @@ use shop::version::TRACESTATE_SINCE;
 use super::parse_traceparent;
 
 const MAX_TRACES: usize = 1_024;
-/// The most characters to pass on. Section 3.3.1.5 demands so many, and lets long members go first.
+/// The most characters to pass on. Section 3.3.1.5 requires at least this many, and drops long members first.
 const MAX_CHARS: usize = 512;
 const LONG_MEMBER: usize = 128;
 const MAX_MEMBERS: usize = 32;

@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 const MAX_CONCURRENT_HASHES: usize = 2;
 /// The peak number of requests that wait for their turn; one more is refused.
 const WAITING: usize = 64;
-/// Each hash for a stranger is followed by a pause, so long for each request that had a place then.
+/// Each hash for a stranger is followed by a pause of this length for each request that had a place then.
 const STRANGERS_REST: Duration = Duration::from_millis(50);
 /// With their pauses, the last of them waits for 13 seconds.
 const STRANGERS_WAITING: usize = 16;

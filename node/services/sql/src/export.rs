@@ -16,7 +16,7 @@ use shopnode_base::disk_space::FileSystem;
 use crate::schema::{Rights, Table, documented};
 use crate::{Error, ReadModel};
 
-/// The free space is checked after so many rows.
+/// The free space is checked after this many rows.
 const ROWS_PER_CHECK: u64 = 10_000;
 
 /// Calls `each` for the payments, newest order first.

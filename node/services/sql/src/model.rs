@@ -15,7 +15,7 @@ use crate::follow::Follower;
 use crate::search::Listings;
 use crate::snapshot::Readers;
 
-/// A request waits for a rebuild that has at most so many records left.
+/// A request waits for a rebuild that has at most this many records left.
 const SHORT_REBUILD: u64 = 10_000;
 
 /// What the read model is derived from.

@@ -17,7 +17,7 @@ const QUICK_READERS: usize = 8;
 const LONG_READERS: usize = 4;
 /// Connections give up their memory after this time without a read.
 const UNUSED: Duration = Duration::from_secs(10);
-/// SQLite checks the deadline after so many steps of its virtual machine.
+/// SQLite checks the deadline after this many steps of its virtual machine.
 pub(crate) const STEPS_PER_CHECK: i32 = 2_000;
 
 /// The kind of a read. Each kind has its own connections, so that long reads cannot keep shoppers from searching.

@@ -35,7 +35,7 @@ impl Line {
     }
 }
 
-/// Returns the discount on so many units with the buyer's tax, if the shop's price contains another tax.
+/// Returns the discount on `units` units with the buyer's tax, if the shop's price contains another tax.
 pub(crate) fn converted_discount(pricing: &Breakdown, priced: &PricedLine, units: u32) -> Option<i64> {
     if !pricing.prices_include_tax {
         return None;

@@ -33,7 +33,7 @@ impl UnitPrice {
         prices.find(|price| price.times(quantity) == amount).unwrap_or_else(|| with(MAX_FURTHER_DIGITS))
     }
 
-    /// Returns the minor units that so many units cost.
+    /// Returns the cost of `quantity` units, in minor units.
     pub fn times(self, quantity: u32) -> i64 {
         let fraction = rounded(i128::from(self.fraction) * i128::from(quantity), 10_i128.pow(self.digits));
         self.minor * i64::from(quantity) + fraction as i64

@@ -55,14 +55,14 @@ impl Posting {
         self.net != 0 || self.taxes.iter().any(|tax| *tax != 0)
     }
 
-    /// Returns a part of this posting that has this total, of which so much is tax.
+    /// Returns a part of this posting with the given total, which includes `tax`.
     pub(crate) fn part(&self, units: i64, total: i64, tax: i64) -> Self {
         let taxes = spread(tax, &self.taxes);
         let net = total - taxes.iter().sum::<i64>();
         Self { subject: self.subject, class: self.class.clone(), units, net, taxes }
     }
 
-    /// Adds another posting of the same class, so many times.
+    /// Adds another posting of the same class, multiplied by `factor`.
     fn add(&mut self, other: &Self, factor: i64) {
         self.units += other.units * factor;
         self.net += other.net * factor;
@@ -76,7 +76,7 @@ impl Posting {
     }
 }
 
-/// Adds a posting so many times to the sum with its subject and class.
+/// Adds a posting, multiplied by `factor`, to the sum with its subject and class.
 pub fn post(sums: &mut Vec<Posting>, posting: &Posting, factor: i64) {
     match sums.iter_mut().find(|sum| sum.subject == posting.subject && sum.class == posting.class) {
         Some(sum) => sum.add(posting, factor),

@@ -6,7 +6,7 @@ use crate::command::Execute;
 use crate::lease::Fence;
 use crate::{Ctx, Halt, Outcome, Timestamp, outbox};
 
-/// An outage is recorded once a purchase has waited so long.
+/// An outage is recorded once a purchase has waited this long.
 const PATIENT_MILLIS: u64 = 10 * 60 * 1_000;
 
 /// Records the results of calls to Meta.

@@ -7,7 +7,7 @@ use super::{Order, Orders};
 use crate::ids::OrderId;
 use crate::time::Timestamp;
 
-/// An id has so many bytes of time.
+/// The length of an id's timestamp.
 const TIME_BYTES: usize = 6;
 /// More orders than this never share a millisecond while the leader's clock runs.
 const MAX_CONCURRENT: usize = 5_000;

@@ -169,7 +169,7 @@ impl Order {
     }
 }
 
-/// Returns what was paid for the next shipped units of a line. The caller has checked that it has so many.
+/// Returns what was paid for the next shipped units of a line. The caller has checked that the line has `quantity` of them.
 pub(crate) fn value_of(order: &Order, position: u16, quantity: u32) -> Totals {
     let Some(line) = order.lines.get(usize::from(position)) else { return Totals::default() };
 

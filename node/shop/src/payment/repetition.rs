@@ -28,7 +28,7 @@ pub fn still_owed(order: &Order) -> Vec<Purpose> {
     owed_after(order, Attempt::withdrawn)
 }
 
-/// As [`still_owed`], if the bank has taken so much of each payment.
+/// As [`still_owed`], where `taken` gives the amount that the bank has taken from each payment.
 pub(crate) fn owed_after(order: &Order, taken: fn(&Attempt) -> i64) -> Vec<Purpose> {
     let mut kept = Vec::from_iter(order.attempts.iter().map(|attempt| attempt.captured - taken(attempt)));
     for refund in order.refunds.iter().filter(|refund| refund.state != RefundState::Failed) {

@@ -77,7 +77,7 @@ pub struct Settings {
     /// If neither is set, there is no limit.
     #[serde(with = "Since::<10>")]
     pub guest_hold_units: Option<u32>,
-    /// An order that is paid online is exempt from the limit for guests with up to so many units of a variant.
+    /// An order that is paid online is exempt from the limit for guests if it has at most this many units of a variant.
     #[serde(with = "Since::<10>")]
     pub guest_hold_exempt_units: Option<u32>,
     /// The country whose defaults the shop has. No command reads it, nor the two fields below.

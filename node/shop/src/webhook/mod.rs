@@ -23,7 +23,7 @@ pub const SECRET_PLACE: &str = "webhook secret";
 /// The place for which the values of headers are sealed.
 pub const HEADER_PLACE: &str = "webhook header";
 pub const MAX_ENDPOINTS: usize = 50;
-/// With so many events in its retries, an endpoint gets no new ones. They wait in the feed.
+/// With this many events in its retries, an endpoint gets no new ones. They wait in the feed.
 pub const MAX_RETRIES: usize = 1_000;
 /// The delivery log has this many rounds. One command must be able to delete them all.
 pub const LOGGED_ROUNDS: u64 = 800;

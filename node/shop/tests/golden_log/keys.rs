@@ -6,7 +6,7 @@ use shop::cluster::RaiseActiveVersion;
 use crate::Entry;
 use crate::script::{Player, content, fill, set_up};
 
-/// Makes a product with so many variants.
+/// Makes a product with the given number of variants.
 fn wide(name: &str, variants: usize) -> Content {
     let variant = |number| VariantContent {
         sku: format!("{name}{number}").parse().expect("a SKU"),

@@ -108,7 +108,7 @@ fn mails(epoch: u64) -> Fence {
     fence("notifications", epoch)
 }
 
-/// Returns the stamp of the next command, plus so many milliseconds.
+/// Returns the stamp of the next command, plus `millis`.
 fn later(player: &Player, millis: u64) -> Timestamp {
     Timestamp::from_millis(player.now_ms + millis)
 }

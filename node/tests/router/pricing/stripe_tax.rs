@@ -30,7 +30,7 @@ async fn open(provider: &str, change: impl FnOnce(&mut Config)) -> (Shop, TaxSan
     (shop, stripe)
 }
 
-/// Returns the part of an order that sends so many units to Austin.
+/// Returns the part of an order that sends `quantity` units to Austin.
 fn units(quantity: u32) -> Value {
     merge_patch(to(AUSTIN), json!({"lines": [{"sku": "S0", "quantity": quantity}]}))
 }

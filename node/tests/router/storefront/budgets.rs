@@ -18,7 +18,7 @@ use shopnode_telemetry::store::Store;
 use super::{Shop, has};
 use crate::allocations::{ALLOCATED_BYTES, ALLOCATIONS, IS_COUNTING};
 
-/// A figure is the median of so many requests. So it has nothing that happens once, such as filling a cache.
+/// A figure is the median of this many requests. That leaves out what happens only once, such as filling a cache.
 const ROUNDS: usize = 9;
 /// Tells a process that it is the one that measures, and in which directory it leaves [`MEASURED`].
 const DIRECTORY: &str = "BUDGETS_DIRECTORY";

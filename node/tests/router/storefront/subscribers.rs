@@ -48,7 +48,7 @@ fn release(shop: &Shop) {
     }
 }
 
-/// Does what the worker would do in so many hours, and returns the emails.
+/// Does what the worker would do in `hours` hours, and returns the emails.
 pub(super) fn deliver(shop: &Shop, hours: u64) -> Vec<Mail> {
     release(shop);
     let app = &shop.harness.app;

@@ -99,7 +99,7 @@ mod tests {
 
     use super::{identifier, renew_at, within};
 
-    /// Returns a certificate that is valid from the first day of 2030 for so many days.
+    /// Returns a certificate that is valid from the first day of 2030 for `days` days.
     fn certificate(days: u8) -> Certificate {
         let mut params = CertificateParams::new(["shop.example".to_owned()]).unwrap();
         params.not_before = date_time_ymd(2030, 1, 1);

@@ -48,7 +48,7 @@ pub trait Platform {
     fn stop(&mut self, machine: usize) -> Result<()>;
     fn kill(&mut self, machine: usize) -> Result<()>;
     fn exit(&mut self, machine: usize) -> Result<Option<Exit>>;
-    /// Stops the node's threads for so long.
+    /// Stops the node's threads for `length`.
     async fn pause(&mut self, machine: usize, length: Duration) -> Result<()>;
 
     fn cut(&mut self, from: usize, to: usize) -> Result<()>;

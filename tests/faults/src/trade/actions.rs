@@ -1,4 +1,5 @@
-//! What buyers and staff do. They do not check whether an order is in the right state, so many are rejected.
+//! What buyers and staff do. They do not check whether an order is in the right state,
+//! so the shop rejects many of their requests.
 
 use anyhow::{Result, ensure};
 use reqwest::Method;

@@ -8,7 +8,7 @@ use shopnode_cluster::membership::tolerance::{critical_zone, failure_tolerance, 
 
 use super::{finding, in_log};
 
-/// So many elections or crashes are not one incident.
+/// This many elections or crashes are a pattern, not a single incident.
 const REPEATED: u32 = 3;
 
 pub fn apply(cluster: &ClusterView) -> Vec<FindingView> {

@@ -26,7 +26,7 @@ impl Outside {
         self.end_in(u64::MAX, headers);
     }
 
-    /// Sets the fields of a response that is right for so long. No event tells a merchant to purge it when a sale ends.
+    /// Sets the fields of a response that stays valid for `millis`. No event tells a merchant to purge it when a sale ends.
     pub fn end_in(&self, millis: u64, headers: &mut HeaderMap) {
         let value = |text: String| HeaderValue::try_from(text).ok();
         // `s-maxage` forbids old answers after that time (RFC 9111, section 5.2.2.10), so `STALE_S` would say nothing here.

@@ -220,7 +220,7 @@ impl Pieces {
 
     /// Returns the next piece, or `None` at the end.
     async fn next(&mut self) -> Result<Option<Bytes>, Failure> {
-        // A client that pauses for so long is gone, and would keep others waiting.
+        // A client that exceeds the pause is gone, and would keep others waiting.
         let piece = timeout(self.pause, self.stream.next()).await.map_err(|_| Failure::Late)?;
         let Some(piece) = piece.transpose().map_err(|_| Failure::Broken)? else { return Ok(None) };
         self.length += piece.len();

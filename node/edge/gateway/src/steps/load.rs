@@ -44,7 +44,7 @@ const RETURNS_APART_MS: u64 = 5;
 const LONGEST_WAIT_MS: u64 = 10_000;
 /// The shortest time between two changes of the limit.
 const WINDOW: Duration = Duration::from_millis(100);
-/// A limit is given up when no window has ended for so long: too few reads say whether it is still right.
+/// A limit is dropped if no window has ended for this long, because there are too few reads to confirm it.
 const OLD: Duration = Duration::from_secs(10);
 /// The fewest reads that say something about a window. With fewer, it goes on.
 const MIN_READS: usize = 20;
@@ -228,7 +228,7 @@ impl Load {
         importance.share_of(self.limit.load(Ordering::Relaxed))
     }
 
-    /// Notes that a [measured](is_measured) read has succeeded, with so many requests in flight.
+    /// Notes that a [measured](is_measured) read has succeeded, and how many requests were in flight.
     pub fn note(&self, took: Duration, in_flight: usize, now: Instant) {
         // A read that meets another one here is left out. The others say enough.
         let Ok(mut measured) = self.measured.try_lock() else { return };
@@ -294,7 +294,7 @@ mod tests {
             Self { load: Load::new(Metrics::new().unwrap()), now: Instant::now() }
         }
 
-        /// Lets so many clients read without a pause.
+        /// Simulates clients that read without a pause.
         fn serve(&mut self, clients: usize, windows: usize) {
             for _ in 0..windows {
                 let in_flight = clients.min(self.limit());

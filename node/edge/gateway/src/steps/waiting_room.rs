@@ -5,7 +5,7 @@
 //! behind a balancer, therefore wait equally long at each.
 //!
 //! Before a start in random order, the log counts the visitors instead. Their tickets' random numbers spread them over the
-//! time that so many need, and everybody else's time counts from its end.
+//! time that admitting them all takes, and everybody else's time counts from its end.
 
 use std::sync::{Mutex, PoisonError};
 

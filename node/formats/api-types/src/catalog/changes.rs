@@ -18,7 +18,7 @@ use crate::pricing::check_price_rules;
 use crate::{Checks, Reference, item, member};
 
 pub const MAX_CHANGED_PRODUCTS: usize = 100;
-/// So many prices, and as many counts, fit into one command.
+/// This many prices, and as many counts, fit into one command.
 pub const MAX_CHANGED_VALUES: usize = 1_000;
 
 /// The body of `POST /admin/v1/product-changes`. Fields that are omitted change nothing.

@@ -305,7 +305,7 @@ pub struct PlacedDraft {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct PaymentLinkInput {
-    /// The link works for at least so many days from now. Defaults to 7.
+    /// The link works for at least this many days from now. Defaults to 7.
     #[schema(minimum = 1, maximum = 90)]
     pub days: u16,
     /// Whether the buyer gets the link by email. Defaults to false.

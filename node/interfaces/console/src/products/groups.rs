@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use shop::Currency;
 use shopnode_api_types::catalog::{ProductView, VariantView};
 
-/// So many variants are easier to read as one table.
+/// Up to this many variants are easier to read as one table.
 const MAX_UNGROUPED: usize = 20;
 
 /// Returns the groups, if there are any, and sorts the variants by them.

@@ -14,7 +14,7 @@ use storage::{Fault, View};
 
 use super::offer::Offered;
 
-/// A product's page describes the files of at most so many variants.
+/// A product's page describes the files of at most this many variants.
 const MAX_VARIANTS: usize = 20;
 
 /// The files of an order's line.

@@ -86,7 +86,7 @@ impl<'a> Decoder<'a> {
     }
 
     pub fn resized(mut self, to: (u32, u32)) -> Result<DynamicImage, ResizeError> {
-        // A block becomes only so many pixels wide. Half as many again as the result needs keep it sharp.
+        // The width of a decoded block in pixels: 1.5 times what the result needs, which keeps it sharp.
         let side = (12 * to.0 as usize).div_ceil(self.width).clamp(1, 8);
         let [width, height] = [self.width, self.height].map(|length| (length * side).div_ceil(8));
         let across = self.components.iter().fold(1, |most, component| component.across.max(most));
@@ -195,7 +195,7 @@ impl Plane {
     }
 }
 
-/// Returns the weight of each frequency at so many points of a block. Frequencies that they cannot show get none.
+/// Returns the weight of each frequency at each of `points` samples of a block. Frequencies too high for them get none.
 fn cosines(points: usize) -> Vec<[f32; 8]> {
     let weight = |point: usize, frequency: usize| match frequency {
         0 => FRAC_1_SQRT_2 / 2.0,

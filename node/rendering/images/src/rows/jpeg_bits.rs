@@ -1,6 +1,6 @@
 //! The bits and Huffman codes of a JPEG scan (ITU-T T.81, annex C and section F.2.2).
 
-/// So many leading bits select the code at which a search starts.
+/// The number of leading bits that select the code at which a search starts.
 const INDEX_BITS: u32 = 10;
 
 #[derive(Clone, Default)]

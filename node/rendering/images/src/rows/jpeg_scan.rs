@@ -35,7 +35,7 @@ struct Band<'a> {
     last: usize,
     shift: u8,
     refines: bool,
-    /// So many blocks have no further new coefficient.
+    /// The number of blocks that have no further new coefficient.
     ended_blocks: u32,
 }
 
@@ -132,7 +132,8 @@ impl Band<'_> {
         Some(())
     }
 
-    /// Passes so many zeros, and returns the position of the next. Each other coefficient on the way gets one more bit.
+    /// Skips `zeros` zero coefficients, and returns the position of the next zero.
+    /// Each other coefficient on the way gets one more bit.
     #[inline]
     fn skip(&mut self, block: &mut Block, mut at: usize, mut zeros: usize) -> Option<usize> {
         if !self.refines {

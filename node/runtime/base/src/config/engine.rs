@@ -11,7 +11,7 @@ pub struct Storage {
     pub cache_mb: u64,
     /// The size of the recent changes at which they move into segments. 0: never.
     pub recent_mb: u64,
-    /// The state is rewritten once its files are so many times as large as their content. 0: never automatically.
+    /// The state is rewritten once its files are this many times as large as their content. 0: never automatically.
     pub compact_ratio: u64,
     /// Files below this size are not rewritten.
     pub compact_min_mb: u64,

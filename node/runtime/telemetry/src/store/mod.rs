@@ -31,11 +31,11 @@ use shopnode_base::disk_space::FileSystem;
 use self::segments::{Limits, Segments};
 use super::Metrics;
 
-/// How long a record waits in memory. A node that is killed loses so much.
+/// How long a record waits in memory. A node that is killed loses the records of this period.
 const WRITE_EVERY: Duration = Duration::from_millis(250);
 /// The most bytes of one kind that wait.
 const WAITING_BYTES: usize = 4 << 20;
-/// With so many, nearly two blocks, the writer does not wait for its time. The records are then still in the processor's
+/// At this size, nearly two blocks, the writer wakes early. The records are then still in the processor's
 /// cache, and compressing them keeps a core from requests only briefly.
 const WAKING_BYTES: usize = 240 << 10;
 /// How long a node that ends waits for its last records.
@@ -45,7 +45,7 @@ const MAX_CONCURRENT_SEARCHES: usize = 2;
 const SAMPLES_BYTES: u64 = 16 << 20;
 pub const DAY_US: u64 = 24 * 60 * 60 * 1_000_000;
 
-/// Each kind has files and bounds of its own, so many requests displace no log line.
+/// Each kind has files and bounds of its own, so a flood of requests displaces no log line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Kind {
     Logs,

@@ -28,7 +28,7 @@ pub struct Query {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Wanted {
-    /// At most so many records.
+    /// At most this many records.
     Newest(usize),
     Oldest(usize),
     /// The number of records in each step of time, by the values of these fields.

@@ -56,7 +56,7 @@ impl Cluster {
         self.writer.add_segment(1, entries, position, &[]).unwrap();
     }
 
-    /// Returns the first error of so many checks.
+    /// Checks repeatedly, and returns the first error.
     fn check(&mut self, times: usize) -> Option<String> {
         (0..times)
             .find_map(|_| self.checker.check(&self.writer, &|| true).err())

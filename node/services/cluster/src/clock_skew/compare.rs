@@ -145,7 +145,7 @@ mod tests {
 
     #[test]
     fn a_majority_of_all_voters_says_what_time_it_is() {
-        // This node is 1. The others are 2, 3, ... with their clocks ahead by so much, or silent.
+        // This node is 1. The others are 2, 3, ... and `ahead` has the lead of each clock, or `None` for silence.
         let check = |voters: u64, ahead: &[Option<i64>], expect: &[u64]| {
             let readings: Vec<Reading> =
                 (2..).zip(ahead).filter_map(|(node, ahead)| Some(reading(node, (*ahead)?))).collect();

@@ -14,7 +14,7 @@ use super::Membership;
 
 /// How often this node publishes its status.
 const PUBLISH_EVERY: Duration = Duration::from_secs(1);
-/// After so many publications it also reads the list of nodes again.
+/// After this many publications it also reads the list of nodes again.
 const READ_EVERY: u32 = 5;
 
 /// The other nodes by gossip. Empty until gossip has started. Cheap to clone.

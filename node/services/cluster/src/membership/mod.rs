@@ -97,7 +97,7 @@ impl Membership {
         let mut hint = None;
         loop {
             let status = self.replica.host.status();
-            // If this node has been out of touch for so long, the known leader no longer leads or cannot be reached.
+            // If this node is out of touch, the known leader no longer leads or cannot be reached.
             let known = status.leader.filter(|_| self.replica.host.is_in_touch());
             let leader = hint.take().or(known);
             let taken = async {

@@ -124,7 +124,7 @@ impl NodeService {
                         (number, self.submit_one(from, request, came).await)
                     }));
                 }
-                // A peer that leaves so many answers unread has gone.
+                // A peer that leaves this many answers unread has gone.
                 Some(done) = in_flight.next() => if answered.try_send(done).is_err() { return },
             }
         }

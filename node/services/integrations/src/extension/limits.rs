@@ -16,7 +16,7 @@ const MAX_RUNNING: usize = 32;
 /// Every order needs advice and cannot wait for a retry, and live rates often take a second.
 const MAX_RUNNING_ADVICE: usize = 128;
 const MAX_WAIT: Duration = Duration::from_millis(500);
-/// The breaker opens after so many calls in a row without a response.
+/// The breaker opens after this many calls in a row without a response.
 const MAX_FAILURES: u32 = 5;
 /// An open breaker lets one call pass at this interval.
 const PAUSE: Duration = Duration::from_secs(10);

@@ -41,7 +41,8 @@ impl IdempotencyKey {
         IdempotencyKey(call.to_string())
     }
 
-    /// Returns the key of a refund whose id so many lost refunds have had. Under their key, it would get their response.
+    /// Returns the key of a refund. `namesakes` counts the lost refunds with the same id,
+    /// whose keys would replay their responses.
     pub fn of_refund(call: &shop::payment::Call, namesakes: usize) -> Self {
         if namesakes == 0 { Self::of(call) } else { IdempotencyKey(format!("{call}:{namesakes}")) }
     }
@@ -61,7 +62,7 @@ impl IdempotencyKey {
         IdempotencyKey(format!("{provider_id}:cancel:{time}"))
     }
 
-    /// Returns the key of the tax transaction with this reference, after so many keys have ended in a stored error.
+    /// Returns the key of the tax transaction with this reference. `spent_keys` counts the keys that ended in a stored error.
     pub fn of_tax(reference: &str, spent_keys: u32) -> Self {
         IdempotencyKey(format!("{reference}:tax:{spent_keys}"))
     }

@@ -30,7 +30,7 @@ const CURRENCIES: &str = "WITH RECURSIVE used (code) AS (
 ) SELECT code FROM used";
 
 const WORDS: Index = Index { words: "order_words", terms: "order_terms", join: JOIN, identify };
-/// The start of a tracking number finds orders if at most so many share it. A carrier's numbers all start alike.
+/// The start of a tracking number finds orders if at most this many orders share it. A carrier's numbers all start alike.
 const MAX_TRACKED: usize = 100;
 
 /// Lists the variants of an enum, and fails to compile if one is missing.

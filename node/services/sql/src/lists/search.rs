@@ -14,11 +14,11 @@ use crate::Error;
 use crate::words::{compact, spell_out};
 
 const MAX_CHARS: usize = 256;
-/// In a search of up to so many words, any two neighbours may be one code.
+/// In a search of up to this many words, any two neighbours may be one code.
 const FEW_WORDS: usize = 4;
 /// The most terms that replace a prefix: enough for every Latin letter and digit that can follow it.
 const MAX_BRANCHES: usize = 40;
-/// After so many terms, a word that follows others is replaced by the tokens that their rows need.
+/// After this many terms, a word that follows others is replaced by the tokens that their rows need.
 const FEW_BRANCHES: usize = 8;
 /// FTS5 merges fewer occurrences of a prefix faster than its terms are looked up. Tests reach it with few rows.
 const FEW_OCCURRENCES: u32 = if cfg!(test) { 4 } else { 1_000 };

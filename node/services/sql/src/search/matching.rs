@@ -49,7 +49,7 @@ const MAX_STEMMED_WORDS: usize = 8;
 const MAX_RELATED_WORDS: usize = 256;
 /// FTS5 visits every branch of an `OR` for each match.
 const MAX_BRANCHES: usize = 8;
-/// Up to so many words with a prefix are looked up one by one.
+/// Up to this many words with a prefix are looked up one by one.
 const MAX_COMPLETIONS: usize = 8;
 
 /// The products that match a query.
@@ -372,7 +372,7 @@ impl<'a> Matcher<'a> {
         self.points.chunks_exact(self.words.len().max(1))
     }
 
-    /// Returns the scores of the products that lack so many words, which must not be all.
+    /// Returns the scores of the products that lack `missing` words. At least one word must be left.
     fn scores(&self, missing: usize) -> Vec<(u64, i64)> {
         let mut scores = Vec::new();
         for (product, points) in (0_u64..).zip(self.products()) {

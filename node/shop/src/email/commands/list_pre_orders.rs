@@ -7,7 +7,7 @@ use crate::order::backfill;
 use crate::payment::IndexProgress;
 use crate::{Ctx, Halt, Outcome};
 
-/// A step ends after so many pre-ordered lines, because each can change several keys.
+/// A step ends after this many pre-ordered lines, because each can change several keys.
 const MAX_LINES: usize = 100;
 
 /// Takes one step through the orders from before active version 11, so that their buyers hear of later changes too.

@@ -147,7 +147,7 @@ fn ship(order: &mut Order, lines: &[(u16, u32)]) -> Result<Outstanding, Rejectio
     Ok(rows)
 }
 
-/// Returns the line at `position`, if at least so many of its units have not shipped.
+/// Returns the line at `position`, if at least the given number of its units have not shipped.
 pub(super) fn line_with(
     order: &mut Order,
     position: usize,

@@ -36,7 +36,7 @@ enum Fault {
     ErrorBefore,
     /// The provider executes the call and stores an error.
     ErrorAfter,
-    /// The provider stores an error, and executes the call so many milliseconds later. It creates a payment
+    /// The provider stores an error, and executes the call this many milliseconds later. It creates a payment
     /// at once, and confirms it a hundred times later.
     ErrorMeanwhile(u64),
     /// The connection breaks before the provider executes anything.

@@ -15,8 +15,8 @@ use crate::withdrawal::{
 };
 use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
-/// Anybody can name any recipient. So within an hour, the shop emails at most so many acknowledgements to one address,
-/// and so many to strangers. Further declarations are recorded without an email.
+/// Anybody can name any recipient. So these limit the acknowledgements that the shop emails in an hour: to one address,
+/// and to strangers. Further declarations are recorded without an email.
 const EMAILS_TO_ONE_ADDRESS: usize = 3;
 const EMAILS_TO_STRANGERS: usize = 20;
 const HOUR_MILLIS: u64 = 3_600_000;

@@ -1,4 +1,4 @@
-//! What all emails show of the shop. Reading it costs more than reading an order, so many emails share one copy.
+//! What all emails show of the shop. Reading it costs more than reading an order, so emails share one copy.
 
 use std::sync::Arc;
 

@@ -27,7 +27,7 @@ pub(super) fn field_lines(fields: &[FilledField], translate: &dyn Fn(&str) -> St
 }
 
 impl Facts<'_> {
-    /// Returns so many units of each of the order's lines.
+    /// Returns the number that `units` gives for each of the order's lines.
     pub(super) fn units(&self, mut units: impl FnMut(u16, &Line) -> u32) -> Vec<u32> {
         (0..).zip(&self.order.lines).map(|(position, line)| units(position, line)).collect()
     }

@@ -14,7 +14,8 @@ use crate::steps::rate_limit::{Caller, Keyed, LimitStatus, RouteClass, is_asset,
 
 /// How many assets an address may load for each request that a rule allows.
 const ASSETS_PER_PAGE: u32 = 50;
-/// So many requests may always come together, if the rule allows them in a minute. A click can cause a form, a redirect and a page.
+/// This many requests may always arrive at once, if the rule allows them in a minute. A click can cause a form, a
+/// redirect and a page.
 const MIN_BURST: u32 = 20;
 
 /// The parts of a request that rules judge.

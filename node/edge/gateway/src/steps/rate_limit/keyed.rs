@@ -19,9 +19,9 @@ const MAX_CALLERS: usize = 65_536;
 const MAX_REFUSED: usize = 4_096;
 /// The most callers whose usage waits to be published to the other nodes.
 const MAX_UNPUBLISHED: usize = 16_384;
-/// After so many requests, the entries of callers with a full burst are removed.
+/// After this many requests, the entries of callers with a full burst are removed.
 const SWEEP_EVERY: u32 = 4_096;
-/// The greatest debt, in bursts: one for each of so many other nodes.
+/// The greatest debt, in bursts. It allows for one burst on each of this many other nodes.
 const MAX_DEBT_BURSTS: u64 = 8;
 
 pub struct Keyed {

@@ -46,7 +46,7 @@ impl Counted {
         let _ = write_private(file, format!("1 {} {}\n", self.live_bytes, self.records).as_bytes());
     }
 
-    /// Estimates the count for so many records from a saved one, unless that is out of date.
+    /// Estimates the count for `records` records from a saved count, unless that is out of date.
     pub fn estimate(file: &Path, records: u64, files_bytes: u64) -> Option<Counted> {
         file.metadata().ok()?.modified().ok()?.elapsed().ok().filter(|age| *age < COUNT_AFTER)?;
         let text = std::fs::read_to_string(file).ok()?;
@@ -69,7 +69,7 @@ impl Counted {
 /// The configured limits.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
-    /// The files may be so many times as large as their content. 0 means no limit.
+    /// The files may be this many times as large as their content. 0 means no limit.
     ratio: u64,
     min_bytes: u64,
 }

@@ -29,7 +29,7 @@ pub fn lacking(directory: &Path, counted: Counted) -> Option<String> {
     })
 }
 
-/// Returns whether the disk can take so many bytes of new segments, and keep as much free. Unknown space counts as enough.
+/// Returns whether the disk can take `bytes` of new segments, and keep as much free. Unknown space counts as enough.
 pub fn has_room(directory: &Path, bytes: u64) -> bool {
     let needed = bytes.saturating_mul(2).saturating_add(MARGIN_BYTES);
     !FileSystem::of(directory).is_ok_and(|found| found.free_bytes < needed)

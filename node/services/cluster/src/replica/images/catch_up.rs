@@ -24,7 +24,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(2);
 /// The transfers that run at once. Each holds its blob in memory. Images are mostly small, and pieces large.
 const IMAGES_AT_ONCE: usize = 8;
 const PIECES_AT_ONCE: usize = 2;
-/// So many failures end a pass, because its inventory is probably outdated.
+/// This many failures end a pass, because its inventory is probably outdated.
 const MAX_FAILURES: usize = 20;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -73,7 +73,7 @@ impl Scripted {
         *self.script.lock().unwrap() = script;
     }
 
-    /// Refuses connections as Postfix does, once so many more are open than now.
+    /// Refuses connections as Postfix does, once `more` further ones are open.
     pub fn limit_connections(&self, more: usize) {
         let mut heard = self.heard.lock().unwrap();
         heard.max_open = Some(heard.open + more);
