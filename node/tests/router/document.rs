@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::Harness;
 
@@ -69,6 +69,46 @@ fn collect(value: &Value, references: &mut Vec<String>) {
         }
         Value::Array(items) => items.iter().for_each(|item| collect(item, references)),
         _ => {}
+    }
+}
+
+/// Returns each schema in `start`, or behind its references, that forbids a further field or value.
+fn closed_parts<'a>(document: &'a Value, start: Vec<&'a Value>) -> Vec<&'a Value> {
+    let mut waiting = start;
+    let mut seen = BTreeSet::new();
+    let mut closed = Vec::new();
+    while let Some(value) = waiting.pop() {
+        if value["enum"].is_array() || value["additionalProperties"] == false {
+            closed.push(value);
+        }
+        if let Some(reference) = value["$ref"].as_str()
+            && seen.insert(reference)
+        {
+            waiting.push(document.pointer(reference.trim_prefix('#')).unwrap());
+        }
+        waiting.extend(value.as_object().into_iter().flat_map(Map::values));
+        waiting.extend(value.as_array().into_iter().flatten());
+    }
+    closed
+}
+
+#[tokio::test]
+async fn responses_are_open_and_requests_are_strict() {
+    let document = document(&Harness::new()).await;
+    let paths = document["paths"].as_object().unwrap().values();
+    let operations = Vec::from_iter(paths.flat_map(|item| item.as_object().unwrap().values()));
+    let responses = operations.iter().map(|operation| &operation["responses"]);
+    assert_eq!(closed_parts(&document, responses.collect()), Vec::<&Value>::new());
+
+    let schemas = &document["components"]["schemas"];
+    assert_eq!(schemas["Money"]["additionalProperties"], false);
+    assert!(schemas["OrderStatus"]["enum"].is_array());
+    assert_eq!(schemas["OrderStatusOutput"]["x-extensible-enum"], schemas["OrderStatus"]["enum"]);
+    let requests =
+        operations.iter().flat_map(|operation| [&operation["parameters"], &operation["requestBody"]]);
+    let strict = closed_parts(&document, requests.collect());
+    for name in ["Money", "OrderStatus", "PlaceOrderInput"] {
+        assert!(strict.contains(&&schemas[name]), "{name}");
     }
 }
 

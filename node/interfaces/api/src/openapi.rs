@@ -17,7 +17,7 @@ pub fn routes(api: &mut Api) {
 
 /// `text` is rendered for the first request, because that would take most of a node's start.
 async fn get(call: Call, text: Arc<OnceLock<Bytes>>) -> Result<Response, Problem> {
-    let render = move || crate::document().build(&call.app).to_json().unwrap_or_default().into();
+    let render = move || crate::document().build(&call.app).to_string().into();
     let text = tokio::task::spawn_blocking(move || text.get_or_init(render).clone()).await;
     let text = text.map_err(|_| Problem::new(shop::Code::Internal, "cannot build the OpenAPI document"))?;
     Ok(([(CONTENT_TYPE, "application/json")], text).into_response())

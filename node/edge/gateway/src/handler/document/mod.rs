@@ -1,11 +1,13 @@
 //! Builds the OpenAPI document. Everything that routes have in common is added here, from their policies.
 
 mod lists;
+mod open;
 mod operation;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use http::Method;
+use serde_json::Value;
 use shop::user::Scope;
 use shopnode_auth::{CART_TOKEN, ORDER_TOKEN, TICKET};
 use shopnode_operations::schema::Schemas;
@@ -37,7 +39,7 @@ const IF_MATCH: &str = r#"^(\*|"r[0-9]+"(, ?"r[0-9]+"){0,15})$"#;
 pub struct Document(pub Vec<(Route, &'static Description)>);
 
 impl Document {
-    pub fn build(&self, app: &App) -> OpenApi {
+    pub fn build(&self, app: &App) -> Value {
         let (mut document, mut schemas) = (frame(app), Schemas::new());
         let mut whole_lists = Vec::new();
         for (route, description) in &self.0 {
@@ -58,17 +60,22 @@ impl Document {
         }
         lists::add_next_cursor(&mut schemas, &whole_lists);
         document.components.get_or_insert_default().schemas.extend(schemas);
+        let mut document = serde_json::to_value(document).unwrap_or_default();
+        open::open_responses(&mut document);
         document
     }
 
-    /// Returns the names that two types share in the document. The later type would hide the earlier one.
+    /// Returns the names that two types share in the document. The later type would hide the earlier one. So
+    /// could the open copy of a schema, if a type's name has the same ending.
     pub fn clashes(&self) -> BTreeSet<String> {
         let mut schemas = Schemas::new();
         for (route, description) in &self.0 {
             describe(*route, description, &mut schemas);
         }
         let last: BTreeMap<_, _> = schemas.iter().map(|(name, schema)| (name, schema)).collect();
-        schemas.iter().filter(|(name, schema)| last[name] != schema).map(|(name, _)| name.clone()).collect()
+        let hidden =
+            schemas.iter().filter(|(name, schema)| last[name] != schema || name.ends_with(open::COPY_SUFFIX));
+        hidden.map(|(name, _)| name.clone()).collect()
     }
 }
 
@@ -97,8 +104,9 @@ fn frame(app: &App) -> OpenApi {
              Any node accepts any request. A request that returns 503 `no_quorum`, `not_ready` or \
              `clock_ahead`, or 507 `disk_full`, was not executed. After `outcome_unknown`, retry with the \
              same `Idempotency-Key`: the request is executed only once.\n\n\
-             Later releases add operations, optional parameters, fields of open objects, and values of strings \
-             that have no `enum`. Clients must tolerate them.",
+             Later releases add operations, optional parameters, and fields and values in any response. Clients \
+             must tolerate them: `x-extensible-enum` lists only the values so far. Requests are strict. Where both \
+             have the same object or set, the response's schema has a name that ends in `Output`.",
         ))
         .license(Some(LicenseBuilder::new().name("Apache-2.0").identifier(Some("Apache-2.0")).build()))
         .build();
