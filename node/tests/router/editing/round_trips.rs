@@ -7,7 +7,7 @@ use std::io::Cursor;
 use shopnode_files::export::{Cell, Csv};
 use shopnode_files::spreadsheet::Spreadsheet;
 
-use super::{each, empty_shop, export, import, send};
+use super::{each, empty_shop, export, get, import, send};
 use crate::Harness;
 
 const SEEDS: u64 = 2;
@@ -242,7 +242,10 @@ async fn a_subscriber_who_is_a_customer_keeps_their_record() {
     check(&second, &table.shuffled(&mut Random(0)), &table, None).await;
     assert!(export(&second, "subscribers?status=unsubscribed").await.contains("2025-03-01"));
 
-    import(&second, "unsubscribed", "email,unsubscribed_at\ncy@example.com,2025-04-01 12:00:00").await;
+    let job =
+        import(&second, "unsubscribed", "email,unsubscribed_at\ncy@example.com,2025-04-01 12:00:00").await;
+    let shown = get(&second, &format!("imports/{}", job["id"].as_str().unwrap())).await;
+    assert_eq!(shown["kind"], "unsubscribed");
     assert!(export(&second, "subscribers?status=unsubscribed").await.contains("2025-04-01"));
 }
 

@@ -65,7 +65,7 @@ use shopnode_api_types::catalog::{HasImages, short_hash};
 pub use stock::{Counted, StockChange};
 pub use survey::{Hints, Survey};
 pub(crate) use variant_images::images_by_sku;
-pub use view::{ImportOptions, ImportQuery, ImportView, ListedKind, MAX_KEPT_BYTES};
+pub use view::{ImportOptions, ImportQuery, ImportView, MAX_KEPT_BYTES};
 pub use weight::{grams, weight_text};
 
 /// The largest file: 256 MiB.

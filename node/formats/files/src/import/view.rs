@@ -69,33 +69,6 @@ impl ImportOptions {
     }
 }
 
-/// What a file contains, if not products.
-// Released clients know only these values.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-#[schema(as = ContentKind)]
-pub enum ListedKind {
-    Redirects,
-    Pages,
-    Collections,
-    Menus,
-    Customers,
-    Orders,
-}
-
-impl From<ContentKind> for ListedKind {
-    fn from(kind: ContentKind) -> Self {
-        match kind {
-            ContentKind::Redirects => Self::Redirects,
-            ContentKind::Pages => Self::Pages,
-            ContentKind::Collections => Self::Collections,
-            ContentKind::Menus => Self::Menus,
-            ContentKind::Customers | ContentKind::Subscribers | ContentKind::Unsubscribed => Self::Customers,
-            ContentKind::Orders => Self::Orders,
-        }
-    }
-}
-
 /// A dry run or an import.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ImportView {
@@ -104,8 +77,8 @@ pub struct ImportView {
     /// The name of the file.
     pub name: Option<String>,
     /// What the file contains. Null for products, prices and stock.
-    pub kind: Option<ListedKind>,
-    /// Whether the file has subscribers or a suppression list. Its `kind` is then `customers`.
+    pub kind: Option<ContentKind>,
+    /// Whether the file has subscribers or a suppression list.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_mailing_list: bool,
     /// The id of the staff member, client or API key that started it.
@@ -146,7 +119,7 @@ impl ImportView {
         let kind = ImportOptions::of(&import)?.kind;
         Ok(Some(Self {
             id,
-            kind: kind.map(ListedKind::from),
+            kind,
             is_mailing_list: kind.is_some_and(ContentKind::is_mailing_list),
             name: import.name,
             actor: import.actor.to_string(),
