@@ -83,7 +83,7 @@ pub async fn the_demo_can_be_rebuilt_from_its_set_up(demo: &Dev) -> Result<()> {
     a_second_apply_changes_nothing(&shop, &directory).await?;
     assert!(dump(&shop, &directory)? == files, "the two shops give different files");
 
-    let images = Vec::from_iter(files.keys().filter(|file| file.ends_with(".jpeg")));
+    let images = Vec::from_iter(files.keys().filter(|file| file.ends_with(".webp")));
     fs::copy(directory.join(images[0]), directory.join(images[1]))?;
     assert!(on(&shop, "apply", &directory)?.ended(2)?.stderr.contains("was edited"));
     let exported = shop.dir.path().join("images");

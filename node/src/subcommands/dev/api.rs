@@ -73,9 +73,9 @@ impl Api {
         .await
     }
 
-    /// Uploads a JPEG file, and returns its URL.
-    pub async fn upload(&self, jpeg: Vec<u8>) -> Result<String> {
-        let body = |request: RequestBuilder| request.header(CONTENT_TYPE, "image/jpeg").body(jpeg.clone());
+    /// Uploads a WebP file, and returns its URL.
+    pub async fn upload(&self, webp: &'static [u8]) -> Result<String> {
+        let body = |request: RequestBuilder| request.header(CONTENT_TYPE, "image/webp").body(webp);
         Ok(text(&self.send(Method::POST, "/admin/v1/images", body).await?, "/url")?.to_owned())
     }
 

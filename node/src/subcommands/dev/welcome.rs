@@ -43,7 +43,7 @@ pub fn text(
     let _ = writeln!(text, "  admin            Authorization: Bearer {token}");
     let _ = writeln!(text, "  shopctl          export SHOPNODE_DEV_JSON={}\n", path.display());
     if file.seeding == Seeding::Running {
-        let _ = writeln!(text, "The demo's images are being drawn, and appear as they are finished.\n");
+        let _ = writeln!(text, "The demo's images are being uploaded, and appear one after the other.\n");
     }
     if !has_demo {
         let _ = writeln!(text, "Create a product to sell:\n\n{}", stock_up(http, token));

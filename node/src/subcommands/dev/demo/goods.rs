@@ -38,14 +38,14 @@ pub struct Goods {
     pub warning: Option<Text>,
     /// The lowest and the highest base price, in cents.
     pub price: (i64, i64),
-    /// The colour behind a single product, and behind a group of them.
-    pub backdrop: u32,
-    pub wall: u32,
     pub option: Text,
     pub values: Vec<OptionValue>,
     /// The colours that shoppers choose from. Without them, the style decides the colour.
     #[serde(default)]
     pub colors: Vec<Color>,
+    /// Whether all styles of a thing share one image for each colour.
+    #[serde(default)]
+    pub styles_look_alike: bool,
     pub styles: [Style; 5],
     pub things: [Kind; 5],
 }
@@ -67,18 +67,12 @@ pub struct Color {
 #[derive(Deserialize)]
 pub struct Style {
     pub name: Text,
-    #[serde(default)]
-    pub rgb: u32,
-    /// The name of a [`shopnode_studio::Finish`].
-    pub finish: String,
     pub about: Text,
 }
 
 #[derive(Deserialize)]
 pub struct Kind {
     pub name: Text,
-    /// The name of a [`shopnode_studio::Thing`].
-    pub model: String,
     pub about: Text,
 }
 

@@ -29,19 +29,8 @@ Rooibos     3 g   100 C   7 minutes
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Special {
-    pub photo: Subject,
     pub stock: Option<i64>,
     product: Value,
-}
-
-/// What a product's photo shows.
-#[derive(Deserialize)]
-pub struct Subject {
-    pub model: String,
-    pub rgb: u32,
-    pub finish: String,
-    #[serde(default)]
-    pub label: [String; 3],
 }
 
 pub fn specials() -> Result<&'static [Special]> {
