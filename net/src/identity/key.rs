@@ -79,3 +79,14 @@ impl CertificateRequest {
         sha256(&self.0.subject_public_key_info())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::NodeKey;
+
+    /// rcgen's default is P-384, with which each handshake takes longer.
+    #[test]
+    fn a_new_key_is_on_p_256() {
+        assert_eq!(NodeKey::generate().unwrap().0.algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
+    }
+}
