@@ -58,11 +58,11 @@ impl Follower {
                     writer.flush()?;
                     self.check_room()?;
                     self.mark(&store.view())?;
-                    // The scan also finds records that are added meanwhile.
-                    let total = record::digests(&store.view()).count();
-                    self.shared.status.send_modify(|status| status.phase = Phase::Rebuilding { done, total });
                     flushed = done;
                 }
+                // The scan also finds records that are added meanwhile.
+                let total = record::digests(&store.view()).count();
+                self.shared.status.send_modify(|status| status.phase = Phase::Rebuilding { done, total });
                 self.check_wishes(true)?;
                 self.rest(began.elapsed(), records.len() as u64)?;
             }

@@ -1,7 +1,7 @@
 use std::ops::ControlFlow;
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -16,6 +16,7 @@ use shop::user::fixtures::create_customer;
 use shop::user::{Address, EraseCustomer};
 use shop::{Code, EntryInfo, Shop};
 use storage::{MemoryEngine, Read, Store};
+use tokio::sync::watch;
 
 use crate::check::Report;
 use crate::testing::{Bench, patience, put_index, replica};
@@ -328,6 +329,41 @@ async fn a_full_disk_fails_requests_until_there_is_room() {
     has_room.store(true, Ordering::Relaxed);
     model.shared.status.subscribe().wait_for(|status| status.phase == Phase::Ready).await.unwrap();
     assert_matches(&model).await;
+}
+
+/// In a rush, a rebuild pauses between batches, and an upgrade gives up on one that shows no progress.
+#[tokio::test]
+async fn a_rebuild_shows_its_progress_before_its_first_flush() {
+    let desk = Desk::new();
+    let directory = tempfile::tempdir().unwrap();
+    let status = Arc::new(OnceLock::<watch::Receiver<crate::Status>>::new());
+    let shown = Arc::new(AtomicU64::new(0));
+    let mut observed = replica(&desk.harness.store);
+    // The rebuild looks at the disk before its scan, and reads the index after it.
+    observed.has_room = Arc::new({
+        let status = status.clone();
+        move || {
+            status.wait();
+            true
+        }
+    });
+    observed.index_of = Arc::new({
+        let status = status.clone();
+        let shown = shown.clone();
+        move |_| {
+            if let Some(status) = status.get()
+                && let Phase::Rebuilding { done, .. } = status.borrow().phase
+            {
+                shown.store(done, Ordering::Relaxed);
+            }
+            Ok(0)
+        }
+    });
+    let model = ReadModel::start(directory.path().join("sql"), observed).unwrap();
+    status.set(model.shared.status.subscribe()).unwrap();
+    let records = check(&model).await.total;
+    assert!(records > 0);
+    assert_eq!(shown.load(Ordering::Relaxed), records);
 }
 
 #[tokio::test]
