@@ -6,6 +6,7 @@ use std::process::{Command, Output, Stdio};
 
 use anyhow::{Context, Result};
 use serde_json::Value;
+use tokio::io::AsyncWriteExt;
 
 use crate::dev::binary;
 
@@ -50,6 +51,21 @@ pub fn shopctl(environment: &[(&str, &Path)], arguments: &[&str], stdin: &str) -
     run(Command::new(binary("shopctl")?).args(arguments), environment, stdin)
 }
 
+/// As [`shopctl`] without an environment, for a command that waits for the test. Dropping the future kills it, so that a
+/// test that has failed can end.
+pub async fn shopctl_beside_test(arguments: &[&str], stdin: &str) -> Result<Ran> {
+    let mut command = Command::new(binary("shopctl")?);
+    isolate(command.args(arguments), &[]);
+    let mut child = tokio::process::Command::from(command)
+        .kill_on_drop(true)
+        .spawn()
+        .context("shopctl does not start")?;
+    if let Some(mut pipe) = child.stdin.take() {
+        pipe.write_all(stdin.as_bytes()).await?;
+    }
+    Ran::of(child.wait_with_output().await?)
+}
+
 /// As [`shopctl`], at a terminal on which `stdin` is typed. `stdout` then has all output, as a screen would.
 pub fn at_a_terminal(environment: &[(&str, &Path)], arguments: &[&str], stdin: &str) -> Result<Ran> {
     let program = binary("shopctl")?;
@@ -57,15 +73,14 @@ pub fn at_a_terminal(environment: &[(&str, &Path)], arguments: &[&str], stdin: &
     run(Command::new("/usr/bin/script").args(["-q", "-e", "-c", &line, "/dev/null"]), environment, stdin)
 }
 
+fn isolate(command: &mut Command, environment: &[(&str, &Path)]) {
+    command.env_clear().envs(environment.iter().copied());
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+}
+
 fn run(command: &mut Command, environment: &[(&str, &Path)], stdin: &str) -> Result<Ran> {
-    let mut child = command
-        .env_clear()
-        .envs(environment.iter().copied())
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .context("shopctl does not start")?;
+    isolate(command, environment);
+    let mut child = command.spawn().context("shopctl does not start")?;
     if let Some(mut pipe) = child.stdin.take() {
         // A program that reads no input may have ended already.
         let _ = pipe.write_all(stdin.as_bytes());

@@ -13,7 +13,7 @@ use shopnode_tests::api::answer;
 use shopnode_tests::backups::{Destination, Restored, archived, mark};
 use shopnode_tests::buyers::nothing_lost;
 use shopnode_tests::network::with_network;
-use shopnode_tests::shopctl::{Ran, shopctl};
+use shopnode_tests::shopctl::{Ran, shopctl_beside_test};
 use shopnode_tests::{Buyers, Cluster, Program, Shopping, orders, turn, wait};
 
 const SKUS: [&str; 3] = ["TEA-1", "TEA-2", "TEA-3"];
@@ -31,15 +31,10 @@ async fn ctl(cluster: &Cluster, at: usize, arguments: &[&str]) -> Result<Ran> {
 }
 
 async fn ctl_at(servers: &[String], key: &str, arguments: &[&str]) -> Result<Ran> {
-    let mut all: Vec<String> = arguments.iter().map(|argument| (*argument).to_owned()).collect();
-    all.extend(servers.iter().flat_map(|server| ["--server".to_owned(), server.clone()]));
-    all.extend(["--token-file".to_owned(), "-".to_owned()]);
-    let key = key.to_owned();
-    tokio::task::spawn_blocking(move || {
-        let arguments: Vec<&str> = all.iter().map(String::as_str).collect();
-        shopctl(&[], &arguments, &key)
-    })
-    .await?
+    let mut all = arguments.to_vec();
+    all.extend(servers.iter().flat_map(|server| ["--server", server.as_str()]));
+    all.extend(["--token-file", "-"]);
+    shopctl_beside_test(&all, key).await
 }
 
 /// Returns a node's view, as another node reports it.
@@ -115,8 +110,10 @@ async fn upgrade(cluster: &mut Cluster, buyers: &Buyers, place: usize, at: usize
 /// after each drain waits for this test, as it would for a package manager.
 async fn upgrade_all(cluster: &mut Cluster, buyers: &Buyers) -> Result<()> {
     let dir = tempfile::tempdir()?;
+    // It also ends when a failed test removes the directory.
     let asks = format!(
-        "cd '{}' && touch drained-$SHOPNODE_NODE && until [ -e installed-$SHOPNODE_NODE ]; do sleep 0.1; done",
+        "cd '{}' && touch drained-$SHOPNODE_NODE && \
+         while [ -e drained-$SHOPNODE_NODE ] && [ ! -e installed-$SHOPNODE_NODE ]; do sleep 0.1; done",
         dir.path().display()
     );
     let leader = cluster.members[cluster.leader().await?].id;
