@@ -12,8 +12,7 @@ use crate::unicode;
 pub const MAX_SLUG_CHARS: usize = 100;
 
 /// A slug: 1 to 100 characters, each a letter or digit of any script (but not upper case), `-` or `_`, with
-/// no leading or trailing `-`. What counts as a letter depends on the Unicode version, so the node validates
-/// a slug before it proposes the command, never when it applies it.
+/// no leading or trailing `-`. Letters and digits are those of Unicode 17.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, utoipa::ToSchema)]
 #[schema(value_type = String, min_length = 1, max_length = 100, example = "green-tea")]
 pub struct Slug(String);
