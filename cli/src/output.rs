@@ -148,14 +148,13 @@ pub fn read<T: DeserializeOwned>(body: &str) -> Result<T, Failure> {
     parse(body).map_err(unreadable)
 }
 
-/// As [`read`], for a type that keeps parts of the response unchanged.
-pub fn read_borrowed<'a, T: Deserialize<'a>>(body: &'a str) -> Result<T, Failure> {
+/// As [`read`], for a type that keeps parts of the response unchanged in a [`RawValue`].
+pub fn read_raw<'a, T: Deserialize<'a>>(body: &'a str) -> Result<T, Failure> {
     serde_json::from_str(body).map_err(unreadable)
 }
 
 fn parse<T: DeserializeOwned>(body: &str) -> serde_json::Result<T> {
-    // Only the text can fill a `RawValue`, and it needs no copy.
-    serde_json::from_str(body).or_else(|_| T::deserialize(Tolerant(serde_json::from_str(body)?)))
+    T::deserialize(Tolerant(&serde_json::from_str(body)?))
 }
 
 fn unreadable(error: serde_json::Error) -> Failure {

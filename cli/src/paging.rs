@@ -81,7 +81,7 @@ pub async fn list<T: DeserializeOwned, Q: Serialize>(
             context.output.line(&answer.body)?;
             output::read::<Page<IgnoredAny>>(&answer.body)?.next_cursor
         } else {
-            let page: Page<Box<RawValue>> = output::read(&answer.body)?;
+            let page: Page<Box<RawValue>> = output::read_raw(&answer.body)?;
             rows.extend(page.data);
             page.next_cursor
         };

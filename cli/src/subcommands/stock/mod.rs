@@ -175,7 +175,8 @@ async fn get(context: &Context, sku: Sku) -> Result<(), Failure> {
     let shown = sku.to_string();
     let query = StockQuery { sku: Some(sku), ..StockQuery::default() };
     let answer = context.client.get(&op::ListStock.at([]), &query).await?;
-    let page: shopnode_api_types::Page<Box<serde_json::value::RawValue>> = crate::output::read(&answer.body)?;
+    let page: shopnode_api_types::Page<Box<serde_json::value::RawValue>> =
+        crate::output::read_raw(&answer.body)?;
     if context.output.is_json() {
         context.output.line(&answer.body)?;
     } else if !page.data.is_empty() {

@@ -67,7 +67,7 @@ type Printed = BTreeSet<(u64, String)>;
 impl Logs {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let began = Instant::now();
-        let page: Page = output::read(&context.client.get(&op::SearchLogs.at([]), &self).await?.body)?;
+        let page: Page = output::read_raw(&context.client.get(&op::SearchLogs.at([]), &self).await?.body)?;
         let mut printed = Printed::new();
         page.data.iter().rev().try_for_each(|line| print(context, line, &mut printed))?;
         warn(context, &page.missing);
@@ -109,7 +109,8 @@ impl Logs {
                     if printed.is_empty() { began.elapsed() + Duration::from_secs(2) } else { Duration::MAX };
                 self.search.since = Some(format!("{}s", back.min(unseen + LONGEST_SEARCH).as_secs()));
             }
-            let page: Page = output::read(&context.client.watch(&op::SearchLogs.at([]), &self).await?.body)?;
+            let page: Page =
+                output::read_raw(&context.client.watch(&op::SearchLogs.at([]), &self).await?.body)?;
             page.data.iter().try_for_each(|line| print(context, line, &mut printed))?;
             warn(
                 context,

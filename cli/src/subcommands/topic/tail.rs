@@ -63,7 +63,7 @@ impl Tail {
             let answer = context.client.watch(&target, &query).await?;
             let page: FeedView = output::read(&answer.body)?;
             if context.output.is_json() {
-                for event in output::read_borrowed::<RawPage<'_>>(&answer.body)?.data {
+                for event in output::read_raw::<RawPage<'_>>(&answer.body)?.data {
                     context.output.line(event.get())?;
                 }
             } else {
