@@ -184,7 +184,8 @@ impl Client {
         query: &impl Serialize,
         payload: Payload,
     ) -> Result<Answer, Failure> {
-        let (query, mut headers) = (pairs(query)?, HeaderMap::new());
+        let query = pairs(query)?;
+        let mut headers = HeaderMap::new();
         let key = (!target.method.is_idempotent()).then(|| self.key.clone().unwrap_or_else(fresh_key));
         if let Some(key) = &key {
             let wrong = |_| Failure::Usage("--idempotency-key accepts only visible ASCII characters".into());

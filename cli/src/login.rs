@@ -165,7 +165,8 @@ pub async fn ask<T: DeserializeOwned>(
     target: &Target,
     form: &[(&str, &str)],
 ) -> Result<Result<T, Refused>, Failure> {
-    let (client, path) = (SHOPCTL.to_string(), target.segments.join("/"));
+    let client = SHOPCTL.to_string();
+    let path = target.segments.join("/");
     let mut form = form.to_vec();
     form.push(("client_id", &client));
     let mut last = "no server specified".to_owned();

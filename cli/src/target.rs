@@ -133,12 +133,14 @@ pub fn resolve(args: &TargetArgs, environment: &Environment) -> Result<Target, F
         || environment.token.as_deref().map(|token| Token::parse(token, "SHOPCTL_TOKEN")).transpose();
     let (mut target, chosen_by_hand) = find(args, environment)?;
     if let Some(token) = given {
-        (target.token, target.login) = (Some(token), None);
+        target.token = Some(token);
+        target.login = None;
     } else if (target.token.is_none() && target.login.is_none()) || !chosen_by_hand {
         // A shop that the command line names by profile or dev.json keeps its own token: SHOPCTL_TOKEN may
         // belong to another shop.
         if let Some(token) = from_environment()? {
-            (target.token, target.login) = (Some(token), None);
+            target.token = Some(token);
+            target.login = None;
         }
     }
     Ok(target)

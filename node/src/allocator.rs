@@ -183,7 +183,8 @@ mod tests {
     #[test]
     fn a_resized_block_keeps_its_bytes_and_its_alignment() {
         let _turn = TURN.lock();
-        let (start, end) = (BUFFER_BYTES.start, BUFFER_BYTES.end);
+        let start = BUFFER_BYTES.start;
+        let end = BUFFER_BYTES.end;
         let sizes = [1, start - 1, start, end - 1, end, 2 * end];
         for align in [1, 64, 4_096] {
             for (from, to) in sizes.into_iter().flat_map(|from| sizes.map(|to| (from, to))) {

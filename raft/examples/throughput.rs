@@ -73,7 +73,8 @@ impl Observer for Counters {
 
 fn fsyncs_per_second(dir: &Path) -> f64 {
     let mut file = File::create(dir.join("fsync")).unwrap();
-    let (start, mut count) = (Instant::now(), 0u32);
+    let start = Instant::now();
+    let mut count = 0u32;
     while start.elapsed() < Duration::from_secs(2) {
         file.write_all(&[0; 512]).unwrap();
         file.sync_data().unwrap();
@@ -90,7 +91,8 @@ async fn main() {
     let counters = Arc::new(Counters::default());
     let mut config = Config::new(1, "throughput");
     config.observer = counters.clone();
-    let (wal, transport) = (dir.path().join("wal"), Arc::new(Isolated));
+    let wal = dir.path().join("wal");
+    let transport = Arc::new(Isolated);
     let host = Host::start(config, Keeper, store, wal, transport, Arc::new(FixedClock)).await.unwrap();
     host.bootstrap(NodeInfo::default()).await.unwrap();
     for submitters in [1, 16, 64, 256] {
@@ -104,7 +106,8 @@ async fn measure(host: &Host, counters: &Counters, submitters: usize) {
     for counter in [&counters.batches, &counters.applied, &counters.appends] {
         count(counter);
     }
-    let (start, end) = (Instant::now(), Instant::now() + Duration::from_secs(5));
+    let start = Instant::now();
+    let end = Instant::now() + Duration::from_secs(5);
     let mut tasks = Vec::new();
     for _ in 0..submitters {
         let host = host.clone();

@@ -95,7 +95,8 @@ impl AppliedState {
 }
 
 fn put_log_id(txn: &mut Txn<'_>, id: &LogId) -> Result<(), storage::Fault> {
-    let (term, leader) = (id.leader_id.term, id.leader_id.node_id);
+    let term = id.leader_id.term;
+    let leader = id.leader_id.node_id;
     txn.put::<LastApplied>(&(), &AppliedRecord { term, leader, index: id.index })
 }
 

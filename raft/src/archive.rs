@@ -93,9 +93,11 @@ impl ArchivedEntry {
     /// # Errors
     /// When the bytes are not those of [`ArchivedEntry::encode_all`].
     pub fn decode_all(bytes: Bytes) -> Result<Vec<ArchivedEntry>, Malformed> {
-        let (mut reader, mut entries) = (Reader::new("archived entry", bytes), Vec::new());
+        let mut reader = Reader::new("archived entry", bytes);
+        let mut entries = Vec::new();
         while !reader.is_at_end() {
-            let (log_id, length) = (codec::read_log_id(&mut reader)?, reader.u32()?);
+            let log_id = codec::read_log_id(&mut reader)?;
+            let length = reader.u32()?;
             let payload = codec::decode_payload(reader.take(length as usize)?)?;
             entries.push(ArchivedEntry(RaftEntry { log_id, payload }));
         }
@@ -116,8 +118,10 @@ impl Host {
     ) -> Result<Option<Vec<ArchivedEntry>>, Fault> {
         let failed = |source| Fault::Log { doing: "reading entries for the archive", source };
         let wal = self.inner.wal().ok_or_else(|| failed(std::io::Error::other("the log is closed")))?;
-        let (mut next, end) = (*indexes.start(), indexes.end().saturating_add(1));
-        let (mut entries, mut bytes) = (Vec::new(), 0);
+        let mut next = *indexes.start();
+        let end = indexes.end().saturating_add(1);
+        let mut entries = Vec::new();
+        let mut bytes = 0;
         while next < end && bytes < max_bytes {
             let mut read = wal.entries(next, end.min(next + ENTRIES_PER_READ));
             let before = next;

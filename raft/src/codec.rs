@@ -213,7 +213,8 @@ pub(crate) fn put_vote(out: &mut impl BufMut, vote: &Vote) {
 }
 
 pub(crate) fn read_vote(reader: &mut Reader) -> Result<Vote, Malformed> {
-    let (term, node) = (reader.u64()?, reader.u64()?);
+    let term = reader.u64()?;
+    let node = reader.u64()?;
     Ok(if reader.flag()? { Vote::new_committed(term, node) } else { Vote::new(term, node) })
 }
 

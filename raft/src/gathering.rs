@@ -80,7 +80,8 @@ mod tests {
     async fn a_batch_is_open_until_its_first_caller_runs_again() {
         let gathering = Gathering::new();
         gathering.begin_after(2);
-        let (mut first, mut complete) = (pin!(gathering.add()), pin!(gathering.complete()));
+        let mut first = pin!(gathering.add());
+        let mut complete = pin!(gathering.complete());
         assert!(first.as_mut().now_or_never().is_none());
         gathering.add().await;
         assert!(complete.as_mut().now_or_never().is_none());

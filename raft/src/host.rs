@@ -96,7 +96,8 @@ impl Host {
         transport: Arc<dyn Transport>,
         clock: Arc<dyn Clock>,
     ) -> Result<Host, Fault> {
-        let (machine, log) = (Box::new(machine), LogLocation::Memory(log));
+        let machine = Box::new(machine);
+        let log = LogLocation::Memory(log);
         let launched =
             launch(HostParts { config, machine, store, log, transport, clock, in_threads: false }).await?;
         let inner = launched.inner.clone();

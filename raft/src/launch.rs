@@ -149,7 +149,9 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
     };
     transport.start().await?;
     if let Some(plan) = &config.refetch {
-        let (group, store, transport) = (config.group, &store, &*transport);
+        let group = config.group;
+        let store = &store;
+        let transport = &*transport;
         let off_thread = in_threads;
         match log.clone() {
             OpenLog::Disk(log) => {
@@ -177,7 +179,8 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
     } else {
         (ApplyThread::inline(applier, fault_reporter.clone()), None)
     };
-    let (exports, running) = (Exports::default(), Arc::new(AtomicBool::new(false)));
+    let exports = Exports::default();
+    let running = Arc::new(AtomicBool::new(false));
     let machine = StateMachine {
         applier: applier.clone(),
         flusher: flusher.clone(),
@@ -197,7 +200,8 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
         exports: exports.clone(),
         off_thread: in_threads,
     };
-    let (node, metrics) = (config.node, peers.metrics.clone());
+    let node = config.node;
+    let metrics = peers.metrics.clone();
     let (raft, wal) = match log {
         OpenLog::Disk(wal) => {
             let raft = Raft::new(node, openraft_config, peers, wal.clone(), machine).await;
@@ -214,7 +218,8 @@ pub(crate) async fn launch(parts: HostParts) -> Result<Launched, Fault> {
     let (proposals, batcher) = proposal_batcher();
     let pending = Semaphore::new(config.max_pending_bytes.div_ceil(PERMIT_BYTES));
     let stall_limit = config.transfer_after_disk_stall;
-    let (period, idle) = (config.flush_every, config.checkpoint_when_idle);
+    let period = config.flush_every;
+    let idle = config.checkpoint_when_idle;
     let abstains_until = begin_voting(&raft, &config).await.map_err(consensus)?;
     let leader_contact = Arc::new(LeaderContact::new());
     transport.serve(
@@ -363,7 +368,8 @@ async fn expire_exports(exports: Exports) {
 /// Reports the end of openraft's core as a fault, signals a new leader, and passes on changes of the members.
 async fn watch_consensus(inner: Arc<Inner>, applier: ApplyThread, leader_changed: watch::Sender<()>) {
     let mut metrics = inner.raft.metrics();
-    let (mut members, mut leadership) = (None, None);
+    let mut members = None;
+    let mut leadership = None;
     loop {
         let (ended, membership, current) = {
             let now = metrics.borrow_watched();

@@ -76,7 +76,8 @@ impl ProposalBatcher {
     pub(crate) async fn run(self, raft: Raft) {
         let ProposalBatcher { mut queue, gathering } = self;
         let mut committed = raft.watch_commit_progress();
-        let (mut batch, mut previous) = (Vec::new(), None);
+        let mut batch = Vec::new();
+        let mut previous = None;
         while queue.recv_many(&mut batch, MAX_BATCH).await > 0 {
             // The wait begins only when there is a next batch, so that a single command sets no timer.
             if let Some((last, deadline)) = previous.take()

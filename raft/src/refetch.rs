@@ -155,7 +155,8 @@ impl<L: RaftLogStorage<TypeConfig>> StateFetcher<'_, L> {
         let Some(at) = meta.last_log_id else {
             return Err(Fault::NoCopy { why: "the copy is empty".into() });
         };
-        let (store, members) = (self.store.clone(), meta.last_membership);
+        let store = self.store.clone();
+        let members = meta.last_membership;
         run_blocking(self.off_thread, move || {
             store.install(received, |txn| write_position(txn, &at, &members))
         })

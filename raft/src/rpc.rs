@@ -235,7 +235,8 @@ impl Message for Candidacy {
     }
 
     fn read(reader: &mut Reader) -> Result<Self, Malformed> {
-        let (vote, last_log_id) = (read_vote(reader)?, read_optional_log_id(reader)?);
+        let vote = read_vote(reader)?;
+        let last_log_id = read_optional_log_id(reader)?;
         Ok(Self { vote, last_log_id, is_transfer: reader.flag()? })
     }
 }
@@ -250,7 +251,8 @@ impl Message for VoteResponse<TypeConfig> {
     }
 
     fn read(reader: &mut Reader) -> Result<Self, Malformed> {
-        let (vote, granted) = (read_vote(reader)?, reader.flag()?);
+        let vote = read_vote(reader)?;
+        let granted = reader.flag()?;
         Ok(VoteResponse::new(vote, read_optional_log_id(reader)?, granted))
     }
 }
@@ -265,7 +267,8 @@ impl Message for TransferLeaderRequest<TypeConfig> {
     }
 
     fn read(reader: &mut Reader) -> Result<Self, Malformed> {
-        let (from, to) = (read_vote(reader)?, reader.u64()?);
+        let from = read_vote(reader)?;
+        let to = reader.u64()?;
         Ok(TransferLeaderRequest::new(from, to, read_optional_log_id(reader)?))
     }
 }

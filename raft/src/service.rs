@@ -103,7 +103,8 @@ impl Group {
         let request = decode::<Candidacy>(body)?.into_request(self.raft.metrics().borrow_watched().vote);
         // A leader needs every committed entry. This node's own log may not show them: after its disk was
         // restored from an older copy, it lacks entries that it had acknowledged.
-        let (has, agreed) = (request.last_log_id.map_or(0, |id| id.index), self.leader_contact.committed());
+        let has = request.last_log_id.map_or(0, |id| id.index);
+        let agreed = self.leader_contact.committed();
         if has < agreed {
             return Err(format!("the candidate's log ends at {has}, and index {agreed} is committed"));
         }

@@ -91,7 +91,8 @@ impl OpenSnapshot {
             return Ok(None);
         }
         let meta = SnapshotMeta { last_log_id: position.log_id, last_membership: position.membership };
-        let (export, opened) = (view.export()?, Instant::now());
+        let export = view.export()?;
+        let opened = Instant::now();
         Ok(Some(OpenSnapshot { export, meta, opened, readers: Mutex::default() }))
     }
 
@@ -198,7 +199,8 @@ impl Exports {
     /// Drops all exports, because another state has replaced theirs.
     pub(crate) fn clear(&self) {
         let mut state = self.lock();
-        (state.open, state.earlier) = (None, Vec::new());
+        state.open = None;
+        state.earlier = Vec::new();
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -292,7 +294,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_long_reader_keeps_the_log_even_when_another_reader_begins() {
-        let (store, exports) = (store(), Exports::default());
+        let store = store();
+        let exports = Exports::default();
         let first = exports.current(&store).unwrap().unwrap();
         let copying = first.begin_reading();
         advance(AGE_LIMIT + MOMENT).await;
@@ -311,7 +314,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_reader_that_is_cut_off_late_resumes_the_same_export() {
-        let (store, exports) = (store(), Exports::default());
+        let store = store();
+        let exports = Exports::default();
         let first = exports.current(&store).unwrap().unwrap();
         let copying = first.begin_reading();
         advance(AGE_LIMIT + MOMENT).await;
@@ -323,7 +327,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn only_the_export_that_failed_is_discarded() {
-        let (store, exports) = (store(), Exports::default());
+        let store = store();
+        let exports = Exports::default();
         let first = exports.current(&store).unwrap().unwrap();
         let _copying = first.begin_reading();
         advance(AGE_LIMIT + MOMENT).await;

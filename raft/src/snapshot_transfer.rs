@@ -270,7 +270,9 @@ impl Receiver {
         from: NodeId,
         offer: &Offer,
     ) -> Result<Partial, TransferError> {
-        let (store, export, meta) = (self.store.clone(), offer.export, offer.meta.clone());
+        let store = self.store.clone();
+        let export = offer.export;
+        let meta = offer.meta.clone();
         let partial = run_blocking(self.off_thread, move || {
             if let Some(mut arrived) = arrived
                 && (arrived.from, arrived.export) == (from, export)

@@ -222,7 +222,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn time_goes_on_after_a_stamp_from_the_future_until_the_clock_catches_up() {
         let t = 1_000 * HOUR_MS;
-        let (stamper, clock) = (Stamper::new(Skew::default(), t), Manual(AtomicU64::new(t)));
+        let stamper = Stamper::new(Skew::default(), t);
+        let clock = Manual(AtomicU64::new(t));
         stamper.observe(t + HOUR_MS);
         let mut stamps = Vec::new();
         for _ in 0..10 {

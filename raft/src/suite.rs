@@ -41,8 +41,10 @@ impl Machine for Nothing {
 }
 
 fn state_machine(store: Store, in_threads: bool) -> (StateMachine, Flusher) {
-    let (store, fault_reporter) = (Arc::new(store), FaultReporter::new());
-    let (progress, observer) = (Arc::new(Progress::new(u64::MAX)), Arc::new(NoObserver));
+    let store = Arc::new(store);
+    let fault_reporter = FaultReporter::new();
+    let progress = Arc::new(Progress::new(u64::MAX));
+    let observer = Arc::new(NoObserver);
     let shares = ApplierParts {
         store: store.clone(),
         progress: progress.clone(),

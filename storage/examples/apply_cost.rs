@@ -125,7 +125,9 @@ fn measure(commands: u64, run: u64) -> Outcome {
         .flush_every_ms(None)
         .open()?;
     let store = Store::open(Arc::new(SledEngine::open(&directory.path().join("store"), CACHE_BYTES)?))?;
-    let (mut raw_times, mut store_times, mut exporting_times) = (Vec::new(), Vec::new(), Vec::new());
+    let mut raw_times = Vec::new();
+    let mut store_times = Vec::new();
+    let mut exporting_times = Vec::new();
     for round in 0..ROUNDS {
         let first = round * commands * 2;
         raw_times.push(time_raw(&raw, first, first + commands, run)?);
@@ -136,7 +138,8 @@ fn measure(commands: u64, run: u64) -> Outcome {
         raw.flush()?;
         store.flush()?;
     }
-    let (raw, store) = (median(&mut raw_times, commands), median(&mut store_times, commands));
+    let raw = median(&mut raw_times, commands);
+    let store = median(&mut store_times, commands);
     let exporting = median(&mut exporting_times, commands);
     println!("runs of {run} (us/command: wall, CPU)");
     println!("  raw sled             {:6.1} {:6.1}", raw.wall_us, raw.cpu_us);
@@ -168,7 +171,8 @@ fn median(costs: &mut [Cost], commands: u64) -> Cost {
 }
 
 fn measured(work: impl FnOnce() -> Outcome) -> Result<Cost, Box<dyn Error>> {
-    let (began, cpu_before) = (Instant::now(), cpu_us()?);
+    let began = Instant::now();
+    let cpu_before = cpu_us()?;
     work()?;
     Ok(Cost { wall_us: began.elapsed().as_secs_f64() * 1e6, cpu_us: cpu_us()? - cpu_before })
 }

@@ -215,7 +215,8 @@ impl BlobStore {
 
     /// Returns a blob's first bytes without verifying them, which is enough to tell its format. `None` if they cannot be read.
     pub fn peek(&self, hash: BlobHash, length: u64) -> Option<Vec<u8>> {
-        let (file, mut first) = (File::open(self.path(hash)).ok()?, Vec::new());
+        let file = File::open(self.path(hash)).ok()?;
+        let mut first = Vec::new();
         file.take(length).read_to_end(&mut first).ok()?;
         Some(first)
     }
@@ -229,7 +230,9 @@ impl BlobStore {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(FileCheck::Missing),
             Err(error) => return Err(reading(error)),
         };
-        let (mut digest, mut piece, mut length) = (Sha256::new(), vec![0; 64 * 1024], 0);
+        let mut digest = Sha256::new();
+        let mut piece = vec![0; 64 * 1024];
+        let mut length = 0;
         loop {
             let read = file.read(&mut piece).map_err(reading)?;
             if read == 0 {
@@ -268,7 +271,8 @@ impl BlobStore {
     }
 
     pub fn hold(&self, hashes: BTreeSet<BlobHash>) -> HeldBlobs {
-        let (held, mut removal) = (Arc::new(hashes), self.removal());
+        let held = Arc::new(hashes);
+        let mut removal = self.removal();
         removal.held.retain(|held| held.strong_count() > 0);
         removal.held.push(Arc::downgrade(&held));
         held
@@ -288,7 +292,8 @@ impl BlobStore {
     pub fn sweep(&self, used: &BTreeSet<BlobHash>) -> Result<usize, Fault> {
         let mut removed = 0;
         loop {
-            let (_lock, mut removal) = (self.lock_renames(), self.removal());
+            let _lock = self.lock_renames();
+            let mut removal = self.removal();
             let Some(hash) = removal.marked.pop_first() else { return Ok(removed) };
             if used.contains(&hash)
                 || removal.held.iter().filter_map(Weak::upgrade).any(|held| held.contains(&hash))

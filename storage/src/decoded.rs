@@ -50,7 +50,8 @@ mod tests {
     #[test]
     fn a_record_is_decoded_once_and_follows_changes_and_rollbacks() {
         let store = MemoryDisk::new().open().unwrap();
-        let (mut txn, mut decoded) = (store.begin(), Decoded::<Number>::default());
+        let mut txn = store.begin();
+        let mut decoded = Decoded::<Number>::default();
         for number in [1, 2] {
             txn.put::<Numbers>(&(), &Number(number)).unwrap();
             let first = decoded.get::<Numbers>(&txn).unwrap();

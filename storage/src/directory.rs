@@ -215,7 +215,8 @@ impl Directory {
 
     /// A program that does not know segments must never find them under an older `FORMAT`.
     fn announce(&self) -> Announce {
-        let (path, format) = (self.path.clone(), self.format.clone());
+        let path = self.path.clone();
+        let format = self.format.clone();
         Box::new(move |create| {
             let _format = format.lock().unwrap_or_else(PoisonError::into_inner);
             replace(&path, "FORMAT", SEGMENTS_OPEN_FORMAT)?;
@@ -413,7 +414,8 @@ fn lock(directory: &Path) -> Result<File, Fault> {
 
 /// Replaces a small file. After a crash it has its old contents or its new ones.
 pub(crate) fn replace(directory: &Path, name: &str, contents: impl AsRef<[u8]>) -> Result<(), Fault> {
-    let (path, temporary) = (directory.join(name), directory.join(format!("{name}.new")));
+    let path = directory.join(name);
+    let temporary = directory.join(format!("{name}.new"));
     let written = File::create(&temporary).and_then(|mut file| {
         file.write_all(contents.as_ref())?;
         file.sync_all()
@@ -450,7 +452,8 @@ mod tests {
     #[test]
     fn a_file_that_disappears_during_a_sync_is_no_fault() {
         let directory = tempfile::tempdir().unwrap();
-        let (path, is_over) = (directory.path(), AtomicBool::new(false));
+        let path = directory.path();
+        let is_over = AtomicBool::new(false);
         fs::write(path.join("db"), b"records").unwrap();
         std::thread::scope(|scope| {
             scope.spawn(|| {

@@ -21,10 +21,12 @@ impl Store {
     pub fn live_bytes(&self, mut throttle: impl FnMut(Duration) -> ControlFlow<()>) -> Result<u64, Fault> {
         // If a copy is installed meanwhile, the result is the size of the previous state.
         let engine = self.engine();
-        let (mut total, mut start) = (0, Vec::new());
+        let mut total = 0;
+        let mut start = Vec::new();
         loop {
             let began = Instant::now();
-            let (mut piece, mut last) = (0, None);
+            let mut piece = 0;
+            let mut last = None;
             let range = KeyRange { start, end: None };
             for record in engine.scan(range, Direction::Forward).take(PIECE_RECORDS) {
                 let (key, value) = record?;

@@ -111,8 +111,11 @@ fn copy_all(
     to: &dyn Engine,
     throttle: &mut impl FnMut(Duration) -> ControlFlow<()>,
 ) -> Result<(u64, u64), Fault> {
-    let (mut scan, mut builder) = (export.scan(None), DigestBuilder::new(Digests::default()));
-    let (mut records, mut bytes, mut flushed) = (0, 0, 0);
+    let mut scan = export.scan(None);
+    let mut builder = DigestBuilder::new(Digests::default());
+    let mut records = 0;
+    let mut bytes = 0;
+    let mut flushed = 0;
     loop {
         let started = Instant::now();
         let Some(chunk) = scan.next_chunk()? else { break };
@@ -146,7 +149,8 @@ fn copy_all(
 
 /// Copies the current value of every key that changed since the export. Returns the number of keys.
 fn copy_changed(export: &Export, from: &dyn Engine, to: &dyn Engine) -> Result<u64, Fault> {
-    let (mut copied, mut batch) = (0, Vec::with_capacity(BATCH_KEYS));
+    let mut copied = 0;
+    let mut batch = Vec::with_capacity(BATCH_KEYS);
     export.each_changed(|key| {
         copied += 1;
         let value = from.get(&key)?;

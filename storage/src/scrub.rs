@@ -50,8 +50,10 @@ impl Store {
         mut throttle: impl FnMut(Duration) -> ControlFlow<()>,
     ) -> Result<ScrubReport, Fault> {
         let export = self.export()?;
-        let (mut scan, mut builder) = (export.scan(None), DigestBuilder::new(Digests::default()));
-        let (mut records, mut bytes) = (0, 0);
+        let mut scan = export.scan(None);
+        let mut builder = DigestBuilder::new(Digests::default());
+        let mut records = 0;
+        let mut bytes = 0;
         loop {
             let started = Instant::now();
             let Some(chunk) = scan.next_chunk()? else { break };

@@ -208,7 +208,8 @@ mod tests {
 
     #[test]
     fn later_fields_do_not_move_earlier_ones() {
-        let (old, new) = (vec![nine(None), nine(Some(7))], vec![ten(None, vec![]), ten(Some(7), vec![])]);
+        let old = vec![nine(None), nine(Some(7))];
+        let new = vec![ten(None, vec![]), ten(Some(7), vec![])];
         assert_eq!(encode(&old).unwrap(), encode(&new).unwrap());
         assert_eq!(needed_version(&new), 9);
     }

@@ -90,7 +90,8 @@ struct Flushes {
 impl Flushes {
     fn open(db: &sled::Db, directory: &Path) -> Result<Flushes, Fault> {
         let failed = |error| fault(directory, "read its count of flushes", &error);
-        let (tree, path) = (db.open_tree(FLUSHES).map_err(failed)?, directory.join(FLUSHES));
+        let tree = db.open_tree(FLUSHES).map_err(failed)?;
+        let path = directory.join(FLUSHES);
         let stored = tree.get(FLUSHES).map_err(failed)?;
         let count = stored.and_then(|bytes| bytes.first_chunk().copied()).map_or(0, u64::from_be_bytes);
         let file = File::options().create(true).truncate(false).write(true).open(&path);
@@ -132,7 +133,8 @@ impl FileSync {
 
     fn run(&self) -> Result<(), Fault> {
         let mut durable = self.durable.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mut found, mut is_new) = (BTreeSet::new(), false);
+        let mut found = BTreeSet::new();
+        let mut is_new = false;
         let listing = |error| Fault::io("list", &self.large_pages, error);
         for entry in fs::read_dir(&self.large_pages).map_err(listing)? {
             let name = entry.map_err(listing)?.file_name();
@@ -335,7 +337,8 @@ mod tests {
 
     #[test]
     fn a_flipped_bit_does_not_silently_end_the_log() {
-        let (first, second) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let first = tempfile::tempdir().unwrap();
+        let second = tempfile::tempdir().unwrap();
         let engine = SledEngine::open(first.path(), 0).unwrap();
         for key in [&b"earlier"[..], b"damaged", b"later"] {
             engine.write(&Raw::from(key), Some(&Raw::from(key))).unwrap();

@@ -406,7 +406,8 @@ mod tests {
     #[test]
     fn a_second_writer_is_refused() {
         let store = store();
-        let (mut first, mut second) = (store.begin(), store.begin());
+        let mut first = store.begin();
+        let mut second = store.begin();
         first.put::<Names>(&1, &name("first")).unwrap();
         second.put::<Names>(&1, &name("second")).unwrap();
         store.commit(first).unwrap();

@@ -132,7 +132,8 @@ impl<T: Table> Span<T> {
     /// Returns the range of whole keys in `scope`.
     pub(crate) fn resolve(self, scope: Scope) -> (KeyRange, Direction) {
         let mut head = TableId::of::<T>().head(scope);
-        let (mut start, mut end) = (self.start, self.end);
+        let mut start = self.start;
+        let mut end = self.end;
         match (self.resume_after, self.direction) {
             (Some(key), Direction::Forward) => start = start.max(just_after(key)),
             (Some(key), Direction::Reverse) => end = Some(end.map_or(key.clone(), |end| end.min(key))),

@@ -122,7 +122,8 @@ impl<'s> Txn<'s> {
         self.undo.iter().filter_map(|(key, before)| {
             let now = self.written.get(key)?;
             let before = before.as_ref().map_or(&now.old, |before| &before.new);
-            let (prefix, key) = (*key.first()?, key.get(HEAD_BYTES..)?);
+            let prefix = *key.first()?;
+            let key = key.get(HEAD_BYTES..)?;
             let change = Change { prefix, key, before: before.as_ref(), after: now.new.as_ref() };
             is_replicated(prefix).then_some(change)
         })

@@ -137,7 +137,8 @@ mod tests {
             store.commit(txn).unwrap();
             store
         };
-        let (store, other) = (stored(1), stored(2));
+        let store = stored(1);
+        let other = stored(2);
         let read = || {
             let txn = store.begin();
             let value = txn.get::<Numbers>(&1).unwrap();

@@ -50,7 +50,8 @@ fn kill_again_and_again(test: &str, open: Open) {
         return write_until_killed(&PathBuf::from(directory), open).unwrap();
     }
     let directory = tempfile::tempdir().unwrap();
-    let (mut last, mut flushed_ever) = (0, 0);
+    let mut last = 0;
+    let mut flushed_ever = 0;
     for round in 0..ROUNDS {
         let after = Duration::from_millis(20 + RandomState::new().build_hasher().finish() % 700);
         let flushed = run_and_kill(test, directory.path(), after);

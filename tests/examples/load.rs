@@ -54,7 +54,8 @@ async fn run(admin: &Api, clients: usize, length: Duration) -> Result<(f64, Vec<
     let deadline = Instant::now() + length;
     let tasks: Vec<_> = (0..clients)
         .map(|_| {
-            let (admin, next) = (admin.clone(), next.clone());
+            let admin = admin.clone();
+            let next = next.clone();
             tokio::spawn(async move {
                 let mut times = Vec::new();
                 while Instant::now() < deadline {
@@ -99,7 +100,8 @@ fn resident_mb(pid: i32) -> Result<f64> {
 
 fn fsyncs_per_second(dev: &Dev) -> Result<f64> {
     let mut file = std::fs::File::create(dev.dir.path().join("fsync-probe"))?;
-    let (started, mut count) = (Instant::now(), 0u32);
+    let started = Instant::now();
+    let mut count = 0u32;
     while started.elapsed() < Duration::from_secs(1) {
         file.write_all(&[0x5a; 4096])?;
         file.sync_data()?;

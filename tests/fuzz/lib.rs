@@ -30,10 +30,13 @@ unsafe extern "C" fn __sanitizer_cov_8bit_counters_init(start: *const AtomicU8, 
 /// When `parse` does, rejects a sample, or accepts everything.
 pub fn fuzz(samples: &[impl AsRef<[u8]>], mut parse: impl FnMut(&[u8]) -> bool) {
     let setting = |name| std::env::var(name).ok().and_then(|value| value.parse().ok());
-    let (runs, seed) = (setting("FUZZ_RUNS").unwrap_or(QUICK_RUNS), setting("FUZZ_SEED").unwrap_or(0));
+    let runs = setting("FUZZ_RUNS").unwrap_or(QUICK_RUNS);
+    let seed = setting("FUZZ_SEED").unwrap_or(0);
     let mut corpus: Vec<Vec<u8>> = samples.iter().map(|sample| sample.as_ref().to_vec()).collect();
     assert!(corpus.iter().all(|sample| parse(sample)), "a sample is rejected");
-    let (mut random, mut coverage, mut rejected) = (Random(seed), Coverage::new(), 0);
+    let mut random = Random(seed);
+    let mut coverage = Coverage::new();
+    let mut rejected = 0;
     for _ in 0..runs {
         let mut input = corpus[random.below(corpus.len())].clone();
         for _ in 0..1 << random.below(3) {

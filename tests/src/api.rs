@@ -114,7 +114,8 @@ impl Api {
 /// Sends a request, and reads the whole answer.
 pub async fn answer(request: RequestBuilder) -> Result<Answer> {
     let response = request.send().await.context("no answer")?;
-    let (status, headers) = (response.status().as_u16(), response.headers().clone());
+    let status = response.status().as_u16();
+    let headers = response.headers().clone();
     Ok(Answer { status, headers, text: response.text().await.context("the answer broke off")? })
 }
 

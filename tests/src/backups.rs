@@ -30,7 +30,8 @@ impl Destination {
     pub fn new() -> Result<Self> {
         let home = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
         let path = |name| home.path().join(name).display().to_string();
-        let (directory, passphrase) = (path("backups"), path("passphrase"));
+        let directory = path("backups");
+        let passphrase = path("passphrase");
         let mut file =
             std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&passphrase)?;
         file.write_all(b"correct horse battery staple\n")?;
@@ -66,7 +67,8 @@ impl Destination {
 
 /// Returns all files below a directory, sorted.
 pub fn files_in(directory: &Path) -> Result<Vec<PathBuf>> {
-    let (mut files, mut folders) = (Vec::new(), vec![directory.to_owned()]);
+    let mut files = Vec::new();
+    let mut folders = vec![directory.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder)? {
             let path = entry?.path();
@@ -90,7 +92,8 @@ impl Restored {
     /// Runs `shopnode restore`, which may fail. `from` and `more` are its arguments.
     pub fn try_from(from: &[&str], more: &[&str]) -> Result<Self> {
         let home = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
-        let (data, ports) = (home.path().join("data"), [free_port()?, free_port()?]);
+        let data = home.path().join("data");
+        let ports = [free_port()?, free_port()?];
         let [http, cluster] = ports.map(|port| format!("127.0.0.1:{port}"));
         let mut restore = Command::new(binary("shopnode")?);
         restore.arg("restore").args(from).args(more).args(["--http", &http, "--cluster", &cluster]);
@@ -217,7 +220,9 @@ pub async fn lose_every_machine(
     archived(&admin, compared.0).await?;
 
     let rush = buyers.rush();
-    let (safe, index, began) = (buyers.acknowledged_orders(), mark(&admin).await?, Instant::now());
+    let safe = buyers.acknowledged_orders();
+    let index = mark(&admin).await?;
+    let began = Instant::now();
     match wait::bounds_are_wanted() {
         true => tokio::time::sleep(MAX_LOSS).await,
         false => archived(&admin, index).await?,

@@ -94,13 +94,18 @@ impl Drop for Rush {
 impl Buyers {
     /// Starts `count` clients that place orders at `nodes`.
     pub fn start(nodes: Vec<Api>, count: usize, shopping: Shopping) -> Buyers {
-        let (stop, memory) = (Arc::new(AtomicBool::new(false)), Arc::new(Mutex::new(Memory::default())));
+        let stop = Arc::new(AtomicBool::new(false));
+        let memory = Arc::new(Mutex::new(Memory::default()));
         let nodes = Arc::new(Mutex::new(nodes));
-        let (rushes, one_at_a_time) = (watch::Sender::new(0), Arc::new(tokio::sync::Mutex::new(())));
+        let rushes = watch::Sender::new(0);
+        let one_at_a_time = Arc::new(tokio::sync::Mutex::new(()));
         let client = |number: usize| {
-            let (nodes, shopping) = (nodes.clone(), shopping.clone());
-            let (stop, memory) = (stop.clone(), memory.clone());
-            let (mut rushes, one_at_a_time) = (rushes.subscribe(), one_at_a_time.clone());
+            let nodes = nodes.clone();
+            let shopping = shopping.clone();
+            let stop = stop.clone();
+            let memory = memory.clone();
+            let mut rushes = rushes.subscribe();
+            let one_at_a_time = one_at_a_time.clone();
             tokio::spawn(async move {
                 let mut turn = number;
                 loop {
@@ -189,7 +194,8 @@ impl Buyers {
 
 async fn buy(nodes: &Mutex<Vec<Api>>, turn: usize, shopping: &Shopping, memory: &Mutex<Memory>) {
     let sku = &shopping.skus[turn % shopping.skus.len()];
-    let (body, key) = (orders::order(sku, 1, shopping.provider, shopping.method), api::fresh_key());
+    let body = orders::order(sku, 1, shopping.provider, shopping.method);
+    let key = api::fresh_key();
     let mut last = String::new();
     for attempt in 0..shopping.attempts {
         let node = {

@@ -107,7 +107,8 @@ impl Cluster {
         let key = told.split(|c| !is_key(c)).find(|word| word.starts_with("sk_"));
         self.admin_key = key.with_context(|| format!("init prints no admin key: {told}"))?.to_owned();
         member.api = member.api.with_token(Some(&self.admin_key));
-        (member.id, member.process) = (1, Some(self.run(&member)?));
+        member.process = Some(self.run(&member)?);
+        member.id = 1;
         self.members.push(member);
         self.ready(0).await?;
         // Nodes become voters at once, so that no test waits for that.
@@ -205,7 +206,8 @@ impl Cluster {
             .args(["--passphrase-file", &destination.passphrase]);
         let restored = Ran::of(restore.output()?)?;
         ensure!(restored.code == 0, "restore: {}", restored.stderr);
-        (member.id, member.process) = (1, Some(cluster.run(&member)?));
+        member.process = Some(cluster.run(&member)?);
+        member.id = 1;
         cluster.members.push(member);
         cluster.ready(0).await?;
         Ok(cluster)
@@ -230,8 +232,8 @@ impl Cluster {
         let mut copy = self.new_member()?;
         let done = Command::new("cp").arg("-a").args([&self.members[place].data, &copy.data]).status()?;
         ensure!(done.success(), "cp: {done}");
-        let (http, cluster) =
-            (format!("{}:8080", copy.machine.address), format!("{}:7080", copy.machine.address));
+        let http = format!("{}:8080", copy.machine.address);
+        let cluster = format!("{}:7080", copy.machine.address);
         copy.environment = owned(&[("SHOPNODE_HTTP__LISTEN", &http), ("SHOPNODE_CLUSTER__LISTEN", &cluster)]);
         copy.environment.extend(owned(&[("SHOPNODE_CLUSTER__ADVERTISE", advertised.unwrap_or(&cluster))]));
         Ok(copy)
@@ -474,10 +476,12 @@ impl Cluster {
     pub fn transplant(&mut self, place: usize) -> Result<()> {
         ensure!(self.members[place].process.is_none(), "it runs");
         let machine = self.network.machine()?;
-        let (http, cluster) = (format!("{}:8080", machine.address), format!("{}:7080", machine.address));
+        let http = format!("{}:8080", machine.address);
+        let cluster = format!("{}:7080", machine.address);
         let api = Api::new(&format!("http://{http}"), Some(&self.admin_key))?;
         let member = &mut self.members[place];
-        (member.machine, member.api) = (machine, api);
+        member.machine = machine;
+        member.api = api;
         member.environment =
             owned(&[("SHOPNODE_HTTP__LISTEN", &http), ("SHOPNODE_CLUSTER__LISTEN", &cluster)]);
         Ok(())

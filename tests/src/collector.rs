@@ -45,8 +45,10 @@ impl Collector {
     pub fn start() -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let address = listener.local_addr()?;
-        let (received, stop) = (Arc::<Mutex<Vec<Received>>>::default(), Arc::<AtomicBool>::default());
-        let (kept, stopped) = (received.clone(), stop.clone());
+        let received = Arc::<Mutex<Vec<Received>>>::default();
+        let stop = Arc::<AtomicBool>::default();
+        let kept = received.clone();
+        let stopped = stop.clone();
         let thread = std::thread::spawn(move || {
             for stream in listener.incoming().map_while(|stream| stream.ok()) {
                 if stopped.load(Ordering::Relaxed) {
@@ -101,7 +103,8 @@ fn lock(received: &Mutex<Vec<Received>>) -> MutexGuard<'_, Vec<Received>> {
 fn take(stream: TcpStream) -> Result<Received> {
     stream.set_read_timeout(Some(Duration::from_secs(10)))?;
     let mut reader = BufReader::new(&stream);
-    let (mut head, mut length) = (String::new(), 0);
+    let mut head = String::new();
+    let mut length = 0;
     loop {
         let mut line = String::new();
         ensure!(reader.read_line(&mut line)? > 0, "the connection ended within a head: {head}");

@@ -124,7 +124,8 @@ impl Dev {
             let _ = std::fs::remove_file(home.join("dev.json"));
             anyhow::Ok(home)
         });
-        let (seeded, dir) = (seeded.await?, temporary()?);
+        let seeded = seeded.await?;
+        let dir = temporary()?;
         let home = dir.path().join("dev");
         let copied = Command::new("cp").arg("--archive").args([seeded, &home]).status()?;
         anyhow::ensure!(copied.success(), "cannot copy the demo");

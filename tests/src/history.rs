@@ -113,13 +113,16 @@ impl Timeline {
         // At equal times calls come first, so that these operations overlap.
         events.sort_unstable();
         let head = operations.len() * 2;
-        let (mut next, mut previous) = (vec![head; head + 1], vec![head; head + 1]);
+        let mut next = vec![head; head + 1];
+        let mut previous = vec![head; head + 1];
         let mut last = head;
         for (_, _, event) in events {
-            (next[last], previous[event]) = (event, last);
+            next[last] = event;
+            previous[event] = last;
             last = event;
         }
-        (next[last], previous[head]) = (head, last);
+        next[last] = head;
+        previous[head] = last;
         Timeline { next, previous }
     }
 
@@ -146,16 +149,20 @@ impl Timeline {
 
     fn take(&mut self, operation: usize) {
         for event in [Timeline::call(operation), Timeline::call(operation) + 1] {
-            let (before, after) = (self.previous[event], self.next[event]);
-            (self.next[before], self.previous[after]) = (after, before);
+            let before = self.previous[event];
+            let after = self.next[event];
+            self.next[before] = after;
+            self.previous[after] = before;
         }
     }
 
     /// Reverts the last [`Timeline::take`] that is not yet reverted.
     fn put_back(&mut self, operation: usize) {
         for event in [Timeline::call(operation) + 1, Timeline::call(operation)] {
-            let (before, after) = (self.previous[event], self.next[event]);
-            (self.next[before], self.previous[after]) = (event, event);
+            let before = self.previous[event];
+            let after = self.next[event];
+            self.next[before] = event;
+            self.previous[after] = event;
         }
     }
 }
@@ -222,10 +229,12 @@ mod tests {
             seed % below
         };
         for _ in 0..50 {
-            let (mut history, mut value) = (Vec::new(), 0_i64);
+            let mut history = Vec::new();
+            let mut value = 0_i64;
             for point in 1..=400_u64 {
                 // Each operation takes effect at `point * 10` and overlaps its neighbours.
-                let (called, returned) = (point * 10 - random(25).min(point * 10), point * 10 + random(25));
+                let called = point * 10 - random(25).min(point * 10);
+                let returned = point * 10 + random(25);
                 history.push(if random(2) == 0 {
                     value = point as i64;
                     set(called, returned, value)

@@ -51,7 +51,8 @@ impl Network {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         ensure!(number < 255, "too many machines");
         let machine = Machine { keeper: keep_a_namespace()?, address: Ipv4Addr::new(10, 77, 0, number) };
-        let (link, pid) = (format!("m{number}"), machine.keeper.id().to_string());
+        let link = format!("m{number}");
+        let pid = machine.keeper.id().to_string();
         ip(&["link", "add", &link, "type", "veth", "peer", "name", "eth0", "netns", &pid])?;
         ip(&["link", "set", &link, "master", "br0", "up"])?;
         let address = format!("{}/24", machine.address);
@@ -236,7 +237,8 @@ mod tests {
     fn machines_reach_each_other_until_they_are_cut_off() -> anyhow::Result<()> {
         let outside = std::fs::read_link("/proc/thread-self/ns/net")?;
         with_network(|mut network| async move {
-            let (a, b) = (network.machine()?, network.machine()?);
+            let a = network.machine()?;
+            let b = network.machine()?;
             ensure!(reaches(&a, &b) && reaches(&b, &a), "the machines do not reach each other");
             b.refuse_from(&a)?;
             ensure!(!reaches(&a, &b), "what was cut arrives");

@@ -73,7 +73,8 @@ pub async fn ledger(dev: &Dev) -> Result<Vec<Value>> {
 
 /// Returns the types of an order's events, in the order of the feed.
 pub async fn told(admin: &Api, id: &str) -> Result<Vec<String>> {
-    let (mut kinds, mut after) = (Vec::new(), 0);
+    let mut kinds = Vec::new();
+    let mut after = 0;
     loop {
         let page = admin.get(&format!("/admin/v1/events?after={after}&limit=100")).await?.expect(200)?;
         let events = page["data"].as_array().into_iter().flatten();

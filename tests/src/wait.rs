@@ -21,7 +21,8 @@ pub async fn while_progressing<T, F: Future<Output = Option<T>>>(
     mut progress: impl FnMut() -> usize,
     mut probe: impl FnMut() -> F,
 ) -> anyhow::Result<T> {
-    let (mut reached, mut since) = (progress(), Instant::now());
+    let mut reached = progress();
+    let mut since = Instant::now();
     loop {
         let probed = Instant::now();
         if let Some(value) = probe().await {
@@ -29,7 +30,8 @@ pub async fn while_progressing<T, F: Future<Output = Option<T>>>(
         }
         let now = progress();
         if now > reached {
-            (reached, since) = (now, Instant::now());
+            reached = now;
+            since = Instant::now();
         } else if since.elapsed() > limit {
             anyhow::bail!("timed out after {limit:?} waiting for: {what}");
         }

@@ -91,7 +91,8 @@ async fn swap(cluster: &mut Cluster, buyers: &Buyers, place: usize, program: Pro
 async fn upgrade(cluster: &mut Cluster, buyers: &Buyers, place: usize, at: usize) -> Result<()> {
     // `shopctl` uses the other nodes when the first one does not answer.
     let id = cluster.members[place].id.to_string();
-    let (server, key) = (cluster.members[at].url(), cluster.admin_key().to_owned());
+    let server = cluster.members[at].url();
+    let key = cluster.admin_key().to_owned();
     let rush = buyers.rush();
     let told = tokio::spawn(async move { ctl_at(&[server], &key, &["upgrade", "node", &id]).await });
     drained(cluster, place).await?;
@@ -321,8 +322,8 @@ fn a_restore_replays_the_archive_across_the_upgrade() -> Result<()> {
 
         let restored = Restored::from(&destination.arguments(), &[])?;
         let index = |words| anyhow::Ok(restored.word_after(words)?.parse::<u64>()?);
-        let (start, verified) =
-            (index("from the backup at index")?, index("matched the cluster's at index")?);
+        let start = index("from the backup at index")?;
+        let verified = index("matched the cluster's at index")?;
         ensure!(start < before && verified >= after, "{}", restored.ran.stderr);
         Restored::from(&destination.arguments(), &["--until-index", &before.to_string()]).map(drop)
     })

@@ -45,7 +45,8 @@ impl Client {
 
     /// Asks one server after the other, because a node that is busy or rebuilding does not pass an export on.
     async fn begin_download(&self, target: &Target, query: &[(String, String)]) -> Result<Response, Failure> {
-        let (mut reasons, mut refused) = (Vec::new(), None);
+        let mut reasons = Vec::new();
+        let mut refused = None;
         for server in &self.servers {
             let url = wire::join(server, &target.segments)?;
             let mut request = self.http.request(target.method.clone(), url).header(ACCEPT, "*/*");

@@ -21,7 +21,8 @@ impl Client {
     ) -> Result<(), Failure> {
         let lost = |reason: &str| Failure::Unreachable(format!("incomplete response: {reason}"));
         let mut response = self.ask_first_server(target).await?;
-        let (status, mut pending) = (response.status(), Vec::new());
+        let status = response.status();
+        let mut pending = Vec::new();
         while let Some(chunk) = timeout(self.deadline, response.chunk())
             .await
             .map_err(|_| lost("timed out"))?

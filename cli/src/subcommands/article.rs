@@ -147,7 +147,8 @@ impl Set {
         if let Some(image) = &self.image {
             patch.set(&["image"], Some(image_url(context, Path::new(""), image).await?));
         }
-        let (patch, Name { blog, slug }) = (patch.finish()?, self.name);
+        let patch = patch.finish()?;
+        let Name { blog, slug } = self.name;
         let target = op::PutArticle.at([&blog, &slug]);
         let (verb, answer) = match context.client.get(&op::GetArticle.at([&blog, &slug]), &()).await {
             Ok(_) if must_be_new => return Err(Failure::exists("article", &slug)),

@@ -98,7 +98,8 @@ impl Days {
 
 impl Books {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let (output, is_csv) = (&context.output, context.output.format == Format::Csv);
+        let output = &context.output;
+        let is_csv = context.output.format == Format::Csv;
         match self {
             Self::Summary { days, style } if is_csv => {
                 let query = days.query(Some(BooksFile::Summary), &style);
@@ -125,7 +126,8 @@ impl Books {
                 save(context, file, &op::ExportBooks.at([]), &days.query(only, &style)).await
             }
             Self::OneStopShop { quarter, style } => {
-                let (target, format) = (op::ReportOneStopShop.at([]), is_csv.then_some(ReportFormat::Csv));
+                let target = op::ReportOneStopShop.at([]);
+                let format = is_csv.then_some(ReportFormat::Csv);
                 let query = OneStopShopQuery { quarter, format, separator: style.separator() };
                 if is_csv {
                     return save(context, "-".into(), &target, &query).await;

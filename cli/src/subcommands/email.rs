@@ -107,7 +107,8 @@ impl Sample {
 
 impl Email {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
-        let (client, mut patch) = (&context.client, Patch::of(None)?);
+        let client = &context.client;
+        let mut patch = Patch::of(None)?;
         match self {
             Self::Show => {
                 let answer = client.get(&op::GetEmailSettings.at([]), &()).await?;

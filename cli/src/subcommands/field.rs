@@ -94,7 +94,8 @@ impl Field {
 
 impl Set {
     async fn run(self, context: &Context, must_be_new: bool) -> Result<(), Failure> {
-        let (mut patch, key) = (Patch::of(None)?, &self.key);
+        let mut patch = Patch::of(None)?;
+        let key = &self.key;
         let has_label = self.label.is_some() && self.language.is_none();
         match &self.language {
             Some(language) => {
@@ -111,7 +112,8 @@ impl Set {
         patch.set(&["display"], self.display.map(|display| json!(display)));
         patch.set(&["is_filter"], self.filter);
         patch.set(&["position"], self.position);
-        let (patch, client) = (patch.finish()?, &context.client);
+        let patch = patch.finish()?;
+        let client = &context.client;
         let (verb, answer) = match client.get(&op::GetProductField.at([key]), &()).await {
             Ok(_) if must_be_new => return Err(Failure::exists("field", key)),
             Ok(_) => (

@@ -108,7 +108,8 @@ impl Upload {
         let input = Payload::json(&UploadInput { key, name, bytes: before.len(), replace })?;
         let upload: UploadView =
             output::read(&context.client.change(&op::CreateFileUpload.at([]), input).await?.body)?;
-        let (mut hashes, mut reported) = (Vec::new(), Instant::now());
+        let mut hashes = Vec::new();
+        let mut reported = Instant::now();
         for number in 1..=upload.parts {
             let mut part = Vec::new();
             (&file).take(upload.part_bytes).read_to_end(&mut part).map_err(unreadable)?;

@@ -126,7 +126,8 @@ impl Guard {
                 })
             }
             Self::Add(add) => {
-                let (name, confirmed) = (add.name.clone(), add.yes);
+                let name = add.name.clone();
+                let confirmed = add.yes;
                 let sentence = format!("saved the rule {name}");
                 change(context, confirmed, &sentence, |rules| {
                     match rules.iter_mut().find(|rule| rule.name == name) {

@@ -256,7 +256,8 @@ fn is_waiting(label: &LabelView) -> bool {
 
 /// Reads the labels again until the carrier has responded to each.
 async fn wait(context: &Context, labels: Vec<&mut LabelView>) -> Result<(), Failure> {
-    let (mut end, mut is_late) = (Instant::now() + MAX_STALL, false);
+    let mut end = Instant::now() + MAX_STALL;
+    let mut is_late = false;
     let unfinished =
         |why: String| Failure::Failed(format!("{why}\nThe shop carries on: see `shopctl label list`"));
     for label in labels {

@@ -153,7 +153,8 @@ async fn by_browser(http: &reqwest::Client, servers: &[Url], output: &Output) ->
     let failed = |error: std::io::Error| Failure::Failed(format!("cannot wait for the browser: {error}"));
     let listener = TcpListener::bind(("127.0.0.1", 0)).await.map_err(failed)?;
     let redirect = format!("http://127.0.0.1:{}/callback", listener.local_addr().map_err(failed)?.port());
-    let (verifier, state) = (secret(), secret());
+    let verifier = secret();
+    let state = secret();
     let challenge = URL_SAFE_NO_PAD.encode(Sha256::digest(&verifier));
     let client = SHOPCTL.to_string();
     let address = Url::parse_with_params(

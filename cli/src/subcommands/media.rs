@@ -30,7 +30,8 @@ pub async fn media_url(context: &Context, directory: &Path, named: &str) -> Resu
 }
 
 fn read(path: &Path) -> Result<Payload, Failure> {
-    let (shown, mut bytes) = (path.display().to_string(), Vec::new());
+    let shown = path.display().to_string();
+    let mut bytes = Vec::new();
     let read =
         File::open(path).and_then(|file| file.take(MAX_VIDEO_BYTES as u64 + 1).read_to_end(&mut bytes));
     read.map_err(|error| Failure::Usage(format!("cannot read {shown}: {error}")))?;

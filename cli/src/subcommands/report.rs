@@ -93,7 +93,8 @@ async fn print<T: DeserializeOwned>(
     tables: fn(&Output, &T) -> Vec<Table>,
 ) -> Result<(), Failure> {
     let body = context.client.get(target, query).await?.body;
-    let (output, rows) = (&context.output, body.trim_start_matches('\u{feff}'));
+    let output = &context.output;
+    let rows = body.trim_start_matches('\u{feff}');
     match output.format {
         Format::Csv if io::stdout().is_terminal() => output.line(&clean(&rows.replace("\r\n", "\n"))),
         // Without the byte-order mark, Excel does not read UTF-8.
@@ -234,8 +235,9 @@ fn stock(output: &Output, report: &StockReport) -> Vec<Table> {
     let value = |value: Option<Money>| value.map_or_else(|| Cell::number("-"), Cell::money);
     let mut table = Table::new(&["SKU", "TITLE", "UNITS", "AT PRICE", "AT COST"]);
     for row in &report.data {
-        let (sku, title, units) =
-            (Cell::text(&row.sku), Cell::maybe(row.title.as_ref()), Cell::number(row.units));
+        let sku = Cell::text(&row.sku);
+        let title = Cell::maybe(row.title.as_ref());
+        let units = Cell::number(row.units);
         table.row(vec![sku, title, units, value(row.value_at_price), value(row.value_at_cost)]);
     }
     let totals = &report.totals;

@@ -188,7 +188,8 @@ fn read_model(node: &Node) -> Option<String> {
 fn troubles(cluster: &Cluster) -> Vec<String> {
     let mut troubles = Vec::new();
     let voters = || cluster.nodes.iter().filter(|node| node.role == "voter");
-    let (all, up) = (voters().count(), voters().filter(|node| node.state != "down").count());
+    let all = voters().count();
+    let up = voters().filter(|node| node.state != "down").count();
     if all > 0 && up < all / 2 + 1 {
         troubles.push(format!(
             "{up} of {all} voters are reachable, but {} are needed: the shop accepts no changes. Start the others; if they are \

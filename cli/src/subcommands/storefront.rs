@@ -214,7 +214,8 @@ impl Set {
 
 /// Reads the home page's sections, and uploads their images.
 async fn sections(context: &Context, file: &Path) -> Result<Value, Failure> {
-    let (mut sections, directory) = (input::json(file)?, file.parent().unwrap_or(Path::new("")));
+    let mut sections = input::json(file)?;
+    let directory = file.parent().unwrap_or(Path::new(""));
     for section in sections.as_array_mut().into_iter().flatten() {
         if let Some(Value::String(image)) = section.get_mut("image") {
             *image = image_url(context, directory, image).await?;

@@ -106,7 +106,8 @@ fn a_change_that_was_never_sent_ends_with_3() {
 
 #[test]
 fn another_server_is_asked_with_the_same_key() {
-    let (first, second) = (FakeShop::start(vec![Canned::Drop]), FakeShop::start(vec![json(201, CREATED)]));
+    let first = FakeShop::start(vec![Canned::Drop]);
+    let second = FakeShop::start(vec![json(201, CREATED)]);
     let ran =
         User::new().run(&[&["--server", &first.url(), "--server", &second.url()], &CREATE[..]].concat());
     assert_eq!(ran.code, 0, "{ran:?}");

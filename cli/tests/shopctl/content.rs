@@ -71,7 +71,8 @@ fn options_become_merge_patches() {
 #[test]
 fn the_header_of_a_webhook_comes_from_a_file() {
     let user = User::new();
-    let (header, id) = ("Authorization: Basic YWRh", ID.replace("prd", "whk"));
+    let header = "Authorization: Basic YWRh";
+    let id = ID.replace("prd", "whk");
     let path = file(&user, "header", &format!("{header}\n"));
     for (command, expected) in [
         (format!("webhook create https://example.com --events order.* --header-file {path}"), json!(header)),

@@ -37,7 +37,8 @@ fn a_profile_is_made_from_stdin_used_listed_and_removed() {
 #[test]
 fn a_sign_in_goes_only_to_the_servers_that_gave_it() {
     let shop = FakeShop::start(vec![json(200, CLUSTER)]);
-    let (user, url) = (User::new(), shop.url());
+    let user = User::new();
+    let url = shop.url();
     let set = ["profile", "set", "prod", "--no-token", "--server", &url];
     assert_eq!(user.run(&set).code, 0);
     let logins = user.home.path().join(".config/shopctl/logins");

@@ -11,8 +11,10 @@ fn import(command: &str, responses: &[Value], file: impl AsRef<[u8]>) -> (Ran, V
         headers: vec![("content-type", "application/json".into()), ("etag", "\"r5\"".into())],
         body: body.to_string(),
     });
-    let (shop, user) = (FakeShop::start(script.collect()), User::new());
-    let (url, path) = (shop.url(), user.home.path().join("file"));
+    let shop = FakeShop::start(script.collect());
+    let user = User::new();
+    let url = shop.url();
+    let path = user.home.path().join("file");
     std::fs::write(&path, file).unwrap();
     let mut words = command.split(' ');
     let start = ["--server", &url, words.next().unwrap(), "import", path.to_str().unwrap()];

@@ -74,7 +74,8 @@ impl FakeShop {
         let received = Arc::new(Mutex::new(Vec::new()));
         let over = Arc::new(AtomicBool::new(false));
         let thread = std::thread::spawn({
-            let (received, over) = (received.clone(), over.clone());
+            let received = received.clone();
+            let over = over.clone();
             move || serve(&listener, &script, &received, &over)
         });
         Self { address, received, over, thread: Some(thread) }
@@ -149,7 +150,8 @@ fn read_request(stream: &mut TcpStream) -> Option<Received> {
             let head = String::from_utf8_lossy(&bytes[..end]).into_owned();
             let mut lines = head.lines();
             let mut first = lines.next()?.split(' ');
-            let (method, target) = (first.next()?.to_owned(), first.next()?.to_owned());
+            let method = first.next()?.to_owned();
+            let target = first.next()?.to_owned();
             let headers: Vec<(String, String)> = lines
                 .filter_map(|line| line.split_once(':'))
                 .map(|(name, value)| (name.to_ascii_lowercase(), value.trim().to_owned()))

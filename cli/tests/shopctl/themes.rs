@@ -62,7 +62,8 @@ fn only_own_and_changed_files_are_pushed_and_a_pull_keeps_them() {
 #[test]
 fn a_pull_never_writes_outside_its_directory() {
     let home = tempfile::tempdir().unwrap();
-    let (directory, outside) = (home.path().join("theme"), home.path().join("outside"));
+    let directory = home.path().join("theme");
+    let outside = home.path().join("outside");
     fs::create_dir(&directory).unwrap();
     fs::create_dir(&outside).unwrap();
     std::os::unix::fs::symlink(&outside, directory.join("assets")).unwrap();
@@ -84,7 +85,8 @@ fn dev_goes_on_after_a_mistake() {
         answer(200, LINK),
         problem(404, "not_found"),
     ];
-    let (shop, user) = (FakeShop::start(script), User::new());
+    let shop = FakeShop::start(script);
+    let user = User::new();
     let child = user.start(&["--server", &shop.url(), "theme", "dev", directory.to_str().unwrap()]);
     let end = Instant::now() + Duration::from_secs(60);
     for requests in [1, 3] {

@@ -26,7 +26,8 @@ const BACK: Moment = Moment { standing: "active", state: "alive", most: Some(2),
 fn node(id: u64, leads: bool, moment: &Moment) -> String {
     let Moment { standing, state, most, applied } = moment;
     let levels = most.map_or_else(|| "null".to_owned(), |most| format!(r#"{{"least":1,"most":{most}}}"#));
-    let (started, lag) = (most.unwrap_or(0), 9 - applied);
+    let started = most.unwrap_or(0);
+    let lag = 9 - applied;
     format!(
         r#"{{"id":{id},"name":"n{id}","version":"0.{started}.0","levels":{levels},"started_at":"2027-01-0{started}T00:00:00Z","standing":"{standing}","state":"{state}","leads":{leads},"applied_index":{applied},"lag":{lag}}}"#
     )

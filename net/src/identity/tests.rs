@@ -36,7 +36,8 @@ fn a_certificate_names_its_node_and_cluster() {
 
 #[test]
 fn a_certificate_request_proves_possession_of_its_key() {
-    let (authority, key) = (authority(1), NodeKey::generate().unwrap());
+    let authority = authority(1);
+    let key = NodeKey::generate().unwrap();
     let request = key.request().unwrap();
     let read = CertificateRequest::from_der(&request).unwrap();
     assert_eq!(read.key_sha256(), key.sha256());
@@ -64,12 +65,14 @@ fn validity_is_read_back() {
 
 #[test]
 fn two_authorities_of_a_cluster_are_told_apart() {
-    let (one, two) = (authority(1), authority(1));
+    let one = authority(1);
+    let two = authority(1);
     let identity = two.issue(7, Validity::starting(NOW_MS, DAY)).unwrap();
     assert!(is_issued_by(identity.certificate(), two.certificate()));
     assert!(!is_issued_by(identity.certificate(), one.certificate()));
     let both = vec![one.certificate().to_vec(), two.certificate().to_vec()];
-    let (certificate, key) = (identity.certificate().to_vec(), identity.key_der().to_vec());
+    let certificate = identity.certificate().to_vec();
+    let key = identity.key_der().to_vec();
     let identity = Identity::from_der(cluster(1), both, certificate, key).unwrap();
     assert_eq!(identity.chain()[1], *two.certificate());
 }

@@ -45,7 +45,8 @@ impl BulkConnection {
             return Ok(open);
         }
         let open = Arc::new(OwnConnection(dial.await?));
-        (state.open, state.reconnects) = (Arc::downgrade(&open), reconnects);
+        state.open = Arc::downgrade(&open);
+        state.reconnects = reconnects;
         tokio::spawn(self.clone().hold(open.clone()));
         Ok(open)
     }

@@ -152,7 +152,8 @@ struct Losses {
 impl Losses {
     fn record(&mut self, delivered: u64, lost: u64) {
         if self.total >= 2 * LOSS_SAMPLE_BYTES {
-            (self.total, self.lost) = (self.total / 2, self.lost / 2);
+            self.total /= 2;
+            self.lost /= 2;
         }
         self.total += delivered + lost;
         self.lost += lost;

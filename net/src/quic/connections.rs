@@ -100,14 +100,16 @@ impl Connections {
         let entry = (peer, entries.added);
         entries.open.insert(entry, Open { connection: connection.clone(), protocol });
         drop(entries);
-        let (connections, connection) = (self.clone(), connection.clone());
+        let connections = self.clone();
+        let connection = connection.clone();
         tokio::spawn(async move {
             connection.closed().await;
             let stats = connection.stats();
             let mut entries = connections.entries();
             entries.open.remove(&entry);
             let (sent, received) = entries.ended.entry(peer).or_default();
-            (*sent, *received) = (*sent + stats.udp_tx.bytes, *received + stats.udp_rx.bytes);
+            *sent += stats.udp_tx.bytes;
+            *received += stats.udp_rx.bytes;
         });
         Ok(())
     }

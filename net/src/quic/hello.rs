@@ -64,12 +64,15 @@ impl Hello {
     }
 
     fn decode(bytes: [u8; HELLO_BYTES]) -> Result<Hello, NetError> {
-        let (version, rest) = (bytes[0], &bytes[1..]);
+        let version = bytes[0];
+        let rest = &bytes[1..];
         if version != VERSION {
             return Err(NetError::BadFrame(format!("hello of version {version}")));
         }
         let mut cluster = [0; 16];
-        let (mut node, mut protocol, mut group) = ([0; 8], [0; 2], [0; 4]);
+        let mut node = [0; 8];
+        let mut protocol = [0; 2];
+        let mut group = [0; 4];
         cluster.copy_from_slice(&rest[..16]);
         node.copy_from_slice(&rest[16..24]);
         protocol.copy_from_slice(&rest[24..26]);

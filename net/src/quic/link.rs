@@ -240,7 +240,8 @@ impl LinkTask {
     async fn run(self) {
         let peer = self.peer;
         let mut pause = MIN_RETRY;
-        let (mut last_error, mut was_up) = (String::new(), false);
+        let mut last_error = String::new();
+        let mut was_up = false;
         loop {
             match self.dial().await {
                 Ok(connection) => {
@@ -248,7 +249,8 @@ impl LinkTask {
                         self.counters.reconnected();
                     }
                     tracing::info!(peer, address = %self.addresses.current(), "connected");
-                    (pause, last_error) = (MIN_RETRY, String::new());
+                    pause = MIN_RETRY;
+                    last_error = String::new();
                     let why = self.hold(connection).await;
                     tracing::info!(peer, why, "connection lost");
                     self.state.send_replace(State::Down(NetError::Unreachable { peer, why }));
@@ -350,7 +352,9 @@ impl SilenceDetector {
             sleep(SILENCE_CHECK).await;
             let (heard, asked) = SilenceDetector::count(&self.connection);
             if heard != self.heard {
-                (self.heard, self.asked, self.unanswered) = (heard, asked, None);
+                self.heard = heard;
+                self.asked = asked;
+                self.unanswered = None;
                 counters.record_round_trip(self.connection.rtt());
             } else if asked != self.asked {
                 self.unanswered.get_or_insert_with(Instant::now);

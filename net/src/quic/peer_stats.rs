@@ -73,7 +73,8 @@ impl Counters {
 
     /// The usual round trip falls at once and rises slowly, because a peer that pauses is no farther away.
     pub(super) fn record_round_trip(&self, measured: Duration) {
-        let (usual, measured) = (self.round_trip(), measured.min(MAX_ROUND_TRIP));
+        let usual = self.round_trip();
+        let measured = measured.min(MAX_ROUND_TRIP);
         let usual = if usual.is_zero() { measured } else { measured.min(usual * 3 / 2) };
         self.0.round_trip_us.store(usual.as_micros() as u64, Ordering::Relaxed);
     }

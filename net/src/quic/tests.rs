@@ -34,7 +34,8 @@ pub(super) fn authority() -> Authority {
 /// Returns the same identity with other trusted authorities.
 fn trusting(identity: &Identity, authorities: &[&Authority]) -> Identity {
     let authorities = authorities.iter().map(|authority| authority.certificate().to_vec()).collect();
-    let (certificate, key) = (identity.certificate().to_vec(), identity.key_der().to_vec());
+    let certificate = identity.certificate().to_vec();
+    let key = identity.key_der().to_vec();
     Identity::from_der(CLUSTER, authorities, certificate, key).unwrap()
 }
 
@@ -84,7 +85,8 @@ async fn greeted_and_closed(connection: Connection) -> String {
 
 #[tokio::test]
 async fn a_late_hello_is_checked_against_the_current_authorities() {
-    let (old, new) = (authority(), authority());
+    let old = authority();
+    let new = authority();
     let identity = trusting(&new.issue(2, validity()).unwrap(), &[&old, &new]);
     let (two, address) = two(identity.clone()).await;
     let one = old.issue(1, validity()).unwrap();
@@ -142,14 +144,16 @@ async fn a_moved_peer_is_found_at_its_new_address() {
 /// Anybody with an authority's key can create another authority with any name.
 #[tokio::test]
 async fn an_intermediate_with_the_name_of_an_authority_is_not_trusted() {
-    let (old, new) = (authority(), authority());
+    let old = authority();
+    let new = authority();
     let (_, parsed) = parse_x509_certificate(new.certificate()).unwrap();
     let name = parsed.subject().iter_common_name().next().unwrap().as_str().unwrap();
     let mut params = CertificateParams::new(Vec::new()).unwrap();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
     params.distinguished_name.push(DnType::CommonName, name);
-    let (key, key_of_old) = (KeyPair::generate().unwrap(), KeyPair::try_from(old.key_der()).unwrap());
+    let key = KeyPair::generate().unwrap();
+    let key_of_old = KeyPair::try_from(old.key_der()).unwrap();
     let signer = Issuer::from_ca_cert_der(old.certificate(), &key_of_old).unwrap();
     let between = params.signed_by(&key, &signer).unwrap().der().to_vec();
     let borrowed = Authority::from_der(CLUSTER, between, &key.serialize_der()).unwrap();
@@ -167,7 +171,8 @@ async fn unread_streams_of_an_unidentified_peer_are_bounded() {
     let of_two = authority();
     let (two, address) = two(of_two.issue(2, validity()).unwrap()).await;
     let connection = dial(address, &of_two, None).await;
-    let (mut streams, mut taken) = (Vec::new(), 0);
+    let mut streams = Vec::new();
+    let mut taken = 0;
     // The first stream is the one that is read. It must be short and must not end.
     for length in [1].into_iter().chain([1 << 20; 8]) {
         let (mut tx, rx) = connection.open_bi().await.unwrap();

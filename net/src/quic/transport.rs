@@ -212,7 +212,8 @@ impl QuicTransport {
         if state.running.is_some() {
             return Ok(());
         }
-        let (cluster, node) = (state.identity.cluster, state.identity.node);
+        let cluster = state.identity.cluster;
+        let node = state.identity.node;
         let Configs { server, client } = configs(&state.identity)?;
         let endpoint = bind(&state.identity, server, self.bind, self.socket.clone())?;
         let context = ServerContext {
@@ -225,7 +226,8 @@ impl QuicTransport {
         };
         let accepting = tokio::spawn(accept(endpoint.clone(), context));
         let config = Arc::new(RwLock::new(client));
-        let (connections, protocols) = (self.connections.clone(), self.protocols.clone());
+        let connections = self.connections.clone();
+        let protocols = self.protocols.clone();
         let attempts = Arc::default();
         let dialer = Dialer { endpoint, config, connections, cluster, node, protocols, attempts };
         let mut running = Running { dialer, runtime: Handle::current(), links: BTreeMap::new(), accepting };

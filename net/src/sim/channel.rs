@@ -70,7 +70,8 @@ impl FrameSender for Sender {
             if body.len() > MAX_FRAME_BYTES {
                 return Err(NetError::TooLarge { bytes: body.len(), limit: MAX_FRAME_BYTES });
             }
-            let (from, to) = (self.path.from, self.path.to);
+            let from = self.path.from;
+            let to = self.path.to;
             if !self.path.is_alive() {
                 return Err(self.path.lost(to));
             }

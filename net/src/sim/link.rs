@@ -23,7 +23,8 @@ impl Link {
 
     /// Returns a link with a queue of 100 ms.
     pub const fn new(round_trip_ms: u64, megabits: u64, loss_per_mille: u64) -> Link {
-        let (round_trip, queue) = (Duration::from_millis(round_trip_ms), Duration::from_millis(100));
+        let round_trip = Duration::from_millis(round_trip_ms);
+        let queue = Duration::from_millis(100);
         Link { round_trip, megabits, loss_per_mille, queue }
     }
 }
@@ -57,7 +58,8 @@ mod tests {
 
     #[test]
     fn packets_wait_for_each_other_until_the_queue_is_full() {
-        let (mut direction, mut random) = (Direction::new(Link::new(80, 1, 0)), Random::new(1));
+        let mut direction = Direction::new(Link::new(80, 1, 0));
+        let mut random = Random::new(1);
         // Each takes 10 ms.
         let sent = (0..20).filter_map(|_| direction.send(Duration::ZERO, 1_222, &mut random));
         assert!(sent.map(|arrival| arrival.as_millis()).eq((50..=150).step_by(10)));

@@ -57,7 +57,8 @@ impl PacketNetwork {
 
     /// Returns the transport of a node. It replaces any earlier one.
     pub fn transport(&self, identity: Identity) -> Arc<QuicTransport> {
-        let (node, (sender, inbox)) = (identity.node, unbounded_channel());
+        let node = identity.node;
+        let (sender, inbox) = unbounded_channel();
         lock(&self.0).inboxes.insert(node, sender);
         let socket = Socket { network: self.clone(), node, inbox: Mutex::new(inbox) };
         let config = QuicConfig::new(identity, PacketNetwork::address(node));

@@ -25,7 +25,8 @@ pub struct SimTransport {
 
 impl SimTransport {
     async fn call_until(&self, route: Route, body: Bytes, deadline: Instant) -> Result<Bytes, NetError> {
-        let (from, peer) = (self.node, route.peer);
+        let from = self.node;
+        let peer = route.peer;
         self.travel(from, peer, deadline).await?;
         let Some((service, incarnation)) = self.network.service(peer, route.group) else {
             return Err(down(peer));
@@ -53,7 +54,8 @@ impl SimTransport {
     }
 
     async fn open_until(&self, route: Route, deadline: Instant) -> Result<Channel, NetError> {
-        let (from, peer) = (self.node, route.peer);
+        let from = self.node;
+        let peer = route.peer;
         self.travel(from, peer, deadline).await?;
         let Some((service, peer_incarnation)) = self.network.service(peer, route.group) else {
             return Err(down(peer));
@@ -100,7 +102,8 @@ impl Transport for SimTransport {
             return;
         }
         let Delivery::After(delay) = self.network.deliver(self.node, peer) else { return };
-        let (network, from) = (self.network.clone(), self.node);
+        let network = self.network.clone();
+        let from = self.node;
         tokio::spawn(async move {
             sleep(delay).await;
             if let Some(listener) = network.listener(peer) {

@@ -295,7 +295,8 @@ impl Driver {
         let this = self.foca.identity();
         let mut peers = BTreeMap::new();
         let mut add = |identity: &Identity, liveness, profile| {
-            let (node, address) = (identity.node, identity.address.clone());
+            let node = identity.node;
+            let address = identity.address.clone();
             peers.insert(node, Peer { node, liveness, address, profile });
         };
         for member in self.foca.iter_membership_state() {

@@ -91,7 +91,8 @@ async fn any_node_of_the_pinned_cluster_answers() {
 
 #[tokio::test]
 async fn a_request_goes_only_to_the_pinned_cluster() {
-    let (ours, theirs) = (authority(), authority());
+    let ours = authority();
+    let theirs = authority();
     let check = async |identity: Identity, code: &str| {
         let (node, address) = endpoint(identity).await;
         let refused =
@@ -151,13 +152,15 @@ async fn a_removed_node_loses_its_connections_and_gets_no_new_ones() {
 
 fn trusting(identity: &Identity, authorities: &[&Authority]) -> Identity {
     let authorities = authorities.iter().map(|authority| authority.certificate().to_vec()).collect();
-    let (certificate, key) = (identity.certificate().to_vec(), identity.key_der().to_vec());
+    let certificate = identity.certificate().to_vec();
+    let key = identity.key_der().to_vec();
     Identity::from_der(CLUSTER, authorities, certificate, key).unwrap()
 }
 
 #[tokio::test]
 async fn authorities_change_while_nodes_talk() {
-    let (old, new) = (authority(), authority());
+    let old = authority();
+    let new = authority();
     let (one, _) = endpoint(issue(&old, 1)).await;
     let (two, second) = endpoint(issue(&old, 2)).await;
     one.add_peer_address(2, &second);

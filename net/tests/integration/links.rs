@@ -51,7 +51,8 @@ struct Figures {
 async fn transfer(link: Link, lane: Lane) -> Figures {
     let validity = Validity { from_ms: 1_600_000_000_000, until_ms: 4_000_000_000_000 };
     let authority = Authority::generate(ClusterId([5; 16]), validity).unwrap();
-    let (network, sink) = (PacketNetwork::new(1), Arc::new(Sink::default()));
+    let network = PacketNetwork::new(1);
+    let sink = Arc::new(Sink::default());
     let [one, two] = [1, 2].map(|node| network.transport(authority.issue(node, validity).unwrap()));
     network.connect(1, 2, link);
     two.serve(GroupId::FIRST, sink.clone());

@@ -148,7 +148,8 @@ async fn channels_keep_order_and_say_how_they_end() {
 async fn bulk_channels_share_a_connection_that_closes_after_them() {
     let (one, two) = pair().await;
     one.call(to_two(1), Bytes::new(), soon()).await.unwrap();
-    let (until, mut open) = (soon(), Vec::new());
+    let until = soon();
+    let mut open = Vec::new();
     for _ in 0..3 {
         let mut channel = one.open(to_two(1), Lane::Bulk, soon()).await.unwrap();
         channel.sender.send(Bytes::from_static(b"x")).await.unwrap();
@@ -257,7 +258,8 @@ fn a_restarted_node_resets_old_connections() {
 #[test]
 fn a_silent_connection_is_replaced() {
     let authority = authority(CLUSTER);
-    let (before, after) = (authority.issue(2, validity()).unwrap(), authority.issue(2, validity()).unwrap());
+    let before = authority.issue(2, validity()).unwrap();
+    let after = authority.issue(2, validity()).unwrap();
     let heard = first_word_after_a_kill(&authority, before, after).to_string();
     assert!(heard.ends_with(": closed"), "{heard}");
 }
@@ -272,8 +274,8 @@ struct Detour {
 
 impl Detour {
     async fn to(node: &str) -> Self {
-        let (near, far) =
-            (UdpSocket::bind(loopback()).await.unwrap(), UdpSocket::bind(loopback()).await.unwrap());
+        let near = UdpSocket::bind(loopback()).await.unwrap();
+        let far = UdpSocket::bind(loopback()).await.unwrap();
         far.connect(node).await.unwrap();
         let address = near.local_addr().unwrap().to_string();
         let blocked = Arc::new(AtomicBool::new(false));
@@ -284,7 +286,8 @@ impl Detour {
     async fn carry(near: UdpSocket, far: UdpSocket, blocked: Arc<AtomicBool>) {
         let mut buffers = [[0; 1 << 16]; 2];
         let [from_near, from_far] = &mut buffers;
-        let (mut caller, mut waiting) = (None, Vec::new());
+        let mut caller = None;
+        let mut waiting = Vec::new();
         loop {
             tokio::select! {
                 Ok((length, from)) = near.recv_from(from_near) => {

@@ -29,7 +29,8 @@ impl Service for Echo {
 }
 
 fn two_nodes(network: &SimNetwork) -> (Arc<SimTransport>, Arc<SimTransport>) {
-    let (one, two) = (network.transport(1), network.transport(2));
+    let one = network.transport(1);
+    let two = network.transport(2);
     two.serve(GroupId::FIRST, Arc::new(Echo));
     (one, two)
 }

@@ -30,7 +30,8 @@ pub async fn list_articles(
     query: ArticlesQuery,
     audience: Audience,
 ) -> Result<ReadResult<Page<ArticleSummary>>, Problem> {
-    let (after, now) = (query.cursor.as_ref().map(Cursor::key).transpose()?, call.app.clock.now());
+    let after = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let now = call.app.clock.now();
     let seen = call.read(move |view| {
         let matching =
             article_listings(view, after.as_ref())?.into_iter().filter(|((time, (blog, _)), listing)| {
@@ -38,8 +39,8 @@ pub async fn list_articles(
                     && query.blog.as_ref().is_none_or(|wanted| wanted == blog)
                     && query.tag.as_ref().is_none_or(|wanted| has_tag(&listing.tags, wanted))
             });
-        let (found, mut items) =
-            (Found::of(matching.map(Ok), query.limit.unwrap_or_default().get())?, Vec::new());
+        let found = Found::of(matching.map(Ok), query.limit.unwrap_or_default().get())?;
+        let mut items = Vec::new();
         for ((_, key), _) in found.items {
             items.extend(article(view, &key)?.map(|article| ArticleSummary::of(key, article, now)));
         }
@@ -96,7 +97,8 @@ pub async fn put_article(
 /// # Errors
 /// `not_found`, `precondition_failed`, and as [`Call::execute`].
 pub async fn delete_article(call: &Call, key: ArticleKey) -> Result<CommandResult, Problem> {
-    let (expected, command) = (expected_revision(&call.headers)?, DeleteArticle { key, if_revision: None });
+    let expected = expected_revision(&call.headers)?;
+    let command = DeleteArticle { key, if_revision: None };
     call.execute_if_match(expected, command, call.no_body(), |command, revision| {
         command.if_revision = revision
     })

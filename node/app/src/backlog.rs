@@ -7,7 +7,8 @@ use shopnode_workers::backlog::Part;
 /// Counts the backlogs in this node's state, from `first` on.
 pub async fn count_backlog(app: &App, first: Part) -> Result<Backlog, Problem> {
     let now = app.clock.now();
-    let (mut backlog, mut part) = (Backlog::default(), Some(first));
+    let mut backlog = Backlog::default();
+    let mut part = Some(first);
     while let Some(next) = part {
         let step = app.read_local(move |view| {
             let part = shopnode_workers::backlog::step(&mut backlog, view, now, next)?;

@@ -81,7 +81,8 @@ pub async fn one_stop_shop(
     call: &Call,
     query: &OneStopShopQuery,
 ) -> Result<ReadResult<OneStopShopReport>, Problem> {
-    let (call, now) = (call.linearizable(), call.app.clock.now());
+    let call = call.linearizable();
+    let now = call.app.clock.now();
     let (zone, invoicing, table) = current_settings(&call).await?;
     let quarter = Quarter::read(query.quarter.as_deref().unwrap_or("last"), &zone, now)?;
     call.query(Lane::Long, move |db| {
@@ -105,7 +106,8 @@ pub async fn export_one_stop_shop(call: &Call, query: &OneStopShopQuery) -> Resu
 async fn read(call: &Call, query: &BooksQuery) -> Result<(ReadResult<Books>, TimeZone), Problem> {
     call.require(Scope::OrdersRead)?;
     // Nothing in a file shows that it lacks the latest commits, so the caller cannot accept older data.
-    let (call, now) = (call.linearizable(), call.app.clock.now());
+    let call = call.linearizable();
+    let now = call.app.clock.now();
     let (zone, invoicing, _) = current_settings(&call).await?;
     let period = query.period(&zone, now)?;
     Ok((call.query(Lane::Long, move |db| books::books(db, period, &invoicing, now)).await?, zone))

@@ -118,7 +118,9 @@ impl BrowserCart {
     /// # Errors
     /// As [`Call::read`].
     pub async fn contents(&self, call: &Call) -> Result<CartView, Problem> {
-        let (asking, id, cart) = (call.clone(), self.id, self.cart.clone());
+        let asking = call.clone();
+        let id = self.id;
+        let cart = self.cart.clone();
         let seen = call.app.read_lines(self.cart.items.len(), move |view| {
             unpriced(&asking, &without_holds(view, Some(id))?, id, &cart, None)
         });
@@ -136,7 +138,10 @@ impl BrowserCart {
         codes: Vec<String>,
         vat_check: Option<VatCheck>,
     ) -> Result<CartView, Problem> {
-        let (asking, buyer, id, cart) = (call.clone(), placing(call), self.id, self.cart.clone());
+        let asking = call.clone();
+        let buyer = placing(call);
+        let id = self.id;
+        let cart = self.cart.clone();
         let seen = call.app.read_lines(self.cart.items.len(), move |view| {
             let mut discounts = Vec::new();
             for code in codes.into_iter().filter(|code| !code.contains(',')).take(MAX_CODES) {

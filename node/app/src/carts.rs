@@ -69,7 +69,10 @@ impl ChangedCart {
     /// # Errors
     /// As [`Call::read`].
     pub async fn view(&self, call: &Call) -> Result<CartView, Problem> {
-        let (asking, buyer, id, cart) = (call.clone(), placing(call), self.id, self.cart.clone());
+        let asking = call.clone();
+        let buyer = placing(call);
+        let id = self.id;
+        let cart = self.cart.clone();
         let seen = call.read_after(self.done.index, move |view| {
             priced(&asking, buyer, view, id, &cart, CartQuery::default(), None)
         });
@@ -95,7 +98,8 @@ pub async fn create_cart(
 /// # Errors
 /// `not_found`, `invalid_parameter`, and as [`Call::read`].
 pub async fn find_cart(call: &Call, id: CartId, query: CartQuery) -> Result<ReadResult<CartView>, Problem> {
-    let (asking, buyer) = (call.clone(), placing(call));
+    let asking = call.clone();
+    let buyer = placing(call);
     let caller = caller(call, id).await?;
     let seen = call.read(move |view| {
         let cart =

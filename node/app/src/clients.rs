@@ -39,9 +39,11 @@ pub async fn create_client(
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, ClientCreated), Problem> {
     check_may_grant(call.principal.scopes(), input.scopes)?;
-    let (name, scopes) = (input.name.clone(), input.scopes);
+    let name = input.name.clone();
+    let scopes = input.scopes;
     let app = input.app.clone().map(|app| app.app("/app")).transpose()?;
-    let (mut client_secret, mut hash) = (String::new(), String::new());
+    let mut client_secret = String::new();
+    let mut hash = String::new();
     if !app.as_ref().is_some_and(|app| app.is_public) {
         let secret = URL_SAFE_NO_PAD.encode(minted(call, fingerprint)?.as_slice());
         hash = call.app.keys.passwords.hash(Redacted::new(secret.clone())).await.map_err(busy)?;

@@ -70,7 +70,8 @@ pub async fn public(call: &Call) -> Result<ReadResult<Design>, Problem> {
 /// # Errors
 /// When the state cannot be read.
 pub fn texts(app: &App, view: &View<'_>) -> Result<Vec<(String, String)>, Fault> {
-    let (theme, designs) = (app.themes.live(view)?, [Some(published(view)?), design_state(view)?.draft]);
+    let theme = app.themes.live(view)?;
+    let designs = [Some(published(view)?), design_state(view)?.draft];
     let texts = designs.iter().flatten().flat_map(|design| theme.declarations.texts(design));
     Ok(texts.map(|(pointer, text)| (pointer, text.to_owned())).collect())
 }
@@ -87,12 +88,14 @@ pub async fn save_draft(
 ) -> Changed {
     let app = call.app.clone();
     let checked = call.read(move |view| {
-        let (theme, state) = (app.themes.live(view)?, design_state(view)?);
+        let theme = app.themes.live(view)?;
+        let state = design_state(view)?;
         let current = state.draft.map_or_else(|| published(view), Ok)?;
         Ok((theme.declarations.change(&current, change)?, current, theme, state.revision))
     });
     let (draft, current, theme, revision) = checked.await?.value;
-    let (mut files, known) = (theme.declarations.files(&draft), theme.declarations.files(&current));
+    let mut files = theme.declarations.files(&draft);
+    let known = theme.declarations.files(&current);
     files.retain(|(_, url)| !known.iter().any(|(_, known)| known == url));
     confirm_urls(call, files).await?;
     let command = SaveDesignDraft { if_revision: expected.or(Some(revision)), draft: Some(draft) };
@@ -134,7 +137,8 @@ pub async fn roll_back(call: &Call, expected: Option<u64>) -> Changed {
 /// # Errors
 /// `invalid_value`, and `conflict` with `edge.upstream`.
 pub fn preview(call: &Call, path: &str) -> Result<ThemePreview, Problem> {
-    let (expires_at, base) = (preview_expiry(call)?, call.app.public_base.trim_end_matches('/'));
+    let expires_at = preview_expiry(call)?;
+    let base = call.app.public_base.trim_end_matches('/');
     let mut checks = Checks::new();
     let path = read_url(&mut checks, "/path", path.trim_prefix(base), &[]);
     if !checks.is_clean() {

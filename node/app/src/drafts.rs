@@ -39,7 +39,8 @@ pub fn authorize(call: &Call) -> Result<(), Problem> {
 pub async fn list_drafts(call: &Call, query: DraftsQuery) -> Result<ReadResult<Page<DraftView>>, Problem> {
     authorize(call)?;
     let after: Option<DraftId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let (limit, asking) = (query.limit.unwrap_or_default().get(), call.clone());
+    let limit = query.limit.unwrap_or_default().get();
+    let asking = call.clone();
     call.read(move |view| {
         Ok(Page::of(drafts::list(view, after, limit)?, |(id, draft)| draft_view(&asking, view, id, draft)))
     })
@@ -150,7 +151,8 @@ pub async fn place_draft(
         command.if_revision = optional_revision(&call.headers)?.revision(draft.revision);
         let mut order = Box::new(draft.content.order());
         apply_tax_services(call, &mut order).await?;
-        (command.vat_check, command.outside_tax) = (order.checkout.vat_check, order.checkout.outside_tax);
+        command.vat_check = order.checkout.vat_check;
+        command.outside_tax = order.checkout.outside_tax;
     }
     let done = call.execute(command, fingerprint).await?;
     let (id, order) = order_of(&done)?;
@@ -211,6 +213,7 @@ fn link_if_held(call: &Call, id: OrderId, order: &Order) -> Option<PaymentLink> 
 }
 
 fn link(call: &Call, id: OrderId, order: &Order, expires_at: Timestamp) -> PaymentLink {
-    let (base, token) = (&call.app.public_base, call.app.keys.guests.for_link(id, order.link_generation));
+    let base = &call.app.public_base;
+    let token = call.app.keys.guests.for_link(id, order.link_generation);
     PaymentLink { url: Private(format!("{base}/orders/{id}/{token}")), expires_at }
 }

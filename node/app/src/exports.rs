@@ -164,8 +164,10 @@ pub struct SqliteExport {
 pub async fn export_sqlite(call: &Call) -> Result<ReadResult<SqliteExport>, Problem> {
     let place = take(&call.app.sqlite_exports, "this node is running another SQLite export")?;
     let snapshot = call.snapshot(Lane::Long).await?;
-    let (model, rights, index, now) =
-        (call.app.read_model.clone(), call.rights(), snapshot.index(), call.app.clock.now());
+    let model = call.app.read_model.clone();
+    let rights = call.rights();
+    let index = snapshot.index();
+    let now = call.app.clock.now();
     let export = snapshot.run(call.deadline, move |db| {
         let file = model.copy(db, rights, index, now)?;
         Ok(SqliteExport { bytes: file.metadata()?.len(), file, place })

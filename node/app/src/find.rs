@@ -44,7 +44,9 @@ pub async fn find(call: &Call, query: FindQuery) -> Result<ReadResult<Matches>, 
     if !(1..=MAX_CHARS).contains(&text.chars().count()) {
         return Err(Problem::new(Code::InvalidParameter, format!("q: use 1 to {MAX_CHARS} characters")));
     }
-    let (scopes, limit, words) = (call.principal.scopes(), query.limit.unwrap_or_default(), text.clone());
+    let scopes = call.principal.scopes();
+    let limit = query.limit.unwrap_or_default();
+    let words = text.clone();
     let indexed = match call.query(Lane::Quick, move |db| indexed(db, scopes, &words, limit)).await {
         Ok(found) => Some(found.value),
         Err(problem) if matches!(problem.code(), Code::ReadModelUnavailable | Code::IndexNotReached) => None,
@@ -58,7 +60,8 @@ pub async fn find(call: &Call, query: FindQuery) -> Result<ReadResult<Matches>, 
         found.extend(scanned(view, scopes, &text)?);
         found.sort_by_key(|found| (found.kind, !found.is_exact));
 
-        let (mut data, mut has_more) = (Vec::<Match>::new(), indexed.has_more);
+        let mut data = Vec::<Match>::new();
+        let mut has_more = indexed.has_more;
         for next in found {
             let others = || data.iter().filter(|other| other.kind == next.kind);
             match (others().any(|other| other.id == next.id), others().count() < limit.get()) {
@@ -73,7 +76,9 @@ pub async fn find(call: &Call, query: FindQuery) -> Result<ReadResult<Matches>, 
 }
 
 fn indexed(db: &Connection, scopes: Scopes, text: &str, limit: Limit) -> Result<Indexed, Error> {
-    let (mut found, q, limit) = (Indexed::default(), || Some(Private(text.to_owned())), Some(limit));
+    let mut found = Indexed::default();
+    let q = || Some(Private(text.to_owned()));
+    let limit = Some(limit);
     if scopes.allows(Scope::OrdersRead) {
         let page = lists::orders(db, &OrdersQuery { q: q(), limit, ..OrdersQuery::default() })?;
         found.has_more.extend(page.next_cursor.map(|_| MatchType::Order));
@@ -129,7 +134,8 @@ fn records(view: &View<'_>, ids: &Indexed, text: &str) -> Result<Vec<Match>, Fau
 }
 
 fn scanned(view: &View<'_>, scopes: Scopes, text: &str) -> Result<Vec<Match>, Fault> {
-    let (mut found, typed) = (Vec::new(), text.to_lowercase());
+    let mut found = Vec::new();
+    let typed = text.to_lowercase();
     let forms = |text: &str| [fold(text), fold(spell_out(text).as_deref().unwrap_or(text))];
     let has_words = |texts: &[&str]| {
         let all = forms(&texts.join(" ")).join(" ");
@@ -138,7 +144,8 @@ fn scanned(view: &View<'_>, scopes: Scopes, text: &str) -> Result<Vec<Match>, Fa
     if scopes.allows(Scope::CatalogWrite) {
         for entry in view.scan::<Promotions>(Span::all()).take(MAX_SCANNED) {
             let (name, promotion) = entry?;
-            let (title, code) = (promotion.title.unwrap_or_else(|| name.to_string()), promotion.code);
+            let title = promotion.title.unwrap_or_else(|| name.to_string());
+            let code = promotion.code;
             if has_words(&[name.as_str(), &title, code.as_deref().unwrap_or_default()]) {
                 let is_exact = code.as_ref().is_some_and(|code| code.to_lowercase() == typed);
                 found.push(Match { is_exact, ..titled(MatchType::Promotion, name, title, code) });
@@ -157,7 +164,9 @@ fn scanned(view: &View<'_>, scopes: Scopes, text: &str) -> Result<Vec<Match>, Fa
 }
 
 fn titled(kind: MatchType, id: impl ToString, title: String, detail: Option<String>) -> Match {
-    let (id, title, detail) = (id.to_string(), Private(title), detail.map(Private));
+    let id = id.to_string();
+    let title = Private(title);
+    let detail = detail.map(Private);
     Match { kind, id, title, detail, total: None, image: None, is_exact: false }
 }
 

@@ -173,7 +173,8 @@ async fn set(
 }
 
 fn summaries(view: &View<'_>) -> Result<Vec<LanguageSummary>, Fault> {
-    let (offered, own) = (offered(&storefront(view)?.settings), own_languages(view)?.0);
+    let offered = offered(&storefront(view)?.settings);
+    let own = own_languages(view)?.0;
     let summary = |(language, name): (Language, String)| LanguageSummary {
         tag: language.to_string(),
         name,
@@ -190,7 +191,8 @@ fn summary(view: &View<'_>, language: Language) -> Result<LanguageSummary, Probl
 }
 
 fn describe(view: &View<'_>, language: Language) -> Result<LanguageView, Problem> {
-    let (summary, all) = (summary(view, language)?, Texts::read(view, language)?);
+    let summary = summary(view, language)?;
+    let all = Texts::read(view, language)?;
     Ok(LanguageView {
         texts: view.get::<LanguageTexts>(&summary.tag)?.unwrap_or_default().texts,
         missing: check::missing(&all),

@@ -35,7 +35,8 @@ pub async fn list_orders(call: &Call, query: OrdersQuery) -> Listed<OrderView> {
         return load(call, ids, item).await;
     }
     let after: Option<OrderId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let (filter, limit) = (query.filter(), query.limit.unwrap_or_default().get());
+    let filter = query.filter();
+    let limit = query.limit.unwrap_or_default().get();
     call.read(move |view| {
         let found = order::queries::list(view, filter, after, limit)?;
         Ok(Page::of(found, |(id, order)| OrderView::for_staff(id, &order)).into())

@@ -35,7 +35,8 @@ pub async fn store_media(app: &App, file: Bytes, format: MediaFormat) -> Result<
     if app.health.refuses_data() {
         return Err(Unavailable::DiskFull.into());
     }
-    let (mut list, bytes) = (header(format), file.len() as u64);
+    let mut list = header(format);
+    let bytes = file.len() as u64;
     list.extend(bytes.to_be_bytes());
     for piece in file.chunks(PIECE_BYTES as usize) {
         list.extend(app.images.keep(file.slice_ref(piece)).await?.0);

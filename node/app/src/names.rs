@@ -156,7 +156,8 @@ impl Nameable for FulfilmentId {
 impl Nameable for ReturnId {
     /// An order's number alone means all its returns.
     fn named(view: &View<'_>, name: &str) -> Result<Vec<Self>, Fault> {
-        let (name, of_order) = (name.trim_start_matches('#'), name.split('-').next().unwrap_or_default());
+        let of_order = name.split('-').next().unwrap_or_default();
+        let name = name.trim_start_matches('#');
         let Some((id, order)) = numbered(view, of_order)? else { return Ok(Vec::new()) };
         let is_meant =
             |id: &Self| !name.contains('-') || is_same(&shop::returns::number(order.number, *id), name);
@@ -212,7 +213,8 @@ fn by_name<Id, Record>(
     name: &str,
     name_and_is_revoked: impl Fn(&Record) -> (&str, bool),
 ) -> Result<Vec<Id>, Fault> {
-    let (mut active, mut revoked) = (Vec::new(), Vec::new());
+    let mut active = Vec::new();
+    let mut revoked = Vec::new();
     for (count, record) in records.enumerate() {
         if count == MAX_SCANNED {
             // A later record might have the name too.

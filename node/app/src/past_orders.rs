@@ -16,7 +16,8 @@ pub async fn list_past_orders(
     query: PastOrdersQuery,
 ) -> Result<ReadResult<Page<PastOrder>>, Problem> {
     let PastOrdersQuery { limit, cursor, customer_id, number } = query;
-    let (before, limit) = (cursor.as_ref().map(Cursor::key).transpose()?, limit.unwrap_or_default().get());
+    let before = cursor.as_ref().map(Cursor::key).transpose()?;
+    let limit = limit.unwrap_or_default().get();
     call.read(move |view| {
         Ok(Page::of(queries::list(view, customer_id, number.as_deref(), before, limit)?, |it| it))
     })
@@ -31,6 +32,7 @@ pub async fn own_past_orders(
     call: &Call,
     query: MyPastOrdersQuery,
 ) -> Result<ReadResult<Page<PastOrder>>, Problem> {
-    let (MyPastOrdersQuery { limit, cursor }, customer_id) = (query, Some(current_customer(call)?));
+    let MyPastOrdersQuery { limit, cursor } = query;
+    let customer_id = Some(current_customer(call)?);
     list_past_orders(call, PastOrdersQuery { limit, cursor, customer_id, number: None }).await
 }

@@ -77,7 +77,8 @@ pub async fn search(
     if !is_plain || !(2..=12).contains(&postal_code.len()) || PostalCodeError::of(&place).is_some() {
         return Err(invalid("/postal_code", "expected a whole postal code of this country"));
     }
-    let (lookup, cache) = (Lookup::new(call, service, country)?, &call.app.connections.points);
+    let lookup = Lookup::new(call, service, country)?;
+    let cache = &call.app.connections.points;
     let key = lookup.key(&postal_code);
     let mut found = match cache.searches.with(&key, |found| found.clone()) {
         Some(found) => found,
@@ -129,7 +130,8 @@ pub async fn find(
     if !is_line(id) {
         return Err(unknown());
     }
-    let (lookup, cache) = (Lookup::new(call, service, country)?, &call.app.connections.points);
+    let lookup = Lookup::new(call, service, country)?;
+    let cache = &call.app.connections.points;
     let key = lookup.key(id);
     if let Some(known) = cache.checked.with(&key, |known| known.clone()) {
         return known.ok_or_else(unknown);
@@ -226,7 +228,8 @@ impl<'a> Lookup<'a> {
     }
 
     async fn ask<T>(&self, kind: &'static str, request: carrier::Call<'_, T>) -> Result<T, Problem> {
-        let (call, paused) = (self.call, &self.call.app.connections.points.paused);
+        let call = self.call;
+        let paused = &self.call.app.connections.points.paused;
         if paused.with(&self.key(kind), |_| ()).is_some() {
             return Err(unavailable());
         }

@@ -23,7 +23,8 @@ pub async fn update_settings(
 ) -> Result<(CommandResult, SettingsView), Problem> {
     let expected = expected_revision(&call.headers)?;
     let (mut current, mut front, is_trading) = call.read(read).await?.value;
-    let (revision, before) = (current.revision, front.settings.clone());
+    let revision = current.revision;
+    let before = front.settings.clone();
     let country = patch["country"].as_str().and_then(|typed| Country::read(typed).ok());
     if let Some(country) =
         country.filter(|_| !is_trading && call.app.health.active_version() >= COUNTRY_SINCE)
@@ -36,7 +37,8 @@ pub async fn update_settings(
     command.if_revision = Some(expected.revision(revision));
     // The storefront comes first: once the settings have the country, a repeated request would leave it as it is.
     if front.settings != before && command.if_revision == Some(revision) {
-        let (if_revision, settings) = (Some(front.revision), Box::new(front.settings));
+        let if_revision = Some(front.revision);
+        let settings = Box::new(front.settings);
         call.execute_further(UpdateStorefront { if_revision, settings, password: front.password }).await?;
     }
     let done = call.execute(command, fingerprint).await?;

@@ -79,7 +79,8 @@ pub async fn change_stock(
     let mut checks = Checks::new();
     checks.length("/changes", input.changes.len(), 1..=MAX_CHANGES, "changes");
     checks.finish()?;
-    let (mut changes, mut pointers) = (Vec::new(), Vec::new());
+    let mut changes = Vec::new();
+    let mut pointers = Vec::new();
     for (at, change) in input.changes.into_iter().enumerate() {
         let pointer = format!("{}/{}", item("/changes", at), change.name());
         changes.push(edit(call, change).await.map_err(|problem| below(&pointer, problem))?);
@@ -182,7 +183,8 @@ pub async fn create_location(
     let done = call.execute(command, fingerprint).await?;
     let mut location = location_in(&done)?;
     if address.is_some() {
-        let (id, name) = (location.id, location.name.clone());
+        let id = location.id;
+        let name = location.name.clone();
         match call
             .execute_further(UpdateLocation {
                 id,
@@ -197,7 +199,8 @@ pub async fn create_location(
             Err(problem) if problem.code() == Code::PreconditionFailed => {}
             updated => _ = updated?,
         }
-        (location.details.address, location.details.revision) = (address, 1);
+        location.details.address = address;
+        location.details.revision = 1;
     }
     let view = view_of(call, &done, &location).await?;
     Ok((done, view))

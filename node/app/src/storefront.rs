@@ -28,7 +28,8 @@ pub async fn update_storefront(
 ) -> Result<(CommandResult, StorefrontView), Problem> {
     let expected = expected_revision(&call.headers)?;
     let current = call.read_records(|view| Ok(storefront(view)?)).await?.value;
-    let (keys, sets_access) = (&call.app.keys.storefront, patch.get("access").is_some());
+    let keys = &call.app.keys.storefront;
+    let sets_access = patch.get("access").is_some();
     let mut command = patch_storefront(&current, patch, |password| keys.hash(password))?;
     if sets_access && command.settings.access != Access::Off && call.app.storefront.is_some() {
         let detail = "your own storefront answers at this address: remove `edge.upstream.addresses` from the \

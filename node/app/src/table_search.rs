@@ -13,11 +13,13 @@ pub(crate) async fn search_table<T: Table, R: Send + 'static>(
     call: &Call,
     pick: impl Fn(&View<'_>, T::Key, T::Value) -> Result<Option<R>, Fault> + Clone + Send + 'static,
 ) -> Result<Vec<R>, Problem> {
-    let (mut found, mut span) = (Vec::new(), Span::<T>::all().reversed());
+    let mut found = Vec::new();
+    let mut span = Span::<T>::all().reversed();
     for page in 0..MAX_RECORDS / RECORDS_PER_VIEW {
         let pick = pick.clone();
         let read = move |view: &View<'_>| {
-            let (mut picked, mut rest) = (Vec::new(), None);
+            let mut picked = Vec::new();
+            let mut rest = None;
             for (count, entry) in (1..=RECORDS_PER_VIEW).zip(view.scan(span)) {
                 let (key, value) = entry?;
                 rest = (count == RECORDS_PER_VIEW).then(|| Span::<T>::all().reversed().resume_after(&key));

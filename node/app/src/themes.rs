@@ -72,7 +72,8 @@ pub async fn push(
     let starter = starter();
     own.retain(|path, bytes| starter.get(path) != Some(bytes));
     let hashes: Hashes = own.iter().map(|(path, bytes)| (path.clone(), hash(bytes))).collect();
-    let (scopes, files) = (call.principal.scopes(), hashes.clone());
+    let scopes = call.principal.scopes();
+    let files = hashes.clone();
     let stored = call.read(move |view| {
         check_scripts(view, scopes, &files)?;
         Ok(themes(view)?

@@ -30,7 +30,9 @@ const READS_PER_UPDATE: usize = 100;
 /// `invalid_parameter`, and as [`Call::read`].
 pub async fn report(call: &Call, query: TrafficReportQuery) -> Result<ReadResult<TrafficReport>, Problem> {
     let TrafficReportQuery { by, from, to, month, limit, format } = query;
-    let (app, by, limit) = (&call.app, by.unwrap_or_default(), format.unwrap_or_default().rows(limit)?);
+    let app = &call.app;
+    let by = by.unwrap_or_default();
+    let limit = format.unwrap_or_default().rows(limit)?;
     let period = days(call, from, to, month).await?.period;
     update(app).await?;
     let request = TrafficRequest::Sum { from: period.from.clone(), to: period.to.clone() };
@@ -41,7 +43,9 @@ pub async fn report(call: &Call, query: TrafficReportQuery) -> Result<ReadResult
             answers.push((id, Err("was removed, with its counts".to_owned())));
         }
     }
-    let (mut sums, mut totals, mut missing) = (Sums::new(), Counts::default(), Vec::new());
+    let mut sums = Sums::new();
+    let mut totals = Counts::default();
+    let mut missing = Vec::new();
     for (node, answer) in answers {
         missing.extend(answer.as_ref().err().map(|why| MissingNode::new(node, why)));
         for (source, counts) in answer.unwrap_or_default() {
@@ -56,7 +60,8 @@ pub async fn report(call: &Call, query: TrafficReportQuery) -> Result<ReadResult
     missing.sort();
     let mut ranked = Vec::from_iter(sums);
     ranked.sort_by_key(|(_, counts)| counts.rank());
-    let (data, has_more) = (ranked.iter().take(limit).map(row).collect(), ranked.len() > limit);
+    let data = ranked.iter().take(limit).map(row).collect();
+    let has_more = ranked.len() > limit;
     let value = TrafficReport { by, period, data, has_more, totals: TrafficFigures::of(totals.0), missing };
     Ok(ReadResult { value, index: app.core.applied() })
 }
@@ -80,12 +85,14 @@ pub async fn update(app: &App) -> Result<(), Problem> {
 
 /// Returns the hits that other nodes need.
 fn count(app: &App) -> Result<Vec<Hit>, Problem> {
-    let (mut counters, now) = (app.traffic.counters(), app.clock.now());
+    let mut counters = app.traffic.counters();
+    let now = app.clock.now();
     // Read before the queue, so that no order is passed over while its cart is still in there.
     let (last, zone) = app.read_now(|view| Ok((last_seq(view)?, settings(view)?.time_zone)))?.value;
     let zone = time_zone(zone.as_deref());
     counters.trim(&day(now.minus_millis(KEPT_MILLIS), &zone), now);
-    let (today, mut shared) = (day(now, &zone), Vec::new());
+    let today = day(now, &zone);
+    let mut shared = Vec::new();
     for (hit, is_own) in app.traffic.take_hits() {
         counters.count(&hit, is_own, &today, now);
         if is_own && !matches!(hit, Hit::Cart { .. }) {

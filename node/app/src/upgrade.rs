@@ -227,7 +227,9 @@ mod tests {
     #[test]
     fn the_version_goes_as_far_as_every_node_does() {
         use UpgradeStep::{Finalize, None as Nothing, UpgradeNodes};
-        let (one, two, three) = (Some(1), Some(2), Some(3));
+        let one = Some(1);
+        let two = Some(2);
+        let three = Some(3);
         check(1, &[one, one, one], Nothing, Ok(1), "nothing");
         check(2, &[two, two, two], Nothing, Ok(2), "nothing");
         check(

@@ -90,8 +90,9 @@ pub async fn create_webhook(
     let fingerprint = if header.is_some() { keyed(call, fingerprint) } else { fingerprint };
     let header = sealed_header(call, header.unwrap_or_default())?;
     let (secret, sealed_secret) = new_secret(call, fingerprint)?;
-    let (url, events, description) =
-        (url.unwrap_or_default(), events.unwrap_or_default(), description.unwrap_or_default());
+    let url = url.unwrap_or_default();
+    let events = events.unwrap_or_default();
+    let description = description.unwrap_or_default();
     let command = CreateWebhook { url, events, description, sealed_secret, header };
     let done = call.execute(command.clone(), fingerprint).await?;
     let shop::Outcome::Broker(Outcome::Webhook { id }) = done.outcome else {
@@ -130,8 +131,8 @@ pub async fn rotate_webhook_secret(
     rotation: WebhookRotation,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, WebhookSecret), Problem> {
-    let (overlap_millis, (secret, sealed_secret)) =
-        (overlap_millis(rotation)?, new_secret(call, fingerprint)?);
+    let overlap_millis = overlap_millis(rotation)?;
+    let (secret, sealed_secret) = new_secret(call, fingerprint)?;
     let done = call.execute(RotateWebhookSecret { id, sealed_secret, overlap_millis }, fingerprint).await?;
     let previous_secret_expires_at = done.at.plus_millis(overlap_millis);
     Ok((done, WebhookSecret { secret, previous_secret_expires_at }))
@@ -139,7 +140,8 @@ pub async fn rotate_webhook_secret(
 
 /// Returns how long the old secret stays valid.
 pub(crate) fn overlap_millis(rotation: WebhookRotation) -> Result<u64, Rejection> {
-    let (mut checks, seconds) = (Checks::new(), rotation.overlap_seconds.unwrap_or(DAY_SECONDS));
+    let mut checks = Checks::new();
+    let seconds = rotation.overlap_seconds.unwrap_or(DAY_SECONDS);
     checks.length("/overlap_seconds", seconds as usize, 0..=7 * DAY_SECONDS as usize, "seconds");
     checks.finish().map(|()| u64::from(seconds) * 1_000)
 }

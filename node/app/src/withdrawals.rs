@@ -163,7 +163,8 @@ pub async fn accept_withdrawal(
     input: AcceptWithdrawalInput,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
-    let (mut lines, found) = (input.units()?, find_withdrawal(call, id).await?.value);
+    let mut lines = input.units()?;
+    let found = find_withdrawal(call, id).await?.value;
     let missing = |pointer: &str, detail: &str| Problem::at(Code::InvalidValue, pointer, detail);
     let order = match input.order {
         Some(order) => resolve(call, order, Place::Field("/order")).await?,

@@ -8,7 +8,8 @@ const MANUAL: &str = "../../../docs";
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo::rerun-if-changed=files");
-    let (mut paths, mut list) = (Vec::new(), String::new());
+    let mut paths = Vec::new();
+    let mut list = String::new();
     find(Path::new("files"), &mut paths)?;
     paths.sort();
     for path in &paths {
@@ -25,7 +26,8 @@ fn list_manual(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
     if env::var("PROFILE")? == "release" {
         println!("cargo::rerun-if-changed={MANUAL}");
     }
-    let (mut paths, mut list) = (Vec::new(), String::new());
+    let mut paths = Vec::new();
+    let mut list = String::new();
     find(Path::new(MANUAL), &mut paths)?;
     paths.retain(|path| {
         path.extension().is_some_and(|it| it == "md") || path.starts_with(Path::new(MANUAL).join("guide"))

@@ -7,7 +7,8 @@ use std::{env, fs, io};
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     for directory in ["files", "examples"] {
         println!("cargo::rerun-if-changed={directory}");
-        let (mut paths, mut list) = (Vec::new(), String::new());
+        let mut paths = Vec::new();
+        let mut list = String::new();
         find(Path::new(directory), &mut paths)?;
         paths.sort();
         for path in &paths {

@@ -74,10 +74,8 @@ impl Reply {
     pub fn encode(&self, emitted: Option<&Batch>) -> Result<Vec<u8>, Fault> {
         match emitted.and_then(|batch| batch.answer.as_ref()?.plain_bytes()) {
             Some(answer) => {
-                let (ok, rest) = (
-                    storage::encode(&Ok::<(), ()>(()))?,
-                    storage::encode(&(self.index, self.at, self.replayed))?,
-                );
+                let ok = storage::encode(&Ok::<(), ()>(()))?;
+                let rest = storage::encode(&(self.index, self.at, self.replayed))?;
                 Ok([&ok, answer, &rest].concat())
             }
             None => storage::encode(self),
@@ -157,7 +155,8 @@ impl Shop {
             let mut seeds = IdSource::new(reply.at, entry.seed);
             let mut results = Vec::new();
             for TracedStep { trace, tracestate, step } in record.steps.iter().cloned() {
-                let (dedupe, command) = (Dedupe::Idempotent, step.into());
+                let dedupe = Dedupe::Idempotent;
+                let command = step.into();
                 let step = Envelope { trace, tracestate, dedupe, command, precondition: None, ..*envelope };
                 let entry = EntryInfo { seed: seeds.next_uuid(), ..*entry };
                 results.push(self.apply_command(tx, &entry, &step)?.result);
@@ -403,7 +402,8 @@ mod tests {
 
     #[test]
     fn a_rejection_has_arguments_only_when_every_node_can_read_them() {
-        let (mut harness, create) = (Harness::new(), CreateLocation { name: "Main".into() });
+        let mut harness = Harness::new();
+        let create = CreateLocation { name: "Main".into() };
         harness.ok(create.clone());
         for (version, needed) in [(9, 0), (10, 10)] {
             harness.active_version = version;

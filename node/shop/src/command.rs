@@ -108,7 +108,8 @@ impl Envelope {
                 (address, tracestate, Some(precondition), body)
             }
             Some((&newer, _)) => {
-                let (what, known) = ("command envelope", ENVELOPE_VERSION);
+                let what = "command envelope";
+                let known = ENVELOPE_VERSION;
                 return Err(Fault::NewerVersion { what, found: newer, known });
             }
             None => return Err(Fault::corrupt("a command envelope", "the envelope is empty")),

@@ -447,7 +447,8 @@ mod tests {
     fn text_round_trips_and_sorts_by_time() {
         let mut early = IdSource::new(Timestamp::from_millis(1_000), [7; 16]);
         let mut late = IdSource::new(Timestamp::from_millis(1_001), [0; 16]);
-        let (a, b) = (OrderId::fresh(&mut early), OrderId::fresh(&mut late));
+        let a = OrderId::fresh(&mut early);
+        let b = OrderId::fresh(&mut late);
         assert!(a < b && a.to_string() < b.to_string());
         assert_eq!(a.to_string().parse::<OrderId>(), Ok(a));
         assert_eq!(a.created_at().millis(), 1_000);
@@ -465,7 +466,8 @@ mod tests {
     #[test]
     fn ids_are_uuid_version_7_and_differ_within_a_command() {
         let mut source = IdSource::new(Timestamp::from_millis(9), [3; 16]);
-        let (a, b) = (source.next_uuid(), source.next_uuid());
+        let a = source.next_uuid();
+        let b = source.next_uuid();
         assert_ne!(a, b);
         assert_eq!((a[6] >> 4, a[8] >> 6), (7, 2));
     }

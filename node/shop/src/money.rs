@@ -152,7 +152,8 @@ impl fmt::Display for Money {
             return write!(f, "{sign}{} {}", self.amount.unsigned_abs(), self.currency);
         }
         let unit = 10u64.pow(exponent as u32);
-        let (whole, part) = (self.amount.unsigned_abs() / unit, self.amount.unsigned_abs() % unit);
+        let whole = self.amount.unsigned_abs() / unit;
+        let part = self.amount.unsigned_abs() % unit;
         write!(f, "{sign}{whole}.{part:0exponent$} {}", self.currency)
     }
 }

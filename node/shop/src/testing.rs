@@ -170,8 +170,8 @@ impl Harness {
     pub fn restore_at(&mut self, next_seq: u64) {
         let last = self.view().scan::<Events>(Span::all().reversed()).next();
         let (_, batch) = last.expect("an event").expect("a batch");
-        let (next, stamp) =
-            (crate::event::Counters { next_seq, ..batch.counters }, (batch.request, self.now()));
+        let next = crate::event::Counters { next_seq, ..batch.counters };
+        let stamp = (batch.request, self.now());
         let mut tx = self.store.begin();
         tx.set_scope(Scope(STORE));
         tx.set_savepoint();

@@ -39,7 +39,8 @@ const TEXT_LEN: usize = 24;
 
 impl Timestamp {
     fn write(self, text: &mut [u8; TEXT_LEN]) -> &str {
-        let (days, of_day) = ((self.0 / 86_400_000) as i64, self.0 % 86_400_000);
+        let days = (self.0 / 86_400_000) as i64;
+        let of_day = self.0 % 86_400_000;
         let (year, month, day) = civil_from_days(days);
         text.copy_from_slice(b"0000-00-00T00:00:00.000Z");
         let mut digits = |from: usize, to: usize, mut value: u64| {
@@ -99,8 +100,11 @@ fn parse(text: &[u8]) -> Option<Timestamp> {
         return None;
     }
     let date = (number(0, 4)?, number(5, 7)?, number(8, 10)?);
-    let (hour, minute, second) = (number(11, 13)?, number(14, 16)?, number(17, 19)?);
-    let (mut millis, mut zone) = (0, 19);
+    let hour = number(11, 13)?;
+    let minute = number(14, 16)?;
+    let second = number(17, 19)?;
+    let mut millis = 0;
+    let mut zone = 19;
     if is(19, b'.') {
         let digits = text.get(20..)?.iter().take_while(|byte| byte.is_ascii_digit()).count();
         let used = digits.min(3);

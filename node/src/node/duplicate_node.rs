@@ -43,7 +43,8 @@ pub async fn refuse(config: &Config, store: &Store, proof: Identity) -> anyhow::
 /// Returns once another process answers as this node, if that process started earlier, or if the cluster reaches it and
 /// not this one.
 pub async fn watch(node: &Node) -> anyhow::Error {
-    let (id, started_ms) = (node.identity.node, node.replica.peers.started_ms());
+    let id = node.identity.node;
+    let started_ms = node.replica.peers.started_ms();
     loop {
         tokio::time::sleep(CHECK_EVERY).await;
         let advertised = node.cluster_address();

@@ -18,7 +18,8 @@ impl Node {
         // Unlike the cluster's id, the seal key stays the same in a restore.
         let shop = self.seal.id().to_string();
         let Some(mirror) = Mirror::of(&self.config.mirror, shop)?.map(Arc::new) else { return Ok(None) };
-        let (store, status) = (self.replica.store.clone(), self.mirror.clone());
+        let store = self.replica.store.clone();
+        let status = self.mirror.clone();
         let replica = Replica {
             store,
             index_of: Arc::new(|view| raft::applied_index(view)),
@@ -27,7 +28,9 @@ impl Node {
         Ok(Some(Mirroring {
             status: status.clone(),
             copy: Arc::new(move || {
-                let (mirror, replica, status) = (mirror.clone(), replica.clone(), status.clone());
+                let mirror = mirror.clone();
+                let replica = replica.clone();
+                let status = status.clone();
                 let report = move |log_index, has_caught_up: bool| {
                     if has_caught_up {
                         *status.caught_up_at() = Some(Instant::now());

@@ -16,7 +16,8 @@ use storage::Store;
 use super::Node;
 
 pub(super) fn start(config: &Config, root: &Path, store: &Arc<Store>) -> Result<Arc<ReadModel>> {
-    let (disk, settings) = (root.to_path_buf(), config.storage.clone());
+    let disk = root.to_path_buf();
+    let settings = config.storage.clone();
     let is_short = move |disk: FileSystem| disk.room(&settings, Room::Short) == Room::Short;
     let replica = shopnode_sql::Replica {
         store: store.clone(),

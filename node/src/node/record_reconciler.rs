@@ -125,7 +125,8 @@ impl RecordReconciler {
         if wanted.len() == now.len() && wanted.iter().all(|authority| now.contains(authority)) {
             return Ok(());
         }
-        let (certificate, key) = (identity.certificate().to_vec(), identity.key_der().to_vec());
+        let certificate = identity.certificate().to_vec();
+        let key = identity.key_der().to_vec();
         self.use_identity(Identity::from_der(identity.cluster(), wanted, certificate, key)?)
     }
 
@@ -148,7 +149,8 @@ impl RecordReconciler {
         let key = NodeKey::from_der(identity.key_der())?;
         let fresh = authority.issue_for_key(identity.node(), &key, node_validity(&self.node.clock))?;
         let trusted = identity.authorities().iter().map(|authority| authority.to_vec()).collect();
-        let (certificate, key) = (fresh.certificate().to_vec(), fresh.key_der().to_vec());
+        let certificate = fresh.certificate().to_vec();
+        let key = fresh.key_der().to_vec();
         self.use_identity(Identity::from_der(cluster, trusted, certificate, key)?)?;
         tracing::info!("certificate renewed");
         Ok(())

@@ -14,7 +14,8 @@ use super::Node;
 
 /// Runs until it is aborted.
 pub async fn run(node: Arc<Node>, app: App, store: Arc<Store>) {
-    let (mut earlier, mut read_at) = (Reading::of(&node.metrics), Instant::now());
+    let mut earlier = Reading::of(&node.metrics);
+    let mut read_at = Instant::now();
     let mut rollup = Rollup::default();
     loop {
         // All nodes sample at the same times. The margin keeps a sample from being taken twice, or over no time.
@@ -27,7 +28,8 @@ pub async fn run(node: Arc<Node>, app: App, store: Arc<Store>) {
         node.replica.sample(&node.metrics);
         let reading = Reading::of(&node.metrics);
         let sample = reading.since(&earlier, read_at.elapsed().as_secs_f64());
-        (earlier, read_at) = (reading, Instant::now());
+        earlier = reading;
+        read_at = Instant::now();
         rollup.keep(&store, time_us, sample);
     }
 }

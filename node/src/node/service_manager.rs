@@ -136,7 +136,8 @@ mod tests {
         manager.ready("serving");
         assert_eq!(heard(&socket).as_deref(), Some("READY=1\nSTATUS=serving"));
 
-        let (healthy, asked) = (Cell::new(true), Cell::new(0));
+        let healthy = Cell::new(true);
+        let asked = Cell::new(0);
         let live = || {
             asked.set(asked.get() + 1);
             healthy.get()

@@ -20,7 +20,8 @@ const SAVE_EVERY: Duration = Duration::from_secs(60);
 
 /// Starts counting. Awaiting the result stops it, and saves the counters.
 pub fn start(node: &Node, app: &App) -> impl Future<Output = ()> + use<> {
-    let (file, stop) = (node.directory.root().join(FILE), CancellationToken::new());
+    let file = node.directory.root().join(FILE);
+    let stop = CancellationToken::new();
     if !node.config.marketing.count_traffic {
         app.traffic.switch_off();
     }
@@ -38,18 +39,22 @@ pub fn start(node: &Node, app: &App) -> impl Future<Output = ()> + use<> {
 }
 
 async fn run(app: App, file: PathBuf, stop: CancellationToken) {
-    let (mut saved_at, mut seen, mut is_last) = (Instant::now(), 0, false);
+    let mut saved_at = Instant::now();
+    let mut seen = 0;
+    let mut is_last = false;
     // A node that no longer counts still has to expire what it has stored.
     let pause = if app.traffic.is_on() { UPDATE_EVERY } else { SAVE_EVERY };
     while !is_last {
         is_last = tokio::time::timeout(pause, stop.cancelled()).await.is_ok();
-        let (saves, applied) = (is_last || saved_at.elapsed() >= SAVE_EVERY, app.core.applied());
+        let saves = is_last || saved_at.elapsed() >= SAVE_EVERY;
+        let applied = app.core.applied();
         if (saves || applied != seen || app.traffic.has_hits()) && update(&app).await.is_ok() {
             seen = applied;
         }
         if saves {
             saved_at = Instant::now();
-            let (traffic, file) = (app.traffic.clone(), file.clone());
+            let traffic = app.traffic.clone();
+            let file = file.clone();
             if let Ok(Err(error)) = tokio::task::spawn_blocking(move || save(&traffic, &file)).await {
                 tracing::warn!(%error, "cannot save the traffic counters");
             }

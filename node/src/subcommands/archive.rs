@@ -49,7 +49,8 @@ impl Archive {
     pub fn run(&self) -> Result<()> {
         let (Self::List(arguments) | Self::Config(arguments) | Self::Audit { archive: arguments, .. }) = self;
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
-        let (_entered, passphrase) = (runtime.enter(), read_passphrase(&arguments.passphrase_file)?);
+        let _entered = runtime.enter();
+        let passphrase = read_passphrase(&arguments.passphrase_file)?;
         let Place::Destination(contents) = open(&arguments.from, &arguments.bucket, &passphrase)? else {
             bail!(
                 "--from {} is no directory or prefix: name the one that contains `archive`",
@@ -118,7 +119,8 @@ pub(super) fn choose(
 /// Describes each timeline. Also returns whether any of them could be read.
 fn list(contents: &Contents, passphrase: &Passphrase, wanted: Option<&str>) -> Result<(String, bool)> {
     let scratch = scratch_directory()?;
-    let (mut text, mut has_read) = (String::new(), false);
+    let mut text = String::new();
+    let mut has_read = false;
     for (number, shop) in (1_usize..).zip(&contents.shops) {
         let shown = Vec::from_iter(
             shop.iter().rev().filter(|history| wanted.is_none_or(|name| history.timeline.name == name)),
@@ -129,8 +131,8 @@ fn list(contents: &Contents, passphrase: &Passphrase, wanted: Option<&str>) -> R
         for history in shown {
             let History { timeline, backups, .. } = history;
             let summary = read_state(&scratch, &history.plan(Until::End)?, passphrase, |view, point| {
-                let (name, orders) =
-                    (shop::settings::settings(view)?.store_name, view.digests().table(tables::ORDERS).count);
+                let name = shop::settings::settings(view)?.store_name;
+                let orders = view.digests().table(tables::ORDERS).count;
                 Ok(format!("{name:?}, orders: {orders}, read at {point}"))
             });
             has_read |= summary.is_ok();
@@ -156,11 +158,9 @@ fn changes(view: &View<'_>, limit: usize) -> Result<String> {
     let mut text = format!("{:>10}  {:24}  {:30}  {:28}  OBJECTS\n", "INDEX", "TIME", "ACTOR", "COMMAND");
     for record in view.scan::<audit::Trail>(Span::all().reversed()).take(limit) {
         let (index, entry) = record?;
-        let (at, actor, first) = (
-            entry.at.to_string(),
-            entry.actor.to_string(),
-            entry.objects.first().cloned().unwrap_or_default(),
-        );
+        let at = entry.at.to_string();
+        let actor = entry.actor.to_string();
+        let first = entry.objects.first().cloned().unwrap_or_default();
         let more = if entry.records > 1 { format!(" ({} records)", entry.records) } else { String::new() };
         writeln!(
             text,
@@ -175,7 +175,8 @@ fn changes(view: &View<'_>, limit: usize) -> Result<String> {
 }
 
 fn configurations(contents: &Contents, plan: &Plan, passphrase: &Passphrase) -> Result<String> {
-    let (name, mut text) = (&plan.timeline.name, String::new());
+    let name = &plan.timeline.name;
+    let mut text = String::new();
     for history in contents.shops.iter().flatten().filter(|history| history.timeline.name == *name) {
         let nodes = history.seal(passphrase).and_then(|seal| history.timeline.configurations(&seal));
         for (node, settings) in nodes.map_err(with_code)? {
@@ -213,7 +214,8 @@ fn read_state(
     reason = "the command only reads, and may be blocked on its destination"
 )]
 fn scratch_directory() -> Result<TempDir> {
-    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut terminate = signal(SignalKind::terminate())?;
     // /tmp is often in memory, and too small.
     let parent = std::env::var_os("TMPDIR").unwrap_or_else(|| "/var/tmp".into());
     let scratch = tempfile::Builder::new().prefix("shopnode-archive-").tempdir_in(parent);

@@ -25,7 +25,8 @@ pub fn compact(arguments: &CompactArguments) -> Result<()> {
         .unwrap_or_default();
     let store = open_state(&state, &config.storage).with_context(failed)?;
     let without_rest = |_| ControlFlow::Continue(());
-    let (live, files) = (store.live_bytes(without_rest).with_context(failed)?, store.size_bytes()?);
+    let live = store.live_bytes(without_rest).with_context(failed)?;
+    let files = store.size_bytes()?;
     if let Some(lacks) = space::lacking(&state, Counted::now(live, 0, files, None)) {
         bail!("{}: {lacks}", failed());
     }

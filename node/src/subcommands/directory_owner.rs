@@ -17,7 +17,8 @@ use anyhow::{Context, Result};
 )]
 pub fn become_owner(directory: &Path) -> Result<()> {
     let Ok(metadata) = directory.metadata() else { return Ok(()) };
-    let (user, group) = (metadata.uid(), metadata.gid());
+    let user = metadata.uid();
+    let group = metadata.gid();
     // SAFETY: geteuid(2) takes nothing and cannot fail.
     if user == 0 || unsafe { libc::geteuid() } != 0 {
         return Ok(());

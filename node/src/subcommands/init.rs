@@ -84,7 +84,8 @@ pub fn init(arguments: &InitArguments) -> Result<String> {
 pub fn create(arguments: &InitArguments) -> Result<Founded> {
     let root = &arguments.data;
     if DataDir::is_initialised(root) {
-        let (error, data) = (DataDirError::AlreadyInitialised(root.clone()), root.display());
+        let error = DataDirError::AlreadyInitialised(root.clone());
+        let data = root.display();
         let text = format!(
             "{error}. For a new link to the console, run `shopnode invite --data {data} EMAIL`. To change the \
              domain, edit {data}/config.toml, or use `shopctl config set` in a cluster"
@@ -114,7 +115,8 @@ pub fn create(arguments: &InitArguments) -> Result<Founded> {
 
 /// Returns the text of a restored node's config.toml: an existing file, else the shipped one with the arguments in it.
 pub fn configuration(arguments: &InitArguments) -> Result<String> {
-    let (file, settings) = (arguments.data.join("config.toml"), options::settings(arguments)?);
+    let file = arguments.data.join("config.toml");
+    let settings = options::settings(arguments)?;
     if file.exists() {
         if let Some((key, _)) = settings.first() {
             if DataDir::is_initialised(&arguments.data) {
@@ -148,7 +150,8 @@ pub async fn found(root: &Path, text: &str, founding: &Founding) -> Result<Found
         Some(past) => past,
         None => Arc::new(clock),
     };
-    let (store, metrics) = (Replica::open_store(&config, &directory).await?, Metrics::new()?);
+    let store = Replica::open_store(&config, &directory).await?;
+    let metrics = Metrics::new()?;
     let replica =
         Replica::start(store, &config, &identity, &directory, transport, clock, log_clock, &metrics).await?;
     replica.bootstrap(node_info(&config)).await?;

@@ -62,7 +62,8 @@ async fn within(root: &Path, config: &Config, email: &str) -> Result<Secret> {
     };
     unfinished_recovery::check(root)?;
     ensure!(!fresh_copy::is_requested(root), "this node waits for a copy of the state: run {with_key}");
-    let (identity, metrics) = (Identity::load(root)?, Metrics::new()?);
+    let identity = Identity::load(root)?;
+    let metrics = Metrics::new()?;
     let replica =
         Replica::open(config, &identity, &directory, Arc::new(Isolated), SystemClock::start(), &metrics)
             .await?;

@@ -120,7 +120,8 @@ impl Recovery {
 
     /// Prints what the node has and what may be missing. Returns the time of its last known commit.
     async fn explain(&self, is_confirmed: bool) -> Result<Timestamp> {
-        let (state, wal) = (self.directory.state(), self.directory.wal());
+        let state = self.directory.state();
+        let wal = self.directory.wal();
         let cache_bytes = self.config.storage.cache_mb * 1024 * 1024;
         let left = tokio::task::spawn_blocking(move || {
             let store = Store::open_dir(&state, cache_bytes)?;
@@ -172,15 +173,19 @@ impl Recovery {
     /// Applies the whole log, and copies the shop's records.
     async fn copy_shop(&self) -> Result<()> {
         let identity = Identity::load(&self.root)?;
-        let (node, info) = (identity.node, node_info(&self.config));
+        let node = identity.node;
+        let info = node_info(&self.config);
         let cache_bytes = self.config.storage.cache_mb * 1024 * 1024;
-        let (state, wal, own) = (self.directory.state(), self.directory.wal(), info.clone());
+        let state = self.directory.state();
+        let wal = self.directory.wal();
+        let own = info.clone();
         let alone = tokio::task::spawn_blocking(move || {
             let store = Store::open_dir(&state, cache_bytes)?;
             raft::force_single_voter(&store, &wal, node, own)
         });
         let last = alone.await??;
-        let (clock, metrics) = (SystemClock::start(), Metrics::new()?);
+        let clock = SystemClock::start();
+        let metrics = Metrics::new()?;
         let replica =
             Replica::open(&self.config, &identity, &self.directory, Arc::new(Isolated), clock, &metrics)
                 .await?;
@@ -192,8 +197,9 @@ impl Recovery {
             timeout(READY_WITHIN, applied.wait_for(|index| *index >= last))
                 .await
                 .context("timed out applying the log")??;
-            let (store, new, settings) =
-                (replica.store.clone(), self.new.clone(), self.config.storage.clone());
+            let store = replica.store.clone();
+            let new = self.new.clone();
+            let settings = self.config.storage.clone();
             tokio::task::spawn_blocking(move || copy(&store, &new, &settings, info)).await?
         };
         let copied = copied.await;

@@ -17,7 +17,8 @@ use crate::subcommands::load_config::load_config;
 /// When the backup cannot be used, or the directory contains files already.
 pub fn restore(arguments: &RestoreArguments) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
-    let (text, root) = (init::configuration(&arguments.founding())?, arguments.data.clone());
+    let text = init::configuration(&arguments.founding())?;
+    let root = arguments.data.clone();
     let passphrase = archive::read_passphrase(&arguments.passphrase_file)?;
     let summary = runtime.block_on(async {
         let from = block_in_place(|| origin(arguments, &passphrase))?;

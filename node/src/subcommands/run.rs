@@ -194,7 +194,8 @@ pub async fn serve(node: Arc<Node>, data: &Path, kept: Option<Arc<Store>>) -> Re
 fn notify_service_manager(node: &Arc<Node>, http: SocketAddr) {
     let Some(manager) = ServiceManager::of_process() else { return };
     manager.ready(&format!("node {} serves {http}", node.identity.node));
-    let (shutdown, faulted) = (node.shutdown.clone(), node.replica.host.faulted());
+    let shutdown = node.shutdown.clone();
+    let faulted = node.replica.host.faulted();
     tokio::spawn(async move {
         let healthy = || faulted.borrow().is_none();
         let lives = async {
@@ -263,7 +264,8 @@ fn scaled_images(node: &Node) -> ScaledImages {
 }
 
 fn prepare_images(node: &Node, app: &App) -> Option<tokio::task::JoinHandle<()>> {
-    let (storage, health) = (&node.config.storage, app.health.clone());
+    let storage = &node.config.storage;
+    let health = app.health.clone();
     (storage.prepare_images && storage.scaled_images_mb > 0).then(|| {
         let has_room = Box::new(move || !health.refuses_data());
         tokio::spawn(prepare_new(app.scaled_images.clone(), node.blobs.store.clone(), has_room))
@@ -292,7 +294,8 @@ fn archiving(node: &Node, app: &App) -> Option<Archiving> {
 }
 
 fn start_workers(node: &Node, app: &App) -> Result<Workers> {
-    let (for_payments, for_tax) = (app.clone(), app.clone());
+    let for_payments = app.clone();
+    let for_tax = app.clone();
     let meta_url =
         node.config.marketing.meta_base_url.clone().context("marketing.meta_base_url is not set")?;
     Ok(Workers::start(shopnode_workers::Resources {
@@ -356,12 +359,14 @@ async fn serve_until_shutdown(node: &Node, app: App, clients: ClientListeners) -
     let reads = SharedReads::begin(node, &app);
     let reading_stop = CancellationToken::new();
     let mut compaction = tokio::spawn({
-        let (compactor, resources, stop) =
-            (node.compactor.clone(), node.compaction_resources(), reading_stop.clone());
+        let compactor = node.compactor.clone();
+        let resources = node.compaction_resources();
+        let stop = reading_stop.clone();
         async move { compactor.run(&resources, &stop).await }
     });
     let mut scrubbing = tokio::spawn({
-        let (resources, stop) = (node.scrub_resources(), reading_stop.clone());
+        let resources = node.scrub_resources();
+        let stop = reading_stop.clone();
         async move { scrub::run(&resources, &stop).await }
     });
     let clock_watch = ClockSkewWatch::new(node.replica.clone(), node.clock, node.metrics.clone());
@@ -433,7 +438,8 @@ impl SharedReads {
         let peers = node.replica.peers.clone();
         let _for_peers = shopnode_gateway::serve_peers(app.clone(), &peers);
         // A node that passes reads on needs the load of its peers.
-        let (present, balance) = (peers.watch(), app.balancer.clone());
+        let present = peers.watch();
+        let balance = app.balancer.clone();
         let passing_on = tokio::spawn(async move {
             balance.follow(Arc::new(peers)).await;
             drop(present);

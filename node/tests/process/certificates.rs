@@ -152,7 +152,8 @@ fn one_that_cannot_sign_another_is_told_to_join_again() {
     // And one that has never served.
     let (_, token) = first.new_token();
     assert_eq!(first.join("3", &token).code, Some(0));
-    let (founder, data) = (first.directory("1"), first.directory("3"));
+    let founder = first.directory("1");
+    let data = first.directory("3");
     stop(first.node.take().unwrap());
     certify(&data, &founder, long_ago());
     let running = first.node.insert(Running::start(&founder));

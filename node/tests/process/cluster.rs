@@ -35,7 +35,8 @@ impl Founder {
         ]));
         assert_eq!(done.code, Some(0), "{}", done.stderr);
         let token = done.stderr.split_whitespace().find(|word| word.starts_with("shopnode-join_"));
-        let (admin, token) = (done.stdout.trim().to_owned(), token.unwrap().to_owned());
+        let admin = done.stdout.trim().to_owned();
+        let token = token.unwrap().to_owned();
         assert!(admin.starts_with("sk_") && !done.stdout.contains("shopnode-join_"), "{}", done.stdout);
         let node = Running::start(&data);
         node.until_ready();
@@ -168,7 +169,8 @@ fn an_unreachable_address_spends_nothing() {
 /// A container then tries the other addresses of its service.
 #[test]
 fn a_machine_that_is_joining_is_no_impostor() {
-    let (first, own) = (Founder::start(), free_udp());
+    let first = Founder::start();
+    let own = free_udp();
     let mut join = command(&["join", &own, "--token", &first.token, "--cluster", &own]);
     join.arg("--data").arg(first.directory("2"));
     let failed = output(join);
@@ -183,7 +185,8 @@ fn refused_half_made(done: &Ended) {
 
 #[test]
 fn other_tokens_are_refused_and_told_apart() {
-    let (first, other) = (Founder::start(), Founder::start());
+    let first = Founder::start();
+    let other = Founder::start();
     refused(&first.join("2", &other.token), 1, "join_wrong_cluster");
     let (id, token) = first.new_token();
     let revoke = format!("/admin/v1/cluster/tokens/{id}");

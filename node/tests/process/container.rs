@@ -55,7 +55,8 @@ fn the_first_start_creates_a_shop_and_logs_no_secret() {
     let address = node.http.to_string();
     let health = || output(container("health", volume, &[("SHOPNODE_HTTP__LISTEN", &address)])).code;
     assert_eq!(health(), Some(0));
-    let (key, welcome) = (read(volume, "admin.key").trim().to_owned(), read(volume, "welcome.txt"));
+    let key = read(volume, "admin.key").trim().to_owned();
+    let welcome = read(volume, "welcome.txt");
     let get = |node: &Running, path| request(node.http, "GET", path, &key, "").1;
     assert!(get(&node, "/admin/v1/settings").contains("\"USD\""));
     assert!(read(volume, "shopctl.toml").contains(&key));
@@ -99,7 +100,9 @@ fn the_first_start_creates_a_shop_and_logs_no_secret() {
 fn a_join_waits_for_its_token_and_its_peer_and_survives_a_kill() {
     let mut first = Founder::start();
     first.node.take().unwrap().end(libc::SIGTERM);
-    let (volume, file, log) = (first.directory("2"), first.directory("token"), first.directory("log"));
+    let volume = first.directory("2");
+    let file = first.directory("token");
+    let log = first.directory("log");
     fs::create_dir(&volume).unwrap();
     let listen = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let variables = [
@@ -144,7 +147,8 @@ fn an_unclear_environment_creates_no_shop() {
     let volume = home.path();
     let peer = UdpSocket::bind("127.0.0.1:0").unwrap();
     let peer = peer.local_addr().unwrap().to_string();
-    let (join, token) = (("SHOPNODE_JOIN", peer.as_str()), ("SHOPNODE_JOIN_TOKEN", "cut"));
+    let join = ("SHOPNODE_JOIN", peer.as_str());
+    let token = ("SHOPNODE_JOIN_TOKEN", "cut");
     refused(volume, &[], "set SHOPNODE_OWNER");
     refused(volume, &[("SHOPNODE_OWNER", "ada")], "SHOPNODE_OWNER: ");
     refused(volume, &[OWNER, ("SHOPNODE_COUNTRY", "Atlantis")], "SHOPNODE_COUNTRY: ");

@@ -117,7 +117,8 @@ fn the_file_says_all_that_scripts_need() {
         assert_eq!(get(address, path).0, 200, "{name}");
     }
     until("the welcome", || dev.said().contains("curl").then_some(()));
-    let (data, child) = (dev.data.clone(), pid(&file));
+    let data = dev.data.clone();
+    let child = pid(&file);
     assert_eq!(dev.end(libc::SIGINT), Some(0));
     assert!(!is_alive(child) && data.join("node-1").exists() && !data.join("dev.json").exists());
 }

@@ -15,7 +15,8 @@ const ADA: &str = "ada@example.com";
 
 /// Returns the status of a request from a browser that knows the node as `host`.
 fn status(node: SocketAddr, host: &str, invitation: &str) -> u16 {
-    let (mut stream, body) = (TcpStream::connect(node).unwrap(), format!("code={invitation}"));
+    let mut stream = TcpStream::connect(node).unwrap();
+    let body = format!("code={invitation}");
     stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
     write!(
         stream,
@@ -41,7 +42,8 @@ fn without_a_domain_the_link_opens_at_localhost_and_can_be_replaced() {
     let init = ["init", "--data", data, "--http", FREE, "--cluster", FREE, "--owner", ADA, "--country", "us"];
     let made = output(command(&init));
     assert!(made.stderr.contains("ssh -N -L "), "{}", made.stderr);
-    let (first, node) = (code_in(&made.stderr), Running::start(home.path()));
+    let first = code_in(&made.stderr);
+    let node = Running::start(home.path());
     node.until_ready();
     assert_eq!(status(node.http, "localhost:9000", first), 200);
     for elsewhere in ["shop.example", "localhost.shop.example"] {
@@ -55,8 +57,8 @@ fn without_a_domain_the_link_opens_at_localhost_and_can_be_replaced() {
     let invite = |email| ["invite", "--data", data, email];
     refused(&invite(ADA), 1, &["stop the node first", "[data_in_use]"]);
     assert_eq!(node.end(libc::SIGTERM).code, Some(0));
-    let (again, other) =
-        (output(command(&invite("Ada@Example.com"))), output(command(&invite("bo@example.com"))));
+    let again = output(command(&invite("Ada@Example.com")));
+    let other = output(command(&invite("bo@example.com")));
     assert!(
         again.stderr.contains("again") && other.stderr.contains("a new owner"),
         "{}{}",
@@ -73,7 +75,8 @@ fn without_a_domain_the_link_opens_at_localhost_and_can_be_replaced() {
 #[test]
 fn a_failed_init_leaves_the_package_s_configuration_as_it_was() {
     let home = tempfile::tempdir().unwrap();
-    let (data, file) = (home.path().join("data"), home.path().join("shopnode.toml"));
+    let data = home.path().join("data");
+    let file = home.path().join("shopnode.toml");
     fs::write(&file, SHIPPED).unwrap();
     fs::create_dir(&data).unwrap();
     std::os::unix::fs::symlink(&file, data.join("config.toml")).unwrap();

@@ -49,7 +49,8 @@ fn sells_on(data: &Path, admin: &str, had: &str, takes: &str) -> String {
 #[test]
 fn a_node_alone_makes_its_papers_again() {
     let home = tempfile::tempdir().unwrap();
-    let (data, admin) = (home.path(), init(home.path()).trim().to_owned());
+    let data = home.path();
+    let admin = init(home.path()).trim().to_owned();
     let node = Running::start(data);
     node.until_ready();
     sell(&node, &admin, "before");
@@ -87,7 +88,8 @@ fn a_node_alone_makes_its_papers_again() {
 #[test]
 fn another_node_s_identity_is_not_taken_on() {
     let home = tempfile::tempdir().unwrap();
-    let (data, admin) = (home.path(), init(home.path()).trim().to_owned());
+    let data = home.path();
+    let admin = init(home.path()).trim().to_owned();
     let node = Running::start(data);
     node.until_ready();
     sell(&node, &admin, "before");
@@ -104,7 +106,8 @@ fn another_node_s_identity_is_not_taken_on() {
 #[test]
 fn a_directory_without_its_format_is_not_taken_for_an_empty_one() {
     let home = tempfile::tempdir().unwrap();
-    let (data, admin) = (home.path(), init(home.path()).trim().to_owned());
+    let data = home.path();
+    let admin = init(home.path()).trim().to_owned();
     let node = Running::start(data);
     node.until_ready();
     sell(&node, &admin, "before");
@@ -132,11 +135,13 @@ fn a_directory_without_its_format_is_not_taken_for_an_empty_one() {
 fn a_seal_key_is_copied_from_another_node() {
     let first = Founder::start();
     assert_eq!(first.join("2", &first.token).code, Some(0));
-    let (one, two) = (first.directory("1"), first.directory("2"));
+    let one = first.directory("1");
+    let two = first.directory("2");
     let node = Running::start(&two);
     node.until_ready();
     stop(node);
-    let (key, other) = (two.join("secrets/seal.key"), tempfile::tempdir().unwrap());
+    let key = two.join("secrets/seal.key");
+    let other = tempfile::tempdir().unwrap();
     std::fs::remove_file(&key).unwrap();
     told(&two, &["seal.key", "copy that file from another node"]);
     // That of another shop opens nothing here.
@@ -180,7 +185,8 @@ fn an_address_that_is_not_of_this_machine_is_told_as_that() {
 /// Started once by root, then by its own user again.
 #[test]
 fn files_of_another_user_are_told_with_the_way_back() {
-    let (home, programs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let home = tempfile::tempdir().unwrap();
+    let programs = tempfile::tempdir().unwrap();
     init(home.path());
     // Where everybody can reach it.
     let program = programs.path().join("shopnode");

@@ -31,7 +31,8 @@ fn sighup_reloads_the_certificate() {
     stop(plain);
 
     let files = tempfile::tempdir().unwrap();
-    let (certificate, key) = (files.path().join("tls.crt"), files.path().join("tls.key"));
+    let certificate = files.path().join("tls.crt");
+    let key = files.path().join("tls.key");
     let issue = |year| {
         let pair = rcgen::KeyPair::generate().unwrap();
         let mut parameters = rcgen::CertificateParams::new(["shop.example".to_owned()]).unwrap();
@@ -105,7 +106,8 @@ fn the_soft_limit_of_open_files_is_raised() {
 
 #[test]
 fn only_https_needs_ca_certificates() {
-    let (home, files) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let home = tempfile::tempdir().unwrap();
+    let files = tempfile::tempdir().unwrap();
     init(home.path());
     let key = files.path().join("key");
     std::fs::write(&key, "sk_test_1").unwrap();
@@ -135,7 +137,8 @@ fn only_https_needs_ca_certificates() {
 #[test]
 fn a_copy_with_other_ports_does_not_run_beside_the_original() {
     let mut first = Founder::start();
-    let (original, copied) = (first.directory("1"), first.directory("copy"));
+    let original = first.directory("1");
+    let copied = first.directory("copy");
     stop(first.node.take().unwrap());
     copy(&original, &copied);
     let node = Running::start(&original);

@@ -203,7 +203,8 @@ fn an_operators_configuration_is_kept_by_init() {
 #[test]
 fn init_invites_the_first_owner() {
     let home = tempfile::tempdir().unwrap();
-    let (path, here) = (home.path().to_str().unwrap(), "127.0.0.1:0");
+    let path = home.path().to_str().unwrap();
+    let here = "127.0.0.1:0";
     let in_public = |arguments: &[&str]| {
         let mut command = command(arguments);
         command.env("SHOPNODE_HTTP__PUBLIC_URL", "https://shop.example");
@@ -240,7 +241,8 @@ fn the_seal_key_may_be_a_credential_of_the_service() {
     let home = tempfile::tempdir().unwrap();
     init(home.path());
     let credentials = tempfile::tempdir().unwrap();
-    let (key, credential) = (home.path().join("secrets/seal.key"), credentials.path().join("seal"));
+    let key = home.path().join("secrets/seal.key");
+    let credential = credentials.path().join("seal");
     std::fs::copy(&key, &credential).unwrap();
     std::fs::remove_file(&key).unwrap();
     let run = || {

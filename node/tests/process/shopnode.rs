@@ -32,7 +32,8 @@ pub fn command(arguments: &[&str]) -> Command {
 /// Runs to the end, which has to come.
 pub fn output(mut command: Command) -> Ended {
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let (pid, (tell, told)) = (child.id(), channel());
+    let pid = child.id();
+    let (tell, told) = channel();
     std::thread::spawn(move || tell.send(child.wait_with_output()));
     let done = told.recv_timeout(2 * LIMIT).unwrap_or_else(|_| {
         send(pid, libc::SIGKILL);

@@ -50,14 +50,17 @@ impl Shop {
         let body = json!({"name": "Loyalty card", "scopes": ALL.split(' ').collect::<Vec<_>>(), "app": app});
         let made = harness.admin("POST /admin/v1/clients", &[], &body.to_string()).await.expect(201);
         let text = |name: &str| made[name].as_str().unwrap_or_default().to_owned();
-        let (client, secret) = (text("client_id"), text("client_secret"));
+        let client = text("client_id");
+        let secret = text("client_secret");
         Self { client, secret, harness, customer: None, cookie: String::new() }
     }
 
     /// Signs the customer in to the browser, which gets a new session.
     fn sign_in(&mut self) {
         let email = Private("ada@example.com".to_owned());
-        let (address, device, tag) = ([1; 32], [2; 16], [3; 32]);
+        let address = [1; 32];
+        let device = [2; 16];
+        let tag = [3; 32];
         self.harness.run(RequestSignInCode { address, device, is_known: true, tag, mail: vec![4] });
         let signed_in = SignIn { address, device, tag, email, user_agent: Private("Browser".into()) };
         let Outcome::User(user::Outcome::SignedIn { customer, session }) = self.harness.run(signed_in) else {
@@ -84,7 +87,8 @@ impl Shop {
     }
 
     fn request(&self, more: &str) -> String {
-        let (client, uri) = (&self.client, encoded(CALLBACK));
+        let client = &self.client;
+        let uri = encoded(CALLBACK);
         format!("client_id={client}&redirect_uri={uri}&response_type=code&state=s%201{more}")
     }
 
@@ -118,7 +122,9 @@ impl Shop {
     /// Signs a new manager in to the browser.
     fn join(&mut self) -> StaffId {
         let personal = Private(staff::Personal { email: "eve@example.com".into(), name: None });
-        let (by, role, secret_sha256) = (Scopes::EVERY, "manager".into(), [1; 32]);
+        let by = Scopes::EVERY;
+        let role = "manager".into();
+        let secret_sha256 = [1; 32];
         self.harness.run(InviteMember { by, personal, role, secret_sha256, mail: None });
         let joined = self.harness.run(AcceptInvitation {
             secret_sha256,
@@ -187,7 +193,8 @@ async fn a_whole_sign_in() {
     }
 
     // The parameters in another order, and the secret in the form.
-    let (client, secret) = (&shop.client, &shop.secret);
+    let client = &shop.client;
+    let secret = &shop.secret;
     let line = format!(
         "GET /oauth/authorize?scope=email%20openid&response_type=code&redirect_uri={}&client_id={client}",
         encoded(CALLBACK)
@@ -382,7 +389,8 @@ async fn refresh_tokens_rotate_and_are_one_app_s() {
 
     let other = json!({"name": "other", "scopes": ["openid"], "app": {"redirect_uris": []}}).to_string();
     let other = shop.harness.admin("POST /admin/v1/clients", &[], &other).await.expect(201);
-    let (id, secret) = (other["client_id"].as_str().unwrap(), other["client_secret"].as_str().unwrap());
+    let id = other["client_id"].as_str().unwrap();
+    let secret = other["client_secret"].as_str().unwrap();
     let form = format!("{}&client_id={id}&client_secret={secret}", refresh(&narrow));
     let fields = ["content-type: application/x-www-form-urlencoded"];
     assert_eq!(error(shop.harness.call("POST /oauth/token", &fields, &form).await), "invalid_grant");
@@ -421,7 +429,8 @@ async fn an_app_signs_the_person_out_and_sends_the_browser_only_where_it_may() {
     shop.sign_in();
     let tokens = shop.tokens("&scope=openid").await;
     let hint = tokens["id_token"].as_str().unwrap().to_owned();
-    let (bye, evil) = (encoded(BYE), encoded("https://evil.example/"));
+    let bye = encoded(BYE);
+    let evil = encoded("https://evil.example/");
     let modified = hint.replace(&hint[hint.len() - 10..], "AAAAAAAAAA");
     for wrong in [
         format!("id_token_hint={hint}&post_logout_redirect_uri={evil}"),
@@ -531,7 +540,9 @@ async fn an_app_ends_its_tokens_and_asks_whether_they_are_good() {
     let mut shop = Shop::new().await;
     shop.sign_in();
     let ask = async |shop: &Shop, path: &str, token: &Value| {
-        let (client, secret, token) = (&shop.client, &shop.secret, token.as_str().unwrap());
+        let client = &shop.client;
+        let secret = &shop.secret;
+        let token = token.as_str().unwrap();
         let form = format!("token={token}&client_id={client}&client_secret={secret}");
         let fields = ["content-type: application/x-www-form-urlencoded"];
         shop.harness.call(&format!("POST {path}"), &fields, &form).await.expect(200)
@@ -556,12 +567,14 @@ async fn an_app_ends_its_tokens_and_asks_whether_they_are_good() {
 #[tokio::test]
 async fn a_device_waits_until_the_person_lets_it_in() {
     let mut shop = Shop::new().await;
-    let (client, secret) = (shop.client.clone(), shop.secret.clone());
+    let client = shop.client.clone();
+    let secret = shop.secret.clone();
     let credentials = format!("client_id={client}&client_secret={secret}");
     let fields = ["content-type: application/x-www-form-urlencoded"];
     let begin = format!("{credentials}&scope=openid%20offline_access");
     let begun = shop.harness.call("POST /oauth/device_authorization", &fields, &begin).await.expect(200);
-    let (device, code) = (begun["device_code"].as_str().unwrap(), begun["user_code"].as_str().unwrap());
+    let device = begun["device_code"].as_str().unwrap();
+    let code = begun["user_code"].as_str().unwrap();
     let poll = format!(
         "grant_type={}&device_code={device}",
         encoded("urn:ietf:params:oauth:grant-type:device_code")
@@ -605,7 +618,8 @@ async fn staff_let_a_device_or_shopctl_in_only_shortly_after_they_have_signed_in
         let to = answer.header("location");
         assert!(to.starts_with("/console/login?next=%2Fdevice") && to.ends_with("&again=1"), "{to}");
     }
-    let (uri, challenge) = (encoded("http://127.0.0.1:4000/callback"), "A".repeat(43));
+    let uri = encoded("http://127.0.0.1:4000/callback");
+    let challenge = "A".repeat(43);
     let by_browser = shop
         .browse(&format!(
             "GET /oauth/authorize?{begin}&redirect_uri={uri}&response_type=code&code_challenge={challenge}&code_challenge_method=S256"
@@ -619,7 +633,8 @@ async fn a_client_s_own_token_cannot_be_revoked_alone() {
     let shop = Shop::new().await;
     let body = json!({"name": "partner", "scopes": ["orders:read"]}).to_string();
     let made = shop.harness.admin("POST /admin/v1/clients", &[], &body).await.expect(201);
-    let (id, secret) = (made["client_id"].as_str().unwrap(), made["client_secret"].as_str().unwrap());
+    let id = made["client_id"].as_str().unwrap();
+    let secret = made["client_secret"].as_str().unwrap();
     let credentials = format!("client_id={id}&client_secret={secret}");
     let fields = ["content-type: application/x-www-form-urlencoded"];
     let form = format!("grant_type=client_credentials&{credentials}");
@@ -716,8 +731,10 @@ async fn shopctl_is_an_app_of_staff_in_every_shop() {
 #[tokio::test]
 async fn a_token_of_shopctl_does_what_the_member_s_role_allows_now() {
     let mut shop = Shop::new().await;
-    let (member, by) = (shop.join(), Scopes::EVERY);
-    let (uri, verifier) = (encoded("http://127.0.0.1:4000/callback"), "b".repeat(43));
+    let member = shop.join();
+    let by = Scopes::EVERY;
+    let uri = encoded("http://127.0.0.1:4000/callback");
+    let verifier = "b".repeat(43);
     let challenge = URL_SAFE_NO_PAD.encode(Sha256::digest(&verifier));
     let answered = shop
         .browse(&format!(
@@ -753,7 +770,8 @@ async fn a_token_of_shopctl_does_what_the_member_s_role_allows_now() {
     assert_eq!(get("/admin/v1/orders").await, 401);
 
     // A node that is behind would still send this.
-    let (app, command) = (&shop.harness.app, shop::audit::SetRetention { days: 100 });
+    let app = &shop.harness.app;
+    let command = shop::audit::SetRetention { days: 100 };
     let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
     let late =
         app.submit_as(shop::Actor::Staff(member), app.fresh_request().unwrap(), command, deadline).await;
@@ -833,7 +851,8 @@ async fn staff_ask_about_every_token_and_partners_about_their_own() {
         let body = json!({"name": "other", "scopes": [scope]}).to_string();
         shop.harness.admin("POST /admin/v1/clients", &[], &body).await.expect(201)
     };
-    let (staff, partner) = (register("*").await, register("orders:read").await);
+    let staff = register("*").await;
+    let partner = register("orders:read").await;
     let is_active = async |client: &Value, name: &str| {
         let text = |name: &str| client[name].as_str().unwrap();
         let token = tokens[name].as_str().unwrap();
@@ -923,7 +942,9 @@ async fn an_idempotency_key_does_not_hide_a_copied_refresh_token() {
     let mut shop = Shop::new().await;
     shop.sign_in();
     let refresh = async |tokens: &Value, key: &str| {
-        let (token, client, secret) = (tokens["refresh_token"].as_str().unwrap(), &shop.client, &shop.secret);
+        let token = tokens["refresh_token"].as_str().unwrap();
+        let client = &shop.client;
+        let secret = &shop.secret;
         let form = format!(
             "grant_type=refresh_token&refresh_token={token}&client_id={client}&client_secret={secret}"
         );

@@ -29,7 +29,8 @@ async fn a_change_is_listed_with_its_actor_and_address() {
     let line = "PATCH /admin/v1/categories/tea";
     harness.admin(line, &["if-match: *"], &body).await.expect(200);
     let list = get(&harness, "").await;
-    let (newest, first) = (&list["data"][0], &list["data"][1]);
+    let newest = &list["data"][0];
+    let first = &list["data"][1];
     assert_eq!(newest["command"], "catalog.update_category");
     assert_eq!(newest["actor"], Harness::key_id(&harness.admin).to_string());
     assert_eq!((&newest["actor_name"], &newest["address"]), (&json!("test"), &json!("0.0.0.0")));

@@ -51,7 +51,8 @@ async fn a_backup_is_made_listed_and_verified() {
     let again = harness.admin("POST /admin/v1/backups", &key, "").await.expect(202);
     assert_eq!(again, accepted);
     let list = harness.admin("GET /admin/v1/backups", &[], "").await.expect(200);
-    let (backup, data) = (&list["data"][0], list["data"].as_array().unwrap());
+    let backup = &list["data"][0];
+    let data = list["data"].as_array().unwrap();
     assert_eq!(data.len(), 1, "repeated once, made once");
     let name = backup["name"].as_str().unwrap();
     assert!(job["detail"].as_str().unwrap().contains(name));
@@ -103,7 +104,8 @@ async fn a_backup_that_fails_before_it_begins_is_a_finding() {
     harness.admin("POST /admin/v1/backups/nothing/verify", &[], "").await;
     assert_eq!(findings(&harness).await, serde_json::json!([]));
 
-    let (file, away) = (home.path().join("passphrase"), home.path().join("away"));
+    let file = home.path().join("passphrase");
+    let away = home.path().join("away");
     std::fs::rename(&file, &away).unwrap();
     let key = ["idempotency-key: nightly"];
     let refused = harness.admin("POST /admin/v1/backups", &key, "").await;

@@ -73,11 +73,15 @@ async fn nobody_sees_an_old_price_after_its_change_was_answered() {
     const CHANGES: u64 = 200;
     let harness = Arc::new(Harness::new());
     let path = sell(&harness, 1).await;
-    let (least, is_over) = (Arc::new(AtomicU64::new(1)), Arc::new(AtomicBool::new(false)));
+    let least = Arc::new(AtomicU64::new(1));
+    let is_over = Arc::new(AtomicBool::new(false));
     let read = |number: usize| {
-        let (harness, least, is_over) = (harness.clone(), least.clone(), is_over.clone());
+        let harness = harness.clone();
+        let least = least.clone();
+        let is_over = is_over.clone();
         async move {
-            let (mut hits, mut line) = (0, [TEA, LIST].into_iter().cycle().skip(number));
+            let mut hits = 0;
+            let mut line = [TEA, LIST].into_iter().cycle().skip(number);
             while !is_over.load(Ordering::Acquire) {
                 let least = least.load(Ordering::Acquire);
                 let answer = harness.call(line.next().unwrap(), &[], "").await;

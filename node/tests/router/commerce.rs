@@ -419,7 +419,8 @@ async fn what_waits_is_counted_in_the_state() {
     let harness = selling().await;
     harness.core.active_version.store(shop::VERSIONS.most, std::sync::atomic::Ordering::Relaxed);
     let count = || {
-        let (mut backlog, mut part) = (Backlog::default(), Some(Part::FIRST));
+        let mut backlog = Backlog::default();
+        let mut part = Some(Part::FIRST);
         while let Some(next) = part {
             let view = harness.core.store().view().in_scope(STORE);
             part =
@@ -563,7 +564,8 @@ async fn a_job_that_a_stop_has_interrupted_is_ended_at_the_next_start() {
         assert_eq!(job["status"], "failed");
         assert!(job["detail"].as_str().unwrap().contains(advice), "{job}");
     };
-    let (mine, another_s) = (of_node(1, false), of_node(2, true));
+    let mine = of_node(1, false);
+    let another_s = of_node(2, true);
     ended(mine, "upload the file again").await;
     let job = harness.admin(&format!("GET /admin/v1/jobs/{another_s}"), &[], "").await.expect(200);
     assert_eq!(job["status"], "running");
@@ -594,7 +596,8 @@ async fn a_customer_s_export_has_all_orders_page_by_page_and_is_for_staff() {
     let path = format!("/admin/v1/customers/{}/export", made["id"].as_str().unwrap());
     assert_eq!(harness.call(&format!("GET {path}"), &[&client], "").await.status, 403);
     for limit in [1, 2, 3, 100] {
-        let (mut numbers, mut cursor) = (Vec::new(), String::new());
+        let mut numbers = Vec::new();
+        let mut cursor = String::new();
         loop {
             let page = harness.admin(&format!("GET {path}?limit={limit}{cursor}"), &[], "").await.expect(200);
             assert_eq!(page["customer"]["email"], "ada@example.com");

@@ -59,7 +59,8 @@ impl HostedPayments for Wallet {
     fn create_session<'a>(&'a self, request: &'a CreateSession) -> Call<'a, ObservedSession> {
         assert!(request.email.is_none(), "it may not see personal data");
         let mut books = self.books();
-        let (id, attempt) = (books.payments.len().to_string(), Some(request.attempt_id.clone()));
+        let id = books.payments.len().to_string();
+        let attempt = Some(request.attempt_id.clone());
         let payment = Observed::new(id, attempt, PaymentStatus::Authorized, request.amount);
         books.payments.push(payment.clone().with_refunds(Vec::new()));
         if books.is_silent {
@@ -86,7 +87,8 @@ impl HostedPayments for Wallet {
         let mut books = self.books();
         books.captures += 1;
         let payment = books.payment(&request.provider_id);
-        (payment.status, payment.captured_minor) = (PaymentStatus::Captured, payment.amount.amount);
+        payment.status = PaymentStatus::Captured;
+        payment.captured_minor = payment.amount.amount;
         lost()
     }
 
@@ -94,7 +96,8 @@ impl HostedPayments for Wallet {
         let mut books = self.books();
         if !std::mem::take(&mut books.drops_refund) {
             let refunds = &mut books.payment(&request.provider_id).refunds;
-            let (id, ours) = (refunds.len().to_string(), Some(request.refund_id.clone()));
+            let id = refunds.len().to_string();
+            let ours = Some(request.refund_id.clone());
             refunds.push(ObservedRefund::new(id, ours, RefundStatus::Succeeded, request.amount));
         }
         lost()
@@ -291,7 +294,8 @@ async fn an_open_order_gets_the_refund_that_a_restore_has_lost() {
     let moment = node.order(id).created_at;
     node.run(shop::restore::RecordRestore { moment, report: String::new() }.into()).await;
     node.stop().await;
-    let (ours, amount) = (shop::ids::RefundId::of(id, 1).to_string(), shop::Money::new(50, Currency::EUR));
+    let ours = shop::ids::RefundId::of(id, 1).to_string();
+    let amount = shop::Money::new(50, Currency::EUR);
     let refund = ObservedRefund::new("lost".into(), Some(ours), RefundStatus::Succeeded, amount);
     node.wallet.books().payment("0").refunds.push(refund);
 

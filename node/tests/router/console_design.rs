@@ -41,8 +41,8 @@ async fn sections_and_blocks_are_arranged_in_a_draft_and_then_published() {
     let harness = shop(false);
     let (mut browser, _) = owner(&harness, "ada@example.com").await;
     api(&harness, "PUT /admin/v1/pages/2027", json!({"title": "Plans"})).await;
-    let (before, mut page) =
-        (design(&harness, "").await, browser.open("/console/theme?page=/pages/2027").await);
+    let before = design(&harness, "").await;
+    let mut page = browser.open("/console/theme?page=/pages/2027").await;
     for (action, typed) in [
         ("add:questions", None),
         ("arrange:1-0:new", Some(("pages/2027/1/blocks/0/question", "A?"))),
@@ -75,8 +75,8 @@ async fn sections_and_blocks_are_arranged_in_a_draft_and_then_published() {
 async fn refused_input_is_kept_and_marked_at_its_field() {
     let harness = shop(false);
     let (mut browser, _) = owner(&harness, "ada@example.com").await;
-    let (page, typed) =
-        (browser.open(EDITOR).await, [(TITLE, "Kept"), ("home/0/settings/link/url", "nowhere")]);
+    let page = browser.open(EDITOR).await;
+    let typed = [(TITLE, "Kept"), ("home/0/settings/link/url", "nowhere")];
     let refused = press(&mut browser, &page, "arrange:0:1", &typed).await;
     for part in ["value=\"Kept\"", "value=\"nowhere\"", "home/0/settings/link/url\" aria-invalid"] {
         assert!(refused.text.replace("&#x2f;", "/").contains(part), "{part}: {}", refused.text);
@@ -93,9 +93,10 @@ async fn refused_input_is_kept_and_marked_at_its_field() {
 async fn a_colleagues_change_is_neither_overwritten_nor_published_unseen() {
     let harness = shop(false);
     let (mut browser, _) = owner(&harness, "ada@example.com").await;
-    let (first, second) = (browser.open(EDITOR).await, browser.open(EDITOR).await);
-    let (before, theirs) =
-        (design(&harness, "").await, json!({"settings": {"corners": 3}, "home": [{"kind": "text"}]}));
+    let first = browser.open(EDITOR).await;
+    let second = browser.open(EDITOR).await;
+    let before = design(&harness, "").await;
+    let theirs = json!({"settings": {"corners": 3}, "home": [{"kind": "text"}]});
     api(&harness, "PATCH /admin/v1/design/draft", theirs).await;
 
     let stale = press(&mut browser, &first, "publish", &[("settings/accent", "#112233")]).await;

@@ -143,7 +143,8 @@ async fn a_product_is_saved_with_its_image_after_the_session_has_ended() {
         ("\"images\"; filename=\"a.gif\"", "GIF89a\u{1}\0\u{2}\0\0\0\0;"),
     ]
     .map(|(name, value)| format!("--b\r\nContent-Disposition: form-data; name={name}\r\n\r\n{value}\r\n"));
-    let (line, body) = (format!("POST {product}"), parts.concat() + "--b--\r\n");
+    let line = format!("POST {product}");
+    let body = parts.concat() + "--b--\r\n";
     let fields =
         ["accept: text/html", "content-type: multipart/form-data; boundary=b", "sec-fetch-site: same-origin"];
     let form = held(&browser.request(&line, &fields[1..], &body).await);
@@ -244,7 +245,8 @@ async fn a_held_form_names_its_page_and_says_when_it_has_expired() {
     let asked = browser.request("POST /console/account/password", &fields, "password=x").await;
     assert!(asked.text.replace("&#x2f;", "/").contains(">/console/account</a>"), "{}", asked.text);
     // The same form, sent in the 1990s.
-    let (seal, place) = (&harness.app.keys.seal, "staff/held-form");
+    let seal = &harness.app.keys.seal;
+    let place = "staff/held-form";
     let plain = seal.open(place, &URL_SAFE_NO_PAD.decode(held(&asked)).unwrap()).unwrap();
     let mut old = String::from_utf8_lossy(&plain).into_owned();
     let at = old.find("\"since_ms\":").unwrap() + "\"since_ms\":".len();

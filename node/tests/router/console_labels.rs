@@ -95,7 +95,8 @@ fn print_link(page: &str) -> String {
 /// Returns the numbers of the orders whose labels a PDF has, in its sequence.
 fn printed(fake: &Handle, response: &TestResponse) -> String {
     assert_eq!(response.header("content-type"), "application/pdf", "{}", response.text);
-    let (file, parcels) = (String::from_utf8_lossy(&response.bytes), fake.parcels());
+    let file = String::from_utf8_lossy(&response.bytes);
+    let parcels = fake.parcels();
     let bought = parcels.iter().filter(|it| it.is_bought());
     let mut found = Vec::from_iter(
         bought.filter_map(|it| file.find(&it.tracking_number()).zip(it.request["order_number"].as_str())),

@@ -16,7 +16,8 @@ fn with_events(events: usize) -> Harness {
     let harness = Harness::new();
     harness.run(CreateTopic { name: "acme".into(), partitions: 4, retention_days: None });
     for number in 0..events {
-        let (topic, kind) = ("acme".to_owned(), "acme.seen.v1".to_owned());
+        let topic = "acme".to_owned();
+        let kind = "acme.seen.v1".to_owned();
         harness.run(PublishEvent { topic, kind, key: format!("p-{number}"), data: "1".into() });
     }
     harness
@@ -39,9 +40,11 @@ async fn commit(harness: &Harness, epoch: &Value, positions: &[Value]) -> TestRe
 
 /// Reads all events of a member's assignment in pages of two. Returns their numbers and the positions to commit.
 async fn read(harness: &Harness, assignment: &Value) -> (BTreeSet<u64>, Vec<Value>) {
-    let (mut seen, mut positions) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut positions = Vec::new();
     for part in assignment["partitions"].as_array().unwrap() {
-        let (partition, mut after) = (&part["partition"], part["seq"].clone());
+        let partition = &part["partition"];
+        let mut after = part["seq"].clone();
         loop {
             let line =
                 format!("GET /admin/v1/topics/acme/events?partition={partition}&after={after}&limit=2");
@@ -70,7 +73,8 @@ async fn two_share_the_partitions_and_one_takes_over_from_what_was_committed() {
     let of_a = heartbeat(&harness, "a").await.expect(200);
     let of_b = heartbeat(&harness, "b").await.expect(200);
     assert_eq!((&of_a["epoch"], &of_b["epoch"]), (&json!(2), &json!(2)));
-    let ((seen_a, done_a), (seen_b, done_b)) = (read(&harness, &of_a).await, read(&harness, &of_b).await);
+    let (seen_a, done_a) = read(&harness, &of_a).await;
+    let (seen_b, done_b) = read(&harness, &of_b).await;
     assert!(seen_a.is_disjoint(&seen_b) && !seen_a.is_empty() && !seen_b.is_empty());
     assert_eq!(seen_a.len() + seen_b.len(), 40);
     assert_eq!(commit(&harness, &json!(1), &done_a).await.verdict(), (409, "stale_epoch".into()));
@@ -103,7 +107,8 @@ async fn a_repeated_join_is_one_epoch_and_one_without_a_key_another() {
         harness.admin("POST /admin/v1/groups/erp/members", fields, r#"{"member": "a"}"#).await
     };
     let key = "idempotency-key: once";
-    let (first, second) = (join(&[key]).await, join(&[key]).await);
+    let first = join(&[key]).await;
+    let second = join(&[key]).await;
     assert_eq!((first.text, first.status), (second.text.clone(), second.status));
     assert_eq!(second.header("idempotent-replayed"), "true");
     assert_eq!(join(&[]).await.expect(201)["epoch"], 2);

@@ -206,10 +206,8 @@ async fn a_client_with_every_scope_is_staff_and_erases_whom_another_has_made() {
 #[tokio::test]
 async fn one_client_s_customer_is_not_there_for_another() {
     let harness = Harness::new();
-    let (one, other) = (
-        harness.client("customers:read customers:write").1,
-        harness.client("customers:read customers:write").1,
-    );
+    let one = harness.client("customers:read customers:write").1;
+    let other = harness.client("customers:read customers:write").1;
     let [one, other] = [one, other].map(|key| format!("authorization: Bearer {key}"));
     let body = r#"{"email": "ada@example.com", "name": "Ada"}"#;
     let made = harness.call("POST /store/v1/customers", &[&one], body).await.expect(201);

@@ -188,7 +188,8 @@ async fn no_call_goes_to_an_unlisted_network_through_a_redirect_or_from_a_rehear
 async fn old_secrets_work_until_the_overlap_ends() {
     let shop = Shop::connected().await;
     assert_eq!(shop.call_back(SECRET, 3_600_000).await, 400);
-    let (first, mut old) = (SECRET.to_owned(), SECRET.to_owned());
+    let first = SECRET.to_owned();
+    let mut old = SECRET.to_owned();
     for (overlap_seconds, old_works) in [(3_600, true), (3_600, true), (0, false)] {
         let rotated = shop.send(ROTATE, json!({"overlap_seconds": overlap_seconds})).await.expect(200);
         let new = rotated["secret"].as_str().unwrap().to_owned();
@@ -264,7 +265,8 @@ async fn an_invalid_response_is_unknown_and_names_its_field() {
 #[tokio::test]
 async fn a_callback_finds_a_lost_payment() {
     let shop = Shop::connected().await;
-    let (client, session) = (shop.client(), session());
+    let client = shop.client();
+    let session = session();
     let provider_id = client.create_session(&session).await.unwrap().session_id;
     assert!(shop.acme.fake().pay(&provider_id));
     // The shop has no such order, as after a restore.
@@ -300,7 +302,8 @@ async fn calls_without_a_response_are_limited_and_pause_only_their_own_kind() {
 #[tokio::test]
 async fn a_rush_of_checkouts_is_not_denied_advice() {
     let shop = Shop::connected().await;
-    let (client, request) = (shop.client(), Advise::example().unwrap());
+    let client = shop.client();
+    let request = Advise::example().unwrap();
     shop.acme.fake().delay = Duration::from_secs(3_600);
     tokio::time::pause();
     let results = futures::future::join_all((0..60).map(|_| client.call(&request, None))).await;

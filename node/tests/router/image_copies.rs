@@ -67,7 +67,8 @@ fn noise() -> Vec<u8> {
 
 #[tokio::test]
 async fn an_import_copies_images_and_loses_no_edit() {
-    let (harness, downloading) = (shop(&["127.0.0.1"]), Arc::new(Barrier::new(2)));
+    let harness = shop(&["127.0.0.1"]);
+    let downloading = Arc::new(Barrier::new(2));
     let held = Arc::clone(&downloading);
     let slow = move || async move {
         held.wait().await;

@@ -95,7 +95,8 @@ async fn only_images_are_taken_from_those_who_may() {
 async fn a_product_names_images_that_are_there() {
     let harness = Harness::new();
     let view = harness.admin(UPLOAD, &[IS_GIF], GIF).await.expect(201);
-    let (url, missing) = (view["url"].as_str().unwrap(), format!("/store/v1/images/{}", "0".repeat(64)));
+    let url = view["url"].as_str().unwrap();
+    let missing = format!("/store/v1/images/{}", "0".repeat(64));
     let product = |images: &[&str]| {
         json!({"title": "Tea", "slug": "tea", "variants": [{"sku": "TEA-1"}], "images": images}).to_string()
     };
@@ -118,7 +119,8 @@ async fn a_product_names_images_that_are_there() {
 async fn an_import_refuses_products_whose_images_are_not_there() {
     let harness = Harness::new();
     let view = harness.admin(UPLOAD, &[IS_GIF], GIF).await.expect(201);
-    let (url, missing) = (view["url"].as_str().unwrap(), format!("/store/v1/images/{}", "0".repeat(64)));
+    let url = view["url"].as_str().unwrap();
+    let missing = format!("/store/v1/images/{}", "0".repeat(64));
     let csv = format!(
         "Handle,Title,Variant SKU,Variant Price,Image Src\ntea,Tea,TEA-1,9.99,{url}\n\
          coffee,Coffee,COF-1,9.99,https://x.example/1.jpg\ncoffee,,,,{missing}\nmate,Mate,MAT-1,9.99,\n"

@@ -45,8 +45,8 @@ async fn a_small_workbook_that_would_take_much_memory_is_refused() {
             r#"<Relationships><Relationship Id="a" Type="/relationships/{kind}" Target="{target}"/></Relationships>"#
         )
     };
-    let (root, links) =
-        (relationship("officeDocument", "xl/workbook.xml"), relationship("worksheet", "a.xml"));
+    let root = relationship("officeDocument", "xl/workbook.xml");
+    let links = relationship("worksheet", "a.xml");
     for (strings, sheets, depth, is_refused) in
         [(1, 1, 1, false), (2_100_000, 1, 1, true), (1, 3_000, 1, true), (1, 1, 20_000, true)]
     {

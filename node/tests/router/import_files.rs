@@ -121,19 +121,22 @@ async fn an_inventory_export_sets_stock_and_nothing_else() {
 #[tokio::test]
 async fn a_repeated_sku_is_made_unique_the_same_way_each_time() {
     let harness = selling().await;
-    let (small, medium, cap) =
-        ("top,Top,Size,S,TOP,10\n", "top,Top,Size,M,TOP,10\n", "cap,Cap,Size,S,TOP,5\n");
+    let small = "top,Top,Size,S,TOP,10\n";
+    let medium = "top,Top,Size,M,TOP,10\n";
+    let cap = "cap,Cap,Size,S,TOP,5\n";
     let job = import(&harness, [VARIANTS, small, medium, cap].concat()).await;
     warns(&job, 3, "SKU TOP");
     warns(&job, 4, "SKU TOP");
-    let (top, other) = (titled(&harness, "Top").await, titled(&harness, "Cap").await);
+    let top = titled(&harness, "Top").await;
+    let other = titled(&harness, "Cap").await;
     let first = [skus(&top), skus(&other)].concat();
     assert!(first[0] == "TOP" && first[1].starts_with("TOP-") && first[2].starts_with("TOP-"), "{first:?}");
 
     // Neither another order, nor a new row above, nor a part of the file moves a SKU and its stock.
     import(&harness, [VARIANTS, "hat,Hat,Size,S,TOP,5\n", cap, medium, small].concat()).await;
     import(&harness, [VARIANTS, cap].concat()).await;
-    let (top, other) = (titled(&harness, "Top").await, titled(&harness, "Cap").await);
+    let top = titled(&harness, "Top").await;
+    let other = titled(&harness, "Cap").await;
     assert_eq!([skus(&top), skus(&other)].concat(), [first[1], first[0], first[2]]);
     import(&harness, "Handle,Option1 Value,SKU,On hand\ntop,M,TOP,6\ntop,S,TOP,5\n").await;
     assert_eq!((stock(&harness, first[0]).await, stock(&harness, first[1]).await), (vec![5], vec![6]));
@@ -143,7 +146,8 @@ async fn a_repeated_sku_is_made_unique_the_same_way_each_time() {
 async fn what_shopify_accepts_arrives_and_what_is_cut_is_a_warning() {
     let harness = selling().await;
     let tags = |count| (0..count).map(|number| format!("t{number}")).collect::<Vec<_>>().join(", ");
-    let (sku, text) = ("X".repeat(70), "<p>Grüner <b>Tee</b></p>".repeat(2_000));
+    let sku = "X".repeat(70);
+    let text = "<p>Grüner <b>Tee</b></p>".repeat(2_000);
     let file = format!(
         "Handle,Title,Tags,SKU,Price,Description,Type\n\
          a,Tags,\"{}\",A,1,,\nb,More tags,\"{}\",B,1,,\nc,Long SKU,,{sku}1,1,,\nd,Other SKU,,{sku}2,1,,\n\

@@ -85,7 +85,8 @@ async fn a_customer_with_only_a_phone_number_is_imported_and_managed() {
     import(&harness, &order, "orders", 3, [1, 0, 0, 0]).await;
     assert_eq!(get(&harness, "past-orders").await["data"][0]["customer_id"], nora["id"]);
 
-    let (list, own) = (page(&harness, "customers").await, page(&harness, &path).await);
+    let list = page(&harness, "customers").await;
+    let own = page(&harness, &path).await;
     assert!(list.contains("4930901820") && !list.contains("Erased customer"), "{list}");
     assert!(own.contains("Erase personal data") && !own.contains("mailto:"), "{own}");
     assert!(page(&harness, &format!("{path}/export")).await.contains("Mug"));

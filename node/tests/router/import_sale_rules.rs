@@ -59,7 +59,8 @@ const ALL: [(&str, &str); 9] = [
 
 #[tokio::test]
 async fn rules_are_read_as_typed_and_move_to_another_shop() {
-    let (shop, other) = (in_berlin().await, in_berlin().await);
+    let shop = in_berlin().await;
+    let other = in_berlin().await;
     assert_eq!(import(&shop, &ALL).await, [""; 0]);
     let (product, variant) = bowl(&shop).await;
     assert_eq!(
@@ -71,7 +72,8 @@ async fn rules_are_read_as_typed_and_move_to_another_shop() {
         ]),
         json!([2400, "2099-07-05T08:00:00.000Z", "2099-08-01", ["guide"]])
     );
-    let (general, trade) = (&variant["quantity_rules"][0], &variant["quantity_rules"][1]);
+    let general = &variant["quantity_rules"][0];
+    let trade = &variant["quantity_rules"][1];
     assert_eq!([&general["min_quantity"], &general["max_quantity"], &general["step"]], [12, 1200, 6]);
     assert_eq!([&trade["group"], &product["line_fields"][0]["label"]], ["trade", "Name"]);
 

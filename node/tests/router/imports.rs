@@ -196,7 +196,8 @@ async fn a_job_that_is_not_applied_yet_is_ended_after_a_start() {
 /// The request that created the job got no response from the cluster, so it started no work.
 #[tokio::test]
 async fn a_job_that_nobody_works_on_is_ended() {
-    let (harness, mut abandoned) = (selling().await, AbandonedJobs::default());
+    let harness = selling().await;
+    let mut abandoned = AbandonedJobs::default();
     let slot = harness.app.jobs.begin_import().await.unwrap();
     let request = format!("GET /admin/v1/jobs/{}", begun(&harness, false));
     let mut status = async || {
@@ -228,7 +229,8 @@ pub fn add_two_nodes(harness: &Harness) {
 #[tokio::test]
 async fn the_job_of_a_removed_node_is_ended() {
     use shop::cluster::{SetNodeStanding, Standing};
-    let (harness, mut abandoned) = (selling().await, AbandonedJobs::default());
+    let harness = selling().await;
+    let mut abandoned = AbandonedJobs::default();
     add_two_nodes(&harness);
     harness.run(CreateJob { kind: JobKind::Backup, node: 2, dry_run: false, total: 0 });
     let mut status = async || {

@@ -23,7 +23,8 @@ fn strict() -> Harness {
     Harness::with(|config| {
         config.rate_limit.enabled = true;
         for class in [&mut config.rate_limit.read, &mut config.rate_limit.auth] {
-            (class.per_minute, class.burst) = (1, 2);
+            class.per_minute = 1;
+            class.burst = 2;
         }
         config.http.trusted_proxies = vec!["10.0.0.0/8".parse().unwrap()];
     })
@@ -118,9 +119,12 @@ async fn a_key_that_nobody_knows_is_paid_for_before_it_is_waited_for() {
 async fn a_client_has_a_limit_of_all_and_of_a_class() {
     let harness = Harness::with(|config| {
         config.rate_limit.enabled = true;
-        let (all, reads) = (&mut config.rate_limit.client, &mut config.rate_limit.client_read);
-        (all.per_minute, all.burst) = (1, 4);
-        (reads.per_minute, reads.burst) = (1, 2);
+        let all = &mut config.rate_limit.client;
+        let reads = &mut config.rate_limit.client_read;
+        all.per_minute = 1;
+        all.burst = 4;
+        reads.per_minute = 1;
+        reads.burst = 2;
     });
     let body = r#"{"name": "till", "scopes": ["catalog:read", "orders:place"]}"#;
     let made = harness.admin("POST /admin/v1/clients", &[], body).await.expect(201);
@@ -163,7 +167,10 @@ async fn a_request_is_answered_by_its_deadline() {
 
 #[tokio::test]
 async fn a_crowd_of_guests_is_counted_although_each_read_is_quick() {
-    let harness = Harness::with(|config| (config.rate_limit.enabled, config.cache.memory_mb) = (false, 0));
+    let harness = Harness::with(|config| {
+        config.rate_limit.enabled = false;
+        config.cache.memory_mb = 0;
+    });
     let harness = std::sync::Arc::new(harness);
     let mut crowd = tokio::task::JoinSet::new();
     for harness in std::iter::repeat_n(harness, 1_000) {

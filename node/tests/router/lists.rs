@@ -34,9 +34,10 @@ async fn a_search_returns_the_same_items_as_the_plain_list() {
         ("stock", "stock?q=tea&low=true"),
         ("customers", "customers?count=false"),
     ] {
-        let (plain, found) = (get(&harness, plain, 200).await, get(&harness, searched, 200).await);
-        let (mut expected, mut items) =
-            (plain["data"].as_array().unwrap().clone(), found["data"].as_array().unwrap().clone());
+        let plain = get(&harness, plain, 200).await;
+        let found = get(&harness, searched, 200).await;
+        let mut expected = plain["data"].as_array().unwrap().clone();
+        let mut items = found["data"].as_array().unwrap().clone();
         // Orders of the same millisecond may be in either order.
         expected.sort_by_key(Value::to_string);
         items.sort_by_key(Value::to_string);
@@ -91,7 +92,8 @@ async fn a_cursor_continues_only_its_own_list() {
     let harness = with_orders().await;
     let cursor =
         async |target: &str| get(&harness, target, 200).await["next_cursor"].as_str().unwrap().to_owned();
-    let (by_total, plain) = (cursor("orders?sort=total&limit=1").await, cursor("orders?limit=1").await);
+    let by_total = cursor("orders?sort=total&limit=1").await;
+    let plain = cursor("orders?limit=1").await;
     let next = get(&harness, &format!("orders?sort=total&cursor={by_total}"), 200).await;
     assert_eq!((&next["data"][0]["number"], &next["next_cursor"]), (&json!(1001), &Value::Null));
     for target in [

@@ -24,7 +24,9 @@ async fn a_video_larger_than_a_blob_is_served_in_any_range() {
     let harness = Harness::new();
     let file = Vec::from_iter(MP4.iter().copied().chain((0..MAX_BLOB_BYTES).map(|at| (at % 251) as u8)));
     let view = upload(&harness, "media", &file).await.expect(201);
-    let (url, piece, end) = (view["url"].as_str().unwrap(), 1 << 20, file.len());
+    let url = view["url"].as_str().unwrap();
+    let piece = 1 << 20;
+    let end = file.len();
     for range in [0..2, piece - 3..2 * piece + 5, piece..2 * piece, end - 7..end, 0..end] {
         let bytes = format!("{}-{}", range.start, range.end - 1);
         let request =

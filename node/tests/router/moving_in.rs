@@ -71,8 +71,8 @@ async fn past_orders_count_in_reports_and_histories_and_change_nothing_else() {
     )
     .await;
     import(&harness, CUSTOMERS, "customers", 1).await;
-    let (stock, seq) =
-        (get(&harness, "stock").await, get(&harness, "events?limit=100").await["next_after"].take());
+    let stock = get(&harness, "stock").await;
+    let seq = get(&harness, "events?limit=100").await["next_after"].take();
     let (job, counts) = import(&harness, ORDERS, "orders", 2).await;
     assert_eq!((counts, &job["errors"][0]["column"]), ([3, 0, 0, 1], &json!("Created at")), "{job:#}");
     assert_eq!(import(&harness, ORDERS, "orders", 3).await.1, [0, 0, 3, 1]);

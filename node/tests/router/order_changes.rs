@@ -35,8 +35,10 @@ async fn an_edit_does_what_its_preview_says_once() {
         harness.admin(&format!("POST {path}/edits/preview"), &[], &edit.to_string()).await.expect(200);
     assert_eq!((&preview["total"], &preview["due"]), (&eur(3_996), &eur(1_998)));
 
-    (edit["expected_total"], edit["if_revision"]) = (preview["total"].clone(), preview["revision"].clone());
-    let (line, body) = (format!("POST {path}/edits"), edit.to_string());
+    edit["expected_total"] = preview["total"].clone();
+    edit["if_revision"] = preview["revision"].clone();
+    let line = format!("POST {path}/edits");
+    let body = edit.to_string();
     for _ in 0..2 {
         let edited = harness.admin(&line, &["idempotency-key: edit"], &body).await.expect(200);
         assert_eq!(

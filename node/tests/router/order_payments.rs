@@ -44,7 +44,8 @@ impl Shop {
             config.publishable_key = Some("pk_test_1".to_owned());
             Stripe::new(config).unwrap()
         };
-        let (stripe, asked) = (adapter(), by_name(vec![std::sync::Arc::new(adapter())]));
+        let stripe = adapter();
+        let asked = by_name(vec![std::sync::Arc::new(adapter())]);
         let harness = Harness::with_payments(|_| {}, asked);
         harness.core.active_version.store(8, Ordering::Relaxed);
         let settings = Settings { store_name: "Tea & <b>more</b>".into(), ..Settings::default() };

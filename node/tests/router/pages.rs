@@ -155,7 +155,8 @@ async fn a_customer_signs_in_and_goes_on_to_the_page_that_was_asked_for() {
 #[tokio::test]
 async fn a_code_is_good_only_where_it_was_asked_for_and_leads_to_no_other_site() {
     let harness = harness_with(|_| {});
-    let (mut browser, mut other) = (Browser::new(&harness), Browser::new(&harness));
+    let mut browser = Browser::new(&harness);
+    let mut other = Browser::new(&harness);
     browser.send("/login", &[("email", "ada@example.com")]).await;
     let code = mailed_code(&harness);
     assert!(other.page("/login/code").await.contains("has not requested a code"));
@@ -300,7 +301,8 @@ async fn browsers_get_error_pages_and_programs_get_problems() {
     let limited = browser.send("/login", &[("email", "a@b.example")]).await;
     assert!(limited.text.contains("Zu viele Versuche") && !limited.header("retry-after").is_empty());
 
-    let (form, json) = ([OWN_PAGE, FORM], [OWN_PAGE, "content-type: application/json"]);
+    let form = [OWN_PAGE, FORM];
+    let json = [OWN_PAGE, "content-type: application/json"];
     let long = format!("email={}", "a".repeat(40_000));
     for (fields, body, expect) in
         [(&form, "email=\u{e9}%ff&&=&%", 422), (&form, long.as_str(), 413), (&json, "{}", 415)]

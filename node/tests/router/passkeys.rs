@@ -141,7 +141,8 @@ async fn whatever_is_wrong_gets_one_answer_and_opens_nothing() {
     answers.push(send(&harness, &browser, &eve, &good).await);
     eve.user_handle = vec![2; 17];
     answers.push(send(&harness, &browser, &eve, &good).await);
-    (eve.user_handle, eve.credential) = (handle, credential);
+    eve.user_handle = handle;
+    eve.credential = credential;
     for answer in &answers {
         assert_eq!(answer.verdict(), (422, "passkey_refused".into()), "{}", answer.text);
         assert_eq!(answer.json()["detail"], answers[0].json()["detail"]);

@@ -55,8 +55,10 @@ async fn pieces_after_pass(shop: &Harness) -> usize {
 
 #[tokio::test]
 async fn a_file_is_served_in_any_range_as_an_attachment() {
-    let (shop, text) = (shop(|_| {}), text());
-    let (tag, end) = (put(&shop, "guide", &text).await["checksum"].to_string(), text.len());
+    let shop = shop(|_| {});
+    let text = text();
+    let tag = put(&shop, "guide", &text).await["checksum"].to_string();
+    let end = text.len();
     let head =
         shop.admin(&CONTENT.replace("GET", "HEAD"), &["range: bytes=0-1", "accept-encoding: gzip"], "").await;
     assert_eq!((head.status.as_u16(), head.bytes.len()), (200, 0));
@@ -90,7 +92,8 @@ async fn a_file_is_served_in_any_range_as_an_attachment() {
 
 #[tokio::test]
 async fn neither_a_file_nor_its_key_is_public_and_a_variant_keeps_its_file() {
-    let (shop, image) = (shop(|_| {}), "GIF89a\u{1}\0\u{1}\0\0\0\0;");
+    let shop = shop(|_| {});
+    let image = "GIF89a\u{1}\0\u{1}\0\0\0\0;";
     let variant = json!({"sku": "BOOK", "details": {"downloads": ["guide"]}});
     let product = json!({"title": "Book", "status": "published", "variants": [variant]}).to_string();
     let refused = shop.admin("POST /admin/v1/products", &[], &product).await.expect(422);
@@ -111,7 +114,8 @@ async fn neither_a_file_nor_its_key_is_public_and_a_variant_keeps_its_file() {
 
 #[tokio::test]
 async fn an_upload_is_complete_only_with_all_its_parts() {
-    let (shop, text) = (shop(|_| {}), text());
+    let shop = shop(|_| {});
+    let text = text();
     let path = upload_path(&shop, "Guide", text.len()).await;
     let part = async |number: u32, bytes: &str| {
         shop.admin(&format!("PUT {path}/parts/{number}"), &[], bytes).await.status
@@ -121,7 +125,8 @@ async fn an_upload_is_complete_only_with_all_its_parts() {
     assert_eq!(part(1, "short").await, 422);
     complete("{}").await.expect(409);
     // The log names the part, and its node has failed before storing it.
-    let (id, hash) = (path.rsplit('/').next().unwrap().parse().unwrap(), [0; 32]);
+    let id = path.rsplit('/').next().unwrap().parse().unwrap();
+    let hash = [0; 32];
     shop.run(AddUploadPiece { id, number: 1, bytes: FILE_PIECE_BYTES, hash });
     complete("{}").await.expect(409);
     assert_eq!(part(1, &text[..PIECE]).await, 204);
@@ -135,7 +140,8 @@ async fn an_upload_is_complete_only_with_all_its_parts() {
 
 #[tokio::test]
 async fn pieces_are_removed_once_nothing_needs_them() {
-    let (shop, text) = (shop(|_| {}), text());
+    let shop = shop(|_| {});
+    let text = text();
     shop.core.behind_ms.store(3_700_000, Ordering::Relaxed);
     let abandoned = upload_path(&shop, "Abandoned", 1).await;
     assert_eq!(shop.admin(&format!("PUT {abandoned}/parts/1"), &[], "x").await.status, 204);
@@ -187,7 +193,8 @@ async fn limits_are_checked_before_the_first_byte() {
 #[tokio::test]
 async fn downloads_leave_connections_to_others() {
     for (connections, places, status) in [(8, 2, 503), (4_096, 16, 429)] {
-        let (shop, mut running) = (shop(|config| config.http.connections = connections), Vec::new());
+        let shop = shop(|config| config.http.connections = connections);
+        let mut running = Vec::new();
         put(&shop, "guide", "text").await;
         for _ in 0..places {
             running.push(open(&shop).await);

@@ -71,7 +71,8 @@ pub async fn submit(harness: &Harness, page: &str, name: &str, typed: &[(&str, &
 #[tokio::test]
 async fn option_values_and_tags_keep_their_commas() {
     let harness = upgraded().await;
-    let (page, values) = (open(&harness, "/console/products/new").await, "options/+0/more");
+    let page = open(&harness, "/console/products/new").await;
+    let values = "options/+0/more";
     let typed = [
         ("title", "Glass"),
         ("options/+0/name", "Size"),
@@ -102,7 +103,8 @@ async fn a_title_with_umlauts_makes_a_readable_sku_and_slug() {
 #[tokio::test]
 async fn a_duplicate_is_a_draft_with_its_own_names_and_no_stock() {
     let harness = upgraded().await;
-    let (image, prices) = ("https://shop.example/mug.png", json!([{"amount": 500, "currency": "EUR"}]));
+    let image = "https://shop.example/mug.png";
+    let prices = json!([{"amount": 500, "currency": "EUR"}]);
     let variant = json!({"sku": "M1", "options": {"Size": "S"}, "prices": prices, "stock": [{"on_hand": 3}], "details": {"barcode": "4006381333931"}});
     let details = json!({"image_variants": {image: ["M1"]}});
     let mug = json!({"title": "Mug", "status": "published", "images": [image], "variants": [variant], "details": details});
@@ -272,7 +274,8 @@ async fn custom_fields_are_defined_and_filled_in() {
         "/console/products/{}",
         create(&harness, json!({"title": "Saw", "variants": [{"sku": "SAW"}]})).await
     );
-    let (page, power) = (open(&harness, &path).await, "details/fields/=rated_power");
+    let page = open(&harness, &path).await;
+    let power = "details/fields/=rated_power";
     assert_eq!(submit(&harness, &page, "product", &[(power, "2 kW")]).await.status, 422);
     send(&harness, &page, "product", &[(power, "1,500 W"), ("details/fields/=cordless", "false")]).await;
     assert_eq!(

@@ -74,7 +74,8 @@ async fn stripe_is_asked_about_a_key_which_is_used_at_once_and_never_shown() {
     assert_eq!(send(&harness, STRIPE, key.clone()).await.expect(200)["has_webhook_secret"], true);
     let mut other = harness.app.read_now(|view| Ok(shop::providers::stripe(view)?)).unwrap().value;
     other.connection.as_mut().unwrap().account.id = "acct_other".into();
-    let (if_revision, connection) = (other.revision, other.connection);
+    let if_revision = other.revision;
+    let connection = other.connection;
     harness.run(shop::providers::SetStripe { if_revision, connection, is_overridden: false });
     assert_eq!(send(&harness, STRIPE, key).await.expect(200)["has_webhook_secret"], false, "another account");
 
@@ -251,17 +252,15 @@ async fn the_form_names_the_key_that_allows_a_mail_server() {
 
 #[tokio::test]
 async fn the_configuration_file_wins_and_the_page_says_so() {
-    let (in_file, entered) = (
-        Scripted::start(Protection::None, Vec::new()).await,
-        Scripted::start(Protection::None, Vec::new()).await,
-    );
+    let in_file = Scripted::start(Protection::None, Vec::new()).await;
+    let entered = Scripted::start(Protection::None, Vec::new()).await;
     let sandbox = TaxSandbox::start().await;
     let harness = harness_with(|config| {
         sandbox.configure(config);
         config.outbound.allowed_networks = vec!["127.0.0.1/32".parse().unwrap()];
         config.mail.smtp_url = Some(format!("smtp://127.0.0.1:{}", in_file.port).parse().unwrap());
-        (config.mail.smtp_tls, config.mail.from) =
-            (shopnode_base::config::SmtpTls::None, "file@example.com".into());
+        config.mail.smtp_tls = shopnode_base::config::SmtpTls::None;
+        config.mail.from = "file@example.com".into();
     });
     send(&harness, SMTP, json!({"host": "127.0.0.1", "port": entered.port, "security": "none"}))
         .await

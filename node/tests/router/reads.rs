@@ -106,7 +106,8 @@ async fn a_change_needs_the_tag_of_what_it_changes() {
     let harness = Harness::new();
     let draft = TEA.replace("published", "draft");
     let made = harness.admin("POST /admin/v1/products", &[], &draft).await;
-    let (id, etag) = (made.json()["id"].as_str().unwrap().to_owned(), made.header("etag").to_owned());
+    let id = made.json()["id"].as_str().unwrap().to_owned();
+    let etag = made.header("etag").to_owned();
     let delete = format!("DELETE /admin/v1/products/{id}");
     assert_eq!(harness.admin(&delete, &[], "").await.verdict(), (428, "precondition_required".into()));
     assert_eq!(

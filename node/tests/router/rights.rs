@@ -30,7 +30,8 @@ async fn staff_need_orders_read_to_see_orders() {
 async fn nobody_revokes_credentials_that_may_do_more() {
     let harness = Harness::new();
     let keeper = staff(&harness, "clients:write catalog:read");
-    let (stronger, weaker) = (harness.client("payments:write"), harness.client("catalog:read"));
+    let stronger = harness.client("payments:write");
+    let weaker = harness.client("catalog:read");
     let mut found = Vec::new();
     for path in [
         format!("keys/{}", Harness::key_id(&harness.admin)),

@@ -21,8 +21,10 @@ fn party(line1: &str, country: &str, region: Option<&str>) -> Party {
 
 fn shipment(ordinal: u8, service: &str) -> Shipment {
     let value = Money::new(1_205, Currency::EUR);
-    let (sku, title) = ("TEA".to_owned(), "Tea".to_owned());
-    let (hs_code, origin) = (Some("090210".to_owned()), Some("JP".to_owned()));
+    let sku = "TEA".to_owned();
+    let title = "Tea".to_owned();
+    let hs_code = Some("090210".to_owned());
+    let origin = Some("JP".to_owned());
     Shipment {
         reference: LabelId::of(OrderId([7; 16]), ordinal),
         order_number: 1_001,

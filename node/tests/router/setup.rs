@@ -74,7 +74,8 @@ async fn order(harness: &Harness, currency: &str) -> Value {
 async fn a_country_sets_the_defaults_until_the_shop_trades() {
     let harness = texan_shop().await;
     let state = async || {
-        let (settings, front) = (get(&harness, "settings").await, get(&harness, "storefront").await);
+        let settings = get(&harness, "settings").await;
+        let front = get(&harness, "storefront").await;
         json!([settings["currency"], settings["time_zone"], front["languages"], front["withdrawal_function"]])
     };
     assert_eq!(state().await, json!(["USD", "America/New_York", ["en-US"], "off"]));

@@ -198,7 +198,8 @@ async fn a_repeated_sign_in_gets_the_same_session() {
     let asked = ask(&harness, &[], "ada@example.com").await;
     let body = json!({"code": mailed(&harness), "device_token": asked.json()["device_token"]}).to_string();
     let sign_in = || harness.call("POST /store/v1/session", &["idempotency-key: a"], &body);
-    let (first, again) = (sign_in().await.expect(201), sign_in().await.expect(201));
+    let first = sign_in().await.expect(201);
+    let again = sign_in().await.expect(201);
     assert_eq!(first["session_token"], again["session_token"]);
 }
 
@@ -239,7 +240,8 @@ async fn whatever_is_no_session_opens_nothing() {
 #[tokio::test]
 async fn addresses_and_sessions_are_one_s_own() {
     let harness = harness();
-    let (ada, phone) = (app(&harness, "ada@example.com").await, app(&harness, "ada@example.com").await);
+    let ada = app(&harness, "ada@example.com").await;
+    let phone = app(&harness, "ada@example.com").await;
     let eve = app(&harness, "eve@example.com").await;
     let call = async |line: &str, field: &str, body: &str| harness.call(line, &[field], body).await;
     let added = call("POST /store/v1/me/addresses", &ada, ADDRESS).await.expect(201);
@@ -299,7 +301,8 @@ async fn orders_and_carts_of_a_customer_need_no_token() {
     harness.admin("POST /admin/v1/products", &[], product).await.expect(201);
     let stock = r#"{"sku": "TEA-1", "on_hand": 10}"#;
     harness.admin("POST /admin/v1/stock/set", &["idempotency-key: stock"], stock).await.expect(200);
-    let (ada, phone) = (app(&harness, "ada@example.com").await, app(&harness, "ada@example.com").await);
+    let ada = app(&harness, "ada@example.com").await;
+    let phone = app(&harness, "ada@example.com").await;
     let eve = app(&harness, "eve@example.com").await;
     let call = async |line: &str, fields: &[&str], body: &str| {
         // Orders of one millisecond are listed in any order.
@@ -420,7 +423,8 @@ async fn without_https_nobody_signs_in_and_guessing_is_slow() {
 #[tokio::test]
 async fn a_customer_changes_the_mail_address_and_its_owner_can_undo_that() {
     let harness = harness();
-    let (ada, phone) = (app(&harness, "ada@example.com").await, app(&harness, "ada@example.com").await);
+    let ada = app(&harness, "ada@example.com").await;
+    let phone = app(&harness, "ada@example.com").await;
     let call = async |line: &str, field: &str, body: &str| harness.call(line, &[field], body).await;
     let ask = async |email: &str| {
         tokio::time::sleep(Duration::from_millis(2)).await;

@@ -235,7 +235,8 @@ async fn a_header_list_that_is_too_large_is_told_so() {
     })
     .await;
     let (mut client, _connection) = server.http_2().await;
-    let (long, longer) = ("x".repeat(8 * 1024), "x".repeat(15 * 1024));
+    let long = "x".repeat(8 * 1024);
+    let longer = "x".repeat(15 * 1024);
     for fields in [vec![("a", &*long)], vec![("a", &*longer)], vec![("a", "b"); 17]] {
         let response = get(&mut client, "/livez", &fields).await;
         assert_eq!(response.status().as_u16(), 431);
@@ -331,7 +332,9 @@ async fn says_that_it_ends(server: &Server, fields: &str, body: &[u8], status: &
 async fn an_answer_that_leaves_the_body_says_that_the_connection_ends() {
     let server = Server::start(|_| {}).await;
     let admin = format!("Authorization: Bearer {}\r\n", server.harness.admin);
-    let (small, large, too_large) = (vec![b' '; 100], vec![b' '; 100_000], vec![b' '; 2 << 20]);
+    let small = vec![b' '; 100];
+    let large = vec![b' '; 100_000];
+    let too_large = vec![b' '; 2 << 20];
     assert!(says_that_it_ends(&server, &admin, &too_large, "413").await);
     assert!(says_that_it_ends(&server, "", &large, "401").await);
     assert!(!says_that_it_ends(&server, "", &small, "401").await);
@@ -452,7 +455,8 @@ async fn a_download_may_pause_for_longer_than_an_idle_connection() {
     server.harness.core.active_version.store(10, std::sync::atomic::Ordering::Relaxed);
     let file = "0123456789".repeat(1_200_000);
     server.harness.admin("PUT /admin/v1/files/film?name=film", &[], &file).await.expect(200);
-    let (mut stream, key) = (server.connect().await, &server.harness.admin);
+    let mut stream = server.connect().await;
+    let key = &server.harness.admin;
     let request =
         format!("GET /admin/v1/files/film/content HTTP/1.1\r\n{CLOSE}Authorization: Bearer {key}\r\n\r\n");
     stream.write_all(request.as_bytes()).await.unwrap();
@@ -490,7 +494,8 @@ async fn a_proxy_that_passes_on_bytes_says_for_which_client() {
         config.http.trusted_proxies = vec!["127.0.0.1".parse().unwrap()];
         config.http.proxy_protocol = true;
         config.rate_limit.enabled = true;
-        (config.rate_limit.read.per_minute, config.rate_limit.read.burst) = (1, 1);
+        config.rate_limit.read.per_minute = 1;
+        config.rate_limit.read.burst = 1;
     })
     .await;
     for (client, status) in [(1, 200), (1, 429), (2, 200)] {

@@ -316,10 +316,8 @@ async fn an_old_session_refunds_up_to_the_limit_and_gets_stored_answers() {
 #[tokio::test]
 async fn gift_cards_count_against_the_limit_of_members_who_cannot_change_it() {
     let harness = harness_with(|_| {});
-    let (support, manager) = (
-        joined(&harness, "ada@example.com", "support").await,
-        joined(&harness, "eve@example.com", "manager").await,
-    );
+    let support = joined(&harness, "ada@example.com", "support").await;
+    let manager = joined(&harness, "eve@example.com", "manager").await;
     let requests = std::cell::Cell::new(0);
     let send = async |member: &Member, path: &str, body: Value| {
         let key = format!("idempotency-key: {}", requests.replace(requests.get() + 1));

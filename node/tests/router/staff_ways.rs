@@ -148,8 +148,11 @@ async fn only_invited_members_get_in_with_the_company_s_account() {
     let provider = Provider::start().await;
     let (harness, _directory) = provider.shop_with(|config, issuer, secret| {
         let staff = &mut config.staff_sign_in;
-        (staff.issuer, staff.client_secret_file, staff.only) = (Some(issuer), Some(secret), true);
-        (staff.name, staff.client_id) = (Some("Example".to_owned()), Some("shop".to_owned()));
+        staff.issuer = Some(issuer);
+        staff.client_secret_file = Some(secret);
+        staff.only = true;
+        staff.name = Some("Example".to_owned());
+        staff.client_id = Some("shop".to_owned());
     });
     let now_s = harness.app.clock.now_ms() / 1_000;
     let invitation = invited(&harness, ADA, "support").await;
@@ -200,8 +203,10 @@ async fn a_member_adds_an_account_in_the_session_in_which_it_began() {
     let provider = Provider::start().await;
     let (harness, _directory) = provider.shop_with(|config, issuer, secret| {
         let staff = &mut config.staff_sign_in;
-        (staff.issuer, staff.client_secret_file) = (Some(issuer), Some(secret));
-        (staff.name, staff.client_id) = (Some("Example".to_owned()), Some("shop".to_owned()));
+        staff.issuer = Some(issuer);
+        staff.client_secret_file = Some(secret);
+        staff.name = Some("Example".to_owned());
+        staff.client_id = Some("shop".to_owned());
     });
     let now_s = harness.app.clock.now_ms() / 1_000;
     let mut browser = Browser::new(&harness);

@@ -84,7 +84,8 @@ async fn fields_are_read_as_people_type_them() {
     let name = "/shipping_address/name";
     one("name with spaces", name, json!(" Ada\u{a0} Lovelace\n"), json!("Ada Lovelace")).await;
     one("name with a joiner", name, json!("علی\u{200c}رضا"), json!("علی\u{200c}رضا")).await;
-    let (line1, line2) = ("/shipping_address/line1", "/shipping_address/line2");
+    let line1 = "/shipping_address/line1";
+    let line2 = "/shipping_address/line2";
     let two = "1 Main St\r\nBack door";
     let apart = json!({line1: "1 Main St", line2: "Back door"});
     check(&harness, "line1 of two lines", json!({line1: two}), Ok(apart)).await;

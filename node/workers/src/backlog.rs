@@ -168,10 +168,12 @@ fn count_orders(
     if let Some(after) = place.0 {
         span = span.resume_after(&(status.key(), after));
     }
-    let (mut last, mut found) = (None, 0);
+    let mut last = None;
+    let mut found = 0;
     for entry in view.scan(span).take(RECORDS_PER_STEP) {
         let ((_, id), _) = entry?;
-        (last, found) = (Some(id), found + 1);
+        last = Some(id);
+        found += 1;
         let Some(order) = view.get::<Orders>(&id)? else { continue };
         if let Some((_, attempt)) = order.open_attempt()
             && found_by_status(attempt.state).contains(&status)
@@ -202,10 +204,12 @@ fn count_work(
     if let Some(after) = place.0 {
         span = span.resume_after(&after);
     }
-    let (mut last, mut found) = (None, 0);
+    let mut last = None;
+    let mut found = 0;
     for entry in view.scan(span).take(RECORDS_PER_STEP) {
         let (id, _) = entry?;
-        (last, found) = (Some(id), found + 1);
+        last = Some(id);
+        found += 1;
         let Some(order) = view.get::<Orders>(&id)? else { continue };
         backlog.payments_due += u64::from(is_due(id, &order, now));
         let waits = |refund: &Refund| {
@@ -225,7 +229,8 @@ fn lag(view: &View<'_>, offsets: Vec<((String, u16), Offset)>) -> Result<u64, Fa
     let mut read: BTreeMap<String, (u16, u64)> = BTreeMap::new();
     for ((topic, _), offset) in offsets {
         let (partitions, least) = read.entry(topic).or_insert((0, u64::MAX));
-        (*partitions, *least) = (*partitions + 1, (*least).min(offset.seq));
+        *partitions += 1;
+        *least = (*least).min(offset.seq);
     }
     let mut lag = 0;
     for (topic, (partitions, least)) in read {

@@ -69,7 +69,8 @@ struct Outage {
 impl Evidence {
     /// `is_throttled`: the provider's refusal may only mean that calls are too many.
     pub fn add(&self, health: Health, is_throttled: bool) {
-        let (mut calls, now) = (self.lock(), Instant::now());
+        let mut calls = self.lock();
+        let now = Instant::now();
         let accepts_others = calls.accepted_at.is_some_and(|at| now.duration_since(at) < THROTTLING_LASTS);
         match health {
             Health::Available => *calls = Recent { accepted_at: Some(now), failure: None },
@@ -153,7 +154,8 @@ impl Breaker {
 
     /// Clears the state when another node takes over the work.
     pub fn reset(&mut self, context: &WorkerContext) {
-        (self.outage, self.evidence) = (None, Evidence::default());
+        self.outage = None;
+        self.evidence = Evidence::default();
         context.metrics.shop.forget_held_back(self.kind);
     }
 }

@@ -244,7 +244,8 @@ impl WorkerContext {
 
     /// Returns the delay after this many failures in a row.
     pub fn backoff(&self, failures: u32) -> Duration {
-        let (min, max) = (self.settings.retry_min_ms, self.settings.retry_max_ms);
+        let min = self.settings.retry_min_ms;
+        let max = self.settings.retry_max_ms;
         backoff::delay(failures, Duration::from_millis(min), Duration::from_millis(max))
     }
 }

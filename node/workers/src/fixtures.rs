@@ -36,7 +36,8 @@ pub fn connected_payments(
     replica.peers.set_condition(|| Condition { works: true, unready: Vec::new(), ..Condition::starting() });
     let settings = Workers { interval_ms: 100, ..Config::default().workers };
     let context = WorkerContext::new(replica.clone(), cluster.clock(1), Metrics::new().unwrap(), settings);
-    let (applied, present) = (replica.host.applied(), replica.peers.watch());
+    let applied = replica.host.applied();
+    let present = replica.peers.watch();
     let supervisor = Supervisor { context, node: 1, applied, present, stop: CancellationToken::new() };
     let urls = ReturnUrls { public_base: "http://127.0.0.1".into(), has_upstream: false, guests };
     AbortOnDropHandle::new(tokio::spawn(supervisor.run(Box::new(Payments::new(

@@ -120,9 +120,11 @@ impl Workers {
     /// Starts one task for each kind of work. Each task decides continuously which of its queues this node
     /// serves.
     pub fn start(resources: Resources) -> Self {
-        let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
+        let stop = CancellationToken::new();
+        let tasks = TaskTracker::new();
         if resources.settings.enabled {
-            let (applied, present) = (resources.replica.host.applied(), resources.replica.peers.watch());
+            let applied = resources.replica.host.applied();
+            let present = resources.replica.peers.watch();
             let context =
                 WorkerContext::new(resources.replica, resources.clock, resources.metrics, resources.settings);
             let supervise = |reconciler| {

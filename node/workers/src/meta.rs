@@ -48,7 +48,8 @@ pub(crate) struct MetaPurchases {
 
 impl MetaPurchases {
     pub fn new(context: WorkerContext, client: MetaClient) -> Self {
-        let (client, expiry) = (Arc::new(client), (Instant::now(), 0));
+        let client = Arc::new(client);
+        let expiry = (Instant::now(), 0);
         Self { context, client, fence: None, calls: None, unreported: Vec::new(), revision: 0, expiry }
     }
 
@@ -66,7 +67,8 @@ impl MetaPurchases {
         }
         let Some(fence) = fence else { return Ok(Pass::Idle) };
         for number in calls.due::<Purchase>(context, context.now(), |number| number).await? {
-            let (client, context) = (self.client.clone(), context.clone());
+            let client = self.client.clone();
+            let context = context.clone();
             calls.push(
                 number,
                 Urgency::Backlog,
@@ -80,7 +82,8 @@ impl MetaPurchases {
 
     /// It does not depend on the calls, so that an outage keeps no personal data for longer.
     async fn expire(&mut self, context: &WorkerContext, fence: &Fence) -> Result<Pass, WorkerError> {
-        let ((due, after), now) = (self.expiry, context.now());
+        let (due, after) = self.expiry;
+        let now = context.now();
         if Instant::now() < due {
             return Ok(Pass::Idle);
         }
@@ -153,8 +156,8 @@ async fn send(
         Err(_) => Err(MetaError::Unavailable("cannot decrypt the token: enter it again".to_owned())),
     };
     context.metrics.shop.effect(QUEUE, if sent.is_ok() { "ok" } else { "failed" });
-    let (is_token_refused, served) =
-        (matches!(sent, Err(MetaError::Token(_))), Load::Served(asked.elapsed()));
+    let is_token_refused = matches!(sent, Err(MetaError::Token(_)));
+    let served = Load::Served(asked.elapsed());
     let (delivery, health, load) = match sent {
         Ok(()) => (Delivery::Sent, Health::Available, served),
         Err(MetaError::Event(message)) => (Delivery::Rejected { message }, Health::Available, served),

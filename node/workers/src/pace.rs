@@ -194,7 +194,8 @@ impl Pace {
             let (window, before) = *self.shrinking_from.get_or_insert((self.window, latency));
             // Fewer calls did not help, so the provider has become slower for another reason.
             if self.window <= SMALL_WINDOW || (self.window <= window / 3 && latency > before * 3 / 4) {
-                (self.usual, is_queueing) = (Some(latency), false);
+                self.usual = Some(latency);
+                is_queueing = false;
             }
         }
         if !is_queueing {

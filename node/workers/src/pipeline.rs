@@ -206,7 +206,8 @@ async fn drive<K: Ord + Copy + Send + 'static, T: Send + 'static>(
         // A node that is cut off cannot know whether its lease still holds. Its next pass renews the pipeline.
         let is_in_touch = context.is_in_touch();
         let next_start = {
-            let (mut state, now) = (shared.lock(), Instant::now());
+            let mut state = shared.lock();
+            let now = Instant::now();
             while is_in_touch && let Some((key, job)) = state.start(now) {
                 let job = AssertUnwindSafe(async move { job().await }).catch_unwind();
                 tasks.spawn(job.map(move |result| (key, result.ok())).in_current_span());

@@ -97,7 +97,8 @@ impl Retention {
         context: &WorkerContext,
         fence: &Fence,
     ) -> Result<Option<Stage>, WorkerError> {
-        let (fence, now) = (fence.clone(), context.now());
+        let fence = fence.clone();
+        let now = context.now();
         Ok(match stage {
             Stage::FailedRefunds => {
                 let step = Command::from(IndexFailedRefunds { fence, orders: INDEXED_PER_STEP });

@@ -259,7 +259,8 @@ impl Supervisor {
             return;
         }
         let interval = Duration::from_millis(self.context.settings.interval_ms);
-        let (applied, context) = (&mut self.applied, &self.context);
+        let applied = &mut self.applied;
+        let context = &self.context;
         let committed = async move {
             applied.wait_for(|index| *index > seen && context.has_work_after(seen)).await.is_ok()
         };

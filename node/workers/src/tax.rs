@@ -79,7 +79,8 @@ impl Reconciler for TaxTransactions {
             let (Some(fence), Some(stripe)) = (fences.of(QUEUE), (self.stripe)()) else {
                 return Ok(Pass::Idle);
             };
-            let (after, now) = (self.after, context.now());
+            let after = self.after;
+            let now = context.now();
             let page: Vec<(OrderId, TaxCall)> = context
                 .read(move |view| {
                     let span = after.map_or_else(Span::all, |after| Span::after(&after));

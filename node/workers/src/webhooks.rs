@@ -86,7 +86,9 @@ impl Reconciler for Webhooks {
                 {
                     continue;
                 }
-                let (sender, context, fence) = (self.sender.clone(), context.clone(), fence.clone());
+                let sender = self.sender.clone();
+                let context = context.clone();
+                let fence = fence.clone();
                 let round = async move {
                     if let Err(error) = sender.round(&context, fence, id, endpoint, progress).await {
                         warn!(%id, %error, "cannot record webhook deliveries: they will be sent again");
@@ -114,17 +116,21 @@ impl Sender {
         endpoint: Endpoint,
         mut progress: Progress,
     ) -> Result<(), WorkerError> {
-        let (now, ends) = (context.now(), Instant::now() + ROUND_TIME);
+        let now = context.now();
+        let ends = Instant::now() + ROUND_TIME;
         let previous =
             endpoint.previous_secret.iter().filter(|(_, until)| now < *until).map(|(sealed, _)| sealed);
         let sealed = [&endpoint.sealed_secret].into_iter().chain(previous);
         let keys = Vec::from_iter(sealed.filter_map(|sealed| self.seal.open(SECRET_PLACE, sealed).ok()));
 
-        let (revision, after, deliveries) = (progress.revision, progress.after, Vec::new());
+        let revision = progress.revision;
+        let after = progress.after;
+        let deliveries = Vec::new();
         let mut report = ReportDeliveries { fence, id, revision, after, deliveries, retry_after_millis: 0 };
         // A report takes a commit, so in a rush one covers several reads.
         loop {
-            let (wanted, from) = (endpoint.clone(), progress.clone());
+            let wanted = endpoint.clone();
+            let from = progress.clone();
             let round = context.read(move |view| webhook::round(view, &wanted, &from, now)).await?;
             let is_accepted = self.send_all(context, &endpoint, &keys, round, ends, &mut report).await;
             let has_more = report.after > progress.after && progress.failure.is_none();
@@ -148,8 +154,9 @@ impl Sender {
         report: &mut ReportDeliveries,
     ) -> bool {
         report.deliveries.extend(round.expired);
-        let (mut waiting, mut running, mut has_failed) =
-            (round.events.into_iter(), FuturesUnordered::new(), false);
+        let mut waiting = round.events.into_iter();
+        let mut running = FuturesUnordered::new();
+        let mut has_failed = false;
         loop {
             while running.len() < MAX_REQUESTS_IN_FLIGHT
                 && !has_failed
@@ -164,7 +171,9 @@ impl Sender {
             context.metrics.shop.effect("webhook", if error.is_none() { "ok" } else { "failed" });
             has_failed |= error.is_some();
             report.retry_after_millis = report.retry_after_millis.max(retry_after.as_millis() as u64);
-            let (seq, attempt, millis) = (due.recorded.seq, due.attempt, took.as_millis() as u32);
+            let seq = due.recorded.seq;
+            let attempt = due.attempt;
+            let millis = took.as_millis() as u32;
             report.deliveries.push(Delivery { seq, attempt, status, millis, error });
         }
         report.after =

@@ -86,7 +86,8 @@ mod tests {
 
         /// Opens the log as the start of a node does.
         fn start(&self) -> Result<(), Fault> {
-            let (marker, wal) = (self.path("LOG"), self.path("wal"));
+            let marker = self.path("LOG");
+            let wal = self.path("wal");
             LogMarker(&marker).require_log(&wal)?;
             let open = self.open()?;
             LogMarker(&marker).write(&wal)?;

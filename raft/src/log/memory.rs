@@ -85,7 +85,8 @@ impl LogDisk {
     /// Returns a copy with the synced writes, as a snapshot of the machine has them.
     pub fn copy(&self) -> LogDisk {
         let disk = self.lock();
-        let (durable, sync_time) = (disk.durable.clone(), disk.sync_time);
+        let durable = disk.durable.clone();
+        let sync_time = disk.sync_time;
         LogDisk(Arc::new(Mutex::new(Disk { durable, sync_time, ..Disk::default() })))
     }
 

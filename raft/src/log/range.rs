@@ -11,7 +11,8 @@ use crate::types::{Action, Command, RaftEntry};
 
 /// Returns the first entries, as many as make one append. That is at least one.
 pub(super) fn one_append(entries: impl Iterator<Item = io::Result<RaftEntry>>) -> io::Result<Vec<RaftEntry>> {
-    let (mut taken, mut bytes) = (Vec::with_capacity(entries.size_hint().0), 0);
+    let mut taken = Vec::with_capacity(entries.size_hint().0);
+    let mut bytes = 0;
     for entry in entries {
         let entry = entry?;
         if let EntryPayload::Normal(Command { action: Action::Apply(payload), .. }) = &entry.payload {

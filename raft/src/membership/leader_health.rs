@@ -24,17 +24,20 @@ const TRANSFER_LIMIT: Duration = Duration::from_secs(1);
 /// The other voters can commit without this disk, so accepted entries are not lost. But a group of two waits
 /// for it, and so does a group of three with one node down.
 pub(crate) async fn transfer_when_disk_is_slow(inner: Arc<Inner>, limit: Duration) {
-    let (mut stall, mut comparison) = (FlushStall::default(), DiskComparison::default());
+    let mut stall = FlushStall::default();
+    let mut comparison = DiskComparison::default();
     loop {
         sleep(CHECK_INTERVAL).await;
         if !inner.raft.is_leader() {
-            (stall, comparison) = (FlushStall::default(), DiskComparison::default());
+            stall = FlushStall::default();
+            comparison = DiskComparison::default();
             continue;
         }
         let written = inner.raft.metrics().borrow_watched().last_log_index.unwrap_or(0);
         let flushed = inner.raft.watch_log_progress().get().and_then(|point| point.last_log_id);
         let flushed = flushed.map_or(0, |id| id.index);
-        let (now, elsewhere) = (Instant::now(), inner.durable_on_others());
+        let now = Instant::now();
+        let elsewhere = inner.durable_on_others();
         let stalls = stall.duration(written, flushed, now) >= limit;
         let is_slow = comparison.is_slow(written, flushed, elsewhere, now, limit / 10);
         if !stalls && !is_slow {
@@ -52,7 +55,8 @@ pub(crate) async fn transfer_when_disk_is_slow(inner: Arc<Inner>, limit: Duratio
             Err(error) => tracing::warn!(error = %error, "cannot transfer the leadership"),
         }
         sleep(PAUSE).await;
-        (stall, comparison) = (FlushStall::default(), DiskComparison::default());
+        stall = FlushStall::default();
+        comparison = DiskComparison::default();
     }
 }
 
@@ -126,10 +130,12 @@ mod tests {
     /// Checks a log for twenty seconds. It grows by one entry per check. Entries become durable here after
     /// `behind` checks, and on another voter after `elsewhere` checks.
     fn comparison(behind: u64, elsewhere: u64) -> bool {
-        let (start, mut comparison) = (Instant::now(), DiskComparison::default());
+        let start = Instant::now();
+        let mut comparison = DiskComparison::default();
         (1..=200_u64).any(|look| {
             let now = start + CHECK_INTERVAL * look as u32;
-            let (flushed, there) = (look.saturating_sub(behind), look.saturating_sub(elsewhere));
+            let flushed = look.saturating_sub(behind);
+            let there = look.saturating_sub(elsewhere);
             comparison.is_slow(look, flushed, there, now, Duration::from_millis(200))
         })
     }
@@ -144,7 +150,8 @@ mod tests {
 
     #[test]
     fn a_hiccup_is_forgotten_and_the_waiting_ends_are_bounded() {
-        let (start, mut comparison) = (Instant::now(), DiskComparison::default());
+        let start = Instant::now();
+        let mut comparison = DiskComparison::default();
         for look in 1..=1_000_u64 {
             let now = start + CHECK_INTERVAL * look as u32;
             let flushed = if look % 100 < 30 { look - look % 100 } else { look };
@@ -164,7 +171,8 @@ mod tests {
 
     #[test]
     fn only_a_wait_without_progress_is_a_stall() {
-        let (start, mut stall) = (Instant::now(), FlushStall::default());
+        let start = Instant::now();
+        let mut stall = FlushStall::default();
         let at = |ms| start + Duration::from_millis(ms);
         let steps = [
             // at, written, flushed, duration

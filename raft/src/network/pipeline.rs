@@ -205,7 +205,8 @@ where
                 self.peer.shared.transport.open(route, Lane::Steady, self.peer.call_deadline()).await?;
             self.channel = Some(opened);
         }
-        let (frame, now) = (request.encode(), Instant::now());
+        let frame = request.encode();
+        let now = Instant::now();
         if self.in_flight.is_empty() {
             self.waiting_since = now;
         }

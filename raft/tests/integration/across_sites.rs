@@ -33,7 +33,8 @@ impl Sites {
         raft::seed_this_thread(seed);
         let validity = Validity { from_ms: 1_600_000_000_000, until_ms: 4_000_000_000_000 };
         let authority = Authority::generate(ClusterId([1; 16]), validity).unwrap();
-        let (network, mut hosts) = (PacketNetwork::new(seed), Vec::new());
+        let network = PacketNetwork::new(seed);
+        let mut hosts = Vec::new();
         for (id, timings) in (1..).zip(profiles) {
             (1..id).for_each(|other| network.connect(id, other, link));
             let host = Host::start_simulated(
@@ -85,7 +86,8 @@ impl Sites {
 
     /// Returns how long it takes until a node other than 1 has committed an order.
     async fn fail_over(&self) -> Duration {
-        let (began, deadline) = (Instant::now(), seconds(30));
+        let began = Instant::now();
+        let deadline = seconds(30);
         loop {
             for host in self.hosts[1..].iter().filter(|host| host.leader() == Some(host.node())) {
                 if host.submit(ORDER, seconds(1)).await.is_ok() {
@@ -152,7 +154,9 @@ async fn a_follower_catches_up_over_a_slow_link() {
 
 #[tokio::test(start_paused = true)]
 async fn a_lost_leader_is_replaced_whatever_the_profiles() {
-    let (lan, fast, wan) = (Timings::LAN, Timings::FAST, Timings::WAN);
+    let lan = Timings::LAN;
+    let fast = Timings::FAST;
+    let wan = Timings::WAN;
     for (profiles, link, limit_ms) in [
         ([lan; 3], Link::LAN, 900),
         ([lan; 3], FAR, 4_000),

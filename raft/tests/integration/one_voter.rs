@@ -92,7 +92,9 @@ async fn try_start(
     let store = store(dir);
     let mut config = Config::new(1, "test");
     change(&mut config);
-    let (clock, wal, keeper) = (Arc::new(FixedClock(now_ms)), dir.join("wal"), Keeper::default());
+    let clock = Arc::new(FixedClock(now_ms));
+    let wal = dir.join("wal");
+    let keeper = Keeper::default();
     let host = Host::start(config, keeper, store.clone(), wal, Arc::new(Isolated), clock).await;
     (host, store)
 }
@@ -166,7 +168,9 @@ async fn a_state_left_behind_is_replayed_from_the_log() {
 /// Starts a host, and adds more entries than it would keep without an archive.
 async fn start_with_archive(dir: &Path, hold_log_bytes: u64) -> (Host, Arc<Store>) {
     let short = |config: &mut Config| {
-        (config.snapshot_entries, config.keep_entries, config.hold_log_bytes) = (20, 5, Some(hold_log_bytes));
+        config.snapshot_entries = 20;
+        config.keep_entries = 5;
+        config.hold_log_bytes = Some(hold_log_bytes);
     };
     let (host, held) = start(dir, 1_000, short).await;
     host.bootstrap(NodeInfo::default()).await.unwrap();
@@ -186,7 +190,8 @@ async fn purged(host: &Host, index: u64) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_log_keeps_what_is_not_archived_and_replays_to_the_same_state() {
-    let (dir, copy) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let dir = tempfile::tempdir().unwrap();
+    let copy = tempfile::tempdir().unwrap();
     let (host, held) = start_with_archive(dir.path(), u64::MAX).await;
     let position = Position::of(&held.view()).unwrap();
     assert_eq!(host.read_log(10..=position.index, 1).unwrap().unwrap().len(), 1);
@@ -346,7 +351,10 @@ async fn a_new_active_version_holds_from_the_next_entry_on_and_after_a_restart()
 #[tokio::test]
 async fn any_machine_applies_the_first_version_changes_of_a_group() {
     let dir = tempfile::tempdir().unwrap();
-    let supports = |config: &mut Config| (config.supported_versions, config.initial_version) = (4..=5, 3);
+    let supports = |config: &mut Config| {
+        config.supported_versions = 4..=5;
+        config.initial_version = 3;
+    };
     let (host, held) = start(dir.path(), 1_000, supports).await;
     host.bootstrap(NodeInfo::default()).await.unwrap();
     host.submit(command("raise to 2"), soon()).await.unwrap();

@@ -100,7 +100,8 @@ impl Node {
 
 /// Submits commands to the current leader.
 async fn write(hosts: &[Host], count: u64) -> u64 {
-    let (mut done, mut last) = (0, 0);
+    let mut done = 0;
+    let mut last = 0;
     let deadline = soon();
     while done < count {
         assert!(Instant::now() < deadline, "commands are not accepted");

@@ -96,7 +96,8 @@ impl<'a> Reader<'a> {
 
     fn entry(&mut self) -> Option<&'a [u8]> {
         let shared = self.varint()?;
-        let (rest, value) = (self.varint()?, self.varint()?);
+        let rest = self.varint()?;
+        let value = self.varint()?;
         let (rest, behind) = self.rest.split_at_checked(rest)?;
         let (value, behind) = behind.split_at_checked(value)?;
         self.rest = behind;
@@ -152,7 +153,8 @@ mod tests {
     }
 
     fn read(block: &[u8]) -> Option<Vec<(Vec<u8>, Vec<u8>)>> {
-        let (mut reader, mut found) = (Reader::new(block).ok()?, Vec::new());
+        let mut reader = Reader::new(block).ok()?;
+        let mut found = Vec::new();
         while let Some(value) = reader.next_value().ok()? {
             found.push((reader.key().to_vec(), value.to_vec()));
         }
@@ -172,7 +174,8 @@ mod tests {
 
     #[test]
     fn long_keys_and_values() {
-        let (key, value) = ([7; 300], vec![8; 1 << 20]);
+        let key = [7; 300];
+        let value = vec![8; 1 << 20];
         let block = encode(&[Entry::after(b"", &key, &value)]);
         assert_eq!(read(&block).unwrap(), [(key.to_vec(), value)]);
     }

@@ -181,7 +181,8 @@ impl<E: Engine> Engine for Blocks<E> {
                     self.rewrite(block.as_ref(), end, here)?;
                     passed = 0;
                 }
-                (block, rest) = (next, behind_it);
+                block = next;
+                rest = behind_it;
             }
         }
         Ok(())
@@ -227,7 +228,8 @@ type Record<'b> = (Range<usize>, &'b [u8]);
 
 /// Reads the records of a block that are below the next separator. Their keys go into `keys`.
 fn records<'b>(block: &'b [u8], next: Option<&[u8]>, keys: &mut Vec<u8>) -> Result<Vec<Record<'b>>, Fault> {
-    let (mut reader, mut found) = (Reader::new(block)?, Vec::new());
+    let mut reader = Reader::new(block)?;
+    let mut found = Vec::new();
     while let Some(value) = reader.next_value()? {
         if next.is_some_and(|next| reader.key() >= next) {
             break;
@@ -268,13 +270,16 @@ fn split<'e, 'a>(entries: &'e [Entry<'a>], is_appended: bool) -> Vec<&'e [Entry<
         true => MAX_BLOCK_BYTES,
         false => total.div_ceil(total.div_ceil(SPLIT_BYTES)),
     };
-    let (mut pieces, mut start, mut bytes) = (Vec::new(), 0, 0);
+    let mut pieces = Vec::new();
+    let mut start = 0;
+    let mut bytes = 0;
     for (number, entry) in entries.iter().enumerate() {
         bytes += entry.bytes();
         let are_few = number - start < FEW_RECORDS && bytes <= FEW_RECORDS_BYTES;
         if bytes > most && number > start && !are_few {
             pieces.push(&entries[start..number]);
-            (start, bytes) = (number, entry.bytes_as_first());
+            start = number;
+            bytes = entry.bytes_as_first();
         }
     }
     if start < entries.len() {

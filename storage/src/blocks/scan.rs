@@ -121,7 +121,8 @@ impl<E: Engine> Iterator for BlockScan<'_, E> {
 
 /// Returns the records of a block from `start` up to `end`.
 fn records_in(block: &[u8], start: &[u8], end: Option<&[u8]>) -> Result<Vec<(Raw, Raw)>, Fault> {
-    let (mut reader, mut records) = (Reader::new(block)?, Vec::new());
+    let mut reader = Reader::new(block)?;
+    let mut records = Vec::new();
     while let Some(value) = reader.next_value()? {
         if end.is_some_and(|end| reader.key() >= end) {
             break;

@@ -71,7 +71,8 @@ proptest! {
         runs in prop::collection::vec(changes(400), 1..12),
         ranges in prop::collection::vec((0..400u16, 0..400u16), 1..12),
     ) {
-        let (engine, mut model) = (Blocks::new(MemoryEngine::new()), Model::new());
+        let engine = Blocks::new(MemoryEngine::new());
+        let mut model = Model::new();
         for (turn, run) in runs.iter().enumerate() {
             let run = raw(run, turn);
             write(&engine, &run).unwrap();
@@ -85,7 +86,8 @@ proptest! {
                 prop_assert_eq!(all(&engine, direction), expect(&model, direction));
                 for (one, other) in &ranges {
                     let range = range(&key(*one), &key(*other));
-                    let (start, end) = (range.start.as_slice(), range.end.as_deref().unwrap_or_default());
+                    let start = range.start.as_slice();
+                    let end = range.end.as_deref().unwrap_or_default();
                     let within = model.range::<[u8], _>((Bound::Included(start), Bound::Excluded(end)));
                     let part: Model = within.map(|(key, value)| (key.clone(), value.clone())).collect();
                     let found: Vec<_> = engine.scan(range, direction).collect::<Result<_, _>>().unwrap();
@@ -105,7 +107,8 @@ proptest! {
         survivors in 0usize..40,
         goes_at_once in 1usize..30,
     ) {
-        let (engine, mut model) = (Blocks::new(MemoryEngine::with_crashes()), Model::new());
+        let engine = Blocks::new(MemoryEngine::with_crashes());
+        let mut model = Model::new();
         for (turn, run) in runs.iter().enumerate() {
             let run = raw(run, turn);
             write(&engine, &run).unwrap();
@@ -153,7 +156,8 @@ proptest! {
         let engine = Blocks::new(interleaved.clone());
         let before = raw(&before, 0);
         write(&engine, &before).unwrap();
-        let (mut stays, mut changed) = (Model::new(), BTreeSet::new());
+        let mut stays = Model::new();
+        let mut changed = BTreeSet::new();
         change(&mut stays, &before);
         interleaved.start_noting();
         for (turn, run) in runs.iter().enumerate() {
@@ -191,7 +195,8 @@ proptest! {
 
 /// From the smaller of two keys to the larger one.
 fn range(one: &Raw, other: &Raw) -> KeyRange {
-    let (start, end) = (one.min(other), one.max(other));
+    let start = one.min(other);
+    let end = one.max(other);
     KeyRange { start: start.to_vec(), end: Some(end.to_vec()) }
 }
 
@@ -293,7 +298,8 @@ impl Iterator for LeafByLeaf<'_> {
     fn next(&mut self) -> Option<Self::Item> {
         while self.leaf.len() == 0 {
             let rest = self.rest.take().filter(|rest| !rest.is_empty())?;
-            let (start, end) = (Raw::from(rest.start.as_slice()), rest.end.as_deref().map(Raw::from));
+            let start = Raw::from(rest.start.as_slice());
+            let end = rest.end.as_deref().map(Raw::from);
             let upto = end.map_or(Bound::Unbounded, Bound::Excluded);
             let mut inner = self.of.leaves.range((Bound::Excluded(start), upto));
             let mut leaf = rest.clone();
@@ -355,7 +361,9 @@ fn readers_on_sled_never_miss_unchanged_records() {
     let is_done = AtomicBool::new(false);
     std::thread::scope(|threads| {
         let readers = BOTH.map(|direction| {
-            let (engine, stays, is_done) = (&engine, &stays, &is_done);
+            let engine = &engine;
+            let stays = &stays;
+            let is_done = &is_done;
             threads.spawn(move || {
                 let mut rounds = 0;
                 while !is_done.load(Ordering::Relaxed) || rounds == 0 {

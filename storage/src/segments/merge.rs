@@ -42,7 +42,9 @@ impl Tree {
         while let Some(first) = records.next() {
             let first = first?;
             let table = table_of(&first.0);
-            let (older, mut hides, mut next) = (self.layers().runs(table).to_vec(), 0, Some(first));
+            let older = self.layers().runs(table).to_vec();
+            let mut hides = 0;
+            let mut next = Some(first);
             while let Some((key, value)) = next {
                 hides += u64::from(value.is_empty() || may_contain(&older, &key)?);
                 writer.push(&key, &value)?;
@@ -111,8 +113,10 @@ impl Tree {
     ) -> Result<(), Fault> {
         let runs = self.layers().runs(table)[from..].to_vec();
         // Without an older run, tombstones have nothing left to hide.
-        let (is_oldest, sizes) = (from == 0, Sizes::beside(policy.recent_bytes));
-        let (mut reused, mut obsolete) = (Vec::new(), Vec::new());
+        let is_oldest = from == 0;
+        let sizes = Sizes::beside(policy.recent_bytes);
+        let mut reused = Vec::new();
+        let mut obsolete = Vec::new();
         for (position, run) in runs.iter().enumerate() {
             for segment in &run.segments {
                 let is_fit = segment.size_bytes() >= sizes.segment / 4
@@ -125,7 +129,8 @@ impl Tree {
         }
         reused.sort_by(|left, right| left.first_key().cmp(right.first_key()));
         self.check_room(policy, obsolete.iter().map(|segment| segment.size_bytes()).sum())?;
-        let (mut writer, mut start) = (RunWriter::new(&self.files, sizes), Vec::new());
+        let mut writer = RunWriter::new(&self.files, sizes);
+        let mut start = Vec::new();
         for next in reused.into_iter().map(Some).chain([None]) {
             let between = KeyRange { start, end: next.as_ref().map(|segment| segment.first_key().to_vec()) };
             for record in scan_runs(&runs, &between, Direction::Forward) {
@@ -219,7 +224,8 @@ impl<'a> Pace<'a> {
 
     fn pause(&mut self, took: Duration) -> Result<(), Fault> {
         let next = (self.throttle)(took);
-        (self.bytes, self.began) = (0, Instant::now());
+        self.bytes = 0;
+        self.began = Instant::now();
         if next.is_break() { Err(Fault::BrokenOff) } else { Ok(()) }
     }
 

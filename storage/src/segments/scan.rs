@@ -33,13 +33,17 @@ impl<'a> ChunkedScan<'a> {
             return Ok(Vec::new());
         }
         let layers = self.tree.layers();
-        let (mut records, mut bytes, mut tombstones, mut stopped_at) = (Vec::new(), 0, 0, None);
+        let mut records = Vec::new();
+        let mut bytes = 0;
+        let mut tombstones = 0;
+        let mut stopped_at = None;
         for record in layers.scan(&range, self.direction) {
             let (key, value) = record?;
             if value.is_empty() {
                 tombstones += 1;
             } else {
-                (bytes, tombstones) = (bytes + value.len(), 0);
+                bytes += value.len();
+                tombstones = 0;
                 records.push((key.clone(), value));
             }
             if records.len() == self.limit || bytes >= CHUNK_BYTES || tombstones == GAP_TOMBSTONES {

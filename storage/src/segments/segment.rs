@@ -34,7 +34,8 @@ pub(super) struct Segment {
 
 impl Segment {
     pub(super) fn open(files: &Files, number: u64, summary_extent: Extent) -> Result<Segment, Fault> {
-        let (path, caches) = (files.segment(number), files.caches.clone());
+        let path = files.segment(number);
+        let caches = files.caches.clone();
         let (summary, kept) = Default::default();
         let mut segment = Segment { number, summary, summary_extent, kept, path, caches };
         segment.summary = segment.read(summary_extent, decode)?;

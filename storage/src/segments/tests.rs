@@ -93,14 +93,16 @@ fn open_segments(directory: &Path) -> usize {
 #[test]
 fn only_so_many_files_are_open_and_a_reader_outlasts_their_removal() {
     let directory = tempfile::tempdir().unwrap();
-    let (engine, records) = (create(directory.path()), 0..26_000);
+    let engine = create(directory.path());
+    let records = 0..26_000;
     put(&engine, records.clone());
     seal(&engine);
     assert!(segments(&engine).len() > MAX_OPEN_FILES + 10, "{}", segments(&engine).len());
     assert_eq!(table(&engine).unwrap().len(), records.clone().count());
     assert_eq!(open_segments(directory.path()), MAX_OPEN_FILES);
 
-    let (before, files) = (engine.tree.layers().runs(7)[0].segments.clone(), segments(&engine));
+    let before = engine.tree.layers().runs(7)[0].segments.clone();
+    let files = segments(&engine);
     write(&engine, records.clone(), |_| None);
     seal(&engine);
     merge_all_due(&engine);
@@ -147,8 +149,9 @@ fn any_sequence_of_steps_matches_a_plain_map() {
                     engine = open(directory.path()).unwrap();
                 }
                 kind => {
-                    let (table, first, stride) =
-                        (6 + below(3) as u8, below(1_200), [1, 1, 1, 37][below(4) as usize]);
+                    let table = 6 + below(3) as u8;
+                    let first = below(1_200);
+                    let stride = [1, 1, 1, 37][below(4) as usize];
                     let mut batch = Batch::default();
                     for number in (first..1_500).step_by(stride).take(1 + below(400) as usize) {
                         if kind < 13 {
@@ -287,9 +290,11 @@ fn a_scan_remembers_tombstones_until_a_record_is_written_among_them() {
 
 #[test]
 fn a_gap_is_not_trusted_if_a_write_ran_beside_its_scan() {
-    let (written, value) = (key(7, 5), value(5));
+    let written = key(7, 5);
+    let value = value(5);
     for ends_before_the_scan in [false, true] {
-        let (mut gaps, mut range) = (Gaps::default(), KeyRange { start: vec![7], end: None });
+        let mut gaps = Gaps::default();
+        let mut range = KeyRange { start: vec![7], end: None };
         let ticket = gaps.skip(&mut range, Direction::Forward);
         gaps.begin_write(&[(&written, Some(&value))]);
         if ends_before_the_scan {
@@ -307,7 +312,8 @@ fn a_move_that_does_not_finish_leaves_no_files_and_loses_nothing() {
     let engine = create(directory.path());
     write(&engine, 0..100, |number| Some(value(number).repeat(500).into()));
     engine.tree.freeze().unwrap();
-    let (inside, expected) = (directory.path().join("segments"), table(&engine).unwrap());
+    let inside = directory.path().join("segments");
+    let expected = table(&engine).unwrap();
     let before = names(&inside);
     let full = engine.tree.move_frozen(&SegmentPolicy { has_room: |_, _| false, ..POLICY }, &mut go_on);
     assert_eq!(full.unwrap_err().code(), "storage_not_rebuilt");

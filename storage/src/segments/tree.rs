@@ -50,7 +50,8 @@ impl Tree {
             }
             Some(manifest) => {
                 let open = |number| open_listed_sled(&files, number, cache_bytes);
-                let (active, frozen) = (open(manifest.active)?, manifest.frozen.map(open).transpose()?);
+                let active = open(manifest.active)?;
+                let frozen = manifest.frozen.map(open).transpose()?;
                 let mut tables = BTreeMap::<u8, Vec<Run>>::new();
                 for run in &manifest.runs {
                     let open = |(number, summary): &_| Segment::open(&files, *number, *summary).map(Arc::new);
@@ -73,7 +74,8 @@ impl Tree {
 
     pub(super) fn write_sorted(&self, changes: &[(&Raw, Option<&Raw>)]) -> Result<(), Fault> {
         let _writing = lock(&self.writing);
-        let (layers, tombstone) = (self.layers(), Raw::default());
+        let layers = self.layers();
+        let tombstone = Raw::default();
         let mut stored = Vec::with_capacity(changes.len());
         for &(key, value) in changes {
             stored.push(match value {

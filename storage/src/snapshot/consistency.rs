@@ -126,7 +126,8 @@ fn commit(store: &Store, model: &mut Model, changes: &[(u8, Option<u8>)]) {
 fn run(engine: Arc<dyn Engine>, steps: &[Step]) {
     let directory = tempfile::tempdir().unwrap();
     let store = Store::open(engine).unwrap();
-    let (mut model, mut scans) = (Model::new(), Vec::<RunningScan>::new());
+    let mut model = Model::new();
+    let mut scans = Vec::<RunningScan>::new();
     for step in steps {
         match step {
             Step::Commit(changes) => commit(&store, &mut model, changes),
@@ -264,9 +265,11 @@ fn a_scan_in_the_middle_of_a_commit() {
     let store = Store::open(engine.clone()).unwrap();
     let mut model = Model::new();
     commit(&store, &mut model, &[(1, Some(1)), (2, Some(2)), (3, Some(3))]);
-    let (export, expect) = (store.export().unwrap(), raw(&model));
+    let export = store.export().unwrap();
+    let expect = raw(&model);
     let found = Arc::new(Mutex::new(Vec::new()));
-    let (scanned, running) = (found.clone(), export.clone());
+    let scanned = found.clone();
+    let running = export.clone();
     *engine.interrupt.lock().unwrap() = Some(Box::new(move || {
         let mut scan = running.scan(None);
         while let Some(chunk) = scan.next_chunk().unwrap() {

@@ -222,7 +222,8 @@ mod tests {
     fn frames_arrive_in_pieces_of_any_size() {
         let stream = [header(b""), records(&sample()), trailer(1, &digests())].concat();
         for size in [1, 2, 7, stream.len()] {
-            let (mut decoder, mut frames) = (Decoder::default(), Vec::new());
+            let mut decoder = Decoder::default();
+            let mut frames = Vec::new();
             for piece in stream.chunks(size) {
                 decoder.push(piece);
                 while let Some(frame) = decoder.next().unwrap() {

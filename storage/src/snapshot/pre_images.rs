@@ -104,7 +104,8 @@ impl PreImages {
         self.runs.push(Arc::new(run));
         self.newest.clear();
         self.newest_bytes = 0;
-        let (files, bytes) = (self.runs.len(), self.spilled_bytes);
+        let files = self.runs.len();
+        let bytes = self.spilled_bytes;
         if files > self.limits.spill_files || bytes > self.limits.spill_bytes {
             return Err(format!("its pre-images exceeded their limit, with {bytes} bytes in {files} files"));
         }

@@ -38,7 +38,8 @@ impl Run {
         pre_images: impl Iterator<Item = (&'a Raw, &'a Option<Raw>)>,
     ) -> io::Result<Run> {
         let mut out = BufWriter::with_capacity(BUFFER_BYTES, unlinked_file(directory)?);
-        let (mut bytes, mut index) = (0, Vec::new());
+        let mut bytes = 0;
+        let mut index = Vec::new();
         for (key, value) in pre_images {
             if bytes >= index.len() as u64 * INDEX_BYTES {
                 index.push((key.clone(), bytes));
@@ -97,7 +98,8 @@ impl RunCursor {
         if section.at == section.run.bytes && self.input.buffer().is_empty() {
             return Ok(None);
         }
-        let (mut key_length, mut value_length) = ([0; 4], [0; 4]);
+        let mut key_length = [0; 4];
+        let mut value_length = [0; 4];
         self.input.read_exact(&mut key_length)?;
         self.input.read_exact(&mut value_length)?;
         let mut key = vec![0; u32::from_be_bytes(key_length) as usize];

@@ -51,7 +51,9 @@ impl ExportScan {
     pub(super) fn read_segment(&self) -> Result<Option<Segment>, Fault> {
         let Some(from) = &self.from else { return Ok(None) };
         let range = KeyRange { start: from.clone(), end: Some(vec![LAST_REPLICATED_PREFIX + 1]) };
-        let (mut stored, mut bytes, mut to) = (Vec::new(), 0, None);
+        let mut stored = Vec::new();
+        let mut bytes = 0;
+        let mut to = None;
         for record in self.export.engine.scan(range, Direction::Forward) {
             let (key, value) = record?;
             bytes += key.len() + value.len();
@@ -78,7 +80,8 @@ impl ExportScan {
         let to = if newest.len() < limit { segment.to } else { newest.last().map(|(key, _)| key.to_vec()) };
         let mut sources =
             Sources { stored: segment.stored.into_iter().peekable(), newest: newest.into_iter().peekable() };
-        let (mut records, mut bytes) = (Vec::new(), 0);
+        let mut records = Vec::new();
+        let mut bytes = 0;
         while let Some(key) = self.next_key(&mut sources, to.as_deref()) {
             if let Some(value) = self.take(&mut sources, &key)? {
                 bytes += key.len() + value.len();

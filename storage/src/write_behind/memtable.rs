@@ -131,9 +131,11 @@ impl Memtable {
 
     /// Returns the changes of a non-empty range, in key order.
     pub(super) fn range(&self, range: &KeyRange) -> impl DoubleEndedIterator<Item = Entry<'_>> {
-        let (start, end) = (range.start.as_slice(), range.end.as_deref());
+        let start = range.start.as_slice();
+        let end = range.end.as_deref();
         let tables = table_of(start)..=end.map_or(u8::MAX, table_of);
-        let (start, end) = (head_of(start), end.map(head_of));
+        let start = head_of(start);
+        let end = end.map(head_of);
         let changes = self.tables.range(tables).flat_map(move |(_, table)| {
             let end = end.as_ref().map_or(Bound::Unbounded, |end| Bound::Excluded(end as &dyn Comparable));
             table.range::<dyn Comparable, _>((Bound::Included(&start as &dyn Comparable), end))

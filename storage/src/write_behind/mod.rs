@@ -77,7 +77,8 @@ impl WriteBehind {
             move || shared.run()
         });
         let writer = writer.map_err(|error| Fault::io("start a thread for", directory, error))?;
-        let (loaded, retired) = (AtomicBool::new(false), AtomicBool::new(false));
+        let loaded = AtomicBool::new(false);
+        let retired = AtomicBool::new(false);
         Ok(WriteBehind { shared, writer: Some(writer), loaded, retired })
     }
 }

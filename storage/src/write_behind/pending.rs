@@ -34,7 +34,8 @@ impl Pending {
     pub(super) fn add(&mut self, batch: Batch) {
         let size = |value: &Option<Raw>| value.as_ref().map_or(0, |value| value.len());
         for (key, value) in batch.into_writes() {
-            let (key_bytes, value_bytes) = (key.len(), size(&value));
+            let key_bytes = key.len();
+            let value_bytes = size(&value);
             match self.active.insert(key, value) {
                 Some(before) => self.active_bytes -= size(&before),
                 None => self.active_bytes += key_bytes + ENTRY_BYTES,

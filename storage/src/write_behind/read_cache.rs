@@ -85,7 +85,8 @@ impl ReadCache {
 
     pub(super) fn get(&self, key: &[u8]) -> Lookup {
         let hash = self.hasher.hash_one(key) as usize;
-        let (at, place) = (hash % SHARDS, hash / SHARDS % ABSENT_KEYS);
+        let at = hash % SHARDS;
+        let place = hash / SHARDS % ABSENT_KEYS;
         let mut shard = self.shard(at);
         if let Some(value) = shard.recent.get(key) {
             return Lookup::Hit(value.clone());
@@ -222,7 +223,8 @@ mod tests {
     #[test]
     fn a_flush_invalidates_tickets() {
         let cache = ReadCache::default();
-        let (early, other) = (miss(&cache, "a"), miss(&cache, "b"));
+        let early = miss(&cache, "a");
+        let other = miss(&cache, "b");
         flush(&cache, "a", Some("new"));
         cache.insert(&early, b"a", &raw("old"));
         assert_eq!(hit(&cache, "a"), None);

@@ -191,7 +191,8 @@ mod tests {
         let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
         assert_eq!(hex[..golden.len()], *golden);
         assert_eq!(hex[golden.len()..], *"680a911570d17e666a614e739f0a2b4b");
-        let (changes, decoded) = (changes(), decode(&bytes).unwrap());
+        let changes = changes();
+        let decoded = decode(&bytes).unwrap();
         assert!(changes.iter().eq(decoded.iter().map(|(key, value)| (key, value))));
     }
 

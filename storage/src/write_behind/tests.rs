@@ -69,7 +69,8 @@ proptest! {
 
     #[test]
     fn reads_match_a_plain_map(runs in changes(), memtable_bytes in 1usize..6_000) {
-        let (directory, inner) = (tempfile::tempdir().unwrap(), Arc::new(MemoryEngine::new()));
+        let directory = tempfile::tempdir().unwrap();
+        let inner = Arc::new(MemoryEngine::new());
         let engine = open(&inner, directory.path(), memtable_bytes);
         let mut model = Model::new();
         for (turn, changes) in runs.iter().enumerate() {
@@ -102,7 +103,8 @@ proptest! {
         waits in any::<bool>(),
         memtable_bytes in 1usize..2_000,
     ) {
-        let (directory, inner) = (tempfile::tempdir().unwrap(), Arc::new(MemoryEngine::new()));
+        let directory = tempfile::tempdir().unwrap();
+        let inner = Arc::new(MemoryEngine::new());
         let engine = open(&inner, directory.path(), memtable_bytes);
         let mut there = BTreeSet::new();
         // The suffix is the last byte; the byte before it does not matter.
@@ -138,7 +140,8 @@ proptest! {
         breaks_after in 0usize..400,
         survivors in 0usize..400,
     ) {
-        let (directory, inner) = (tempfile::tempdir().unwrap(), Arc::new(MemoryEngine::with_crashes()));
+        let directory = tempfile::tempdir().unwrap();
+        let inner = Arc::new(MemoryEngine::with_crashes());
         let breaking = Watched::over(inner.clone(), Breaking { left: AtomicUsize::new(breaks_after) });
         let engine = WriteBehind::open_with(breaking, directory.path(), limits(1_500)).unwrap();
         let mut states = vec![Model::new()];
@@ -263,7 +266,8 @@ impl Watch for Breaking {
 
 #[test]
 fn a_filter_soon_knows_absent_keys() {
-    let (directory, inner) = (tempfile::tempdir().unwrap(), Arc::new(MemoryEngine::new()));
+    let directory = tempfile::tempdir().unwrap();
+    let inner = Arc::new(MemoryEngine::new());
     let mut stored = Batch::default();
     (0..10_000u32).for_each(|suffix| {
         stored.put([&[7], &suffix.to_be_bytes()[..]].concat().into(), [0].as_slice().into())
@@ -282,7 +286,8 @@ fn a_filter_soon_knows_absent_keys() {
 
 #[test]
 fn loaded_records_go_directly_to_the_inner_engine() {
-    let (directory, inner) = (tempfile::tempdir().unwrap(), Arc::new(MemoryEngine::with_crashes()));
+    let directory = tempfile::tempdir().unwrap();
+    let inner = Arc::new(MemoryEngine::with_crashes());
     let engine = open(&inner, directory.path(), 1 << 20);
     engine.load(batch(&[(1, Some(1)), (2, Some(2))])).unwrap();
     let loaded = vec![(vec![1], vec![1]), (vec![2], vec![2])];
@@ -349,7 +354,8 @@ fn a_copy_arrives_in_pieces_that_are_made_durable() {
     let export = source.export().unwrap();
     let mut reader = export.reader(b"").unwrap();
 
-    let (directory, inner) = (tempfile::tempdir().unwrap(), Watched::new(Counting::default()));
+    let directory = tempfile::tempdir().unwrap();
+    let inner = Watched::new(Counting::default());
     let engine = Arc::new(WriteBehind::open_with(inner.clone(), directory.path(), limits(1 << 20)).unwrap());
     let generation = Generation { number: 1, in_blocks: false, engine: engine.clone(), adopted: true };
     let mut incoming = Incoming::new(generation, |_| true);
@@ -381,7 +387,8 @@ fn commits_and_flushes_report_a_failure_of_the_inner_engine() {
 /// A commit that races with a close is reported as lost, and no flush waits for it forever.
 #[test]
 fn a_flush_after_the_close_is_refused() {
-    let (directory, inner) = (tempfile::tempdir().unwrap(), Arc::new(MemoryEngine::new()));
+    let directory = tempfile::tempdir().unwrap();
+    let inner = Arc::new(MemoryEngine::new());
     let engine = open(&inner, directory.path(), 1_000);
     engine.commit(batch(&[(1, Some(1))])).unwrap();
     engine.close().unwrap();
@@ -394,7 +401,8 @@ fn a_flush_after_the_close_is_refused() {
 #[test]
 fn a_scan_never_misses_unchanged_records() {
     const STAYING: u8 = 100;
-    let (directory, inner) = (tempfile::tempdir().unwrap(), Arc::new(MemoryEngine::new()));
+    let directory = tempfile::tempdir().unwrap();
+    let inner = Arc::new(MemoryEngine::new());
     let engine = open(&inner, directory.path(), 40_000);
     let key = |kind: u8, number: u16| [&number.to_be_bytes()[..], &[kind]].concat();
     let commit = |kind: u8, numbers: std::ops::Range<u16>| {
@@ -436,7 +444,8 @@ fn a_scan_never_misses_unchanged_records() {
 #[test]
 fn a_reader_never_sees_an_older_value_again() {
     const KEYS: u8 = 3;
-    let (directory, inner) = (tempfile::tempdir().unwrap(), Arc::new(MemoryEngine::new()));
+    let directory = tempfile::tempdir().unwrap();
+    let inner = Arc::new(MemoryEngine::new());
     let engine = open(&inner, directory.path(), 300);
     let ended = AtomicBool::new(false);
     std::thread::scope(|scope| {
@@ -532,7 +541,8 @@ fn a_redo_file_does_not_hide_a_lost_engine() {
 
 #[test]
 fn a_key_that_was_absent_is_found_after_a_load_or_a_commit() {
-    let (directory, inner) = (tempfile::tempdir().unwrap(), Arc::new(MemoryEngine::new()));
+    let directory = tempfile::tempdir().unwrap();
+    let inner = Arc::new(MemoryEngine::new());
     let engine = open(&inner, directory.path(), 1 << 20);
     let found = || [1_u8, 2].map(|key| engine.get(&[key]).unwrap().is_some());
     assert_eq!(found(), [false, false]);
@@ -546,7 +556,8 @@ fn a_key_that_was_absent_is_found_after_a_load_or_a_commit() {
 
 #[test]
 fn a_cached_value_expires_in_a_store_without_commits() {
-    let (engine, directory) = (Arc::new(MemoryEngine::new()), tempfile::tempdir().unwrap());
+    let engine = Arc::new(MemoryEngine::new());
+    let directory = tempfile::tempdir().unwrap();
     engine.commit(batch(&[(1, Some(1))])).unwrap();
     let soon = Duration::from_millis(1);
     let limits = Limits { max_age: soon, cache_period: soon, ..limits(1) };

@@ -198,7 +198,8 @@ impl Shared {
     pub(super) fn run(&self) {
         // The guard also runs on a panic, so that no caller waits forever.
         let _guard = ExitGuard(self);
-        let (mut failed, mut expired_at) = (None, Instant::now());
+        let mut failed = None;
+        let mut expired_at = Instant::now();
         while failed.is_none() {
             failed = match self.wait_for_work(&mut expired_at) {
                 Ok(true) => self.flush_memtable().err(),

@@ -153,7 +153,8 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
     #[test]
     fn any_sequence_of_transactions(runs in runs()) {
-        let (bare, directory) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let bare = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         let memory = Store::open(Arc::new(MemoryEngine::new())).unwrap();
         let open_sled = || Store::open(Arc::new(SledEngine::open(bare.path(), 0).unwrap())).unwrap();
         let open_blocks = || open_in_blocks(directory.path()).unwrap();

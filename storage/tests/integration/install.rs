@@ -33,7 +33,8 @@ fn write_mark(store: &Store) {
 
 #[test]
 fn a_copy_replaces_the_state_for_every_holder() {
-    let (from, to) = (source(), Arc::new(Store::open(Arc::new(MemoryEngine::new())).unwrap()));
+    let from = source();
+    let to = Arc::new(Store::open(Arc::new(MemoryEngine::new())).unwrap());
     write_mark(&to);
     let holder = to.clone();
     let stream = frames(&small_frames(&from), b"at index 12").concat();
@@ -213,7 +214,8 @@ fn a_crash_never_parts_records_and_digests() {
 #[test]
 fn an_installed_copy_is_there_after_a_restart() {
     let directory = tempfile::tempdir().unwrap();
-    let (from, to) = (source(), Store::open_dir(directory.path(), 0).unwrap());
+    let from = source();
+    let to = Store::open_dir(directory.path(), 0).unwrap();
     write_mark(&to);
     for round in 0..2 {
         let mut incoming = to.receive().unwrap();
@@ -248,7 +250,8 @@ fn an_engine_without_a_directory_receives_nothing() {
 
 #[test]
 fn of_a_copy_only_some_tables_are_kept() {
-    let (from, to) = (source(), Store::open(Arc::new(MemoryEngine::new())).unwrap());
+    let from = source();
+    let to = Store::open(Arc::new(MemoryEngine::new())).unwrap();
     let stream = frames(&small_frames(&from), b"").concat();
     let mut check = CopyCheck::new();
     stream.chunks(13).for_each(|piece| check.push(piece).unwrap());

@@ -34,7 +34,8 @@ fn check(store: Arc<Store>) -> storage::RebuildReport {
     }
     let stop = Arc::new(AtomicBool::new(false));
     let writer = std::thread::spawn({
-        let (store, stop) = (store.clone(), stop.clone());
+        let store = store.clone();
+        let stop = stop.clone();
         move || {
             let mut number = 300;
             while !stop.load(Ordering::Relaxed) {
@@ -89,7 +90,8 @@ fn files_shrink_and_are_found_again() {
     store.flush().unwrap();
     let rebuilt = store.rebuild(|_| Continue(())).unwrap();
     assert!(rebuilt.size_after * 2 < rebuilt.size_before, "{rebuilt:?}");
-    let (digest, records) = (store.digest(), replicated(&store));
+    let digest = store.digest();
+    let records = replicated(&store);
     assert!(!directory.path().join("gen-1").exists() && directory.path().join("gen-2-blocks").exists());
     drop(store);
     let store = Store::open_dir(directory.path(), 0).unwrap();
@@ -103,7 +105,8 @@ fn on_disk_while_commits_go_on() {
         let directory = tempfile::tempdir().unwrap();
         let store = Arc::new(open(directory.path()).unwrap());
         check(store.clone());
-        let (digest, last) = (store.digest(), mark(&store));
+        let digest = store.digest();
+        let last = mark(&store);
         store.flush().unwrap();
         drop(store);
         let store = Store::open_dir(directory.path(), 0).unwrap();
@@ -119,7 +122,8 @@ fn a_rebuild_moves_records_into_blocks() {
     assert!(store.wants_blocks());
     check(store.clone());
     assert!(!store.wants_blocks() && directory.path().join("gen-2-blocks").exists());
-    let (digest, last) = (store.digest(), mark(&store));
+    let digest = store.digest();
+    let last = mark(&store);
     drop(store);
     let store = Arc::new(Store::open_dir(directory.path(), 0).unwrap());
     assert_eq!((store.digest(), mark(&store)), (digest, last));
@@ -174,7 +178,8 @@ fn a_cancelled_rebuild_leaves_nothing_behind() {
     let directory = tempfile::tempdir().unwrap();
     let store = Store::open_dir(directory.path(), 0).unwrap();
     commit(&store, 1);
-    let (digest, records) = (store.digest(), replicated(&store));
+    let digest = store.digest();
+    let records = replicated(&store);
     assert_eq!(store.rebuild(|_| Break(())).unwrap_err().code(), "storage_broken_off");
     assert_eq!(store.open_exports(), 0);
     assert!(directory.path().join("gen-1").exists() && !directory.path().join("gen-2-blocks").exists());

@@ -22,7 +22,8 @@ fn put(store: &Store, key: u64) {
 fn segments_begin_when_the_records_allow_it_and_older_programs_refuse_them() {
     let policy = SegmentPolicy { is_allowed: |records| records.contains::<Counters>(&9), ..EAGER };
     let format = |directory: &Path| fs::read_to_string(directory.join("FORMAT")).unwrap();
-    let (directory, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let directory = tempfile::tempdir().unwrap();
+    let other = tempfile::tempdir().unwrap();
     let store = open_with(directory.path(), policy).unwrap();
     put(&store, 8);
     assert!(!store.has_segments());

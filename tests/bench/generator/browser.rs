@@ -126,8 +126,12 @@ impl Browser {
             let cookies =
                 answer.fields("set-cookie").filter_map(|value| value.split(';').next()?.split_once('='));
             let cookies = Vec::from_iter(cookies.map(|(name, value)| (name.to_owned(), value.to_owned())));
-            (self.status, self.page) = (answer.status, decoded(&answer)?);
-            (self.host, self.path, self.next) = (host, path.to_owned(), next);
+            let status = answer.status;
+            self.page = decoded(&answer)?;
+            self.status = status;
+            self.host = host;
+            self.path = path.to_owned();
+            self.next = next;
             self.cookies.extend(cookies);
             self.connections[host].take_if(|connection| connection.is_closed());
             if !matches!(self.status, 429 | 500..) || self.errors.len() >= self.max_reloads {
@@ -152,7 +156,8 @@ impl Browser {
         accept: &str,
         form: Option<&Fields>,
     ) -> Result<Answer<'_>> {
-        let (to, method) = (self.hosts[host], if form.is_some() { "POST" } else { "GET" });
+        let to = self.hosts[host];
+        let method = if form.is_some() { "POST" } else { "GET" };
         let site = if host == self.host { "same-origin" } else { "cross-site" };
         let mut request = format!(
             "{method} {path} HTTP/1.1\r\nhost: {to}\r\nuser-agent: Mozilla/5.0\r\naccept: {accept}\r\n\

@@ -54,7 +54,8 @@ pub fn measure_on_two_threads<W: Work + Sync>(work: &W, clients: usize, length: 
     };
     std::thread::scope(|scope| {
         let halves = [0..clients / 2, clients / 2..clients].map(|clients| scope.spawn(move || half(clients)));
-        let (mut all, mut longest) = (Times::default(), Duration::ZERO);
+        let mut all = Times::default();
+        let mut longest = Duration::ZERO;
         for half in halves {
             let (times, wall) = half.join().map_err(|_| anyhow!("a thread of clients panicked"))??;
             all.extend(times);

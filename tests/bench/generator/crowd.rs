@@ -23,9 +23,11 @@ pub async fn measure<W: Work + 'static>(work: &W, clients: usize, length: Durati
     for client in 0..clients {
         connected.push(work.connect(client, client % work.servers()).await?);
     }
-    let (local, from) = (LocalSet::new(), Instant::now() + WARM_UP);
+    let local = LocalSet::new();
+    let from = Instant::now() + WARM_UP;
     let ask = move |(number, mut client): (u32, W::Client)| async move {
-        let (mut served, mut refused) = (Times::default(), Times::default());
+        let mut served = Times::default();
+        let mut refused = Times::default();
         sleep(ARRIVAL * number / clients as u32).await;
         for turn in (0..).take_while(|_| Instant::now() < from + length) {
             let began = Instant::now();
@@ -41,7 +43,8 @@ pub async fn measure<W: Work + 'static>(work: &W, clients: usize, length: Durati
         anyhow::Ok((served, refused))
     };
     let tasks = try_join_all((0..).zip(connected).map(|client| local.spawn_local(ask(client))));
-    let (mut served, mut refused) = (Times::default(), Times::default());
+    let mut served = Times::default();
+    let mut refused = Times::default();
     for times in local.run_until(tasks).await? {
         let times = times?;
         served.extend(times.0);

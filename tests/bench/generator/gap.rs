@@ -42,7 +42,9 @@ pub async fn measure<W: Work>(work: &W, clients: usize, length: Duration) -> Res
 }
 
 async fn keep_asking<W: Work>(work: &W, client: usize, until: Instant, watch: &Watch) {
-    let (mut server, mut connected, mut turn) = (client, None::<W::Client>, 0);
+    let mut server = client;
+    let mut connected = None::<W::Client>;
+    let mut turn = 0;
     while Instant::now() < until {
         let attempt = async {
             if connected.is_none() {
@@ -59,7 +61,8 @@ async fn keep_asking<W: Work>(work: &W, client: usize, until: Instant, watch: &W
             }
             Ok(Err(_)) | Err(_) => {
                 watch.failures.set(watch.failures.get() + 1);
-                (connected, server) = (None, server + 1);
+                connected = None;
+                server += 1;
                 tokio::time::sleep(BETWEEN_ATTEMPTS).await;
             }
         }

@@ -23,7 +23,8 @@ pub fn form(html: &str, action: &str) -> Result<Fields> {
     let found =
         html.split_once(&format!(" action=\"{action}\"")).and_then(|(_, rest)| rest.split_once("</form>"));
     let (form, _) = found.with_context(|| format!("the page has no form for {action}: {}", text(html)))?;
-    let (mut fields, mut select) = (Fields::new(), None);
+    let mut fields = Fields::new();
+    let mut select = None;
     for tag in tags(form, "") {
         let is_chosen = || tag.contains(" checked") || tag.contains(" selected");
         let name = match tag.split(' ').next() {

@@ -199,7 +199,8 @@ async fn main() -> Result<()> {
 }
 
 async fn run<W: closed_loop::Work + 'static>(work: &W, length: &Length) -> Result<serde_json::Value> {
-    let (clients, duration) = (length.clients, length.duration());
+    let clients = length.clients;
+    let duration = length.duration();
     match length.rate {
         Some(rate) => open_loop::measure(work, rate, clients, duration).await,
         None if length.through_failures => gap::measure(work, clients, duration).await,

@@ -31,10 +31,13 @@ pub async fn measure<W: Work>(work: &W, rate: f64, connections: usize, length: D
     ensure!(rate > 0.0 && rate <= MAX_A_SECOND && connections > 0, "a rate up to {MAX_A_SECOND}");
     let mut terminated = signal(SignalKind::terminate())?;
     let mut idle: Vec<Idle<W::Client>> = (0..work.servers()).map(|_| Idle::new()).collect();
-    let (mut times, mut late, mut arrival) = (Times::default(), 0_u64, 0_u64);
+    let mut times = Times::default();
+    let mut late = 0_u64;
+    let mut arrival = 0_u64;
     let mut in_flight = FuturesUnordered::new();
     let began = Instant::now();
-    let (mut due, mut end) = (began, began + length);
+    let mut due = began;
+    let mut end = began + length;
     while due < end || !in_flight.is_empty() {
         tokio::select! {
             biased;

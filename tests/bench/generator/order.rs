@@ -108,7 +108,9 @@ impl Client for Buyer {
             _ => write!(self.body, r#"],"email":"ada@example.com",{ADDRESS}"#)?,
         }
         self.request.clear();
-        let (head, key, length) = (&self.head, &self.key, self.body.len());
+        let head = &self.head;
+        let key = &self.key;
+        let length = self.body.len();
         write!(self.request, "{head}{key}-{turn}\r\ncontent-length: {length}\r\n\r\n")?;
         self.request.extend_from_slice(&self.body);
         self.connection.exchange(&self.request).await?.expect(201)
@@ -118,7 +120,8 @@ impl Client for Buyer {
 /// Writes the rest of an order, for a buyer in Germany or, one time in ten, in Austria.
 fn write_buyer(body: &mut Vec<u8>, mut state: u64) -> std::io::Result<()> {
     let [first, last, street, city] = [2_000, 100_000, 5_000, 3_000].map(|count| word(&mut state, count));
-    let (house, place) = (mixed(&mut state) % 200, mixed(&mut state) % 5_000);
+    let house = mixed(&mut state) % 200;
+    let place = mixed(&mut state) % 5_000;
     let (country, postal_code) = if place < 500 { ("AT", 1_000 + place) } else { ("DE", 30_000 + place) };
     write!(
         body,

@@ -80,7 +80,8 @@ impl Client for Seeder {
 
 impl Seeder {
     async fn post(&mut self, path: &str, body: &Value, status: u16) -> Result<()> {
-        let (fields, body) = (&self.fields, body.to_string());
+        let fields = &self.fields;
+        let body = body.to_string();
         let key = crate::order::random();
         let request = format!(
             "POST {path} HTTP/1.1\r\n{fields}idempotency-key: seed-{key:016x}\r\ncontent-length: {}\r\n\r\n{body}",

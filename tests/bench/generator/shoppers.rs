@@ -44,7 +44,8 @@ impl Storefront {
     }
 
     async fn browse(&self) -> Result<Browser> {
-        let (mut browser, product) = (self.browser(), self.product());
+        let mut browser = self.browser();
+        let product = self.product();
         let (collection, title) = product.split_once('-').context("a slug must begin with its collection")?;
         let word = title.rsplit('-').next().unwrap_or(title);
         for path in [
@@ -79,9 +80,11 @@ impl Storefront {
 
     /// Lets all visitors try to buy at once. The times are those of the buyers, from their arrival.
     pub async fn rush(&self, visitors: u32) -> Result<Value> {
-        let (local, began) = (LocalSet::new(), Instant::now());
+        let local = LocalSet::new();
+        let began = Instant::now();
         let tasks = Vec::from_iter((0..visitors).map(|number| {
-            let (mut browser, product) = (self.browser(), self.product().to_owned());
+            let mut browser = self.browser();
+            let product = self.product().to_owned();
             browser.max_reloads = MAX_RELOADS;
             local.spawn_local(async move {
                 let arrival = began + ARRIVAL * number / visitors;
@@ -95,7 +98,9 @@ impl Storefront {
             })
         }));
         local.await;
-        let (mut times, mut too_late, mut errors) = (Times::default(), 0, Vec::new());
+        let mut times = Times::default();
+        let mut too_late = 0;
+        let mut errors = Vec::new();
         for task in tasks {
             let (outcome, reloaded) = task.await?;
             errors.extend(reloaded);

@@ -178,7 +178,8 @@ fn replay_command(seed: u64, bug: Option<&str>) -> String {
 }
 
 fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> Result<()> {
-    let (totals, began) = (Mutex::new(Counts::new()), Instant::now());
+    let totals = Mutex::new(Counts::new());
+    let began = Instant::now();
     let actions =
         trade::ACTIONS.into_iter().chain(trade::INCIDENTS).chain(trade::CONNECTED).map(|(action, _)| action);
     let datagrams = os::Traffic::default().counts().map(|(fate, _)| fate);
@@ -298,7 +299,9 @@ fn on_processes(
     let mut home = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
     let now = UNIX_EPOCH + Duration::from_micros(shopnode_base::clock::wall_us());
     let (disks, _session) = Disks::mount(&home.path().join("disks"), options.seed, now)?;
-    let (mut random, mut deck, mut extra) = (Random::new(!options.seed), Vec::new(), 0..EXTRA);
+    let mut random = Random::new(!options.seed);
+    let mut deck = Vec::new();
+    let mut extra = 0..EXTRA;
     let next_fault = |counts: &Counts| {
         if is_over(counts) {
             let mut missing = kinds

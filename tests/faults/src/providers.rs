@@ -41,8 +41,8 @@ impl Providers {
         let webhook_urls = (0..MACHINES).map(|machine| webhook_url(platform, machine)).collect();
         let options =
             sandbox::Options { webhook_urls, webhook_secret: WEBHOOK_SECRET.into(), api_key: KEY.into() };
-        let (cards, mail) =
-            (sandbox::serve(any().await?, options)?, mail_catcher::serve(any().await?, any().await?)?);
+        let cards = sandbox::serve(any().await?, options)?;
+        let mail = mail_catcher::serve(any().await?, any().await?)?;
         let nodes = (0..MACHINES).map(|machine| format!("http://{}", platform.addresses(machine).0));
         let services = Rc::new(Services::start(seed, nodes.collect()).await?);
         let is_down = watch::Sender::new(false);
@@ -57,7 +57,8 @@ impl Providers {
                 tokio::spawn(relay(listener, to, is_down.subscribe()));
             }
         }
-        let (key_file, secret_file) = (home.join("card-key"), home.join("webhook-secret"));
+        let key_file = home.join("card-key");
+        let secret_file = home.join("webhook-secret");
         write_private(&key_file, KEY.as_bytes())?;
         write_private(&secret_file, WEBHOOK_SECRET.as_bytes())?;
         let configuration = format!(

@@ -50,7 +50,8 @@ impl Services {
         let mut fake = services.extension.fake();
         fake.set_key_lifetime([0, 700, 0, 3_600, 1][seed as usize % 5]);
         if let Some(rules) = &mut fake.manifest.payments {
-            (rules.can_cancel, rules.shop_captures) = (seed % 13 % 4 == 2, seed % 13 % 4 == 3);
+            rules.can_cancel = seed % 13 % 4 == 2;
+            rules.shop_captures = seed % 13 % 4 == 3;
         }
         if seed % 17 % 3 == 2 {
             let price = json!({"amount": 390, "currency": "EUR"});
@@ -62,8 +63,9 @@ impl Services {
 
     /// The calls that move money or postage, and then the others.
     fn calls(&self) -> ([Call<'_>; 6], [Call<'_>; 7]) {
-        let (paypal, extension, sendcloud) =
-            (&self.paypal.server, &self.extension.server, &self.sendcloud.server);
+        let paypal = &self.paypal.server;
+        let extension = &self.extension.server;
+        let sendcloud = &self.sendcloud.server;
         let effects = [
             (paypal, "POST /orders/ /capture"),
             (paypal, "POST /refund"),
@@ -126,7 +128,8 @@ impl Services {
             self.paypal.act(&order.id, end);
         }
         let mut fake = self.extension.fake();
-        (fake.delay, fake.wrong) = (Duration::ZERO, Vec::new());
+        fake.delay = Duration::ZERO;
+        fake.wrong = Vec::new();
     }
 
     /// Pays or approves on a page, and closes the tab. Returns false if the page is over.

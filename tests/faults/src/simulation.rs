@@ -55,7 +55,8 @@ pub fn in_parallel<T>(
     jobs: impl Iterator<Item = T> + Send,
     run: impl Fn(T) -> Result<bool> + Sync,
 ) -> Result<()> {
-    let (jobs, goes_on) = (Mutex::new(jobs), AtomicBool::new(true));
+    let jobs = Mutex::new(jobs);
+    let goes_on = AtomicBool::new(true);
     let work = |processor| {
         os::pin(processor);
         while let Some(job) =
@@ -80,7 +81,8 @@ pub fn in_parallel<T>(
 pub fn run(seed: u64, bug: Option<&str>, is_short: bool, log: Option<&str>) -> Result<Outcome> {
     let home = tempfile::Builder::new().prefix("shopnode-test-").tempdir()?;
     let _disks = Disks::mount(&home.path().join(DISKS), seed, UNIX_EPOCH + os::EPOCH)?;
-    let (output, errors) = (home.path().join("output"), home.path().join("errors"));
+    let output = home.path().join("output");
+    let errors = home.path().join("errors");
     let mut command = Command::new("/proc/self/exe");
     command.args(["simulate", &seed.to_string()]).args(bug.into_iter().flat_map(|bug| ["--bug", bug]));
     command.args(is_short.then_some("--short"));
@@ -90,7 +92,8 @@ pub fn run(seed: u64, bug: Option<&str>, is_short: bool, log: Option<&str>) -> R
     command.env("GLIBC_TUNABLES", ALLOCATOR);
     let stderr = if log.is_some() { Stdio::inherit() } else { File::create(&errors)?.into() };
     let mut child = command.stdout(File::create(&output)?).stderr(stderr).spawn()?;
-    let (mut checked, mut used_before) = (Instant::now(), Duration::ZERO);
+    let mut checked = Instant::now();
+    let mut used_before = Duration::ZERO;
     let status = loop {
         match child.try_wait()? {
             Some(status) => break status,
@@ -99,7 +102,8 @@ pub fn run(seed: u64, bug: Option<&str>, is_short: bool, log: Option<&str>) -> R
                 if used == used_before || used > REAL_LIMIT {
                     child.kill()?;
                 }
-                (checked, used_before) = (Instant::now(), used);
+                checked = Instant::now();
+                used_before = used;
             }
             None => std::thread::sleep(Duration::from_millis(50)),
         }
@@ -239,7 +243,8 @@ async fn play(seed: u64, bug: Option<&str>, is_short: bool, home: &Path) -> Resu
     let mut random = Random::new(!seed);
     let is_short = is_short || bug.is_some_and(|bug| BUGS_OF_RARE_PLANS.contains(&bug));
     let (plan, faults) = if is_short { short_plan(seed, bug) } else { full_plan(seed, bug, &mut random) };
-    let (disks, mut faults) = (Disks(home.join(DISKS)), faults.into_iter());
+    let disks = Disks(home.join(DISKS));
+    let mut faults = faults.into_iter();
     let links = match bug {
         Some("votes-ignore-distance") => links::uniform(Link::new(150, 5, 0)),
         Some(_) => links::uniform(Link::LAN),

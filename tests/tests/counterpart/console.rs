@@ -15,17 +15,20 @@ async fn staff_see_what_happens_in_a_browser() -> Result<()> {
     let mut site =
         Site::start(&[("SHOPNODE_TELEMETRY__LOG_FILTER", "info,shopnode::gateway::steps::observe=debug")])
             .await?;
-    let (invitation, described) = (site.invite("owner").await?, site.dev.home().join("dev.json"));
+    let invitation = site.invite("owner").await?;
+    let described = site.dev.home().join("dev.json");
     site.visit("console_check.py", &[&invitation, &described.to_string_lossy()]).await
 }
 
 #[tokio::test]
 async fn the_owner_of_a_shop_without_https_signs_in_through_a_tunnel() -> Result<()> {
-    let (node, port) = (Node::start(&[]).await?, free_port()?);
+    let node = Node::start(&[]).await?;
+    let port = free_port()?;
     let _tunnel = Front::listen(port, vec![node.url.replace("http://", "")]).await?;
     let owner = json!({"email": "ada@example.com", "role": "owner"});
     let invited = node.api.post("/admin/v1/staff", &owner).await?.expect(201)?;
-    let (shop, link) = (format!("http://localhost:{port}"), invited["url"].as_str().context("a link")?);
+    let shop = format!("http://localhost:{port}");
+    let link = invited["url"].as_str().context("a link")?;
     let link = link.replace(&node.url.replace("127.0.0.1", "localhost"), &shop);
     let mut script = Script::new("console_tunnel_check.py")?;
     script.command.args([&shop, "", &link]);

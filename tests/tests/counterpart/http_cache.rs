@@ -31,7 +31,8 @@ async fn the_cache_keeps_its_score() -> Result<()> {
         ("SHOPNODE_HTTP__REQUEST_TIMEOUT_MS", "60000"),
     ])
     .await?;
-    let (proxy, port) = (dev.node().http.clone(), port.to_string());
+    let proxy = dev.node().http.clone();
+    let port = port.to_string();
     let run = move || Command::new("node").arg(program).args([proxy, port]).output();
     let output = tokio::task::spawn_blocking(run).await??;
     ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

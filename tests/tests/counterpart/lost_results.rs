@@ -109,8 +109,9 @@ async fn lose_result(dev: &mut Dev, call: &Call<'_>) -> Result<usize> {
     let port =
         wait::until("the fake to execute the call", LIMIT, || ready(call.fake.held_client())).await?.port();
     let caller = connected_node(dev, port, call.fake).context("no node waits for the response")?;
-    let (admin, survivor, id) =
-        (dev.admin_at(caller), dev.admin_at((caller + 1) % 3), dev.file.nodes[caller].id);
+    let admin = dev.admin_at(caller);
+    let survivor = dev.admin_at((caller + 1) % 3);
+    let id = dev.file.nodes[caller].id;
     wait::until("the caller to lead", LIMIT, || async {
         admin.post("/admin/v1/cluster/leader/transfer", &json!({"to": id})).await.ok()?;
         (admin.get("/admin/v1/cluster").await.ok()?.expect(200).ok()?["leader"] == id).then_some(())

@@ -21,7 +21,8 @@ async fn the_codes_of_oathtool_sign_in_once_and_for_a_while() -> Result<()> {
         admin.get("/store/v1/orders?limit=1").await.ok().filter(|answer| answer.status == 200)
     })
     .await?;
-    let (one, other) = (admin.with_token(None), dev.admin_at(2).with_token(None));
+    let one = admin.with_token(None);
+    let other = dev.admin_at(2).with_token(None);
     let sign_in =
         async |node: &Api, code: &str| node.post("/admin/v1/session", &staff::sign_in(email, code)).await;
     for wrong in ["90 seconds ago", "now + 90 seconds"] {

@@ -34,7 +34,8 @@ async fn people_sign_in_with_an_account_elsewhere() -> Result<()> {
     std::fs::write(&secret, SECRET)?;
     std::fs::set_permissions(&secret, std::fs::Permissions::from_mode(0o600))?;
     let port = ports::free_port()?;
-    let (issuer, secret) = (format!("http://127.0.0.1:{port}"), secret.to_string_lossy().into_owned());
+    let issuer = format!("http://127.0.0.1:{port}");
+    let secret = secret.to_string_lossy().into_owned();
     let mut site = Site::start(&[
         ("SHOPNODE_SIGN_IN__ISSUER", issuer.as_str()),
         ("SHOPNODE_SIGN_IN__NAME", "Example"),

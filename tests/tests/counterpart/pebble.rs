@@ -66,7 +66,8 @@ impl Authority {
             let started = command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn();
             started.context("`./tests/run counterpart` installs pebble")
         };
-        let (dns, pebble) = (start(&mut dns)?, start(&mut pebble)?);
+        let dns = start(&mut dns)?;
+        let pebble = start(&mut pebble)?;
         Ok(Authority {
             _dns: Peer::on_port(dns, 8055).await?,
             _pebble: Peer::on_port(pebble, 14000).await?,
@@ -178,7 +179,8 @@ fn a_certificate_whose_node_died_meanwhile_is_fetched_and_not_ordered_again() ->
 fn init_leads_the_owner_to_the_console_over_https() -> Result<()> {
     turn::idle()?;
     with_network(|network| async move {
-        let (authority, home) = (Authority::start().await?, tempfile::tempdir()?);
+        let authority = Authority::start().await?;
+        let home = tempfile::tempdir()?;
         let done = first_run(network, &authority, home.path()).await;
         done.with_context(|| {
             authority.log() + &fs::read_to_string(home.path().join("log")).unwrap_or_default()
@@ -187,8 +189,11 @@ fn init_leads_the_owner_to_the_console_over_https() -> Result<()> {
 }
 
 async fn first_run(mut network: Network, authority: &Authority, home: &Path) -> Result<()> {
-    let (program, root, other) = (binary("shopnode")?, authority.root().await?, network.machine()?);
-    let (directory, peer) = (format!("https://{AUTHORITY}:14000/dir"), format!("{AUTHORITY}:7080"));
+    let program = binary("shopnode")?;
+    let root = authority.root().await?;
+    let other = network.machine()?;
+    let directory = format!("https://{AUTHORITY}:14000/dir");
+    let peer = format!("{AUTHORITY}:7080");
     let create = |mut command: Command, arguments: &[&str], name: &str| {
         let made = command.args(arguments).arg("--data").arg(home.join(name)).output()?;
         let told = String::from_utf8(made.stderr)?;
@@ -212,7 +217,8 @@ async fn first_run(mut network: Network, authority: &Authority, home: &Path) -> 
     let word =
         |start: &str| told.split_whitespace().find(|word| word.starts_with(start)).context(told.clone());
     let (page, invitation) = word("https://shop.example/")?.split_once("#c=").context("a code")?;
-    let (_first, browser) = (run(Command::new(&program), "first")?, browser_at(AUTHORITY)?);
+    let _first = run(Command::new(&program), "first")?;
+    let browser = browser_at(AUTHORITY)?;
     let opened =
         wait::until("a certificate", PATIENCE, || async { browser.get(page).send().await.ok() }).await?;
     ensure!(opened.status() == 200, "{}", opened.text().await?);
@@ -235,7 +241,8 @@ async fn first_run(mut network: Network, authority: &Authority, home: &Path) -> 
 
     // A node that joins without further options serves the same certificate and session.
     create(other.command(&program), &["join", &peer, "--token", word("shopnode-join_")?], "second")?;
-    let (_second, browser) = (run(other.command(&program), "second")?, browser_at(other.address)?);
+    let _second = run(other.command(&program), "second")?;
+    let browser = browser_at(other.address)?;
     wait::until("the console at the second node", PATIENCE, || async {
         console(&browser).send().await.ok().filter(|page| page.status() == 200)
     })

@@ -216,7 +216,8 @@ async fn three_lost_nodes_are_restored_from_a_bucket_that_was_away_for_a_minute(
     let bucket = Bucket::start().await?;
     let credentials = bucket.credentials("right", KEY, SECRET)?.display().to_string();
     let passphrase = bucket.secret("passphrase", PASSPHRASE)?.display().to_string();
-    let (url, endpoint) = ("s3://shop/live", bucket.endpoint.as_str());
+    let url = "s3://shop/live";
+    let endpoint = bucket.endpoint.as_str();
     let environment = [
         ("SHOPNODE_BACKUP__S3__URL", url),
         ("SHOPNODE_BACKUP__S3__ENDPOINT", endpoint),

@@ -15,7 +15,8 @@ async fn a_minute_of_generated_requests_finds_nothing() -> Result<()> {
     orders::sell(&admin, "TEA-1", 1_000).await?;
 
     // A slow machine needs more than one minute for this many requests.
-    let (mut requests, mut seed) = (0, 7);
+    let mut requests = 0;
+    let mut seed = 7;
     while requests < 1_000 {
         requests += run_for_a_minute(&dev, seed)?;
         seed += 1;

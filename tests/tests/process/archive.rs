@@ -50,7 +50,8 @@ async fn notified(shop: &Api, order: &str) -> Result<()> {
 
 /// Returns the number of emails with this order's number in their subject.
 async fn emails_about(dev: &Dev, order: &Value) -> Result<usize> {
-    let (emails, number) = (dev.mail().get("/mail").await?.json(), order["number"].to_string());
+    let emails = dev.mail().get("/mail").await?.json();
+    let number = order["number"].to_string();
     let is_about =
         |email: &&Value| email["subject"].as_str().is_some_and(|subject| subject.contains(&number));
     Ok(emails["data"].as_array().context("a list")?.iter().filter(is_about).count())
@@ -101,10 +102,8 @@ async fn a_restore_undoes_an_import_and_repeats_no_effect() -> Result<()> {
     // This order is placed before the import, and charged and confirmed after it.
     restart(&mut dev, WORKERS, "false").await?;
     let waiting = buy(&old, "sandbox", "card_ok").await?;
-    let (waiting_id, csv) = (
-        text(&waiting["id"])?,
-        "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\ntea-1,Tea,size,100 g,TEA-1,0.99\n",
-    );
+    let waiting_id = text(&waiting["id"])?;
+    let csv = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\ntea-1,Tea,size,100 g,TEA-1,0.99\n";
     let import = old.request(Method::POST, "/admin/v1/imports").header("Content-Type", "text/csv").body(csv);
     let job = api::answer(import.header("Idempotency-Key", api::fresh_key())).await?.expect(202)?;
     let price = async |shop: &Api| {
@@ -231,7 +230,8 @@ async fn a_restore_locks_out_old_credentials_and_sends_a_new_invoice() -> Result
     };
     sign_in(&old, 0).await?.expect(201)?;
     invoice(&old).await?;
-    let (owner, key) = (old.with_token(Some(&ada.session)), &dev.file.admin_token[3..29]);
+    let owner = old.with_token(Some(&ada.session));
+    let key = &dev.file.admin_token[3..29];
     api::answer(owner.request(Method::DELETE, &format!("/admin/v1/keys/key_{key}"))).await?.expect(204)?;
     archived(&owner, mark(&owner).await?).await?;
     dev.kill_node().await?;
@@ -252,7 +252,9 @@ async fn a_restore_locks_out_old_credentials_and_sends_a_new_invoice() -> Result
 async fn a_disk_that_was_rolled_back_begins_a_new_timeline() -> Result<()> {
     let destination = Destination::new()?;
     let mut dev = Dev::empty_with(&destination.environment()).await?;
-    let (admin, data, snapshot) = (dev.admin(), dev.node().data.clone(), dev.home().join("snapshot"));
+    let admin = dev.admin();
+    let data = dev.node().data.clone();
+    let snapshot = dev.home().join("snapshot");
     archived(&admin, 1).await?;
     dev.kill_node().await?;
     ensure!(std::process::Command::new("cp").arg("-a").args([&data, &snapshot]).status()?.success());
@@ -268,7 +270,8 @@ async fn a_disk_that_was_rolled_back_begins_a_new_timeline() -> Result<()> {
     archived(&admin, index).await?;
 
     let ctl = |arguments| shopctl(&[("SHOPNODE_DEV_JSON", &dev.home().join("dev.json"))], arguments, "");
-    let (timeline, spans) = (first.word_after("of timeline")?, ctl(&["backup", "spans"])?.done()?);
+    let timeline = first.word_after("of timeline")?;
+    let spans = ctl(&["backup", "spans"])?.done()?;
     ensure!(spans.matches(timeline).count() == 2 && spans.contains(&format!("{timeline}-2")), "{spans}");
     findings(&admin, "the lost changes", |found| has_finding(found, "shop_rolled_back")).await?;
     let doctor = ctl(&["doctor"])?;
@@ -325,7 +328,8 @@ async fn a_rehearsal_cannot_act_as_the_shop() -> Result<()> {
 async fn no_damaged_piece_gives_a_wrong_shop() -> Result<()> {
     turn::busy()?;
     let destination = Destination::new()?;
-    let (mut dev, from) = (Dev::empty_with(&destination.environment()).await?, destination.arguments());
+    let mut dev = Dev::empty_with(&destination.environment()).await?;
+    let from = destination.arguments();
     let admin = dev.admin();
     archived(&admin, 1).await?;
     let image = upload(&admin, '\u{2}').await?;
@@ -352,12 +356,15 @@ async fn no_damaged_piece_gives_a_wrong_shop() -> Result<()> {
         )
     };
 
-    let (mut refused, mut shorter, mut warned) = (0, 0, 0);
+    let mut refused = 0;
+    let mut shorter = 0;
+    let mut warned = 0;
     // The kill may have interrupted a write.
     for file in
         destination.files()?.into_iter().filter(|file| file.extension().is_none_or(|it| it != "unfinished"))
     {
-        let (bytes, name) = (std::fs::read(&file)?, file.display().to_string());
+        let bytes = std::fs::read(&file)?;
+        let name = file.display().to_string();
         let mut flipped = bytes.clone();
         flipped[bytes.len() / 2] ^= 1;
         for damaged in [Some(&bytes[..bytes.len() / 2]), Some(&flipped[..]), None] {
@@ -459,7 +466,8 @@ async fn an_idle_shop_uploads_nothing_and_damage_is_found() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn directories_or_passphrases_that_differ_are_a_finding() -> Result<()> {
-    let (first, second) = (Destination::new()?, Destination::new()?);
+    let first = Destination::new()?;
+    let second = Destination::new()?;
     let mut dev = Dev::cluster(3, &first.environment()).await?;
     dev.kill(2).await?;
     dev.set_environment("SHOPNODE_BACKUP__DIRECTORY", &second.directory);

@@ -69,7 +69,8 @@ async fn raw(api: &Api, method: Method, path: &str, body: String) -> Result<api:
 /// Uses all secrets and personal data, in valid and in invalid requests. Returns the canaries, the id of
 /// their order, and the problems that other clients got.
 async fn plant(dev: &Dev) -> Result<(Canaries, String, Vec<api::Answer>)> {
-    let (admin, guest) = (dev.admin(), dev.guest());
+    let admin = dev.admin();
+    let guest = dev.guest();
     orders::sell(&admin, "TEA-1", 100).await?;
 
     let scopes = json!(["catalog:read", "orders:place", "customers:read", "customers:write"]);
@@ -78,7 +79,8 @@ async fn plant(dev: &Dev) -> Result<(Canaries, String, Vec<api::Answer>)> {
     let text = |view: &Value, member: &str| {
         view[member].as_str().map(str::to_owned).with_context(|| format!("no {member}: {view:#}"))
     };
-    let (client_id, client_secret) = (text(&client, "client_id")?, text(&client, "client_secret")?);
+    let client_id = text(&client, "client_id")?;
+    let client_secret = text(&client, "client_secret")?;
     let keys = format!("/admin/v1/clients/{client_id}/keys");
     let key = admin.post(&keys, &json!({"name": "key", "scopes": scopes})).await?.expect(201)?;
     let api_key = text(&key, "key")?;
@@ -96,7 +98,8 @@ async fn plant(dev: &Dev) -> Result<(Canaries, String, Vec<api::Answer>)> {
 
     // Orders that are paid, declined by the processor, or answered late; and customers.
     let order = guest.post("/store/v1/orders", &order_of_the_canary("card_ok")).await?.expect(201)?;
-    let (id, order_token) = (text(&order, "id")?, text(&order, "order_token")?);
+    let id = text(&order, "id")?;
+    let order_token = text(&order, "order_token")?;
     orders::settled(&admin, &id, "open", "paid").await?;
     admin.post(&format!("/admin/v1/orders/{id}/fulfilments"), &json!({})).await?.expect(201)?;
     control(dev, &json!({"faults": [{"fault": "drop_after", "on": "create"}, {"fault": "error_before", "on": "create"}]}))
@@ -202,7 +205,8 @@ async fn feeds(admin: &Api) -> Result<String> {
 fn leaking_files(dev: &Dev, canaries: &Canaries) -> Result<Vec<String>> {
     let mut found = Vec::new();
     files(&dev.home(), &mut found)?;
-    let (mut leaks, mut with_email) = (Vec::new(), 0);
+    let mut leaks = Vec::new();
+    let mut with_email = 0;
     for path in found {
         let inside = path.strip_prefix(dev.home())?;
         let is_secret = inside.components().any(|part| part.as_os_str() == "secrets");

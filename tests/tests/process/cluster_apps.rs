@@ -72,7 +72,8 @@ async fn an_app_stays_signed_in_at_every_node_until_its_token_is_stolen() -> Res
     // Two tabs refresh at once, at two nodes.
     let shown = text(&first, "refresh_token")?;
     let (one, other) = tokio::try_join!(app.refresh(&nodes[0], shown), app.refresh(&nodes[2], shown))?;
-    let (one, other) = (one.expect(200)?, other.expect(200)?);
+    let one = one.expect(200)?;
+    let other = other.expect(200)?;
     ensure!(one["refresh_token"] == other["refresh_token"], "the family has forked");
 
     // The answer of a node that dies is lost, and the app repeats its request at another node.

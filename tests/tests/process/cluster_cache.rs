@@ -29,7 +29,8 @@ fn price(body: &Value) -> Option<u64> {
 /// Reads one node until the end, and returns how many answers came from its cache. Only the first node is asked without an
 /// index, because it has answered the changes.
 async fn read(node: Api, is_writer: bool, number: usize, latest: Arc<Latest>) -> Result<usize> {
-    let (path, mut hits) = (PATHS[number % PATHS.len()], 0);
+    let path = PATHS[number % PATHS.len()];
+    let mut hits = 0;
     while !latest.is_over.load(Ordering::Acquire) {
         // The price is read first: the index is then of this change or of a later one.
         let least = latest.price.load(Ordering::Acquire);

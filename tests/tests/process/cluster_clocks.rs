@@ -58,7 +58,8 @@ fn a_cluster_that_was_off_sells_again() -> Result<()> {
         for seconds in [2 * 3_600, 30 * DAY, 730 * DAY] {
             off(&mut cluster, &[seconds, seconds + 60, seconds]).await?;
             let order = sells(&cluster, 1).await?;
-            let (before, after) = (&last["created_at"], &order["created_at"]);
+            let before = &last["created_at"];
+            let after = &order["created_at"];
             ensure!(before.as_str() < after.as_str(), "an order after {before} is of {after}");
             last = order;
         }

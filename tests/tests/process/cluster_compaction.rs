@@ -45,7 +45,8 @@ const DONE: &str = "shopnode_compactions_total{result=\"done\"}";
 
 /// Returns the compactions in a node's log: when each began and ended, with the sizes before and after.
 fn compactions(log: &str) -> Result<Vec<(String, String, u64, u64)>> {
-    let (mut done, mut began) = (Vec::new(), None);
+    let mut done = Vec::new();
+    let mut began = None;
     for line in log.lines() {
         let Ok(entry) = serde_json::from_str::<Value>(line) else { continue };
         let time = entry["timestamp"].as_str().or(entry["time"].as_str()).unwrap_or_default().to_owned();
@@ -140,14 +141,16 @@ fn a_node_killed_in_the_middle_of_a_compaction_comes_back_whole() -> Result<()> 
         buyers.more(300).await?;
         let leader = cluster.leader().await?;
         let place = (leader + 1) % 3;
-        let (id, data) = (cluster.members[place].id.to_string(), cluster.members[place].data.clone());
+        let id = cluster.members[place].id.to_string();
+        let data = cluster.members[place].data.clone();
         // A small state gets its blocks, and then its segments, without a compaction.
         let in_segments = || async {
             let [only] = &generations(&data)[..] else { return None };
             (only.join("segments").exists() && !only.join("db").exists()).then_some(())
         };
         wait::until("the records to be in segments", WITHIN, in_segments).await?;
-        let (admin, person) = (cluster.admin(leader), json!({"email": "grace@example.com"}));
+        let admin = cluster.admin(leader);
+        let person = json!({"email": "grace@example.com"});
         admin.served("/admin/v1/customers", Some(&person)).await?.expect(201)?;
         // An erasure asks the read model, which falls behind while the buyers order.
         admin.served("/admin/v1/privacy/erase", Some(&person)).await?.expect(200)?;

@@ -37,7 +37,8 @@ async fn has_stripe(cluster: &Cluster, place: usize) -> Result<bool> {
 #[test]
 fn a_node_s_secrets_reach_all_nodes_and_no_caller() -> Result<()> {
     with_network(|network| async move {
-        let (mut cluster, secret) = (Cluster::start(network, 1, &[]).await?, Destination::new()?);
+        let mut cluster = Cluster::start(network, 1, &[]).await?;
+        let secret = Destination::new()?;
         cluster.join().await?;
         let keys = ["SHOPNODE_PAYMENTS__STRIPE__KEY_FILE", "SHOPNODE_PAYMENTS__STRIPE__WEBHOOK_SECRET_FILE"];
         cluster.configure_one(1, &keys.map(|key| (key, secret.passphrase.as_str())));

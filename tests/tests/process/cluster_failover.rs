@@ -59,7 +59,8 @@ fn the_leader_is_killed_again_and_again() -> Result<()> {
         println!("orders: {}, tried again for: {:?}", memory.acknowledged.len(), memory.hiccups);
         println!("longest time without an order, by kill: {gaps:.0?}");
         gaps.sort_unstable();
-        let (median, longest) = (gaps[gaps.len() / 2], gaps[gaps.len() - 1]);
+        let median = gaps[gaps.len() / 2];
+        let longest = gaps[gaps.len() - 1];
         println!("median {median:.0?}, longest {longest:.0?}");
         for place in 0..3 {
             nothing_lost(&cluster.admin(place), &memory, &SKUS, i64::from(STOCKED)).await?;

@@ -62,7 +62,8 @@ async fn buy(dev: &Dev) -> Result<String> {
     ctl(dev, &["product", "variant", "FILM", "--downloads", "film"])?;
     let order = orders::order("FILM", 1, "sandbox", "card_ok");
     let order = dev.guest().post("/store/v1/orders", &order).await?.expect(201)?;
-    let (id, token) = (text(&order["id"])?, text(&order["order_token"])?);
+    let id = text(&order["id"])?;
+    let token = text(&order["order_token"])?;
     orders::settled(&admin, &id, "open", "paid").await?;
     let request = dev.guest().request(Method::GET, &format!("/store/v1/orders/{id}/downloads"));
     let downloads = api::answer(request.header("Shopnode-Order-Token", token)).await?.expect(200)?;
@@ -73,7 +74,8 @@ async fn buy(dev: &Dev) -> Result<String> {
 async fn a_large_download_is_resumed_on_a_node_that_missed_the_upload() -> Result<()> {
     turn::busy()?;
     let mut dev = Dev::cluster(3, &[]).await?;
-    let (original, copy) = (dev.home().join("film"), dev.home().join("copy"));
+    let original = dev.home().join("film");
+    let copy = dev.home().join("copy");
     io::copy(&mut File::open("/dev/urandom")?.take(FILE_BYTES), &mut File::create(&original)?)?;
     // The buyer gets a first edition, so that the payment needs no worker of the node that will be down.
     put(&dev, "trailer").await?;

@@ -110,7 +110,8 @@ async fn two_more_only_read(cluster: &mut Cluster, buyers: &Buyers) -> Result<()
     let places = [cluster.join().await?, cluster.join().await?];
     places.iter().for_each(|place| buyers.also_at(cluster.admin(*place)));
     let place = places[1];
-    let (writer, learner) = (cluster.admin(0), cluster.admin(place));
+    let writer = cluster.admin(0);
+    let learner = cluster.admin(place);
     orders::sell(&writer, "OWN-1", 0).await?;
     let stock = || learner.request(Method::GET, "/admin/v1/stock?sku=OWN-1");
     for round in 1..=50 {

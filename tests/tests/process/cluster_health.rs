@@ -10,7 +10,8 @@ const WITHIN: Duration = Duration::from_secs(30);
 
 /// Places orders at `seller` until it sells, while `stuck` is not ready and is found.
 async fn sells_without(cluster: &Cluster, seller: usize, stuck: usize) -> Result<()> {
-    let (admin, order) = (cluster.admin(seller), orders::order("TEA-1", 1, "manual", "invoice"));
+    let admin = cluster.admin(seller);
+    let order = orders::order("TEA-1", 1, "manual", "invoice");
     wait::until("orders beside a node that is found stuck", WITHIN, || async {
         // A follower applies from memory until the leader stops sending to it.
         for _ in 0..10 {

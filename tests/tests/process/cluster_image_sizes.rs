@@ -42,7 +42,8 @@ async fn upload(api: &Api, media: &str, image: Vec<u8>) -> Result<String> {
 
 async fn get(api: &Api, url: &str) -> Result<Vec<u8>> {
     let answer = api.request(Method::GET, url).timeout(Duration::from_secs(90)).send().await?;
-    let (status, bytes) = (answer.status(), answer.bytes().await?);
+    let status = answer.status();
+    let bytes = answer.bytes().await?;
     ensure!(status == 200, "{url}: {status}");
     Ok(bytes.into())
 }
@@ -81,7 +82,8 @@ fn every_node_shows_a_phones_photo_in_each_width() -> Result<()> {
                 let size = image.dimensions();
                 ensure!(size == (width, (width * 4).div_ceil(3)), "{url}: {size:?}");
                 // The left of the stored image is at the top: there is no red.
-                let (top, bottom) = (image.get_pixel(width / 2, 4), image.get_pixel(width / 2, width));
+                let top = image.get_pixel(width / 2, 4);
+                let bottom = image.get_pixel(width / 2, width);
                 ensure!(top.0[0] < 40 && bottom.0[0] > 120, "{url} is not upright: {top:?} {bottom:?}");
             }
             let blobs = fs::read_dir(cluster.members[place].data.join("blobs"))?.count();

@@ -37,7 +37,8 @@ async fn upload(api: &Api, image: &[u8]) -> Result<String> {
 
 async fn shows(api: &Api, url: &str, image: &[u8]) -> Result<()> {
     let answer = api.request(Method::GET, url).send().await?;
-    let (status, bytes) = (answer.status(), answer.bytes().await?);
+    let status = answer.status();
+    let bytes = answer.bytes().await?;
     ensure!(status == 200 && bytes == image, "{url}: {status}, {} bytes", bytes.len());
     Ok(())
 }
@@ -74,7 +75,8 @@ fn images_outlive_the_node_that_took_them() -> Result<()> {
     with_network(|network| async move {
         let mut cluster = Cluster::start(network, 3, &[]).await?;
         prepares_sizes(&cluster).await.map_err(|error| cluster.explain(&error))?;
-        let (large, small) = (png(1, LARGEST), png(2, 1_000));
+        let large = png(1, LARGEST);
+        let small = png(2, 1_000);
         let url = upload(&cluster.admin(0), &large).await?;
         let path = cluster.members[0].data.join("large.png");
         std::fs::write(&path, &large)?;

@@ -57,7 +57,8 @@ async fn a_new_client_is_known_to_every_node_at_once() -> Result<()> {
     for round in 0..10 {
         let maker = dev.admin_at(round % 3);
         let client = maker.post("/admin/v1/clients", &wanted).await?.expect(201)?;
-        let (id, secret) = (text(&client, "client_id")?, text(&client, "client_secret")?);
+        let id = text(&client, "client_id")?;
+        let secret = text(&client, "client_secret")?;
         let form = [("grant_type", "client_credentials"), ("client_id", &id), ("client_secret", &secret)];
         let elsewhere = guest_at((round + 1) % 3);
         let token =

@@ -42,26 +42,31 @@ async fn ask(node: Api, began: Instant, admitted: Arc<AtomicU64>) -> Result<u64>
 #[test]
 fn a_guest_who_asks_all_nodes_gets_the_rate_of_one() -> Result<()> {
     with_network(|network| async move {
-        let (per_minute, burst) = (PER_MINUTE.to_string(), BURST.to_string());
+        let per_minute = PER_MINUTE.to_string();
+        let burst = BURST.to_string();
         let limits = [
             ("SHOPNODE_RATE_LIMIT__READ__PER_MINUTE", &*per_minute),
             ("SHOPNODE_RATE_LIMIT__READ__BURST", &*burst),
         ];
         let cluster = Cluster::start(network, NODES as usize, &limits).await?;
-        let (admitted, began) = (Arc::new(AtomicU64::new(0)), Instant::now());
+        let admitted = Arc::new(AtomicU64::new(0));
+        let began = Instant::now();
         let guests: Vec<_> = cluster
             .running()
             .into_iter()
             .map(|place| tokio::spawn(ask(cluster.admin(place).with_token(None), began, admitted.clone())))
             .collect();
         tokio::time::sleep(SETTLED_AFTER).await;
-        let (settled, at_first) = (Instant::now(), admitted.load(Ordering::SeqCst));
+        let settled = Instant::now();
+        let at_first = admitted.load(Ordering::SeqCst);
         for guest in guests {
             let refused = guest.await??;
             ensure!(refused > 1, "a node refused nothing: the test is vacuous");
         }
         let all = admitted.load(Ordering::SeqCst);
-        let (later, elapsed, since) = (all - at_first, began.elapsed(), settled.elapsed());
+        let later = all - at_first;
+        let elapsed = began.elapsed();
+        let since = settled.elapsed();
 
         let rate = |time: Duration| f64::from(PER_MINUTE) * time.as_secs_f64() / 60.0;
         let within_a_round = f64::from(NODES) * rate(ROUND);

@@ -14,7 +14,8 @@ const WITHIN: Duration = Duration::from_secs(60);
 
 /// Places an order, and repeats it while the nodes answer that they have no leader yet.
 async fn ordered(cluster: &Cluster, place: usize) -> Result<String> {
-    let (api, order) = (cluster.admin(place), orders::order(SKU, 1, "manual", ""));
+    let api = cluster.admin(place);
+    let order = orders::order(SKU, 1, "manual", "");
     let order = answered(|| api.post("/store/v1/orders", &order)).await?.expect(201)?;
     Ok(order["id"].as_str().context("an id")?.to_owned())
 }
@@ -27,7 +28,8 @@ async fn answered<F: Future<Output = Result<Answer>>>(ask: impl Fn() -> F) -> Re
 
 /// Checks that a node returns the order.
 async fn is_kept(cluster: &Cluster, place: usize, order: &str) -> Result<()> {
-    let (api, path) = (cluster.admin(place), format!("/admin/v1/orders/{order}"));
+    let api = cluster.admin(place);
+    let path = format!("/admin/v1/orders/{order}");
     answered(|| api.get(&path)).await?.expect(200).map(drop)
 }
 

@@ -27,7 +27,8 @@ async fn unready(cluster: &Cluster, place: usize) -> Result<()> {
 
 async fn sells(cluster: &Cluster, place: usize) -> Result<()> {
     let order = orders::order("TEA-1", 1, "manual", "");
-    let (api, key) = (cluster.admin(place), api::fresh_key());
+    let api = cluster.admin(place);
+    let key = api::fresh_key();
     wait::until("an order", WITHIN, || async {
         let answer = api.post_with_key("/store/v1/orders", &order, &key).await.ok()?;
         (answer.status == 201).then_some(())
@@ -43,7 +44,8 @@ fn a_drained_node_steps_aside_and_somebody_stays() -> Result<()> {
         orders::enable_manual(&cluster.admin(0)).await?;
         orders::sell(&cluster.admin(0), "TEA-1", 100).await?;
         let leader = cluster.leader().await?;
-        let (second, last) = ((leader + 1) % 3, (leader + 2) % 3);
+        let second = (leader + 1) % 3;
+        let last = (leader + 2) % 3;
         drain(&cluster, leader, "drain")?.done()?;
         unready(&cluster, leader).await?;
         wait::until("another leader", WITHIN, || async {
@@ -69,7 +71,8 @@ fn a_drained_node_steps_aside_and_somebody_stays() -> Result<()> {
 /// With the autopilot off, operators choose the voters, and a majority remains.
 async fn an_operator_decides(cluster: &mut Cluster) -> Result<()> {
     let first = cluster.leader().await?;
-    let (next, other) = ((first + 1) % 3, (first + 2) % 3);
+    let next = (first + 1) % 3;
+    let other = (first + 2) % 3;
     let [first_id, next_id, other_id] =
         [first, next, other].map(|place| cluster.members[place].id.to_string());
 
@@ -129,7 +132,8 @@ fn a_voter_that_stays_dead_is_replaced() -> Result<()> {
         let heir = cluster.join().await?;
         becomes(&cluster, heir, "role", "learner").await?;
         let leader = cluster.leader().await?;
-        let (dead, next) = ((leader + 1) % 3, (leader + 2) % 3);
+        let dead = (leader + 1) % 3;
+        let next = (leader + 2) % 3;
         cluster.kill(dead)?;
         becomes(&cluster, heir, "role", "voter").await?;
         becomes(&cluster, dead, "role", "learner").await?;
@@ -147,7 +151,8 @@ fn three_nodes_become_one_that_sells_on() -> Result<()> {
         orders::enable_manual(&cluster.admin(0)).await?;
         orders::sell(&cluster.admin(0), "TEA-1", 100).await?;
         let leader = cluster.leader().await?;
-        let (goes, stays) = ((leader + 1) % 3, (leader + 2) % 3);
+        let goes = (leader + 1) % 3;
+        let stays = (leader + 2) % 3;
         for place in [goes, leader] {
             let id = cluster.members[place].id.to_string();
             cluster.shopctl(stays, &["member", "remove", &id])?.done()?;
@@ -165,7 +170,8 @@ fn a_node_that_has_moved_is_found_where_it_is() -> Result<()> {
         orders::enable_manual(&cluster.admin(0)).await?;
         orders::sell(&cluster.admin(0), "TEA-1", 100).await?;
         let leader = cluster.leader().await?;
-        let (moved, other) = ((leader + 1) % 3, (leader + 2) % 3);
+        let moved = (leader + 1) % 3;
+        let other = (leader + 2) % 3;
         let address = format!("{}:7081", cluster.members[moved].machine.address);
         cluster.stop(moved).await?;
         cluster.configure_one(moved, &[("SHOPNODE_CLUSTER__LISTEN", &address)]);
@@ -231,7 +237,8 @@ fn a_removed_node_is_refused_for_good() -> Result<()> {
             cluster.members[2].log().contains("was removed from the cluster: stop it").then_some(())
         };
         wait::until("the node to say that it was removed", WITHIN, says).await?;
-        let (api, order) = (cluster.admin(2), orders::order("TEA-1", 1, "manual", ""));
+        let api = cluster.admin(2);
+        let order = orders::order("TEA-1", 1, "manual", "");
         if let Ok(ready) = api.get("/readyz").await {
             ensure!(ready.status == 503, "a removed node is ready: {ready:?}");
             ensure!(ready.text.contains("removed from the cluster"), "it does not say why: {ready:?}");

@@ -48,7 +48,8 @@ impl Browser {
     /// Sends a form that has to succeed. Returns where it leads.
     async fn send(&mut self, url: &str, form: &str) -> Result<String> {
         let answer = self.request(Method::POST, url, form.to_owned()).await?;
-        let (status, next) = (answer.status(), answer.headers().get(LOCATION).cloned());
+        let status = answer.status();
+        let next = answer.headers().get(LOCATION).cloned();
         let text = answer.text().await?;
         ensure!(status == 303, "{url}: {status} {text}");
         Ok(next.and_then(|next| Some(next.to_str().ok()?.to_owned())).unwrap_or_default())

@@ -72,7 +72,8 @@ async fn refuses_both(alone: Api) -> Result<Refused> {
         refused("an order", write.json(&order())),
         refused("a linearizable read", stock(&alone, "linearizable")),
     );
-    let ((code, waited), (read, read_waited)) = (written?, read?);
+    let (code, waited) = written?;
+    let (read, read_waited) = read?;
     ensure!(["no_quorum", "outcome_unknown"].contains(&code.as_str()), "an order was refused with {code}");
     ensure!(read == "no_quorum", "a linearizable read was refused with {read}");
     Ok(Refused { key, code, waited: waited.max(read_waited) })
@@ -88,7 +89,8 @@ async fn refuses_operators(cut: Cut, alone: Api, other: u64) -> Result<()> {
     for (what, request) in demote.into_iter().chain([("a transfer of the lead", transfer)]) {
         let asked = Instant::now();
         let answer = api::answer(request.json(&serde_json::json!({}))).await?;
-        let (waited, code) = (asked.elapsed(), answer.code());
+        let waited = asked.elapsed();
+        let code = answer.code();
         println!("{what}: {} {code} after {waited:.0?}", answer.status);
         let known = ["no_quorum", "outcome_unknown", "quorum_would_be_lost", "leader_not_transferred"];
         ensure!(known.contains(&code.as_str()), "{what} on a node that is cut off: {answer:?}");
@@ -100,7 +102,9 @@ async fn refuses_operators(cut: Cut, alone: Api, other: u64) -> Result<()> {
 
 /// Sends requests again and again from the cut on. The node answers local reads all the time.
 async fn watch(cut: Cut, alone: &Api, other: u64) -> Result<Vec<Refused>> {
-    let (began, mut asked, mut lags) = (Instant::now(), Vec::new(), Vec::new());
+    let began = Instant::now();
+    let mut asked = Vec::new();
+    let mut lags = Vec::new();
     let operator = (cut != Cut::Silenced).then(|| tokio::spawn(refuses_operators(cut, alone.clone(), other)));
     while began.elapsed() < WATCHED_FOR {
         asked.push(tokio::spawn(refuses_both(alone.clone())));
@@ -117,7 +121,8 @@ async fn watch(cut: Cut, alone: &Api, other: u64) -> Result<Vec<Refused>> {
     // A node that still gets the new leader's messages is up to date.
     if cut != Cut::Silenced {
         ensure!(lags.is_sorted(), "time runs backwards for a node that hears nothing: {lags:?}");
-        let (first, last) = (lags[0], lags[lags.len() - 1]);
+        let first = lags[0];
+        let last = lags[lags.len() - 1];
         ensure!(last > first, "a node that hears nothing believes itself up to date: {lags:?}");
         let ready = alone.get("/readyz").await?;
         ensure!(ready.status == 503, "a node that hears nothing is ready: {ready:?}");
@@ -139,7 +144,8 @@ fn lag(local: &Answer) -> Result<u64> {
 /// Repeats a rejected order until it is accepted, and returns its id. If the rejections said that nothing was
 /// accepted, the order must be a new one.
 async fn taken(api: &Api, refused: &Refused) -> Result<String> {
-    let (mut nothing_accepted, began) = (refused.code == "no_quorum", Instant::now());
+    let mut nothing_accepted = refused.code == "no_quorum";
+    let began = Instant::now();
     while began.elapsed() < WITHIN {
         match api.post_with_key("/store/v1/orders", &order(), &refused.key).await {
             Ok(answer) if answer.status == 201 => {

@@ -31,7 +31,8 @@ async fn write_and_read(nodes: Vec<Api>, number: usize) -> Result<()> {
     orders::sell(&nodes[0], &sku, 0).await?;
     for round in 1..=soak::size::<i64>(100, 1_000) {
         let turn = number + round as usize;
-        let (here, there) = (&nodes[turn % nodes.len()], &nodes[(turn + 1 + turn % 2) % nodes.len()]);
+        let here = &nodes[turn % nodes.len()];
+        let there = &nodes[(turn + 1 + turn % 2) % nodes.len()];
         let written = here.post("/admin/v1/stock/set", &json!({"sku": sku, "on_hand": round})).await?;
         let index = written.header("Shopnode-Index").context("a write without its index")?.to_owned();
         written.expect(200)?;

@@ -111,7 +111,8 @@ fn stock_is_a_linearizable_register() -> Result<()> {
             orders::sell(&cluster.admin(0), sku, 0).await?;
         }
         let histories: Histories = Arc::new(Mutex::new(vec![Vec::new(); SKUS.len()]));
-        let (stop, next_value) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicI64::new(1)));
+        let stop = Arc::new(AtomicBool::new(false));
+        let next_value = Arc::new(AtomicI64::new(1));
         let started = Instant::now();
         let clients: Vec<_> = (0..CLIENTS)
             .map(|number| {

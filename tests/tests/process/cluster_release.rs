@@ -37,7 +37,8 @@ async fn each_unit_of_a_limited_release_goes_to_another_buyer_although_the_leade
     }
     let buyers = queue_up(&nodes, sessions).await?;
 
-    let (acknowledged, halfway) = (RefCell::new(BTreeMap::new()), Notify::new());
+    let acknowledged = RefCell::new(BTreeMap::new());
+    let halfway = Notify::new();
     let buy = async |(number, buyer): (usize, &Buyer)| {
         for answer in try_join_all((0..3).map(|node| order(&nodes, node, buyer, "DROP"))).await? {
             if !["customer_limit_exceeded", "out_of_stock"].contains(&answer.code().as_str()) {
@@ -148,7 +149,8 @@ async fn queue_up(nodes: &[Api], sessions: Vec<String>) -> Result<Vec<Buyer>> {
 
 /// Sends an order with one key to one node after the other, until a response is final.
 async fn order(nodes: &[Api], mut node: usize, buyer: &Buyer, sku: &str) -> Result<Answer> {
-    let (key, body) = (api::fresh_key(), orders::order(sku, 1, "sandbox", "card_ok"));
+    let key = api::fresh_key();
+    let body = orders::order(sku, 1, "sandbox", "card_ok");
     wait::until("a final response to an order", PATIENCE, || {
         let request =
             nodes[node % 3].with_token(Some(&buyer.session)).request(Method::POST, "/store/v1/orders");
@@ -163,7 +165,8 @@ async fn order(nodes: &[Api], mut node: usize, buyer: &Buyer, sku: &str) -> Resu
 }
 
 async fn customers_by_order(node: &Api) -> Result<BTreeMap<String, String>> {
-    let (mut found, mut cursor) = (BTreeMap::new(), String::new());
+    let mut found = BTreeMap::new();
+    let mut cursor = String::new();
     loop {
         let page = node.served(&format!("/admin/v1/orders?limit=100{cursor}"), None).await?.expect(200)?;
         for order in page["data"].as_array().context("a list")? {

@@ -126,7 +126,8 @@ fn a_node_that_was_put_back_from_an_older_copy_of_its_disk_gets_what_it_lacks() 
         let buyers = selling(&cluster, node).await?;
         buyers.more(30).await?;
         cluster.kill(node)?;
-        let (data, copies) = (cluster.members[node].data.clone(), tempfile::tempdir()?);
+        let data = cluster.members[node].data.clone();
+        let copies = tempfile::tempdir()?;
         let copy = copies.path().join("data");
         copied(&data, &copy)?;
         cluster.start_again(node)?;

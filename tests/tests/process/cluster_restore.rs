@@ -69,7 +69,8 @@ fn a_backup_of_a_selling_shop_becomes_another_shop() -> Result<()> {
         }
         let shown = restored.get(image).await?;
         ensure!((shown.status, shown.text.as_str()) == (200, IMAGE), "{shown:?}");
-        let (mut found, mut cursor) = (0, String::new());
+        let mut found = 0;
+        let mut cursor = String::new();
         loop {
             let page = restored.get(&format!("/admin/v1/orders?limit=100{cursor}")).await?.expect(200)?;
             for order in page["data"].as_array().context("a list")? {

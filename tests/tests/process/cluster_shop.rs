@@ -79,7 +79,8 @@ async fn invoice_numbers_have_no_gap_and_no_duplicate() -> Result<()> {
         for id in refunded {
             orders::settled(&nodes[0], id, "open", "paid").await?;
         }
-        let (rush, place) = (buyers.rush(), leader(&dev).await?);
+        let rush = buyers.rush();
+        let place = leader(&dev).await?;
         let paths = Vec::from_iter(refunded.iter().map(|id| format!("/admin/v1/orders/{id}/refunds")));
         let whole = json!({});
         let refunds = futures::future::try_join_all(paths.iter().map(|path| insist(&nodes, path, &whole)));
@@ -100,7 +101,8 @@ async fn invoice_numbers_have_no_gap_and_no_duplicate() -> Result<()> {
 
     let mut expected = Vec::from_iter(memory.acknowledged.values().cloned());
     for (kind, prefix) in [("invoice", 'I'), ("credit_note", 'C')] {
-        let (mut documents, mut cursor) = (Vec::new(), String::new());
+        let mut documents = Vec::new();
+        let mut cursor = String::new();
         loop {
             let path = format!("/admin/v1/invoices?kind={kind}&sort=created_at&limit=100{cursor}");
             let page = nodes[1].get(&path).await?.expect(200)?;
@@ -117,7 +119,8 @@ async fn invoice_numbers_have_no_gap_and_no_duplicate() -> Result<()> {
         ensure!(of_orders == expected, "{} of {kind} for {} orders", of_orders.len(), expected.len());
         expected = early[..REFUNDS].to_vec();
     }
-    let (path, mut files) = (format!("/admin/v1/invoices/I{:06}/pdf", total / 2), Vec::new());
+    let path = format!("/admin/v1/invoices/I{:06}/pdf", total / 2);
+    let mut files = Vec::new();
     for node in &nodes {
         let response = node.request(reqwest::Method::GET, &path).send().await?;
         files.push(response.error_for_status()?.bytes().await?);
@@ -150,7 +153,8 @@ async fn a_hundred_buyers_want_the_one_that_is_left() -> Result<()> {
     let first = leader(&dev).await?;
     dev.kill(first).await?;
 
-    let (mut placed, mut refused) = (BTreeMap::new(), 0);
+    let mut placed = BTreeMap::new();
+    let mut refused = 0;
     for buyer in buyers {
         let answer = buyer.await??;
         match (answer.status, answer.code().as_str()) {
@@ -212,7 +216,8 @@ async fn the_node_that_sends_the_mails_dies_and_its_work_is_finished() -> Result
 
     // A worker looks for work at least once a second, so a repetition would have happened by then.
     tokio::time::sleep(Duration::from_millis(1_500)).await;
-    let (charged, mails) = (charges(&orders::ledger(&dev).await?), mails(&dev).await?);
+    let charged = charges(&orders::ledger(&dev).await?);
+    let mails = mails(&dev).await?;
     ensure!(charged.len() == ids.len(), "{} charges for {} orders", charged.len(), ids.len());
     for id in &ids {
         let charged = charged.iter().filter(|charge| charge["metadata"]["order"] == id.as_str()).count();
@@ -257,7 +262,8 @@ async fn the_node_that_sends_the_texts_dies_and_no_buyer_is_told_twice() -> Resu
         .await
         .with_context(|| dev.log())?;
     kill_and_see_a_successor(&mut dev, texter, "sms").await?;
-    let (taken, known) = (texts(&dev).await?.len(), known_as_sent(&nodes[0]).await?);
+    let taken = texts(&dev).await?.len();
+    let known = known_as_sent(&nodes[0]).await?;
     ensure!(taken > known, "the shop knows of all {taken} texts: the test is vacuous");
     for parcel in after {
         ship(&nodes[0], parcel).await?;
@@ -299,11 +305,13 @@ impl Parcel {
 
 /// Waits until no lease has moved for a while: new nodes take theirs over from the first one.
 async fn leases_rest(dev: &Dev) -> Result<()> {
-    let (mut seen, mut since) = (0, Instant::now());
+    let mut seen = 0;
+    let mut since = Instant::now();
     wait::until("the leases to rest", WITHIN, || {
         let now = leases(dev, "");
         if now != seen {
-            (seen, since) = (now, Instant::now());
+            seen = now;
+            since = Instant::now();
         }
         std::future::ready((since.elapsed() >= LEASES_REST_FOR).then_some(()))
     })
@@ -321,7 +329,8 @@ fn leases(dev: &Dev, queue: &str) -> usize {
 /// Kills the node that works on a queue, and waits until another one holds the lease. Prints the time.
 /// Without this wait the test would prove nothing.
 async fn kill_and_see_a_successor(dev: &mut Dev, place: usize, queue: &str) -> Result<()> {
-    let (before, killed) = (leases(dev, queue), Instant::now());
+    let before = leases(dev, queue);
+    let killed = Instant::now();
     dev.kill(place).await?;
     wait::until("a successor", WITHIN, || std::future::ready((leases(dev, queue) > before).then_some(())))
         .await

@@ -73,7 +73,8 @@ async fn one_order_is_one_trace_also_when_a_node_is_gone_for_good() -> Result<()
     let mut dev = Dev::cluster(3, &[VERBOSE]).await?;
     orders::sell(&dev.admin(), "TEA-1", 100).await?;
     let (number, [placing, charging, mailing]) = order_through_all_nodes(&dev).await?;
-    let (admin, path) = (dev.admin_at(mailing), format!("/admin/v1/traces/{number}"));
+    let admin = dev.admin_at(mailing);
+    let path = format!("/admin/v1/traces/{number}");
     let trace = until(&admin, &path, |trace| {
         let applied = items(&trace["spans"]).filter(|span| span["title"] == "apply order.place");
         applied.count() == 3
@@ -191,7 +192,8 @@ async fn a_survivor_reports_the_lost_quorum(dev: &mut Dev) -> Result<()> {
 /// Prints the longest time. `SHOPNODE_TEST_BOUNDS=1` checks it against the promise, on a machine without other work.
 #[tokio::test]
 async fn a_line_of_any_node_is_found_from_any_other() -> Result<()> {
-    let (dev, mut longest) = (Dev::cluster(3, &[VERBOSE]).await?, Duration::ZERO);
+    let dev = Dev::cluster(3, &[VERBOSE]).await?;
+    let mut longest = Duration::ZERO;
     for (writing, asking) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
         let began = Instant::now();
         let answer = dev.admin_at(writing).get("/errors/not_found").await?;
@@ -233,14 +235,15 @@ async fn following_prints_each_line_once_and_pages_lose_none() -> Result<()> {
         .stdout(Stdio::piped())
         .kill_on_drop(true)
         .spawn()?;
-    let (mut lines, mut ids) =
-        (BufReader::new(following.stdout.take().context("a pipe")?).lines(), Vec::new());
+    let mut lines = BufReader::new(following.stdout.take().context("a pipe")?).lines();
+    let mut ids = Vec::new();
     for turn in 0..5 {
         ids.insert(0, ask(turn % 2).await?);
         let line = tokio::time::timeout(WITHIN, lines.next_line()).await??.context("shopctl has ended")?;
         ensure!(serde_json::from_str::<Value>(&line)?["fields"]["request_id"] == ids[0], "{line}");
     }
-    let (mut paged, mut cursor) = (Vec::new(), Some(u64::MAX.to_string()));
+    let mut paged = Vec::new();
+    let mut cursor = Some(u64::MAX.to_string());
     while let Some(last) = cursor.filter(|_| paged.len() <= ids.len()) {
         let path = format!("/admin/v1/logs?text=/errors/&limit=2&cursor={last}");
         let page = until(&dev.admin(), &path, |page| page["missing"] == json!([])).await?;

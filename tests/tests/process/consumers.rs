@@ -34,7 +34,8 @@ impl Consumer {
     async fn read(&mut self, assignment: &Value) -> Result<Value> {
         let mut positions = Vec::new();
         for part in assignment["partitions"].as_array().context("partitions")? {
-            let (partition, after) = (&part["partition"], &part["seq"]);
+            let partition = &part["partition"];
+            let after = &part["seq"];
             let path = format!("/admin/v1/topics/acme/events?partition={partition}&after={after}&limit=100");
             let page = self.api.get(&path).await?.expect(200)?;
             ensure!(page["more"] == false, "the test publishes less than a page");
@@ -95,7 +96,8 @@ async fn a_dead_consumer_s_partitions_are_taken_over_while_the_leader_dies_too()
     let admin = dev.admin_at(others[0]);
 
     // They share the partitions. One commits; the other has read its events when it dies, without a commit.
-    let (of_alive, of_dead) = (alive.heartbeat().await?.expect(200)?, dead.heartbeat().await?.expect(200)?);
+    let of_alive = alive.heartbeat().await?.expect(200)?;
+    let of_dead = dead.heartbeat().await?.expect(200)?;
     let committed = alive.read(&of_alive).await?;
     alive.commit(&committed).await?.expect(204)?;
     let not_committed = dead.read(&of_dead).await?;

@@ -56,7 +56,8 @@ async fn what_was_acknowledged_survives_kill_9() -> Result<()> {
     }
     let mut keys_to_ids: BTreeMap<String, String> = BTreeMap::new();
     for round in 0..ROUNDS {
-        let (stop, acknowledged) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
+        let stop = Arc::new(AtomicBool::new(false));
+        let acknowledged = Arc::new(AtomicUsize::new(0));
         let buyer = |number| buy(admin.clone(), number, stop.clone(), acknowledged.clone());
         let buyers: Vec<_> = (0..BUYERS).map(|number| tokio::spawn(buyer(number))).collect();
         // Each round kills the node at another moment after the first order. The moment is printed, so that a
@@ -114,7 +115,8 @@ async fn what_was_acknowledged_survives_kill_9() -> Result<()> {
 
 /// Returns the orders of a list, each once; `filter` begins with `&`.
 async fn every_order(admin: &Api, filter: &str) -> Result<Vec<Value>> {
-    let (mut orders, mut cursor) = (Vec::new(), String::new());
+    let mut orders = Vec::new();
+    let mut cursor = String::new();
     loop {
         let page = admin.get(&format!("/admin/v1/orders?limit=100{filter}{cursor}")).await?.expect(200)?;
         orders.extend(page["data"].as_array().context("a list")?.iter().cloned());
@@ -169,7 +171,9 @@ async fn every_order_is_charged_once(dev: &Dev, admin: &Api) -> Result<()> {
 
 async fn stock_is_the_sum_of_its_movements(admin: &Api, sku: &str) -> Result<()> {
     let stock = orders::stock(admin, sku).await?;
-    let (mut on_hand, mut held, mut committed) = (0, 0, 0);
+    let mut on_hand = 0;
+    let mut held = 0;
+    let mut committed = 0;
     let mut cursor = String::new();
     loop {
         let page = admin

@@ -101,7 +101,8 @@ async fn a_parcel_is_told_of_by_one_text_whatever_breaks() -> Result<()> {
 
 /// Returns all items of a list, page by page.
 pub async fn all(api: &Api, path: &str) -> Result<Vec<Value>> {
-    let (mut items, mut cursor) = (Vec::new(), String::new());
+    let mut items = Vec::new();
+    let mut cursor = String::new();
     loop {
         let page = api.get(&format!("{path}?limit=100{cursor}")).await?.expect(200)?;
         items.extend(page["data"].as_array().context("a list")?.iter().cloned());
@@ -125,8 +126,8 @@ fn paste(command: &str) -> Result<Value> {
     // The options after the command print the status and bound the time.
     let command = format!(r"{command} -w '\n%{{http_code}}' --max-time 20");
     let ran = Command::new("sh").args(["-c", &command]).env("no_proxy", "127.0.0.1").output()?;
-    let (told, troubles) =
-        (String::from_utf8(ran.stdout)?, String::from_utf8_lossy(&ran.stderr).into_owned());
+    let told = String::from_utf8(ran.stdout)?;
+    let troubles = String::from_utf8_lossy(&ran.stderr).into_owned();
     anyhow::ensure!(ran.status.success(), "{command}: {told}{troubles}");
     let (body, status) = told.rsplit_once('\n').context("no status")?;
     anyhow::ensure!(status == "201", "{command}: {told}");

@@ -47,7 +47,8 @@ async fn the_three_data_sources_get_what_they_read() -> Result<()> {
         let made = admin.post(&keys, &wanted).await?.expect(201)?;
         anyhow::Ok(admin.with_token(Some(made["key"].as_str().context("a key")?)))
     };
-    let (of_logs, of_metrics) = (key("logs:read").await?, key("cluster:read").await?);
+    let of_logs = key("logs:read").await?;
+    let of_metrics = key("cluster:read").await?;
     let (second, trace_id) = loki(&of_logs).await?;
     jaeger(&of_logs, second, &trace_id).await?;
     prometheus(&of_metrics, second).await?;
@@ -141,7 +142,8 @@ async fn jaeger(api: &Api, second: u64, trace_id: &str) -> Result<()> {
     }
 
     let trace = data(api, &format!("api/traces/{trace_id}"), &[]).await?[0].take();
-    let (root, child) = (&trace["spans"][0], &trace["spans"][1]);
+    let root = &trace["spans"][0];
+    let child = &trace["spans"][1];
     assert_eq!(
         child["references"],
         json!([{"refType": "CHILD_OF", "traceID": trace_id, "spanID": root["spanID"]}])

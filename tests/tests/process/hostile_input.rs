@@ -356,8 +356,9 @@ fn of_an_order(paid: &Value, authorized: &Value) -> Result<Vec<Route>> {
     const OF_AN_ORDER: [&str; 2] = ["another currency", "more than there is"];
     let payment =
         |order: &Value| order["payment_attempt"]["id"].as_str().map(str::to_owned).context("a payment");
-    let (order, paid, authorized) =
-        (paid["id"].as_str().context("id")?, payment(paid)?, payment(authorized)?);
+    let order = paid["id"].as_str().context("id")?;
+    let paid = payment(paid)?;
+    let authorized = payment(authorized)?;
     let amount = json!({"amount": {"amount": 100, "currency": "EUR"}});
     let tracking = json!({"carrier": "DHL", "number": "1", "url": "https://dhl.example/1"});
     let parcel = json!({"lines": [{"line": 0, "quantity": 1}], "tracking": tracking});
@@ -675,7 +676,8 @@ fn of_buyers() -> Vec<Route> {
     let draft = json!({"currency": "EUR", "lines": [{"sku": "TEA-1", "quantity": 2}]});
     let lines = || {
         let mut cases = bad_lines(&draft, "/lines/0/sku", "/lines/0/quantity");
-        let (dollars, at) = (json!({"amount": 5, "currency": "USD"}), "/lines/0/unit_price");
+        let dollars = json!({"amount": 5, "currency": "USD"});
+        let at = "/lines/0/unit_price";
         cases.push(("another currency", changed(&draft, at, dollars), &[422], at));
         cases.push((
             "no product and no title",

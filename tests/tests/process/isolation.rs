@@ -234,7 +234,8 @@ struct Property {
 impl Property {
     /// Returns the path of a template, with the owner's ids in it.
     fn path(&self, template: &str) -> String {
-        let (mut noun, of_order) = ("", self.order.replace("ord_", "ret_"));
+        let mut noun = "";
+        let of_order = self.order.replace("ord_", "ret_");
         let parts = template.split('/').map(|part| {
             let is_id = part.starts_with('{');
             let value: &str = match std::mem::replace(&mut noun, part) {
@@ -266,7 +267,8 @@ async fn client(admin: &Api, name: &str) -> Result<[Api; 2]> {
     let scopes = ["orders:place", "customers:read", "customers:write"];
     let about = json!({"name": name, "scopes": scopes});
     let made = admin.post("/admin/v1/clients", &about).await?.expect(201)?;
-    let (id, secret) = (text(&made["client_id"])?, text(&made["client_secret"])?);
+    let id = text(&made["client_id"])?;
+    let secret = text(&made["client_secret"])?;
     let form = [
         ("grant_type", "client_credentials"),
         ("client_id", id.as_str()),
@@ -351,7 +353,8 @@ async fn a_stranger_reads_and_changes_nothing() -> Result<()> {
                 let wanted = if visitor.is_guest { to_guest } else { to_client };
                 let tells = property.is_named_in(&answer.text) && answer.status == 200;
                 if answer.status != wanted || tells || answer.text.contains(PERSONAL) {
-                    let (name, status) = (visitor.name, answer.status);
+                    let name = visitor.name;
+                    let status = answer.status;
                     wrong.push(format!("{method} {path}: {name} gets {status}: {}", answer.text));
                 }
             }
@@ -392,7 +395,8 @@ async fn a_stranger_reads_and_changes_nothing() -> Result<()> {
             if *who == Who::Owner || (*who == Who::Client && !owner.is_guest) {
                 let path = property.path(template);
                 let answer = owner.send(method, &path, body).await?;
-                let (name, status) = (owner.name, answer.status);
+                let name = owner.name;
+                let status = answer.status;
                 assert!(
                     (200..300).contains(&status),
                     "{method} {path}: {name} gets {status}: {}",

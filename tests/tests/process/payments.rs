@@ -162,8 +162,8 @@ async fn time_ends_what_waits_and_never_what_may_have_been_paid() -> Result<()> 
     let (dev, admin) = shop(&[]).await?;
     orders::set(&admin, &json!({"hold_minutes": 1, "payment_deadline_minutes": 1})).await?;
     control(&dev, &json!({"webhooks": {"mode": "hold"}})).await?;
-    let (comes_back, comes_too_late) =
-        (place(&admin, "card_declined").await?, place(&admin, "card_declined").await?);
+    let comes_back = place(&admin, "card_declined").await?;
+    let comes_too_late = place(&admin, "card_declined").await?;
     let given_up = place(&admin, "card_3ds").await?;
     for (order, status) in
         [(&comes_back, "declined"), (&comes_too_late, "declined"), (&given_up, "requires_action")]
@@ -431,8 +431,8 @@ async fn a_refund_fails_and_another_succeeds() -> Result<()> {
     let order = place(&admin, "card_ok").await?;
     orders::settled(&admin, id(&order)?, "open", "paid").await?;
     let refund_is = |position: usize, status: &'static str| {
-        let (admin, path) =
-            (admin.clone(), format!("/admin/v1/orders/{}", order["id"].as_str().unwrap_or("")));
+        let admin = admin.clone();
+        let path = format!("/admin/v1/orders/{}", order["id"].as_str().unwrap_or(""));
         async move {
             wait::until(&format!("a refund that is {status}"), Duration::from_secs(30), || async {
                 let view = admin.get(&path).await.ok()?.json();

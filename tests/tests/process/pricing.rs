@@ -15,7 +15,8 @@ const PROMOTION: &str = "/admin/v1/promotions/rush";
 
 /// Sends a request to one node after the other until it has an answer that waiting would not change.
 async fn ask(nodes: &[Api], path: &str, body: Option<&Value>) -> api::Answer {
-    let (key, mut turn) = (api::fresh_key(), 0);
+    let key = api::fresh_key();
+    let mut turn = 0;
     loop {
         let node = &nodes[turn % nodes.len()];
         let answer = match body {
@@ -168,7 +169,8 @@ async fn a_gift_card_pays_no_more_than_it_has_when_the_leader_dies() -> Result<(
             ask(&nodes, "/store/v1/orders", Some(&order)).await
         });
     }
-    let (leader, first) = (dev.leader().await?, buyers.join_next().await.context("a buyer")??);
+    let leader = dev.leader().await?;
+    let first = buyers.join_next().await.context("a buyer")??;
     dev.kill(leader).await?;
     let mut paid = Vec::new();
     for answer in tokio::time::timeout(WITHIN, buyers.join_all()).await?.into_iter().chain([first]) {

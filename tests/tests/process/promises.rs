@@ -33,7 +33,8 @@ async fn one_key_is_one_order() -> Result<()> {
     let admin = dev.admin();
     orders::sell(&admin, "TEA-1", 100).await?;
 
-    let (body, key) = (orders::order("TEA-1", 1, "manual", "invoice"), api::fresh_key());
+    let body = orders::order("TEA-1", 1, "manual", "invoice");
+    let key = api::fresh_key();
     let answers = join_all((0..50).map(|_| admin.post_with_key("/store/v1/orders", &body, &key))).await;
     let mut bodies = BTreeSet::new();
     for answer in answers {

@@ -27,7 +27,8 @@ const PLACES: [(&str, &str); 3] = [("DE", "10115"), ("FR", "75001"), ("CH", "800
 
 /// Sends a request to one node after the other, until one gives an answer that waiting would not change.
 async fn ask(nodes: &[Api], first: usize, method: Method, path: &str, body: &Value) -> Result<Answer> {
-    let (key, mut turn) = (api::fresh_key(), first);
+    let key = api::fresh_key();
+    let mut turn = first;
     wait::until(&format!("an answer to {method} {path}"), WITHIN, || {
         turn += 1;
         let request = nodes[turn % nodes.len()].request(method.clone(), path);
@@ -72,7 +73,8 @@ struct Trader {
 impl Trader {
     /// Sets up the shop. Returns the date, in a time zone in which it is about noon.
     async fn open(&mut self) -> Result<String> {
-        let (admin, mut now) = (self.nodes[0].clone(), String::new());
+        let admin = self.nodes[0].clone();
+        let mut now = String::new();
         for (sku, price, category) in GOODS {
             let variants = [variant(sku, price, category, None)];
             let product = json!({"title": sku, "status": "published", "variants": variants});
@@ -143,7 +145,8 @@ impl Trader {
 
     /// Places an order, and takes it through a few steps.
     async fn trade(&mut self) -> Result<()> {
-        let (first, count) = (self.below(GOODS.len()), 1 + self.below(3));
+        let first = self.below(GOODS.len());
+        let count = 1 + self.below(3);
         let (currency, provider) =
             [("EUR", "manual"), ("EUR", "gift_card"), ("USD", "manual")][self.below(3)];
         let (country, postal_code) = PLACES[self.below(PLACES.len())];
@@ -166,7 +169,8 @@ impl Trader {
         }
         for _ in 0..4 {
             let unit = json!({"lines": [{"line": self.below(count), "quantity": 1}]});
-            let (amount, product) = (money(1 + self.below(240) as u64, currency), self.below(GOODS.len()));
+            let amount = money(1 + self.below(240) as u64, currency);
+            let product = self.below(GOODS.len());
             let (sku, price, category) = GOODS[product];
             match self.below(16) {
                 0..=2 => self.attempt("cancel units", &path("cancel"), unit).await?,
@@ -188,7 +192,8 @@ impl Trader {
                     self.attempt("count stock", "/admin/v1/stock/set", count).await?;
                 }
                 _ => {
-                    let (price, cost) = (price + self.below(500) as u64, (product > 0).then_some(price / 2));
+                    let cost = (product > 0).then_some(price / 2);
+                    let price = price + self.below(500) as u64;
                     let patch = json!({"title": format!("{sku} at {price}"), "variants": [variant(sku, price, category, cost)]});
                     let path = format!("/admin/v1/products/{}", self.products[product]);
                     self.send(Method::PATCH, &path, &patch).await?.expect(200)?;

@@ -50,7 +50,8 @@ async fn runaway_queries_end_while_orders_go_on(cluster: &Cluster) -> Result<()>
     let huge = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) \
                 SELECT sum(a.i + b.i + c.i + d.i) FROM orders, n a, n b, n c, n d";
     let beside_orders = async |node: Api, query: &str| {
-        let (asked, body) = (node.clone(), json!({"query": query}));
+        let asked = node.clone();
+        let body = json!({"query": query});
         let running = tokio::spawn(async move { asked.served("/admin/v1/sql", Some(&body)).await });
         loop {
             tokio::time::sleep(Duration::from_millis(500)).await;
@@ -68,7 +69,8 @@ async fn runaway_queries_end_while_orders_go_on(cluster: &Cluster) -> Result<()>
 }
 
 async fn an_erased_customer_is_in_no_file(cluster: &Cluster) -> Result<()> {
-    let (admin, mut order) = (cluster.admin(0), order());
+    let admin = cluster.admin(0);
+    let mut order = order();
     order["email"] = json!("marmaladefox@example.com");
     order["shipping_address"]["name"] = json!("Zebulon Quixotewald");
     order["shipping_address"]["line1"] = json!("Wombatgasse 17");

@@ -34,13 +34,12 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     orders::sell(&old, "TEA-1", 100).await?;
     let create = async |path: &str, body| text(&send(&old, Method::POST, path, body).await?["id"]);
     let hook = || json!({"url": format!("http://{}/healthz", dev.node().http.trim_start_matches("http://")), "events": ["dispute.*"]});
-    let (deleted, rotated) = (create("webhooks", hook()).await?, create("webhooks", hook()).await?);
-    let (ada, eve) = (
-        create("customers", json!({"email": "ada@example.com"})).await?,
-        create("customers", json!({"email": "eve@example.com"})).await?,
-    );
-    let (ada, consent) =
-        (format!("customers/{ada}"), |email| json!({"internal": {"marketing": {"email": email}}}));
+    let deleted = create("webhooks", hook()).await?;
+    let rotated = create("webhooks", hook()).await?;
+    let ada = create("customers", json!({"email": "ada@example.com"})).await?;
+    let eve = create("customers", json!({"email": "eve@example.com"})).await?;
+    let ada = format!("customers/{ada}");
+    let consent = |email| json!({"internal": {"marketing": {"email": email}}});
     send(&old, Method::PATCH, &ada, consent(true)).await?;
     send(&old, Method::PUT, "roles/packer", json!({"scopes": ["orders:read", "orders:write"]})).await?;
     let scopes = json!({"name": "partner", "scopes": ["catalog:read"]});
@@ -56,7 +55,8 @@ async fn what_any_later_timeline_took_away_stays_away() -> Result<()> {
     send(&old, Method::PATCH, &ada, json!({"terms": {"group": "trade"}})).await?;
     let purchase = orders::order("TEA-1", 1, "sandbox", "card_ok");
     let mistyped = old.with_token(None).post("/store/v1/orders", &purchase).await?.json();
-    let (corrected, token) = (text(&mistyped["id"])?, text(&mistyped["order_token"])?);
+    let corrected = text(&mistyped["id"])?;
+    let token = text(&mistyped["order_token"])?;
     orders::settled(&old, &corrected, "open", "paid").await?;
     let follow_link = async |shop: &Api| {
         let request = shop.with_token(None).request(Method::GET, &format!("/store/v1/orders/{corrected}"));
@@ -149,7 +149,8 @@ async fn the_passphrase_is_enough_to_find_and_restore_one_of_two_shops() -> Resu
     let old = dev.admin();
     orders::sell(&old, "TEA-1", 100).await?;
     back_up(&dev)?;
-    let (file, passphrase) = (destination.only_backup()?, std::fs::read(&destination.passphrase)?);
+    let file = destination.only_backup()?;
+    let passphrase = std::fs::read(&destination.passphrase)?;
     let first = findings(&old, "a backup", |found| found["archive"]["backup_at"].is_string()).await?;
     let order = text(&buy_and_pay(&old).await?["id"])?;
     // The newest backup gets a passphrase that nobody knows.

@@ -112,8 +112,8 @@ async fn what_was_done_after_the_backup_is_found_and_not_done_again() -> Result<
     old.dev.admin().post(&format!("/admin/v1/payments/{canceled_payment}/refunds"), &refund).await?;
     processor::has_done(&old.dev, &canceled, "refund").await?;
     // Nor of this edit and its payment.
-    let (edits, edit) =
-        (format!("/admin/v1/orders/{edited}/edits"), json!({"add": [{"sku": "TEA-1", "quantity": 1}]}));
+    let edits = format!("/admin/v1/orders/{edited}/edits");
+    let edit = json!({"add": [{"sku": "TEA-1", "quantity": 1}]});
     old.dev.admin().post(&edits, &edit).await?.expect(200)?;
     let card = json!({"provider": "sandbox", "method": "card_ok"});
     old.dev.admin().post(&format!("/store/v1/orders/{edited}/payment-attempts"), &card).await?;
@@ -154,7 +154,8 @@ async fn what_was_done_after_the_backup_is_found_and_not_done_again() -> Result<
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_never_sent_is_sent_once_and_disputes_catch_up() -> Result<()> {
     let mut old = Old::new().await?;
-    let ((won, _), (disputed, _)) = (old.place().await?, old.place().await?);
+    let (won, _) = old.place().await?;
+    let (disputed, _) = old.place().await?;
     for order in [&won, &disputed] {
         orders::settled(&old.dev.admin(), order, "open", "paid").await?;
     }
@@ -180,7 +181,8 @@ async fn what_was_never_sent_is_sent_once_and_disputes_catch_up() -> Result<()> 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_refund_in_the_dashboard_reaches_its_order_with_or_without_a_webhook() -> Result<()> {
     let shop = Old::new().await?;
-    let (dev, admin) = (&shop.dev, shop.dev.admin());
+    let dev = &shop.dev;
+    let admin = shop.dev.admin();
     for (mode, status) in [("off", "paid"), ("deliver", "partially_refunded")] {
         control(dev, &json!({"webhooks": {"mode": mode}})).await?;
         let (order, _) = shop.place().await?;

@@ -263,7 +263,8 @@ async fn a_partner_gets_a_key_and_loses_it() -> Result<()> {
     let made = operator.json(&["client", "create", "partner", "--scope", "orders:read"])?;
     let client = text(&made["client_id"])?;
     let made = operator.json(&["client", "create-key", &client, "night job", "--scope", "orders:read"])?;
-    let (id, key) = (text(&made["id"])?, text(&made["key"])?);
+    let id = text(&made["id"])?;
+    let key = text(&made["key"])?;
     let url = operator.dev.node().http.clone();
     let profiles = operator.dev.dir.path().join("profiles.toml");
 

@@ -23,7 +23,8 @@ impl Server {
     fn start(name: &'static str) -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let address = listener.local_addr()?.to_string();
-        let (is_dead, heads) = (Arc::new(AtomicBool::new(false)), Arc::new(Mutex::new(String::new())));
+        let is_dead = Arc::new(AtomicBool::new(false));
+        let heads = Arc::new(Mutex::new(String::new()));
         let server = Self { address, is_dead: is_dead.clone(), heads: heads.clone() };
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
@@ -60,8 +61,8 @@ fn answer(mut stream: TcpStream, name: &str, heads: &Mutex<String>) -> std::io::
     let mut reader = BufReader::new(stream.try_clone()?);
     while reader.read_line(&mut head)? > 2 {}
     heads.lock().unwrap_or_else(PoisonError::into_inner).push_str(&head.to_ascii_lowercase());
-    let (length, control) =
-        (name.len(), if head.starts_with("GET /kept") { "max-age=600" } else { "no-store" });
+    let length = name.len();
+    let control = if head.starts_with("GET /kept") { "max-age=600" } else { "no-store" };
     write!(
         stream,
         "HTTP/1.1 200 OK\r\nCache-Control: {control}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{name}"
@@ -70,7 +71,8 @@ fn answer(mut stream: TcpStream, name: &str, heads: &Mutex<String>) -> std::io::
 
 #[tokio::test]
 async fn a_storefront_outlives_one_of_its_servers() -> Result<()> {
-    let (first, second) = (Server::start("first")?, Server::start("second")?);
+    let first = Server::start("first")?;
+    let second = Server::start("second")?;
     let addresses = format!("http://{},http://{}", first.address, second.address);
     let environment = [
         ("SHOPNODE_RATE_LIMIT__ENABLED", "false"),

@@ -74,7 +74,9 @@ async fn staff_write(admin: &Api, at: usize, text: &str) -> Result<()> {
     let kept = admin.get(&format!("/admin/v1/categories/category-{at}")).await?.expect(200)?;
     assert_eq!(kept["title"], text);
 
-    let (sku, slug, options) = (format!("T-{at}"), format!("product-{at}"), json!({ text: text }));
+    let sku = format!("T-{at}");
+    let slug = format!("product-{at}");
+    let options = json!({ text: text });
     // Only a description may have line breaks. It also keeps marks of direction and white space at its end.
     let description = format!("{text}\n\n<p class=\"x\">{text}</p>\t\u{202b}{text}\u{202c}\r\n ");
     let product = json!({
@@ -222,7 +224,8 @@ async fn mails_show(dev: &Dev) -> Result<()> {
         dev.mail().get(&format!("/mail/{number}")).await.ok()
     })
     .await?;
-    let (plain, html) = (part(&mail.text, "text/plain")?, part(&mail.text, "text/html")?);
+    let plain = part(&mail.text, "text/plain")?;
+    let html = part(&mail.text, "text/html")?;
     for text in TEXTS {
         // A mark of direction could turn the rest of a line, so mails have a space there.
         let spaced = text.replace('\u{200f}', " ");

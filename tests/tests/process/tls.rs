@@ -53,9 +53,11 @@ async fn get(url: &str, trusted: &[&Certificate]) -> Result<Response> {
 async fn a_certificate_is_replaced_while_clients_use_it() -> Result<()> {
     let files = tempfile::tempdir()?;
     let file = |name: &str| files.path().join(name).display().to_string();
-    let ((first, old), (second, new)) = (issue()?, issue()?);
+    let (first, old) = issue()?;
+    let (second, new) = issue()?;
     put(files.path(), &first)?;
-    let (port, plain) = (free_port()?, free_port()?);
+    let port = free_port()?;
+    let plain = free_port()?;
     let public = format!("https://{HOST}:{port}");
     let node = Node::start_at(
         plain,
@@ -81,8 +83,10 @@ async fn a_certificate_is_replaced_while_clients_use_it() -> Result<()> {
     // Clients come all the time, and trust both.
     let is_over = Arc::new(AtomicBool::new(false));
     let clients = tokio::spawn({
-        let (products, is_over) = (products.clone(), Arc::clone(&is_over));
-        let (old, new) = (old.clone(), new.clone());
+        let products = products.clone();
+        let is_over = Arc::clone(&is_over);
+        let old = old.clone();
+        let new = new.clone();
         async move {
             let mut answered = 0;
             while !is_over.load(Ordering::Relaxed) {

@@ -71,8 +71,9 @@ async fn the_hop_to_the_leader_is_in_the_order_s_trace() -> Result<()> {
         ensure!(found.len() == 1, "{} spans are called {label}: {spans:#?}", found.len());
         Ok(found[0])
     };
-    let (request, proposed, forwarded) =
-        (one("http.request")?, one("propose order.place")?, one("forwarded order.place")?);
+    let request = one("http.request")?;
+    let proposed = one("propose order.place")?;
+    let forwarded = one("forwarded order.place")?;
     let nodes = (&request.node, &proposed.node, &forwarded.node);
     ensure!(nodes == (&names[asked], &names[asked], &names[leader]), "{nodes:?}: {spans:#?}");
     // The request's span is sent to other nodes, the same one for every attempt.

@@ -9,8 +9,9 @@ pub fn list(backups: &[BackupView]) -> Table {
     let mut table =
         Table::new(&["NAME", "NODE", "MADE", "INDEX", "RECORDS", "BYTES", "DIGEST", "SHOPNODE", "NOTE"]);
     for backup in backups {
-        let (name, node, bytes) =
-            (Cell::text(&backup.name), Cell::number(backup.node), Cell::number(backup.bytes));
+        let name = Cell::text(&backup.name);
+        let node = Cell::number(backup.node);
+        let bytes = Cell::number(backup.bytes);
         table.row(match &backup.manifest {
             Some(manifest) => vec![
                 name,

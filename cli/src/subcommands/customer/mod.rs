@@ -198,7 +198,8 @@ impl Customer {
 
 /// Joins the pages of the API's export, which differ only in their orders.
 async fn export(context: &Context, id: &str) -> Result<(), Failure> {
-    let (mut orders, mut cursor) = (Vec::new(), Value::Null);
+    let mut orders = Vec::new();
+    let mut cursor = Value::Null;
     for _ in 0..MAX_PAGES {
         let query = json!({"limit": 100, "cursor": cursor});
         let answer = context.client.get(&op::ExportCustomer.at([&id]), &query).await?;

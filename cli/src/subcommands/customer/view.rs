@@ -46,7 +46,8 @@ fn purchases(bought: &Purchases) -> [Cell; 2] {
 }
 
 pub fn one(customer: &CustomerView) -> Vec<Table> {
-    let (details, internal) = (customer.details.reveal(), customer.internal.reveal());
+    let details = customer.details.reveal();
+    let internal = customer.internal.reveal();
     let mut rows = vec![
         ("id", Cell::of(customer.id)),
         ("email", email(customer)),

@@ -152,7 +152,8 @@ impl Destination {
     ) -> Result<(), Failure> {
         context.output.has_no_json();
         if self.file.as_os_str() == "-" {
-            let (is_terminal, mut pending) = (io::stdout().is_terminal(), Vec::new());
+            let is_terminal = io::stdout().is_terminal();
+            let mut pending = Vec::new();
             let print = |part: &[u8]| {
                 if is_terminal { show(&mut pending, part) } else { Ok(io::stdout().write_all(part)?) }
             };

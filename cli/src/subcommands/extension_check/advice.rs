@@ -27,7 +27,9 @@ pub async fn check(probe: &Probe, report: &mut Report, manifest: &Manifest, parc
             line.needs_shipping = address.is_some();
             line.weight_grams = line.weight_grams.filter(|_| address.is_some());
         }
-        (call.cart.shipping_address, call.cart.billing_address, call.cart.email) = (address, None, None);
+        call.cart.shipping_address = address;
+        call.cart.billing_address = None;
+        call.cart.email = None;
         call
     };
     let mut call = cart(Some(AdviceAddress { name, line1, city, ..area.clone() }));

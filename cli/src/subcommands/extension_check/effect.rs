@@ -33,7 +33,8 @@ pub async fn check<E: Effect>(
     key_seconds: u32,
 ) -> Vec<(E, E::Output)> {
     let name = |check: &str| format!("{}.{check}", E::NAME);
-    let (call, began) = (model.another(1), Instant::now());
+    let call = model.another(1);
+    let began = Instant::now();
     let Some(first) = report.add(E::TYPE, create(probe, &call).await) else {
         report.skip(E::NAME, &format!("the other checks need a {}", E::NAME));
         return Vec::new();
@@ -41,7 +42,8 @@ pub async fn check<E: Effect>(
     let took = began.elapsed();
     report.add(&name("find"), is_found(probe, &call, &first, REMEMBER).await);
     report.add(&name("unauthorized"), unauthorized(probe, &model.another(2)).await);
-    let (mut made, dropped) = (Vec::new(), model.another(3));
+    let mut made = Vec::new();
+    let dropped = model.another(3);
     made.extend(
         report.add(&name("lost_response"), lose(probe, &dropped).await).map(|output| (dropped, output)),
     );
@@ -49,7 +51,8 @@ pub async fn check<E: Effect>(
         report.skip(&name("repeat"), "key_lifetime_seconds is so low that the shop does not rely on keys");
     } else {
         report.add(&name("repeat"), repeat(probe, &call, &first).await);
-        let (raced, cut) = (model.another(4), model.another(5));
+        let raced = model.another(4);
+        let cut = model.another(5);
         made.extend(report.add(&name("concurrent"), race(probe, &raced).await).map(|output| (raced, output)));
         made.extend(
             report
@@ -77,7 +80,8 @@ async fn settle<E: Effect>(
     call: &E,
     mut response: Response<E::Output>,
 ) -> Checked<Result<E::Output, String>> {
-    let (began, was_pending) = (Instant::now(), matches!(response, Response::Pending));
+    let began = Instant::now();
+    let was_pending = matches!(response, Response::Pending);
     while began.elapsed() < MAX_PENDING {
         match response {
             Response::Done { data } => return Ok(Ok(data)),
@@ -101,7 +105,8 @@ async fn is_found<E: Effect>(probe: &Probe, call: &E, made: &E::Output, fix: &'s
 }
 
 fn same<E: Effect>(one: &E::Output, other: &E::Output, fix: &'static str) -> Checked {
-    let (one, other) = (E::id(one), E::id(other));
+    let one = E::id(one);
+    let other = E::id(other);
     ensure(one == other, &format!("one key has two {}s: {one} and {other}", E::NAME), fix)
 }
 

@@ -99,7 +99,8 @@ async fn cancel(probe: &Probe, call: &CreatePayment) -> Checked {
 }
 
 async fn pay(probe: &Probe, rules: &PaymentRules, call: &CreatePayment, id: &str, wait: Duration) -> Checked {
-    let (mut end, mut is_captured) = (Instant::now() + wait, false);
+    let mut end = Instant::now() + wait;
+    let mut is_captured = false;
     let fix = "set shop_captures exactly if a payment stays approved until payment.capture";
     while Instant::now() < end {
         match status(probe, call, id).await? {
@@ -112,7 +113,8 @@ async fn pay(probe: &Probe, rules: &PaymentRules, call: &CreatePayment, id: &str
                 if !matches!(response, Response::Pending) {
                     done::<CapturePayment>(response)?;
                 }
-                (end, is_captured) = (Instant::now() + MAX_PENDING, true);
+                end = Instant::now() + MAX_PENDING;
+                is_captured = true;
             }
             PaymentStatus::Failed | PaymentStatus::Canceled => {
                 return Err(Stop::Skipped("the payment has failed or was canceled".to_owned()));

@@ -106,7 +106,8 @@ impl Probe {
     }
 
     pub async fn exchange(&self, request: &Request) -> Checked<Reply> {
-        let (mut response, mut body) = (self.send(request).await?, Vec::new());
+        let mut response = self.send(request).await?;
+        let mut body = Vec::new();
         while body.len() <= request.max_bytes
             && let Some(chunk) = response.chunk().await.map_err(|error| request.failed(&error))?
         {

@@ -15,8 +15,10 @@ const COMPARE: &str = "compare account and test_mode with your manifest first, a
 
 pub async fn check(probe: &Probe, report: &mut Report) {
     let valid = probe.request(&GetManifest {});
-    let (key, too_far) = (probe.key.as_slice(), (TOLERANCE_SECONDS + 60) * 1_000);
-    let (mut unsigned, mut changed) = (valid.clone(), valid.clone());
+    let key = probe.key.as_slice();
+    let too_far = (TOLERANCE_SECONDS + 60) * 1_000;
+    let mut unsigned = valid.clone();
+    let mut changed = valid.clone();
     unsigned.headers.retain(|(name, _)| *name != "webhook-signature");
     changed.body.push(b' ');
     let forgeries = [

@@ -239,7 +239,9 @@ impl Route {
 
 fn address(parts: [&str; 5], region: Option<&str>) -> Address {
     let [line1, city, postal_code, country, phone] = parts.map(str::to_owned);
-    let (postal_code, phone, region) = (Some(postal_code), Some(phone), region.map(str::to_owned));
+    let postal_code = Some(postal_code);
+    let phone = Some(phone);
+    let region = region.map(str::to_owned);
     Address {
         name: "Ada Müller".to_owned(),
         line1,

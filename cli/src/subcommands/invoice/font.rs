@@ -40,7 +40,8 @@ impl Font {
                 paging::list(context, &op::ListInvoiceFonts.at([]), paging, query, list).await
             }
             Self::Add { file } => {
-                let (mut bytes, limit) = (Vec::new(), MAX_FONT_BYTES as u64);
+                let mut bytes = Vec::new();
+                let limit = MAX_FONT_BYTES as u64;
                 std::fs::File::open(&file)
                     .and_then(|opened| opened.take(limit + 1).read_to_end(&mut bytes))
                     .map_err(|error| Failure::Usage(format!("cannot read {}: {error}", file.display())))?;

@@ -66,11 +66,13 @@ impl Adjust {
         let mut input = OrderAdjustmentInput::default();
         let (reason, common) = match self {
             Self::Reduce { amount, line, common } => {
-                (input.amount, input.line) = (Some(amount), line);
+                input.amount = Some(amount);
+                input.line = line;
                 (OrderAdjustmentReason::PriceReduction, common)
             }
             Self::CorrectTax { proof, vat_id, common } => {
-                (input.proof, input.vat_id) = (Some(proof), vat_id.map(Private));
+                input.proof = Some(proof);
+                input.vat_id = vat_id.map(Private);
                 (OrderAdjustmentReason::TaxCorrection, common)
             }
             Self::WriteOff(common) => (OrderAdjustmentReason::WriteOff, common),

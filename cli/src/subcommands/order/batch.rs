@@ -92,7 +92,8 @@ impl Pack {
         context.output.answer(&answer.body, |list: &PackingList| {
             let mut picks = Table::new(&["LOCATION", "SKU", "TITLE", "UNITS"]);
             for pick in &list.picks {
-                let (location, item) = (Cell::maybe(pick.location.as_ref()), &pick.item);
+                let location = Cell::maybe(pick.location.as_ref());
+                let item = &pick.item;
                 picks.row(vec![
                     location,
                     Cell::of(&item.sku),

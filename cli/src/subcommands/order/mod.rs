@@ -231,7 +231,8 @@ impl Order {
             Self::Cancel { id, rest, lines, reason, no_email, no_restock, confirm } => {
                 confirm.despite_risks(context, &id.to_string(), "Cancel it anyway?").await?;
                 let is_whole = !rest && lines.is_empty();
-                let (notify, restock) = (no_email.then_some(false), no_restock.then_some(false));
+                let notify = no_email.then_some(false);
+                let restock = no_restock.then_some(false);
                 let input = CancelInput {
                     lines: (!lines.is_empty()).then_some(lines),
                     rest,

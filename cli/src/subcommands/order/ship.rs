@@ -91,7 +91,8 @@ fn awaits_cash(order: &Value) -> bool {
 pub fn parse_line(text: &str) -> Result<FulfilmentLineInput, String> {
     let wrong = || "expected a line number and a quantity, e.g. 0=2".to_owned();
     let (line, quantity) = text.split_once('=').ok_or_else(wrong)?;
-    let (line, quantity) = (line.parse().map_err(|_| wrong())?, quantity.parse().map_err(|_| wrong())?);
+    let line = line.parse().map_err(|_| wrong())?;
+    let quantity = quantity.parse().map_err(|_| wrong())?;
     Ok(FulfilmentLineInput { line, quantity })
 }
 

@@ -49,7 +49,8 @@ pub async fn confirm_excess(context: &Context, id: &str, amount: Money) -> Resul
     if amount.currency != due.currency || amount.amount <= due.amount {
         return Ok(());
     }
-    let (due, amount) = (format_money(due), format_money(amount));
+    let due = format_money(due);
+    let amount = format_money(amount);
     context.doubt(&format!("order {} asks for {due}, not {amount}", order.number), "Record it anyway?").await
 }
 

@@ -228,7 +228,8 @@ fn refund_changed(refund: &RefundView) -> (String, Vec<Table>) {
 /// Returns what staff have to do about the refund of a manual payment.
 pub fn to_send(refund: &RefundView) -> Option<String> {
     refund.to_send.then(|| {
-        let (amount, id) = (format_money(refund.amount), refund.id);
+        let amount = format_money(refund.amount);
+        let id = refund.id;
         format!("send {amount} to the customer yourself, then run `shopctl payment mark-refunded {id}`")
     })
 }

@@ -60,7 +60,8 @@ impl Convert {
         for _ in 0..MAX_PAGES {
             let answer = context.client.change(&op::ConvertPrices.at([]), Payload::json(&input)?).await?;
             let done: ConversionView = output::read(&answer.body)?;
-            (count, input.cursor) = (count + done.product_count, done.next_cursor);
+            count += done.product_count;
+            input.cursor = done.next_cursor;
             if input.cursor.is_none() {
                 break;
             }

@@ -78,7 +78,8 @@ pub(super) async fn search<T: DeserializeOwned>(
     target: &Target,
     q: Option<&str>,
 ) -> Result<Vec<T>, Failure> {
-    let (mut all, mut cursor) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut cursor = None;
     for _ in 0..MAX_PAGES {
         let answer = context.client.get(target, &json!({"limit": 100, "cursor": cursor, "q": q})).await?;
         let page: Page<T> = output::read(&answer.body)?;

@@ -188,7 +188,8 @@ async fn import(
     let stored = rules(super::typed(&received)?);
     let received = BTreeMap::from_iter(stored.iter().map(|rule| &rule.name).zip(&received));
     let rules = read(&stored)?;
-    let (mut names, mut codes) = (BTreeSet::new(), BTreeSet::new());
+    let mut names = BTreeSet::new();
+    let mut codes = BTreeSet::new();
     if let Some((_, twice)) = rules.iter().find(|(_, rule)| {
         !names.insert(&rule.name) || rule.code.as_ref().is_some_and(|code| !codes.insert(code))
     }) {

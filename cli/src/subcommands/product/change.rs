@@ -69,7 +69,8 @@ impl Change {
             from,
             until,
         });
-        let (add_tags, remove_tags) = (self.add_tag, self.remove_tag);
+        let add_tags = self.add_tag;
+        let remove_tags = self.remove_tag;
         let body = ProductChanges {
             products,
             status,
@@ -123,7 +124,8 @@ impl Reprice {
             let amount = amount.map_err(|_| {
                 format!("{sku}={price}: expected an amount such as 12.50, or a change such as -10%")
             })?;
-            let (sku, amount) = (word::<Sku>(&sku)?, amount.map(|money| money.amount));
+            let sku = word::<Sku>(&sku)?;
+            let amount = amount.map(|money| money.amount);
             let ending = ending.filter(|_| percent.is_some());
             Ok(PriceChange {
                 sku,

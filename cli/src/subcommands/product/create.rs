@@ -97,7 +97,8 @@ impl Create {
 
 /// Returns the names of the options, and the values of each. Commas split only an option that is given once.
 fn options(flags: &[(String, String)]) -> (Vec<&str>, Vec<Vec<String>>) {
-    let (mut names, mut lists) = (Vec::new(), Vec::new());
+    let mut names = Vec::new();
+    let mut lists = Vec::new();
     for (name, text) in flags {
         if names.contains(&name.as_str()) {
             continue;

@@ -92,8 +92,10 @@ fn defaults() -> Value {
 fn patch(assignments: Vec<Assignment>, current: &Value) -> Result<Map<String, Value>, String> {
     let mut patch = Map::new();
     for Assignment { key, operator, value } in assignments {
-        let (name, before) = (key.name, patch.get(key.name).unwrap_or(&current[key.name]));
-        let (mut list, items) = (texts(before), texts(&value));
+        let name = key.name;
+        let before = patch.get(key.name).unwrap_or(&current[key.name]);
+        let mut list = texts(before);
+        let items = texts(&value);
         let value = match operator {
             Operator::Set if patch.contains_key(name) => return Err(format!("{name} is given twice")),
             Operator::Set => value,
@@ -121,7 +123,8 @@ fn patch(assignments: Vec<Assignment>, current: &Value) -> Result<Map<String, Va
 
 /// Adds, replaces or removes the objects of a list by their identifier.
 fn change_objects(key: Key, before: &Value, operator: Operator, objects: &Value) -> Result<Value, String> {
-    let (name, member) = (key.name, key.identifier().unwrap_or_default());
+    let name = key.name;
+    let member = key.identifier().unwrap_or_default();
     let mut list = before.as_array().cloned().unwrap_or_default();
     for object in objects.as_array().into_iter().flatten() {
         let id = &object[member];

@@ -82,7 +82,8 @@ fn read_statement(editor: &mut DefaultEditor) -> rustyline::Result<String> {
 fn is_complete(input: &str) -> bool {
     const SPANS: [(&str, &str); 6] =
         [("--", "\n"), ("/*", "*/"), ("'", "'"), ("\"", "\""), ("`", "`"), ("[", "]")];
-    let (mut rest, mut has_ended) = (input.trim_start(), false);
+    let mut rest = input.trim_start();
+    let mut has_ended = false;
     if rest.is_empty() || rest.starts_with('.') {
         return true;
     }
@@ -121,7 +122,8 @@ mod tests {
     #[test]
     fn only_the_owner_can_read_the_history() {
         let home = tempfile::tempdir().unwrap();
-        let (file, mut editor) = (home.path().join("shopctl/sql_history"), editor().unwrap());
+        let file = home.path().join("shopctl/sql_history");
+        let mut editor = editor().unwrap();
         for input in ["SELECT 1;", " SELECT 'private';"] {
             remember(&mut editor, input, Some(&file)).unwrap();
         }

@@ -69,7 +69,8 @@ fn write_csv<W: Write>(mut csv: Csv<W>, result: &SqlResult) -> io::Result<W> {
 pub fn excerpt(query: &str, detail: &str) -> Option<String> {
     let (line, column) = detail.split_once(':')?.0.strip_prefix("line ")?.split_once(", column ")?;
     let index = |number: &str| number.parse::<usize>().ok()?.checked_sub(1);
-    let (line, column) = (clean(&query.lines().nth(index(line)?)?.replace('\t', " ")), index(column)?);
+    let line = clean(&query.lines().nth(index(line)?)?.replace('\t', " "));
+    let column = index(column)?;
     let before: String = line.chars().take(column).skip(column.saturating_sub(EXCERPT_CHARS)).collect();
     let after: String = line.chars().skip(column).take(EXCERPT_CHARS).collect();
     Some(format!("  {before}{after}\n  {}^\n", " ".repeat(console::measure_text_width(&before))))

@@ -142,7 +142,8 @@ impl Stock {
             }
             Self::Receive { lines, place } => {
                 let line = |(sku, units): (Sku, u32)| {
-                    let (location_id, reason) = (place.location.clone(), Some("delivery".to_owned()));
+                    let location_id = place.location.clone();
+                    let reason = Some("delivery".to_owned());
                     StockChangeInput::Adjust(AdjustStockInput { sku, location_id, by: units.into(), reason })
                 };
                 let body = StockChanges { changes: lines.into_iter().map(line).collect() };

@@ -32,7 +32,8 @@ pub fn movements(movements: &[MovementView]) -> Table {
     let header = ["SEQ", "TIME", "REASON", "ON HAND", "HELD", "COMMITTED", "ACTOR", "ORDER", "NOTE"];
     let mut table = Table::new(&header);
     for movement in movements {
-        let (change, after) = (movement.change, movement.after);
+        let change = movement.change;
+        let after = movement.after;
         table.row(vec![
             Cell::number(movement.seq),
             Cell::time(movement.at),

@@ -90,7 +90,8 @@ impl Logs {
         mut looked: Instant,
     ) -> Result<(), Failure> {
         context.interrupt.means(Meaning::End);
-        (self.oldest_first, self.search.limit) = (true, 1_000);
+        self.oldest_first = true;
+        self.search.limit = 1_000;
         let began = looked;
         let mut from_us = printed.first().map_or(0, |(time_us, _)| *time_us);
         loop {
@@ -116,7 +117,8 @@ impl Logs {
                 context,
                 page.missing.iter().filter(|now| missing.iter().all(|before| before.node != now.node)),
             );
-            (self.cursor, missing) = (page.next_cursor, page.missing);
+            self.cursor = page.next_cursor;
+            missing = page.missing;
         }
     }
 }

@@ -33,12 +33,16 @@ impl Directory {
     /// Returns the files to push: all but the built-in ones that are still as they were pulled.
     pub fn read(&self) -> Result<Files, Failure> {
         let record = self.record()?;
-        let (mut files, mut folders, mut entries, mut bytes) = (Files::new(), vec![String::new()], 0, 0);
+        let mut files = Files::new();
+        let mut folders = vec![String::new()];
+        let mut entries = 0;
+        let mut bytes = 0;
         while let Some(folder) = folders.pop() {
             let place = self.0.join(&folder);
             for entry in fs::read_dir(&place).map_err(|error| unusable(&place, error))? {
                 let entry = entry.map_err(|error| unusable(&place, error))?;
-                let (place, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+                let place = entry.path();
+                let name = entry.file_name().to_string_lossy().into_owned();
                 let path = format!("{folder}{name}");
                 if is_ignored(&name) || path == EXAMPLES {
                     continue;
@@ -51,7 +55,8 @@ impl Directory {
                     ));
                 }
                 let about = entry.metadata().map_err(|error| unusable(&place, error))?;
-                (entries, bytes) = (entries + 1, bytes + about.len());
+                entries += 1;
+                bytes += about.len();
                 if entries > MAX_ENTRIES || bytes > MAX_PUSH_BYTES as u64 {
                     return Err(unusable(&self.0, "the directory is too large for a theme"));
                 } else if about.is_dir() {
@@ -84,7 +89,8 @@ impl Directory {
         let mut wanted: BTreeMap<_, _> =
             examples.chain(built_in.files).map(|(path, file)| (path, (file.0, true))).collect();
         wanted.extend(own.into_iter().map(|(path, file)| (path, (file.0, false))));
-        let (mut record, mut kept) = (self.record()?, Vec::new());
+        let mut record = self.record()?;
+        let mut kept = Vec::new();
         let paths: BTreeSet<_> = wanted.keys().chain(record.keys()).cloned().collect();
         let places: Vec<_> = paths.iter().map(|path| self.place(path)).collect::<Result<_, _>>()?;
         for (path, place) in paths.into_iter().zip(places) {

@@ -110,7 +110,8 @@ async fn pull(
 
 /// Runs until Ctrl-C. Only the developer can mend a file, so its error is printed once, and the next change is awaited.
 async fn develop(context: &Context, directory: &Directory) -> Result<(), Failure> {
-    let (mut seen, mut has_link) = (None, false);
+    let mut seen = None;
+    let mut has_link = false;
     directory.read()?;
     loop {
         let found = directory.read().map_err(|failure| failure.to_string());

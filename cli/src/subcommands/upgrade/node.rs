@@ -158,7 +158,9 @@ impl Step<'_> {
 
     /// Waits until the node can search and report again. The time limit starts over while its rebuild advances.
     async fn await_read_model(&self, context: &Context) -> Result<(), Failure> {
-        let (id, mut built, mut since) = (self.node, None, Instant::now());
+        let id = self.node;
+        let mut built = None;
+        let mut since = Instant::now();
         loop {
             let cluster: Value = match context.client.get(&op::GetCluster.at([]), &()).await {
                 Ok(answer) => output::read(&answer.body)?,
@@ -168,7 +170,8 @@ impl Step<'_> {
             let mut nodes = cluster["nodes"].as_array().into_iter().flatten();
             // A node that has not responded has no `levels`.
             if let Some(node) = nodes.find(|node| node["id"] == id && !node["levels"].is_null()) {
-                let (model, percent) = (&node["read_model"], node["read_model"]["percent_built"].as_u64());
+                let model = &node["read_model"];
+                let percent = node["read_model"]["percent_built"].as_u64();
                 if model.is_null() || model["state"] == "ready" {
                     return Ok(());
                 }
@@ -178,7 +181,8 @@ impl Step<'_> {
                     ));
                 }
                 if percent > built {
-                    (built, since) = (percent, Instant::now());
+                    built = percent;
+                    since = Instant::now();
                 }
             }
             self.pause(since, "the read model's rebuild to advance").await?;

@@ -142,7 +142,9 @@ mod tests {
     #[test]
     fn a_restart_is_seen_by_the_program_or_by_when_it_began() {
         let view = view();
-        let (new, old, gone) = (view.node(1).unwrap(), view.node(2).unwrap(), view.node(3).unwrap());
+        let new = view.node(1).unwrap();
+        let old = view.node(2).unwrap();
+        let gone = view.node(3).unwrap();
         assert!(new.is_another_run(old) && old.is_another_run(new));
         assert!(!new.is_another_run(new) && !gone.is_another_run(old));
         assert!(new.is_in_service() && !gone.is_in_service());

@@ -52,7 +52,8 @@ impl Listen {
         checks.finish().map_err(|wrong| Failure::Usage(format!("--events: {}", wrong.errors[0].detail)))?;
         let http =
             http_client(std::slice::from_ref(&self.forward), |builder| builder.no_proxy().timeout(TIMEOUT))?;
-        let (key, mut after) = (key()?, end_of_feed(context, &op::ListEvents.at([])).await?);
+        let key = key()?;
+        let mut after = end_of_feed(context, &op::ListEvents.at([])).await?;
         context.interrupt.means(Meaning::End);
         context.output.say(&format!(
             "forwarding to {}; the signing secret is {}",
@@ -105,7 +106,8 @@ pub fn now() -> Timestamp {
 
 fn line(event: &CloudEvent, result: Result<u16, String>, is_json: bool) -> String {
     if is_json {
-        let (status, error) = (result.as_ref().ok(), result.as_ref().err());
+        let status = result.as_ref().ok();
+        let error = result.as_ref().err();
         return serde_json::json!({"event_id": event.id, "event_type": event.kind, "status": status, "error": error}).to_string();
     }
     let result = result.map_or_else(|error| format!("failed: {error}"), |status| status.to_string());

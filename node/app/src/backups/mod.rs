@@ -28,7 +28,8 @@ pub async fn list_backups(call: &Call, query: &BackupsQuery) -> Result<Page<Back
     let bad = |_| Rejection::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list");
     let before: Option<Name> = before.map(|name| name.parse()).transpose().map_err(bad)?;
     let limit = query.limit.unwrap_or_default().get();
-    let (keeper, node) = (call.app.backups.clone(), call.app.node);
+    let keeper = call.app.backups.clone();
+    let node = call.app.node;
     let listed = tokio::task::spawn_blocking(move || match keeper.open_store() {
         Err(BackupError::NotConfigured(_)) => Ok(Vec::new()),
         shelf => shelf?.list(before.as_ref(), limit + 1),
@@ -117,7 +118,8 @@ pub async fn start_verification(
     name: Name,
     fingerprint: [u8; 32],
 ) -> Result<StartedJob, Problem> {
-    let (keeper, wanted) = (call.app.backups.clone(), name.clone());
+    let keeper = call.app.backups.clone();
+    let wanted = name.clone();
     let found = tokio::task::spawn_blocking(move || keeper.open_store()?.find(&wanted)).await;
     found.map_err(|_| Problem::new(Code::Internal, "failed to read the backups"))??;
     start(call, fingerprint, JobKind::BackupVerification, run::Work::Verify(name)).await

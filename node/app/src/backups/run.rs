@@ -67,7 +67,8 @@ pub(super) async fn check(app: App) -> Result<(), BackupError> {
 }
 
 async fn record_failure(app: &App, detail: String) -> Result<(), Problem> {
-    let (request, deadline) = (app.fresh_request()?, Instant::now() + RECORD_WITHIN);
+    let request = app.fresh_request()?;
+    let deadline = Instant::now() + RECORD_WITHIN;
     let create = CreateJob { kind: JobKind::Backup, node: app.node, dry_run: false, total: 0 };
     let id = match app.submit_as(Actor::System, request, create, deadline).await?.result? {
         shop::Outcome::Broker(Outcome::Job { id }) => id,
@@ -86,7 +87,8 @@ fn detail(error: &BackupError) -> String {
 pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
     let shared = Arc::new(Shared::default());
     let _stops = StopsWork(shared.clone());
-    let (app, reported) = (job.app.clone(), shared.clone());
+    let app = job.app.clone();
+    let reported = shared.clone();
     let mut working = tokio::task::spawn_blocking(move || run_blocking(&app, &work, &reported));
     let done = loop {
         tokio::select! {
@@ -138,7 +140,8 @@ fn run_blocking(app: &App, work: &Work, shared: &Shared) -> Result<String, Backu
                 report,
             )?;
             tracing::info!(%name, index = manifest.index, records = manifest.records, "backup created");
-            let (index, digest) = (manifest.index, manifest.digest);
+            let index = manifest.index;
+            let digest = manifest.digest;
             let left = (others > 0)
                 .then(|| format!("; kept because they are unreadable or another shop's: {others}"));
             let lacking =
@@ -159,7 +162,8 @@ fn run_blocking(app: &App, work: &Work, shared: &Shared) -> Result<String, Backu
         }
         Work::Verify(name) => {
             let manifest = app.backups.verify(name, report)?;
-            let (index, digest) = (manifest.index, manifest.digest);
+            let index = manifest.index;
+            let digest = manifest.digest;
             Ok(format!("backup {name} is intact: index {index}, digest {digest}"))
         }
     }

@@ -95,7 +95,8 @@ pub async fn change_variants(
         stock.push(count.command(location).map_err(|rejection| below(&pointer, rejection))?);
     }
     let prices = call.read(move |view| {
-        let (mut checks, mut edits) = (Checks::new(), Vec::new());
+        let mut checks = Checks::new();
+        let mut edits = Vec::new();
         for (at, change) in prices.into_iter().enumerate() {
             let current = catalog::sku(view, &change.sku)?.and_then(|record| match change.compare_at {
                 true => record.details.compare_at_in(change.currency),

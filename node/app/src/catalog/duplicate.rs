@@ -44,7 +44,8 @@ pub fn copy_of(view: &View<'_>, id: ProductId, title: &str) -> Result<ProductInp
     if title != original.title {
         copy.details.seo_title = None;
         for translation in copy.details.translations.values_mut() {
-            (translation.title, translation.seo_title) = (None, None);
+            translation.title = None;
+            translation.seo_title = None;
         }
     }
     Ok(copy)
@@ -69,7 +70,8 @@ pub fn free_names(
         if catalog::product_id(view, &slug)?.is_some() {
             continue;
         }
-        let (mut skus, mut taken) = (Vec::new(), BTreeSet::new());
+        let mut skus = Vec::new();
+        let mut taken = BTreeSet::new();
         for values in options {
             let sku = generated_sku(&name, values, &mut taken).ok_or_else(no_letter)?;
             // The stock of a deleted product stays under its SKUs.

@@ -55,7 +55,8 @@ pub async fn update_field(
 /// # Errors
 /// `not_found`, `precondition_failed`, and as [`Call::execute`].
 pub async fn delete_field(call: &Call, key: Slug) -> Result<CommandResult, Problem> {
-    let (expected, command) = (expected_revision(&call.headers)?, DeleteField { key, if_revision: None });
+    let expected = expected_revision(&call.headers)?;
+    let command = DeleteField { key, if_revision: None };
     call.execute_if_match(expected, command, call.no_body(), |command, revision| {
         command.if_revision = revision
     })

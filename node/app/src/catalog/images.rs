@@ -49,7 +49,8 @@ pub async fn store_image(call: &Call, uploaded: Bytes, format: ImageType) -> Res
     let Accepted { bytes, size } = accept(uploaded.clone()).await.map_err(|why| Problem::new(code, why))?;
     // The copy takes the place of an original that is too large to store.
     let sent = if fits { uploaded } else { bytes.clone() };
-    let (format, length) = (ImageType::of(&sent).unwrap_or(format), sent.len() as u64);
+    let format = ImageType::of(&sent).unwrap_or(format);
+    let length = sent.len() as u64;
     let is_as_sent = bytes == sent;
     let shown = call.app.images.keep(bytes).await?;
     // A client may make the address of its file itself, or compare the hash.
@@ -65,7 +66,8 @@ async fn record_size(call: &Call, hash: BlobHash, size: ImageSize) -> Result<(),
         return Ok(());
     }
     // An import stores images long after the deadline of its request.
-    let (command, deadline) = (RecordImageSize { hash: hash.0, size }, Instant::now() + SUBMIT_TIMEOUT);
+    let command = RecordImageSize { hash: hash.0, size };
+    let deadline = Instant::now() + SUBMIT_TIMEOUT;
     CommandResult::of(call.app.submit_as(call.principal.actor(), call.request, command, deadline).await?)
         .map(drop)
 }

@@ -109,8 +109,10 @@ async fn save(
     input: &ProductInput,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
-    let (mut stock, mut renamed, mut counted_at, mut renamed_at) =
-        (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut stock = Vec::new();
+    let mut renamed = Vec::new();
+    let mut counted_at = Vec::new();
+    let mut renamed_at = Vec::new();
     for (at, variant) in input.variants.iter().enumerate() {
         let previous = variant.previous_sku.as_ref().filter(|previous| **previous != variant.sku);
         if let Some(previous) = previous {
@@ -156,8 +158,8 @@ async fn save(
 
 /// Returns how the caller sees products. A client that only reads the catalogue learns no costs.
 pub fn shown_to(call: &Call) -> impl Fn(ProductId, &Product) -> ProductView + use<> {
-    let (sees_all, now) =
-        (call.principal.is_staff() || call.principal.has(Scope::CatalogWrite), call.app.clock.now());
+    let sees_all = call.principal.is_staff() || call.principal.has(Scope::CatalogWrite);
+    let now = call.app.clock.now();
     move |id, product| {
         let view = ProductView::of(id, product);
         if sees_all { view } else { view.without_secrets(now) }

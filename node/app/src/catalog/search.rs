@@ -52,7 +52,8 @@ pub async fn find_products(call: &Call, mut query: SearchQuery) -> Result<ReadRe
 /// As [`find_products`].
 pub async fn search_products(call: &Call, query: SearchQuery) -> Result<ReadResult<SearchResults>, Problem> {
     let now = call.app.clock.now();
-    let (viewer, prices) = (call.viewer()?, callers_prices(call).await?);
+    let viewer = call.viewer()?;
+    let prices = callers_prices(call).await?;
     if query.uses_prices() {
         viewer.require(Hidden::Prices)?;
     }

@@ -88,8 +88,8 @@ pub async fn list(
     query: ApplicationsQuery,
 ) -> Result<ReadResult<Page<ApplicationView>>, Problem> {
     let after = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let (status, limit) =
-        (query.status.unwrap_or(ApplicationStatus::Pending), query.limit.unwrap_or_default());
+    let status = query.status.unwrap_or(ApplicationStatus::Pending);
+    let limit = query.limit.unwrap_or_default();
     call.read(move |view| {
         let found = applicants(view, status, after, limit.get())?.try_map(|id| view_of(view, id))?;
         let next_cursor = found.next.as_ref().map(Cursor::at);

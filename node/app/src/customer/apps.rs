@@ -15,7 +15,8 @@ use super::current_customer;
 /// # Errors
 /// As [`Call::read`].
 pub async fn granted_apps(call: &Call) -> Result<ReadResult<Page<GrantedAppView>>, Problem> {
-    let (person, now) = (Person::Customer(current_customer(call)?), call.app.clock.now());
+    let person = Person::Customer(current_customer(call)?);
+    let now = call.app.clock.now();
     call.read(move |view| Ok(Page { data: apps_of_person(view, person, now)?, next_cursor: None })).await
 }
 
@@ -28,7 +29,8 @@ pub(crate) fn apps_of_person(
     let mut apps = Vec::new();
     for (client_id, consent) in apps_of(view, person, now)? {
         let Some(app) = registered(view, client_id)? else { continue };
-        let (scopes, signed_in_at) = (consent.scopes, consent.given_at);
+        let scopes = consent.scopes;
+        let signed_in_at = consent.given_at;
         apps.push(GrantedAppView { client_id, name: app.name, scopes, signed_in_at });
     }
     Ok(apps)

@@ -186,7 +186,8 @@ fn orders_of(
             || Problem::new(Code::InvalidParameter, "cursor: the cursor is not valid for this list");
         placers.drain(..place.ok_or_else(foreign)?);
     }
-    let (mut data, mut after) = (Vec::new(), after);
+    let mut data = Vec::new();
+    let mut after = after;
     for placer in placers {
         let found = list_of_owner(view, placer, Some(id), false, after.take(), limit - data.len())?;
         data.extend(

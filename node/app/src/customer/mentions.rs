@@ -87,7 +87,8 @@ fn gift(email: &str, record: Mention, mut recipients: Vec<Private<Recipient>>) -
 async fn gifts_in_orders(call: &Call, email: &str, orders: &[OrderId]) -> Result<Vec<Gift>, Problem> {
     let mut all = Vec::new();
     for ids in orders.chunks(ORDERS_PER_VIEW) {
-        let (ids, email) = (ids.to_vec(), email.to_owned());
+        let ids = ids.to_vec();
+        let email = email.to_owned();
         let in_orders = call.read(move |view| {
             let mut found = Vec::new();
             for id in ids {

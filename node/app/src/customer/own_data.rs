@@ -21,7 +21,8 @@ pub(super) fn draft(mut view: DraftView) -> DraftView {
 
 /// The message stays, because the buyer has written it.
 fn hide(Private(recipient): &mut Private<Recipient>) {
-    (recipient.name, recipient.email) = (None, None);
+    recipient.name = None;
+    recipient.email = None;
 }
 
 /// Returns the withdrawals from a person's orders, without what was declared under neither `email` nor the order's address.

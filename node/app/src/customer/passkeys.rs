@@ -47,6 +47,7 @@ pub async fn registration_options(call: &Call) -> Result<PasskeyCreationOptions,
     let found = call.read(move |view| customer(view, id, None)?.ok_or_else(customer_not_found)).await?.value;
     let personal = found.personal.ok_or_else(customer_not_found)?.into_inner();
     let display_name = personal.name.unwrap_or_else(|| personal.email.clone());
-    let (person, email) = (passkey_owner(call)?, Private(personal.email));
+    let person = passkey_owner(call)?;
+    let email = Private(personal.email);
     passkeys::creation_options(call, &person, email, Private(display_name)).await
 }

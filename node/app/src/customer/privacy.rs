@@ -51,7 +51,8 @@ impl Records {
             call.read(move |view| Ok(user::customers(view, &filter, None, BATCH_SIZE.into())?)).await?;
         let customers = Vec::from_iter(customers.value.items.into_iter().map(|(id, _)| id));
         // The state's index lacks the orders that API clients have placed for guests.
-        let (guest, ids) = (email.clone(), customers.clone());
+        let guest = email.clone();
+        let ids = customers.clone();
         let (guest_orders, has_more_orders) = call
             .query(Lane::Quick, move |db| lists::orders_with_email(db, &guest, &ids, MAX_ORDERS))
             .await?
@@ -266,7 +267,8 @@ pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasur
 async fn erase(call: &Call, records: Records) -> Result<Erasure, Problem> {
     let Records { email, customers, guest_orders, has_more_orders } = records;
     erase_carts(call, email.clone()).await?;
-    let (ids, address) = (customers.clone(), email.clone());
+    let ids = customers.clone();
+    let address = email.clone();
     let drafts = call.read(move |view| Ok(drafts::of_person(view, &ids, Some(&address))?)).await?.value;
     let is_upgraded = call.app.health.active_version() >= ERASED_MENTIONS_SINCE;
     for (id, _) in &drafts {

@@ -12,7 +12,8 @@ use super::current_session;
 /// # Errors
 /// As [`Call::read`].
 pub async fn active_sessions(call: &Call) -> Result<ReadResult<Page<SessionView>>, Problem> {
-    let ((id, current), now) = (current_session(call)?, call.app.clock.now());
+    let (id, current) = current_session(call)?;
+    let now = call.app.clock.now();
     let seen = call.read(move |view| {
         let open = sessions_of(view, id)?.into_iter().filter(|(_, session)| now < session.expires_at);
         let data = open.map(|(id, session)| SessionView::of(id, &session, current)).collect();

@@ -52,7 +52,8 @@ pub async fn send_code(
         tracing::error!(%error, "failed to generate a code");
         Problem::new(Code::Internal, "failed to generate a code")
     })?;
-    let (mut fresh, mut number) = ([0; 16], [0; 8]);
+    let mut fresh = [0; 16];
+    let mut number = [0; 8];
     fresh.copy_from_slice(&random[..16]);
     fresh[..NETWORK_BYTES].copy_from_slice(&keys.sign_in.network_tag(address.0));
     number.copy_from_slice(&random[16..24]);

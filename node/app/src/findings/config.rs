@@ -16,7 +16,8 @@ const SHOW: &str = "shopctl config list";
 
 pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let shared = app.read_now(|view| Ok(shared_config(view)?))?.value;
-    let (config, mut findings) = (survey(app, &shared, ConfigRequest::Report).await?, Vec::new());
+    let config = survey(app, &shared, ConfigRequest::Report).await?;
+    let mut findings = Vec::new();
     let keys = differing(&config).join(", ");
     if !keys.is_empty() {
         findings.push(finding(

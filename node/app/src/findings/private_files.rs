@@ -39,7 +39,8 @@ async fn lost_files(app: &App) -> Result<Vec<FindingView>, Problem> {
     let mut fonts = app.read_now(|view| Ok(Fonts::read(view)?))?.value.0;
     fonts.retain(|font| font.pieces.iter().any(|piece| missing.contains(&BlobHash(*piece))));
     let fonts = fonts.into_iter().map(|font| {
-        let (name, hash) = (font.name, BlobHash(font.hash));
+        let name = font.name;
+        let hash = BlobHash(font.hash);
         let cause =
             format!("no reachable node has all of the font {name} (SHA-256 {hash}), which invoices need");
         FindingView {

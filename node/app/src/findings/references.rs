@@ -20,7 +20,8 @@ pub(super) fn find(view: &View<'_>, now: Timestamp, active_version: u32) -> Resu
         subject: Some(subject.to_owned()),
         ..finding("reference_broken", cause, "shopctl explain reference_broken")
     };
-    let (mut findings, shipping) = (Vec::new(), view.get::<Shipping>(&())?.unwrap_or_default());
+    let mut findings = Vec::new();
+    let shipping = view.get::<Shipping>(&())?.unwrap_or_default();
     for entry in view.scan::<Promotions>(Span::all()).take(MAX_PROMOTIONS) {
         let (name, promotion) = entry?;
         if !promotion.paused

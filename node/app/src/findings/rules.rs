@@ -189,7 +189,8 @@ fn certificates_end(node: &NodeView, now: Timestamp) -> Vec<FindingView> {
 /// A rebuild needs nobody's attention unless it takes long.
 fn read_model(node: &NodeView, now: Timestamp) -> Option<FindingView> {
     let ReadModelCondition { state, lag_ms, percent_built } = node.read_model?;
-    let (id, minutes) = (node.id, lag_ms / MINUTE_MS);
+    let id = node.id;
+    let minutes = lag_ms / MINUTE_MS;
     let (code, cause) = match state {
         ReadModelState::Failed => ("read_model_failed", format!("node {id} cannot write its read model")),
         _ if lag_ms <= MAX_READ_MODEL_LAG_MS => return None,
@@ -220,7 +221,8 @@ fn mirror_failing(node: &NodeView, now: Timestamp) -> Option<FindingView> {
 }
 
 fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
-    let (due, refunds) = (backlog.payments_due, backlog.refunds_failed);
+    let due = backlog.payments_due;
+    let refunds = backlog.refunds_failed;
     let payments = (due > MAX_PAYMENTS_DUE).then(|| {
         finding(
             "payments_wait",
@@ -271,7 +273,8 @@ fn messages(messages: &Messages, [waits, failed]: [&str; 2], noun: &str, now: Ti
 }
 
 fn upgrade(cluster: &ClusterView) -> Vec<FindingView> {
-    let (plan, active) = (Plan::of(cluster), cluster.active_version);
+    let plan = Plan::of(cluster);
+    let active = cluster.active_version;
     let old = plan.old.iter().map(|id| {
         let cause = format!("node {id} runs an older release than other nodes");
         finding("node_older", Some(*id), cause, format!("shopctl upgrade node {id}"))

@@ -10,7 +10,8 @@ use storage::{Fault, Read, ReadBytes};
 use super::rules::finding;
 
 pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
-    let (health, mut findings) = (stripe_health(read)?, Vec::new());
+    let health = stripe_health(read)?;
+    let mut findings = Vec::new();
     let mut add = |code: &str, cause: Detail, since: Timestamp| {
         findings.push(FindingView {
             since: Some(since),

@@ -16,7 +16,8 @@ const MAX_ATTEMPTS: u32 = 3;
 const WARNING_MS: u64 = 7 * DAY_MS;
 
 pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
-    let (mut findings, kept_ms) = (Vec::new(), u64::from(settings(read)?.event_days) * DAY_MS);
+    let mut findings = Vec::new();
+    let kept_ms = u64::from(settings(read)?.event_days) * DAY_MS;
     for (id, endpoint, progress) in endpoints(read)? {
         let mut add = |code, since, what: String| {
             let cause = format!("the webhook endpoint at {} {what}", endpoint.origin());
@@ -66,7 +67,8 @@ mod tests {
         let mut shop = Harness::new();
         shop.active_version = shop::VERSIONS.most;
         shop.lease(QUEUE);
-        let (url, events) = ("https://erp.example/token".into(), vec!["*".into()]);
+        let url = "https://erp.example/token".into();
+        let events = vec!["*".into()];
         let created = shop.ok(CreateWebhook {
             url,
             events,

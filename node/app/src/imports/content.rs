@@ -100,11 +100,13 @@ async fn import(
         return Ok(Err(detail!("the file cannot be read: nothing was imported").into()));
     }
     let mut progress = Progress { total: file.count() as u32, ..Progress::default() };
-    let (mut summary, mut has_foreign_images) = (Summary::default(), false);
+    let mut summary = Summary::default();
+    let mut has_foreign_images = false;
     for first in (0..file.count()).step_by(file.batch_size()) {
         // Without a majority, the import cannot write either.
         let _ = job.app.core.barrier(Consistency::Linearizable, None, Instant::now() + LATEST_WITHIN).await;
-        let (read, base) = (Arc::clone(&file), job.app.public_base.clone());
+        let read = Arc::clone(&file);
+        let base = job.app.public_base.clone();
         let active_version = job.app.health.active_version();
         let now = job.app.clock.now();
         let plan = job.app.read_local(move |view| {

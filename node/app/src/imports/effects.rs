@@ -69,7 +69,8 @@ impl ProductEffects {
                 );
             }
         }
-        let (old, new) = (&before.details, &after.details);
+        let old = &before.details;
+        let new = &after.details;
         self.note(Effect::OtherLimits, old.available_from != new.available_from);
         self.note(Effect::OtherLimits, old.max_per_customer != new.max_per_customer);
         self.note(Effect::FewerTexts, after.description.is_empty() && !before.description.is_empty());

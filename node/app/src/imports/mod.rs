@@ -171,7 +171,8 @@ async fn start(
         About { actor, currency, hints, keep_stock, copy_images, is_recorded, keep_file, refuses_stock };
     let command = create(survey.items);
     start_job(call, place, digest.finalize().into(), command, |job| async move {
-        let (spool, id) = (job.app.spool.clone(), job.id);
+        let spool = job.app.spool.clone();
+        let id = job.id;
         let kept = spawn_blocking(move || spool.keep(&arriving, id, &about)).await;
         if let Err(error) = kept.map_err(io::Error::other).and_then(|kept| kept) {
             return Err(

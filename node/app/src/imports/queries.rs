@@ -21,7 +21,8 @@ pub(super) fn import_not_found() -> Problem {
 /// # Errors
 /// `invalid_parameter`, and as [`Call::read`].
 pub async fn list_imports(call: &Call, query: JobsQuery) -> Result<ReadResult<Page<ImportView>>, Problem> {
-    let ((after, limit), now) = (query.read()?, call.app.clock.now());
+    let (after, limit) = query.read()?;
+    let now = call.app.clock.now();
     let list = move |view: &View<'_>| {
         let found = queries::imports(view, after, limit)?;
         Ok(flattened(Page::of(found.try_map(|(id, import)| ImportView::of(view, id, import, now))?, |it| it)))

@@ -88,7 +88,9 @@ impl Recorder {
 
     /// Numbers the items from `next` on, and returns the number after the last.
     async fn store(&self, mut next: u32, items: Vec<Item>) -> Result<u32, Problem> {
-        let (id, mut batch, mut bytes) = (self.job.id, Vec::new(), 0);
+        let id = self.job.id;
+        let mut batch = Vec::new();
+        let mut bytes = 0;
         for item in items.into_iter().take(MAX_KEPT_ITEMS.saturating_sub(next) as usize) {
             let size = storage::encode(&item)?.len();
             if !batch.is_empty() && (bytes + size > PIECE_BYTES || batch.len() == ITEMS_PER_BATCH) {
@@ -96,7 +98,8 @@ impl Recorder {
                 bytes = 0;
             }
             batch.push((next, item));
-            (next, bytes) = (next + 1, bytes + size);
+            next += 1;
+            bytes += size;
         }
         if !batch.is_empty() {
             self.job.submit(AddItems { id, items: batch }).await??;

@@ -100,7 +100,9 @@ impl Run {
         let survey = match work.survey {
             Some(survey) => survey,
             None => {
-                let (file, hints, support) = (file()?, work.about.hints, field_support(&self.job.app)?);
+                let file = file()?;
+                let hints = work.about.hints;
+                let support = field_support(&self.job.app)?;
                 let looked = tokio::task::spawn_blocking(move || Survey::of(file, hints, support)).await;
                 Arc::new(looked.map_err(io::Error::other).and_then(|survey| survey).map_err(unreadable)?)
             }
@@ -138,7 +140,8 @@ impl Run {
         self.progress.failed += survey.errors.len() as u32;
         if done == 0 && self.progress.failed > 0 {
             // A file without products counts as one item, so that its errors can be reported.
-            (self.progress.total, self.progress.done) = (1, 1);
+            self.progress.total = 1;
+            self.progress.done = 1;
             self.report().await?;
             let why = if !survey.errors.is_empty() {
                 detail!("the file cannot be read: nothing was imported")
@@ -192,7 +195,8 @@ impl Run {
         if !batch.listed.is_empty() {
             return self.list(batch.listed, survey, about).await;
         }
-        let (mut products, mut stock) = (Vec::with_capacity(batch.products.len()), Vec::new());
+        let mut products = Vec::with_capacity(batch.products.len());
+        let mut stock = Vec::new();
         for Found { content, stock: counted, places, .. } in self.merge(batch.products, survey, about).await?
         {
             stock.extend(
@@ -224,14 +228,16 @@ impl Run {
 
     /// Sets the stock of a batch of an inventory export.
     async fn inventories(&mut self, batch: Vec<Inventory>, about: &About) -> Result<(), Problem> {
-        let (mut claimed, listed) = (std::mem::take(&mut self.claimed), batch.len());
+        let mut claimed = std::mem::take(&mut self.claimed);
+        let listed = batch.len();
         let look = move |view: &View<'_>| Ok((merge::inventories(view, &batch, &mut claimed)?, claimed));
         let (Matched { products, notes, unknown_locations }, claimed) =
             self.job.app.read_local(look).await?.value;
         self.claimed = claimed;
         self.note(notes);
         self.summary.add_unknown_locations(unknown_locations);
-        let (found, mut stock) = (products.len() as u32, Vec::new());
+        let found = products.len() as u32;
+        let mut stock = Vec::new();
         self.summary.refused += listed as u32 - found;
         let mut owners = BTreeMap::new();
         for (slug, counts, places) in products {
@@ -250,12 +256,14 @@ impl Run {
 
     /// Imports a batch of a list of SKUs. Its progress counts rows, because a product may have rows in several batches.
     async fn list(&mut self, rows: Vec<Listed>, survey: &Arc<Survey>, about: &About) -> Result<(), Problem> {
-        let (survey, listed) = (Arc::clone(survey), rows.len() as u32);
+        let survey = Arc::clone(survey);
+        let listed = rows.len() as u32;
         let look = move |view: &View<'_>| Ok(survey.edits(view, &rows)?);
         let Edits { products, repriced, stock, accepted, notes } = self.job.app.read_local(look).await?.value;
         self.note(notes);
         self.summary.refused += listed - accepted;
-        let (before, mut contents) = (self.progress, Vec::new());
+        let before = self.progress;
+        let mut contents = Vec::new();
         for (content, places) in products {
             self.places.insert(content.slug.clone(), places);
             contents.push(content);
@@ -271,7 +279,8 @@ impl Run {
         self.note_effects(effects);
         let mut changed = self.count(stock, about).await?;
         changed.extend(repriced.iter().filter(|(_, slug)| !self.refused.contains(slug)).map(|(row, _)| *row));
-        let (changed, failed) = (changed.len() as u32, self.progress.failed - before.failed);
+        let changed = changed.len() as u32;
+        let failed = self.progress.failed - before.failed;
         self.progress.updated = before.updated + changed;
         self.progress.unchanged = before.unchanged + accepted.saturating_sub(changed + failed);
         Ok(())
@@ -349,8 +358,10 @@ impl Run {
         } else {
             detail!("import the inventory export")
         };
-        let (survey, currency) = (Arc::clone(survey), about.currency);
-        let (mut products, version) = (products, self.job.app.health.active_version());
+        let survey = Arc::clone(survey);
+        let currency = about.currency;
+        let mut products = products;
+        let version = self.job.app.health.active_version();
         let gift_cards = products.iter().filter(|found| found.content.details.is_gift_card);
         let gift_cards = Vec::from_iter(gift_cards.map(|found| found.content.slug.clone()));
         if version < EXTENDED_SINCE {
@@ -419,10 +430,12 @@ impl Run {
 
     /// Counts the products that the import would change, and notes those that the shop would reject.
     async fn preview(&mut self, products: Vec<Content>) -> Result<(), Problem> {
-        let (mut gave_up, version) =
-            (std::mem::take(&mut self.gave_up), self.job.app.health.active_version());
+        let mut gave_up = std::mem::take(&mut self.gave_up);
+        let version = self.job.app.health.active_version();
         let seen = self.job.app.read_local(move |view| {
-            let (mut counts, mut taken, mut rejected) = ((0, 0, 0), Vec::new(), Vec::new());
+            let mut counts = (0, 0, 0);
+            let mut taken = Vec::new();
+            let mut rejected = Vec::new();
             for content in &products {
                 let found = catalog::product_by_slug(view, &content.slug)?;
                 let before = found.as_ref().map(|(_, product)| product);

@@ -39,7 +39,8 @@ pub async fn undo_import(call: &Call, id: JobId) -> Result<StartedJob, Problem> 
     if refuses_stock {
         check_no_stock(&call.app, id, import.left).await?;
     }
-    let (place, total) = (call.app.jobs.begin_import().await?, import.left);
+    let place = call.app.jobs.begin_import().await?;
+    let total = import.left;
     let job = CreateJob { kind: JobKind::ImportUndo, node: call.app.node, dry_run: false, total };
     let command = CreateImport { job, name: import.name, options: import.options, follows: Some(id) };
     start_job(call, place, call.no_body(), command, move |job| async move {
@@ -59,7 +60,8 @@ async fn undo(job: &RunningJob, id: JobId, refuses_stock: bool) -> Result<JobRes
         check_no_stock(&job.app, id, total).await?;
     }
     let mut recorder = Recorder::new(job.clone(), true, 0);
-    let (mut progress, mut skipped) = (Progress { total, ..Progress::default() }, Vec::new());
+    let mut progress = Progress { total, ..Progress::default() };
+    let mut skipped = Vec::new();
     for number in (0..total).rev() {
         match restore(job, id, number).await? {
             Restored::Done => progress.updated += 1,

@@ -61,7 +61,8 @@ pub(super) fn problem(error: Error) -> Problem {
 /// `overloaded`.
 pub async fn pdf_of(call: &Call, found: ReadResult<Invoice>) -> Result<File, Problem> {
     let ReadResult { value: invoice, index } = found;
-    let (name, document) = (file_name(&invoice), document(&call.app, invoice)?);
+    let name = file_name(&invoice);
+    let document = document(&call.app, invoice)?;
     let fonts = call.app.files.reader();
     let bytes = render(call, move || shopnode_documents::pdf(&document, &fonts)).await?.map_err(problem)?;
     Ok(File { content_type: "application/pdf", name, bytes, index })
@@ -114,7 +115,8 @@ pub async fn export_invoices(call: &Call, query: &InvoicesQuery) -> Result<Archi
     crate::exports::refuse_paging(query.limit.is_some() || query.cursor.is_some())?;
     let selection = Selection::of(call, query).await?;
     let place = crate::exports::take(&call.app.archives, "this node is writing another archive")?;
-    let (mut ids, mut after) = (Vec::new(), None);
+    let mut ids = Vec::new();
+    let mut after = None;
     let index = loop {
         let selection = selection.clone();
         let page =
@@ -141,7 +143,8 @@ pub async fn export_invoices(call: &Call, query: &InvoicesQuery) -> Result<Archi
 }
 
 fn write_archive(app: &App, ids: &[InvoiceId], out: BodyWriter) -> io::Result<()> {
-    let (mut archive, mut names) = (ZipWriter::new_stream(out), BTreeSet::new());
+    let mut archive = ZipWriter::new_stream(out);
+    let mut names = BTreeSet::new();
     for id in ids {
         // The view ends before the document is rendered, because commits wait for it.
         let found = app.read_now(|view| Ok(Document::read(view, get(view, *id)?)?));

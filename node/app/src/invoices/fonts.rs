@@ -37,7 +37,8 @@ pub async fn add_font(call: &Call, file: Bytes) -> Result<(CommandResult, Invoic
         return Err(Problem::new(Code::InvalidValue, detail));
     }
     let (name, hash, file) = render(call, move || (check_font(&file), BlobHash::of(&file), file)).await?;
-    let (name, bytes) = (name.map_err(|why| Problem::new(Code::InvalidValue, why))?, file.len() as u64);
+    let name = name.map_err(|why| Problem::new(Code::InvalidValue, why))?;
+    let bytes = file.len() as u64;
     // The upload needs a key of its own, but never becomes a private file.
     let input = UploadInput { key: None, name: format!("font-{hash}"), bytes, replace: true };
     let upload = begin_upload(&call.follow_up()?, input).await?.1.id;
@@ -81,7 +82,8 @@ pub async fn sample_for(call: &Call, name: &str) -> Result<File, Problem> {
 /// `conflict` if the seller is incomplete or a font is lost, and `overloaded`.
 pub async fn missing_in_samples(call: &Call) -> Result<String, Problem> {
     const SHOWN: usize = 12;
-    let (now, fonts) = (call.app.clock.now(), call.app.files.reader());
+    let now = call.app.clock.now();
+    let fonts = call.app.files.reader();
     let samples = call.read(move |view| samples(view, now)).await?.value;
     let check =
         move || samples.iter().map(|it| missing_characters(it, &fonts)).collect::<Result<Vec<_>, _>>();
@@ -90,7 +92,8 @@ pub async fn missing_in_samples(call: &Call) -> Result<String, Problem> {
 }
 
 fn samples(view: &View<'_>, now: Timestamp) -> Result<Vec<Document>, Problem> {
-    let (first, names) = (sample(view, now)?, shopnode_languages::known(view)?);
+    let first = sample(view, now)?;
+    let names = shopnode_languages::known(view)?;
     let title = crate::setup::sample(view, settings(view)?.currency)?.map(|it| it.title).unwrap_or_default();
     let mut samples = Vec::new();
     for language in shopnode_languages::offered(&storefront(view)?.settings) {
@@ -98,7 +101,8 @@ fn samples(view: &View<'_>, now: Timestamp) -> Result<Vec<Document>, Problem> {
         let mut invoice = Invoice { language: language.tag().into(), texts, ..first.clone() };
         for line in &mut invoice.lines {
             // The language's own name stands for the names of its buyers.
-            (line.title, line.options) = (title.clone(), names.get(&language).cloned().unwrap_or_default());
+            line.title = title.clone();
+            line.options = names.get(&language).cloned().unwrap_or_default();
         }
         samples.push(Document::read(view, invoice)?);
     }

@@ -98,7 +98,8 @@ impl Selection {
         records: impl Iterator<Item = Result<(InvoiceId, Invoice), Fault>>,
         limit: usize,
     ) -> Result<Found<(InvoiceId, Invoice), InvoiceId>, Fault> {
-        let (mut items, mut last) = (Vec::new(), None);
+        let mut items = Vec::new();
+        let mut last = None;
         for (count, record) in records.enumerate() {
             let (id, invoice) = record?;
             let is_wanted = self.kind.is_none_or(|kind| kind == invoice.kind);
@@ -123,7 +124,8 @@ pub async fn list_invoices(
     query: &InvoicesQuery,
 ) -> Result<ReadResult<Page<InvoiceView>>, Problem> {
     let after = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let (sort, limit) = (query.sort.unwrap_or_default(), query.limit.unwrap_or_default().get());
+    let sort = query.sort.unwrap_or_default();
+    let limit = query.limit.unwrap_or_default().get();
     let selection = Selection::of(call, query).await?;
     call.read(move |view| {
         Ok(Page::of(selection.page(view, sort, after, limit)?, |(id, invoice)| InvoiceView::of(id, &invoice)))

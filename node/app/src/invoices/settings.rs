@@ -79,7 +79,8 @@ pub async fn sample_pdf(call: &Call) -> Result<File, Problem> {
 
 pub(super) fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem> {
     const NET: i64 = 10_000;
-    let (own, date) = (invoicing(view)?.settings, UtcOffsets::read(view)?.date(now));
+    let own = invoicing(view)?.settings;
+    let date = UtcOffsets::read(view)?.date(now);
     let (seller, language) = seller(view, &own)??;
     let table = view.get::<tax::Tax>(&())?;
     let rates = table.as_ref().map(|table| table.home_rates(now)).unwrap_or_default();

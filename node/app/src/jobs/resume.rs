@@ -54,7 +54,8 @@ pub async fn resume_jobs(app: App) {
 async fn try_all(app: &App, resumed: &mut BTreeSet<JobId>) -> Result<usize, Problem> {
     // After a power cut, the last jobs may not be applied yet.
     app.core.barrier(Consistency::Linearizable, None, Instant::now() + SUBMIT_WITHIN).await?;
-    let (mut after, mut ended) = (None, 0);
+    let mut after = None;
+    let mut ended = 0;
     // Jobs come newest first. An earlier import must not overwrite what a later one has written.
     let mut is_replaced = false;
     for _ in 0..MAX_PIECES {

@@ -41,7 +41,8 @@ where
         other => return Err(unexpected(other)),
     };
     if !done.replayed {
-        let (actor, request) = (call.principal.actor(), call.request);
+        let actor = call.principal.actor();
+        let request = call.request;
         let job = RunningJob { app: call.app.clone(), id, actor, request };
         job.clone().start(work(job), place);
     }

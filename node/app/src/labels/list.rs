@@ -86,7 +86,8 @@ fn newest<Index: Table<Key = (Timestamp, LabelId)>>(
     matches: &dyn Fn(&LabelView) -> bool,
 ) -> Result<Page<LabelView>, Problem> {
     let mut page = Page { data: Vec::new(), next_cursor: None };
-    let (mut span, mut last) = (Span::<Index>::all().reversed(), None);
+    let mut span = Span::<Index>::all().reversed();
+    let mut last = None;
     if let Some(after) = &after {
         span = span.resume_after(after);
     }

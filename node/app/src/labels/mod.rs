@@ -68,13 +68,15 @@ pub async fn buy_labels(
         }
     }
     checks.finish()?;
-    let (mut batch, mut results) = (list::new_batch(&call.app)?.to_string(), Vec::<LabelResult>::new());
+    let mut batch = list::new_batch(&call.app)?.to_string();
+    let mut results = Vec::<LabelResult>::new();
     let mut rest = &orders[..];
     while !rest.is_empty() {
         // The first label goes alone: if the request is a repetition, the others join the batch that it already has.
         let first = results.iter().find_map(|result| result.label.as_ref()?.batch.clone());
         let (some, later) = rest.split_at(if results.is_empty() { 1 } else { BATCH_SIZE.min(rest.len()) });
-        (batch, rest) = (first.unwrap_or(batch), later);
+        batch = first.unwrap_or(batch);
+        rest = later;
         let sent = Vec::from_iter(some.iter().map(|input| request_in(call, &batch, input, fingerprint)));
         results.extend(join_all(sent).await);
     }

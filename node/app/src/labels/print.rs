@@ -95,7 +95,9 @@ pub async fn print_labels(call: &Call, query: LabelFileQuery) -> Result<Printed,
         (it, timeout_at(deadline, fetch(call, it, document)).await.unwrap_or_else(|_| Err(late())))
     });
     let mut files = calls.buffered(PARALLEL_CALLS).boxed();
-    let (mut joined, mut missing, mut others) = (Joined::new(MAX_FILE_BYTES), Vec::new(), Vec::new());
+    let mut joined = Joined::new(MAX_FILE_BYTES);
+    let mut missing = Vec::new();
+    let mut others = Vec::new();
     while let Some((Wanted { order_number, label, .. }, file)) = files.next().await {
         let added;
         (added, joined) = match file {

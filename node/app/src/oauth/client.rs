@@ -72,7 +72,8 @@ async fn find(app: &App, id: ClientId) -> Result<Option<Caller>, Problem> {
 
 /// Returns the client's id and secret, from HTTP Basic or from the form, never from both (section 2.3.1).
 fn credentials(headers: &HeaderMap, form: &Form) -> Result<(String, Option<String>), TokenError> {
-    let (id, secret) = (form.get("client_id"), form.get("client_secret"));
+    let id = form.get("client_id");
+    let secret = form.get("client_secret");
     let Some(field) = headers.get(AUTHORIZATION) else {
         return Ok((id.ok_or(TokenError::client())?.to_owned(), secret.map(str::to_owned)));
     };

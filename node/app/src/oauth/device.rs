@@ -49,7 +49,8 @@ pub async fn authorize_device(
         shop::Outcome::Grant(Outcome::DeviceWaits { id }) => id,
         other => return Err(unexpected(&other).into()),
     };
-    let (user_code, verification_uri) = (code.text(), format!("{}/device", app.public_base));
+    let user_code = code.text();
+    let verification_uri = format!("{}/device", app.public_base);
     Ok(DeviceAuthorizationView {
         device_code: app.keys.grants.device_code(id),
         verification_uri_complete: format!("{verification_uri}?user_code={user_code}"),

@@ -28,7 +28,8 @@ pub async fn ensure(app: &App) -> Result<Keys, Problem> {
         return Ok(known);
     }
     // Two nodes may do this concurrently, which creates two keys.
-    let (command, deadline) = (new_key(app).await?, Instant::now() + SUBMIT_TIMEOUT);
+    let command = new_key(app).await?;
+    let deadline = Instant::now() + SUBMIT_TIMEOUT;
     let reply = app.submit_as(Actor::System, app.fresh_request()?, command, deadline).await?;
     reply.result?;
     app.core.barrier(Consistency::Local, Some(reply.index), Instant::now() + READ_TIMEOUT).await?;

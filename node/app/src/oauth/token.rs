@@ -191,7 +191,8 @@ async fn tokens(
     (nonce, requested): (Option<String>, Option<&str>),
 ) -> Result<TokenView, OAuthError> {
     let scopes = narrowed(grant.scopes, requested)?;
-    let (person, client) = (grant.person.to_string(), grant.client.to_string());
+    let person = grant.person.to_string();
+    let client = grant.client.to_string();
     let view = signed(app, scopes.to_string(), |keys, us, scopes, now_s| {
         token::issue_for(keys, us, (&person, &client, scopes), id, now_s)
     });

@@ -105,8 +105,10 @@ pub async fn paid_titles(call: &Call, customer: CustomerId) -> Result<BTreeSet<S
 pub async fn open_download(call: &Call, token: &str) -> Result<PrivateFile, Problem> {
     let unknown =
         || Problem::new(Code::NotFound, "this link is incomplete or was replaced, or its file was removed");
-    let (token, app) = (DownloadToken::parse(token).ok_or_else(unknown)?, &call.app);
-    let (now, is_test_mode) = (app.clock.now(), app.providers().is_test_mode());
+    let token = DownloadToken::parse(token).ok_or_else(unknown)?;
+    let app = &call.app;
+    let now = app.clock.now();
+    let is_test_mode = app.providers().is_test_mode();
     let found = call.read_records(|view| {
         let order = queries::get(view, token.order)?.ok_or_else(unknown)?;
         let download =

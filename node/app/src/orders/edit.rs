@@ -35,7 +35,9 @@ pub async fn preview_edit(
     id: OrderId,
     input: EditInput,
 ) -> Result<ReadResult<EditPreview>, Problem> {
-    let (command, app, actor) = (input.command(id)?, call.app.clone(), call.principal.actor());
+    let command = input.command(id)?;
+    let app = call.app.clone();
+    let actor = call.principal.actor();
     call.read(move |view| {
         let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
         let occasion = Occasion { now: app.clock.now(), active_version: app.health.active_version(), actor };

@@ -31,7 +31,8 @@ macro_rules! say {
 pub async fn explain_price(call: &Call, id: OrderId) -> Result<ReadResult<PriceExplanation>, Problem> {
     let texts = &Texts::built_in(call.staff_language());
     call.read_records(|view| {
-        let (order, plain) = (queries::get(view, id)?.ok_or_else(order_not_found)?, Breakdown::default());
+        let order = queries::get(view, id)?.ok_or_else(order_not_found)?;
+        let plain = Breakdown::default();
         let writer = Writer { order: &order, pricing: order.pricing.as_deref().unwrap_or(&plain), texts };
         Ok(PriceExplanation {
             lines: (0..=u16::MAX)
@@ -65,7 +66,9 @@ impl Writer<'_> {
         let ordered = line.unit_price * i64::from(line.quantity);
         let plain = PricedLine { subtotal: ordered, total: ordered, ..PricedLine::default() };
         let priced = self.pricing.lines.get(usize::from(position)).unwrap_or(&plain);
-        let (quantity, price, subtotal) = (line.quantity, self.money(line.unit_price), self.money(ordered));
+        let quantity = line.quantity;
+        let price = self.money(line.unit_price);
+        let subtotal = self.money(ordered);
         let mut sentences = Vec::new();
         if self.order.edits.iter().any(|edit| edit.added.contains(&position)) {
             sentences.push(say!(
@@ -99,7 +102,8 @@ impl Writer<'_> {
         }
         for share in &priced.discounts {
             let Some(result) = self.pricing.promotions.get(usize::from(share.promotion)) else { continue };
-            let (name, amount) = (self.name(result), self.money(share.amount));
+            let name = self.name(result);
+            let amount = self.money(share.amount);
             sentences.push(say!(
                 self,
                 "{name} takes {amount} off this line.",
@@ -227,7 +231,8 @@ impl Writer<'_> {
 
     /// Names a rate, like `VAT at 19% (Germany)`.
     fn rate(&self, tax: &TaxLine) -> String {
-        let (name, percent) = (&tax.name, tax.percent.to_string());
+        let name = &tax.name;
+        let percent = tax.percent.to_string();
         let with_comma = percent.replace('.', ",");
         let rate = say!(self, "{name} at {percent}%", "{name} zu {with_comma} %");
         match (self.texts.country(tax.area.country()), tax.area.region()) {
@@ -246,7 +251,8 @@ impl Writer<'_> {
 
     fn promotion(&self, result: &PromotionResult) -> String {
         use PromotionStatus as Status;
-        let (name, amount) = (self.name(result), self.money(result.amount));
+        let name = self.name(result);
+        let amount = self.money(result.amount);
         let why = match result.status {
             Status::Applied => return say!(self, "{name} saved {amount}.", "{name} hat {amount} gespart."),
             Status::BetterOffer => say!(
@@ -356,7 +362,8 @@ impl Writer<'_> {
     fn advice(&self, result: &AdviceResult) -> String {
         let shipping = result.hidden_shipping_methods.iter().map(|name| name.as_str());
         let hidden = Vec::from_iter(shipping.chain(result.hidden_payment_methods.iter().map(String::as_str)));
-        let (title, hidden) = (&result.title, hidden.join(", "));
+        let title = &result.title;
+        let hidden = hidden.join(", ");
         if result.has_failed {
             say!(
                 self,
@@ -392,7 +399,9 @@ impl Writer<'_> {
         // The rates include canceled units.
         if self.pricing.taxes.iter().map(|tax| tax.amount).sum::<i64>() == order.totals.tax {
             for line in &self.pricing.taxes {
-                let (rate, net, amount) = (self.rate(line), self.money(line.net), self.money(line.amount));
+                let rate = self.rate(line);
+                let net = self.money(line.net);
+                let amount = self.money(line.amount);
                 sentences.push(say!(
                     self,
                     "{rate} on {net} is {amount}.",

@@ -71,7 +71,8 @@ async fn is_own(call: &Call, id: OrderId) -> Result<bool, Problem> {
 /// Returns the node's part of a new order: its owner, and the providers that this node accepts.
 pub(crate) fn placing(call: &Call) -> Placing {
     let is_guest = call.principal.is_guest();
-    let (owner, customer) = (call.principal.client(), call.principal.customer());
+    let owner = call.principal.client();
+    let customer = call.principal.customer();
     Placing { owner, is_guest, customer, providers: call.app.providers() }
 }
 
@@ -172,7 +173,8 @@ pub async fn pay_order(
     let caller = caller(call, order, Scope::OrdersWrite).await?;
     let choice = placing(call).choice(input, "")?;
     if choice.provider == Provider::Stripe {
-        let (active_version, is_test) = (call.app.health.active_version(), call.app.providers().has_test_key);
+        let active_version = call.app.health.active_version();
+        let is_test = call.app.providers().has_test_key;
         let checked = call.read_records(|view| {
             if let Some(found) = queries::get(view, order)?.filter(|found| caller.may_touch(found.owner)) {
                 test_money::check_payment(view, active_version, &found, is_test)?;

@@ -53,13 +53,14 @@ pub async fn named_orders(call: &Call, names: &str) -> Result<Vec<OrderId>, Prob
 /// # Errors
 /// `not_found`, and as [`Call::read`].
 pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<PackingList>, Problem> {
-    let (sees_images, sees_stock) =
-        (call.principal.has(Scope::CatalogRead), call.principal.has(Scope::StockRead));
+    let sees_images = call.principal.has(Scope::CatalogRead);
+    let sees_stock = call.principal.has(Scope::StockRead);
     let now = call.app.clock.now();
     call.read(move |view| {
         let locations = inventory::queries::locations(view)?;
         let mut picks = BTreeMap::<(LocationId, Sku, Option<Date>), Pick>::new();
-        let (mut slips, mut skipped) = (Vec::new(), Vec::new());
+        let mut slips = Vec::new();
+        let mut skipped = Vec::new();
         for id in ids {
             let order = get(view, id)?;
             let mut items = Vec::new();
@@ -107,7 +108,8 @@ pub async fn label_slips(call: &Call, labels: &str) -> Result<ReadResult<Packing
     let ids = ids.filter(|ids| ids.len() <= MAX_BATCH).ok_or_else(invalid)?;
     let sees_images = call.principal.has(Scope::CatalogRead);
     call.read(move |view| {
-        let (mut slips, mut skipped) = (Vec::new(), Vec::new());
+        let mut slips = Vec::new();
+        let mut skipped = Vec::new();
         for id in ids {
             let order = get(view, id.order())?;
             let label = order.label(id)?;

@@ -38,7 +38,8 @@ pub async fn issue_card(
     mut input: GiftCardInput,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, GiftCardView), Problem> {
-    let ((code, stored), email) = (new_code(call, fingerprint, false)?, input.email.take());
+    let (code, stored) = new_code(call, fingerprint, false)?;
+    let email = input.email.take();
     let (issue, details) = input.command(stored)?;
     check_limit_before_upgrade(call, issue.amount).await?;
     let mail = sealed_email(call, email, &code, issue.amount, issue.expires_at).await?;
@@ -102,7 +103,8 @@ pub async fn resend_card(
     }
     let (shown, code) = new_code(call, fingerprint, purchase.is_test)?;
     let mail = order.and_then(|(order, texts)| {
-        let (to, balance) = (to.as_ref().map(|to| to.reveal().as_str()), texts.money(balance));
+        let to = to.as_ref().map(|to| to.reveal().as_str());
+        let balance = texts.money(balance);
         AccountMail::of_bought_card((&order, purchase.line), to, texts.language, shown.reveal(), balance)
     });
     let erased =
@@ -164,7 +166,8 @@ pub(crate) async fn card_for_refund(
 /// Holds each single card to the member's limit, as long as apply does not add them up.
 async fn check_limit_before_upgrade(call: &Call, card: Money) -> Result<(), Problem> {
     if call.app.health.active_version() < GIFT_CARD_LIMIT_SINCE {
-        let (actor, now) = (call.principal.actor(), call.app.clock.now());
+        let actor = call.principal.actor();
+        let now = call.app.clock.now();
         call.read(move |view| Ok(gift_card_limit::check(view, actor, card, now)?)).await?;
     }
     Ok(())

@@ -33,7 +33,8 @@ pub(super) async fn reread(call: &Call, name: &str, hint: Hint) -> Result<Option
     // With the deadline, this also bounds the running calls, without the permits that other providers need.
     call.app.rate_limits.charge_payment_hint(name, &reread.reference)?;
     let client = call.app.connections.hosted(&connection).map_err(|error| unavailable(&error.to_string()))?;
-    let (mut found, mut index) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut index = None;
     let result = tokio::time::timeout(
         LOOK_UP_WITHIN,
         reread.run(client, call.app.health.active_version(), &mut found),

@@ -71,7 +71,8 @@ pub async fn reverse_payment(
 /// An invalid cursor, and as [`Call::read`].
 pub async fn list_overdue(call: &Call, query: PageQuery) -> Result<ReadResult<Page<OverdueView>>, Problem> {
     let after: Option<OrderId> = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let (limit, now) = (query.limit.unwrap_or_default().get(), call.app.clock.now());
+    let limit = query.limit.unwrap_or_default().get();
+    let now = call.app.clock.now();
     call.read(move |view| {
         let found = receivable::list_overdue(view, now, after, limit)?;
         Ok(Page::of(found, |(id, order, overdue)| OverdueView::of(id, &order, overdue)))

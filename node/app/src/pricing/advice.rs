@@ -77,7 +77,8 @@ async fn gather(call: &Call, order: PlaceOrder, purpose: Purpose) -> Result<Vec<
         Err(Halt::Rejected(_)) => Ok(Vec::new()),
         questions => Ok(questions?),
     });
-    let (questions, cache) = (read.await?.value, &call.app.connections.advice);
+    let questions = read.await?.value;
+    let cache = &call.app.connections.advice;
 
     let is_budgeted = purpose == Purpose::Quote && questions.iter().any(|question| question.cached.is_none());
     // The storefront quotes an order before it places it, and other shoppers must not be able to prevent that.
@@ -97,7 +98,8 @@ async fn gather(call: &Call, order: PlaceOrder, purpose: Purpose) -> Result<Vec<
     let responses = join_all(calls).await;
     drop(permit);
 
-    let (mut all, mut reports) = (Vec::new(), Vec::new());
+    let mut all = Vec::new();
+    let mut reports = Vec::new();
     for (Question { connection, hash, cached, .. }, response) in questions.into_iter().zip(responses) {
         let mut given = cached.unwrap_or_else(|| GivenAdvice {
             extension: connection.name.clone(),
@@ -129,7 +131,8 @@ fn questions(
     order: &PlaceOrder,
     purpose: Purpose,
 ) -> Result<Vec<Question>, Halt> {
-    let ((order, occasion), rules) = (prepare(call, view, order)?, call.app.rules.get(view)?);
+    let (order, occasion) = prepare(call, view, order)?;
+    let rules = call.app.rules.get(view)?;
     let Some(cart) = order.advice_cart(view, &rules, occasion)? else { return Ok(Vec::new()) };
     let is_ready = purpose == Purpose::Order || rules.is_pickup(&order.checkout) || is_located(&cart);
     let connections = connections(view)?;
@@ -169,7 +172,8 @@ fn payment_methods(
     view: &dyn ReadBytes,
     connections: &[Connection],
 ) -> Result<Vec<String>, Halt> {
-    let (providers, settings) = (call.app.providers(), shop::settings::settings(view)?);
+    let providers = call.app.providers();
+    let settings = shop::settings::settings(view)?;
     let cards = [(providers.stripe, "stripe"), (providers.sandbox, "sandbox")];
     let cards = cards.into_iter().filter(|(is_on, _)| *is_on).map(|(_, name)| name.to_owned());
     let connected = connections.iter().filter(|it| it.is_offered && it.payments.is_some());

@@ -97,7 +97,9 @@ pub async fn find_missing_prices(
         .filter(|it| [&it.amounts, &it.min_subtotals].into_iter().any(|all| !all.is_empty() && lacks(all)))
         .map(|it| UnpricedRule { name: it.name, title: it.title })
         .collect();
-    let (mut product_count, mut listed, mut after) = (0, Vec::new(), None);
+    let mut product_count = 0;
+    let mut listed = Vec::new();
+    let mut after = None;
     for _ in 0..MAX_COUNTED_PAGES {
         let found = products(call, after).await?;
         for (id, product) in found.items {
@@ -133,7 +135,8 @@ pub async fn find_missing_prices(
 /// # Errors
 /// `forbidden`, `invalid_value`, and the errors after which a change's outcome is unknown.
 pub async fn convert_prices(call: &Call, input: &ConversionInput) -> Result<ConversionView, Problem> {
-    let (conversion, started) = (input.conversion()?, Instant::now());
+    let conversion = input.conversion()?;
+    let started = Instant::now();
     let budget = call.deadline.saturating_duration_since(started) / 2;
     let mut after: Option<ProductId> = input.cursor.as_ref().map(Cursor::key).transpose()?;
     let commands = rule_commands(rules(call).await?.value, &conversion)?;

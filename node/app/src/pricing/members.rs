@@ -81,9 +81,12 @@ pub fn addresses(read: &dyn ReadBytes, id: CustomerId) -> Result<Vec<Address>, F
 
 /// Shares its results with the checkout, but not its rate limit: browsing must not use that up.
 async fn check_vat_id(app: &App, table: &TaxTable, customer: CustomerId, id: String) -> Option<VatCheck> {
-    let (country, app, requester) = (foreign_issuer(table, &id)?, app.clone(), table.vat_id.clone());
+    let country = foreign_issuer(table, &id)?;
+    let app = app.clone();
+    let requester = table.vat_id.clone();
     let call = tokio::spawn(async move {
-        let (ids, may_call) = ((id.as_str(), requester.as_deref()), || app.tax.may_check_for_page(customer));
+        let ids = (id.as_str(), requester.as_deref());
+        let may_call = || app.tax.may_check_for_page(customer);
         app.tax.check_vat_id(ids, &Purpose::Quote, app.clock.now(), Duration::MAX, may_call).await
     });
     let (checked, at) = tokio::time::timeout(VIES_WAIT, call).await.ok()?.ok()?.ok()?;

@@ -97,7 +97,8 @@ pub async fn generate_codes(
 /// `not_found`, and as [`Call::read`].
 pub async fn codes_csv(call: &Call, name: &Slug) -> Result<ReadResult<String>, Problem> {
     let index = find_promotion(call, name).await?.index;
-    let (mut csv, mut after) = (String::from("code,status\r\n"), None);
+    let mut csv = String::from("code,status\r\n");
+    let mut after = None;
     for _ in 0..MAX_PER_PROMOTION.div_ceil(CODES_IN_A_VIEW as u64) {
         let name = name.clone();
         let step = call.app.read_local(move |view| {

@@ -34,7 +34,8 @@ pub async fn quote_for_cart(
     cart: Option<CartId>,
 ) -> Result<ReadResult<QuoteView>, Problem> {
     let currency = input.currency;
-    let (placing, mut withheld) = (placing(call), None);
+    let placing = placing(call);
+    let mut withheld = None;
     // With the address anybody could find out who has bought here. Where the total itself depends on that, a shopper
     // cannot order without knowing it.
     if (placing.is_guest || placing.customer.is_some())
@@ -97,7 +98,8 @@ pub(super) fn prepare(
             }
         }
     }
-    let (app, actor) = (&call.app, call.principal.actor());
+    let app = &call.app;
+    let actor = call.principal.actor();
     let occasion =
         Occasion { now: app.health.shop_time(), active_version: app.health.active_version(), actor };
     Ok((order, occasion))

@@ -28,7 +28,8 @@ pub async fn run_simulation(
     let draft = Arc::new(input.draft(&today, active_version)?);
     let mut result = Simulated::default();
     for _ in 0..VIEWS {
-        let (today, draft) = (Arc::clone(&today), Arc::clone(&draft));
+        let today = Arc::clone(&today);
+        let draft = Arc::clone(&draft);
         let step = call.app.read_local(move |view| {
             let found = queries::list(view, filter, after, ORDERS_IN_A_VIEW)?;
             for (_, order) in &found.items {

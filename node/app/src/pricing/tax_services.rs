@@ -134,7 +134,8 @@ pub(crate) async fn check_vat_id(
     purpose: &Purpose,
 ) -> Option<VatCheck> {
     let country = foreign_issuer(table, id)?;
-    let (ids, now) = ((id, table.vat_id.as_deref()), call.app.clock.now());
+    let ids = (id, table.vat_id.as_deref());
+    let now = call.app.clock.now();
     let may_call = || *purpose != Purpose::Quote || is_within_share(call);
     match call.app.tax.check_vat_id(ids, purpose, now, time_left(call), may_call).await {
         Ok((checked, at)) => {

@@ -21,7 +21,8 @@ pub async fn list_files(
     text: &str,
 ) -> Result<ReadResult<Page<PrivateFileView>>, Problem> {
     let after: Option<Slug> = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let (limit, text) = (query.limit.unwrap_or_default().get(), text.trim().to_lowercase());
+    let limit = query.limit.unwrap_or_default().get();
+    let text = text.trim().to_lowercase();
     let read = call.read(move |view| {
         let all = view.scan::<PrivateFiles>(after.as_ref().map_or_else(Span::all, Span::after));
         let matches = all.filter(|record| match record {
@@ -65,7 +66,8 @@ async fn variants_with(app: &App, key: &Slug) -> Result<Vec<FileVariant>, Proble
 
 /// Returns the variants that have each of these files, in the order of the keys.
 pub(crate) async fn variants_of_each(app: &App, keys: &[Slug]) -> Result<Vec<Vec<FileVariant>>, Problem> {
-    let (mut variants, mut after) = (vec![Vec::new(); keys.len()], None);
+    let mut variants = vec![Vec::new(); keys.len()];
+    let mut after = None;
     loop {
         let read = app.read_local(move |view| {
             let skus = view.scan::<Skus>(after.as_ref().map_or_else(Span::all, Span::after));

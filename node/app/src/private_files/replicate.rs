@@ -21,7 +21,9 @@ const LOOKS_PER_PASS: u64 = 10;
 
 /// Runs until it is dropped.
 pub async fn follow(app: App) {
-    let (store, mut seen, mut verified) = (app.files.pieces.blobs(), None, None);
+    let store = app.files.pieces.blobs();
+    let mut seen = None;
+    let mut verified = None;
     for look in 1..=u64::MAX {
         tokio::time::sleep(EVERY).await;
         let is_due = look.is_multiple_of(LOOKS_PER_PASS);
@@ -52,8 +54,8 @@ async fn expire_uploads(app: &App) -> Result<(), Problem> {
         app.read_local(|view| Ok(view.scan::<FileUploads>(Span::all()).collect::<Result<Vec<_>, _>>()?));
     for (id, upload) in uploads.await?.value {
         if upload.expires_at <= app.clock.now() {
-            let (command, deadline) =
-                (CancelUpload { id, if_expired: true }, Instant::now() + SUBMIT_TIMEOUT);
+            let command = CancelUpload { id, if_expired: true };
+            let deadline = Instant::now() + SUBMIT_TIMEOUT;
             app.submit_as(Actor::Worker, app.fresh_request()?, command, deadline).await?;
         }
     }

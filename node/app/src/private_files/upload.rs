@@ -61,7 +61,8 @@ pub async fn begin_upload(call: &Call, input: UploadInput) -> Result<(CommandRes
 }
 
 async fn check_space(call: &Call, upload: &BeginUpload) -> Result<(), Problem> {
-    let (key, settings) = (upload.key.clone(), &call.app.files.settings);
+    let key = upload.key.clone();
+    let settings = &call.app.files.settings;
     let usage = call.read(move |view| Ok(Usage::of(view, Some(&key))?)).await?.value;
     if usage.files >= MAX_FILES {
         let detail = detail!("a shop can have at most {limit} files: delete one first", limit = MAX_FILES);

@@ -41,7 +41,8 @@ pub async fn add(
     let name = read_name(&input.name)?;
     begin(call, name.as_str()).await?;
     let mut connection = Connection::new(name.clone(), ADAPTER, name.as_str(), Account::default());
-    (connection.is_offered, connection.sees_personal_data) = (false, input.personal_data);
+    connection.is_offered = false;
+    connection.sees_personal_data = input.personal_data;
     set_url(call, &mut connection, &input.url).await?;
     let current = match &input.secret {
         Some(secret) => signature::key(secret.reveal()).ok_or_else(|| {
@@ -113,7 +114,8 @@ pub async fn rotate_secret(
     rotation: WebhookRotation,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, WebhookSecret), Problem> {
-    let (mut connection, overlap_millis) = (stored(call, name).await?, overlap_millis(rotation)?);
+    let mut connection = stored(call, name).await?;
+    let overlap_millis = overlap_millis(rotation)?;
     let old: SigningKeys = call.app.connections.credentials(&connection).map_err(unusable)?;
     let now = call.app.clock.now();
     let end = now.plus_millis(overlap_millis);

@@ -28,7 +28,8 @@ pub async fn connect_paypal(
     input: PayPalInput,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, ConnectionView), Problem> {
-    let (app, old) = (&call.app, begin(call, NAME).await?);
+    let app = &call.app;
+    let old = begin(call, NAME).await?;
     let (account, secret) = credentials(app, input.read()?, old.as_ref())?;
     let client = PayPal::new(&app.connections.config.payments, &account, secret.clone()).map_err(unusable)?;
     let _asked = permit(call)?;

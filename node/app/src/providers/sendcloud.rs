@@ -53,7 +53,8 @@ pub async fn connect(
 
 /// New keys do not say whose they are. They are of the same account if they find its latest label.
 async fn sees_labels(call: &Call, client: &Sendcloud, old: &Connection) -> Result<bool, Problem> {
-    let (name, account) = (old.name.clone(), old.account.id.clone());
+    let name = old.name.clone();
+    let account = old.account.id.clone();
     let latest = call.read(move |view| {
         for entry in view.scan::<LabelsByTime>(Span::all().reversed()).take(MAX_SEARCHED) {
             let ((_, id), _) = entry?;

@@ -46,7 +46,8 @@ impl ReturnStep {
                 let lines = read_return_lines(input.lines)?;
                 let announced = Vec::from_iter(lines.iter().map(|line| (line.line, line.quantity)));
                 let read = |input| with_default_restock(input, order, &announced).read("/receive");
-                let (receipt, message) = (input.receive.map(read).transpose()?, read_message(input.message)?);
+                let receipt = input.receive.map(read).transpose()?;
+                let message = read_message(input.message)?;
                 Handling::Create(CreateReturn { order: id, lines, receipt, refund, message })
             }
             Self::Receive(id, ReceiveReturnInput { lines, restock, location_id, message, .. }) => {
@@ -94,8 +95,10 @@ impl Prepared {
             }
         }
         let order = call.read_records(|view| orders::get(view, id)?.ok_or_else(order_not_found)).await?.value;
-        let (mut handling, mut new_order) = (step.command(&order)?, None);
-        let (mut after, active_version) = (order.clone(), call.app.health.active_version());
+        let mut handling = step.command(&order)?;
+        let mut new_order = None;
+        let mut after = order.clone();
+        let active_version = call.app.health.active_version();
         // If this fails, the command is rejected, or recognised as a repetition.
         let received = handling.receive(&mut after, call.app.clock.now(), active_version).ok();
         if let Some(exchange) = exchange_of(&mut handling) {
@@ -147,7 +150,8 @@ pub async fn preview_return(call: &Call, step: ReturnStep) -> Result<ReadResult<
             Box::pin(quote_order(call, *new_order, prepared.order.currency, None)).await?.value.total.amount;
     }
     call.read_records(|view| {
-        let (id, active_version) = (prepared.handling.order(), call.app.health.active_version());
+        let id = prepared.handling.order();
+        let active_version = call.app.health.active_version();
         let order = orders::get(view, id)?.ok_or_else(order_not_found)?;
         let plan = prepared.plan(call, &order, total)?;
         let refunds = final_refunds(view, (id, &order), &plan.refunds, plan.exchanged, active_version)?;

@@ -91,10 +91,12 @@ pub async fn find_return(call: &Call, id: ReturnId) -> Result<ReadResult<ReturnV
 /// # Errors
 /// `not_found`, and as [`Call::read`].
 pub async fn find_order_returns(call: &Call, id: OrderId) -> Result<ReadResult<OrderReturns>, Problem> {
-    let (caller, now) = (caller(call, id, Scope::OrdersRead).await?, call.app.clock.now());
+    let caller = caller(call, id, Scope::OrdersRead).await?;
+    let now = call.app.clock.now();
     call.read(move |view| {
         let order = orders::get(view, id)?.filter(|order| caller.may_touch(order.owner));
-        let (order, policy) = (order.ok_or_else(order_not_found)?, settings(view)?.settings);
+        let order = order.ok_or_else(order_not_found)?;
+        let policy = settings(view)?.settings;
         let lines = (0..=u16::MAX).take(order.lines.len()).map(|line| {
             let quantity = match caller {
                 Caller::Staff => order.returnable_units(line),

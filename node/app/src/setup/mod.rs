@@ -32,7 +32,8 @@ use crate::invoices::fonts::missing_in_samples;
 /// # Errors
 /// As [`Call::read`].
 pub async fn check_setup(call: &Call) -> Result<ReadResult<SetupView>, Problem> {
-    let (app, cluster) = (call.app.clone(), call.app.cluster.view().await);
+    let app = call.app.clone();
+    let cluster = call.app.cluster.view().await;
     let in_samples = sample_invoices(call).await?;
     call.read(move |view| steps(&app, view, &cluster, in_samples)).await
 }
@@ -43,7 +44,8 @@ fn steps(
     cluster: &ClusterView,
     in_samples: Vec<Gap>,
 ) -> Result<SetupView, Problem> {
-    let (settings, front) = (settings(view)?, storefront(view)?.settings);
+    let settings = settings(view)?;
+    let front = storefront(view)?.settings;
     let address = front.identity.address.as_ref();
     let country = Country::of(&settings).or_else(|| Country::read(&address?.country).ok());
     let purchase =
@@ -120,7 +122,8 @@ fn unless(is_met: bool, detail: &'static str) -> Vec<Gap> {
 
 /// Returns the field that an address lacks, or has wrong, for shipping and tax in its country.
 pub fn missing_part(address: &Address) -> Option<&'static str> {
-    let (place, fields) = (Area::of(address), AddressFormat::of(&address.country).fields(&address.country));
+    let place = Area::of(address);
+    let fields = AddressFormat::of(&address.country).fields(&address.country);
     let lacks_code = place.postal_code().is_empty() && fields.contains(&("postal_code", true));
     place.lacks_region().then_some("region").or(lacks_code.then_some("postal_code"))
 }

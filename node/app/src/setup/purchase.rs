@@ -44,13 +44,15 @@ pub struct Sample {
 /// # Errors
 /// A fault of the store.
 pub fn sample(view: &View<'_>, currency: Currency) -> Result<Option<Sample>, Fault> {
-    let (products, mut found) = (published(view, MAX_LIMIT)?, None);
+    let products = published(view, MAX_LIMIT)?;
+    let mut found = None;
     let variants =
         products.iter().flat_map(|(id, product)| product.variants.iter().map(move |it| (*id, product, it)));
     for (id, product, variant) in variants.take(MAX_VARIANTS) {
         if has_currency(&variant.prices, currency) && is_in_stock(view, variant)? {
-            let (sku, title, needs_shipping) =
-                (variant.sku.clone(), product.title.clone(), variant.details.needs_shipping);
+            let sku = variant.sku.clone();
+            let title = product.title.clone();
+            let needs_shipping = variant.details.needs_shipping;
             // A comma separates the items of a cart link, which also cannot fill in fields.
             let path = if sku.as_str().contains(',') || !product.details.line_fields.is_empty() {
                 format!("/products/{}", encoded(product.slug.as_str()))
@@ -94,7 +96,8 @@ impl<'a> Purchase<'a> {
         settings: &'a Settings,
         address: Option<&'a Address>,
     ) -> Result<Self, Problem> {
-        let (rules, sample) = (app.rules.get(view)?, sample(view, settings.currency)?);
+        let rules = app.rules.get(view)?;
+        let sample = sample(view, settings.currency)?;
         let mut quote = None;
         if let Some((sample, address)) = sample.as_ref().zip(address) {
             let occasion = Occasion {
@@ -137,7 +140,8 @@ impl<'a> Purchase<'a> {
 
     pub fn product(&self) -> Vec<Gap> {
         let Some((id, product)) = &self.first else { return gap(detail!("the shop has no active product")) };
-        let (title, currency) = (product.title.as_str(), self.settings.currency);
+        let title = product.title.as_str();
+        let currency = self.settings.currency;
         let has_price =
             |currency| product.variants.iter().any(|variant| has_currency(&variant.prices, currency));
         let own = format!("/console/products/{id}");
@@ -182,7 +186,8 @@ impl<'a> Purchase<'a> {
         match self.priced() {
             Err(gaps) => gaps,
             Ok((priced, sample, address)) if sample.needs_shipping && priced.breakdown.shipping.is_none() => {
-                let (title, city) = (sample.title.as_str(), address.city.as_str());
+                let title = sample.title.as_str();
+                let city = address.city.as_str();
                 gap(detail!("no method delivers `{title}` to your own address in {city}", title, city))
             }
             Ok(_) => Vec::new(),
@@ -213,7 +218,8 @@ impl<'a> Purchase<'a> {
     }
 
     pub fn payments(&self, view: &View<'_>) -> Result<Vec<Gap>, Fault> {
-        let (cards, settings) = (self.app.providers(), self.settings);
+        let cards = self.app.providers();
+        let settings = self.settings;
         if cards.stripe && cards.has_test_key {
             return Ok(gap(detail!("Stripe is in test mode, so cards are not charged")));
         }
@@ -250,7 +256,8 @@ impl<'a> Purchase<'a> {
 
     fn has_offline_method(&self, view: &View<'_>, total: Money) -> Result<bool, Fault> {
         let country = self.address.map(|address| address.country.as_str());
-        let (settings, groups) = (self.settings, &self.settings.manual_payment_groups);
+        let settings = self.settings;
+        let groups = &self.settings.manual_payment_groups;
         // Where guests cannot order, it is enough that members can pay.
         if settings.hidden_from_public != Hidden::Nothing
             && settings.manual_payments

@@ -165,7 +165,8 @@ async fn change_credential(
 /// # Errors
 /// As [`Call::read`].
 pub async fn active_sessions(call: &Call) -> Result<ReadResult<Page<StaffSessionView>>, Problem> {
-    let ((id, current), now) = (current_member(call)?, call.app.clock.now());
+    let (id, current) = current_member(call)?;
+    let now = call.app.clock.now();
     call.read(move |view| {
         let open = sessions_of(view, id)?.into_iter().filter(|(_, session)| now < session.expires_at);
         let data = open.map(|(id, session)| StaffSessionView::of(id, &session, current)).collect();

@@ -102,7 +102,8 @@ pub async fn handle_callback(
         verify_callback::<(Intent, String)>(call, address, provider, cookies::STAFF_PROVIDER, callback)
             .await?;
     let (person, (intent, next)) = arrived;
-    let (account, issuer) = (person.account, provider.issuer().to_owned());
+    let account = person.account;
+    let issuer = provider.issuer().to_owned();
     match intent {
         Intent::SignIn => {
             let command = SignInWithoutPassword {

@@ -158,7 +158,8 @@ impl Invitation {
     pub async fn passkey_options(&self, call: &Call) -> Result<Option<PasskeyCreationOptions>, Problem> {
         let personal = self.member.personal.reveal();
         let display_name = personal.name.clone().unwrap_or_else(|| personal.email.clone());
-        let (email, display_name) = (Private(personal.email.clone()), Private(display_name));
+        let email = Private(personal.email.clone());
+        let display_name = Private(display_name);
         match creation_options(call, &self.person(call), email, display_name).await {
             Err(problem) if problem.code() == Code::SignInOff => Ok(None),
             options => options.map(Some),

@@ -21,7 +21,8 @@ pub async fn invite_member(
     input: StaffInput,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, StaffInvited), Problem> {
-    let (personal, secret) = (input.personal()?, Secret::new(call, fingerprint)?);
+    let personal = input.personal()?;
+    let secret = Secret::new(call, fingerprint)?;
     let command = InviteMember {
         by: call.principal.scopes(),
         mail: invitation_email(call, &personal.email, &secret)?,

@@ -29,7 +29,8 @@ pub async fn sign_in_with_passkey(
 ) -> Result<SignedIn, Problem> {
     require_enabled(call)?;
     let assertion = passkeys::verify_assertion(call, People::Staff, address, credential).await?;
-    let (replaces, user_agent) = (current_session(call), Private(user_agent(&call.headers)));
+    let replaces = current_session(call);
+    let user_agent = Private(user_agent(&call.headers));
     let command =
         move |assertion| SignInWithoutPassword { proof: Proof::Passkey(assertion), replaces, user_agent };
     let done = passkeys::sign_in(call, address, assertion, fingerprint, command).await?;
@@ -56,6 +57,7 @@ pub fn passkey_owner(call: &Call) -> Result<Person, Problem> {
 pub async fn registration_options(call: &Call) -> Result<PasskeyCreationOptions, Problem> {
     let personal = load_member(call).await?.value.personal.into_inner();
     let display_name = personal.name.unwrap_or_else(|| personal.email.clone());
-    let (person, email) = (passkey_owner(call)?, Private(personal.email));
+    let person = passkey_owner(call)?;
+    let email = Private(personal.email);
     passkeys::creation_options(call, &person, email, Private(display_name)).await
 }

@@ -54,7 +54,8 @@ pub async fn export(call: &Call, query: SubscribersExportQuery) -> Result<CsvExp
         };
         Ok((!has_decided).then(|| (key.address, recipient())))
     });
-    let (mut all, mut seen) = (subscribers.await?, BTreeSet::new());
+    let mut all = subscribers.await?;
+    let mut seen = BTreeSet::new();
     all.extend(customers.await?.into_iter().filter_map(|(address, it)| seen.insert(address).then_some(it)));
     csv_of(call, sheet, ReadResult { value: all, index }, place)
 }

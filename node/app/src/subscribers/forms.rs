@@ -17,7 +17,8 @@ pub async fn offered(call: &Call, language: Option<&str>) -> Result<ReadResult<F
     // Signing in needs the same: a mail server, and a public address for links.
     let can_email = call.app.customers_sign_in();
     call.read_records(|view| {
-        let (texts, theme) = (texts_for(view, language)?, call.app.themes.live(view)?);
+        let texts = texts_for(view, language)?;
+        let theme = call.app.themes.live(view)?;
         let wording = |name: &str| theme.text(&texts, "forms", name).unwrap_or_default();
         Ok(FormsView {
             forms: if can_email { storefront(view)?.settings.forms } else { Forms::default() },

@@ -24,7 +24,8 @@ pub use export::export;
 /// `invalid_parameter` for a cursor of another list, and as [`Call::read`].
 pub async fn list(call: &Call, query: SubscribersQuery) -> Result<ReadResult<Page<SubscriberView>>, Problem> {
     let after = query.cursor.as_ref().map(Cursor::key).transpose()?;
-    let (limit, app) = (query.limit.unwrap_or_default().get(), call.app.clone());
+    let limit = query.limit.unwrap_or_default().get();
+    let app = call.app.clone();
     let part = query.q.unwrap_or_default().trim().to_lowercase();
     call.read(move |view| {
         let has_status = |found: &Subscriber| query.status.is_none_or(|status| status == found.status());
@@ -67,8 +68,8 @@ pub async fn unsubscribe(
 /// # Errors
 /// As [`list`].
 pub async fn list_notices(call: &Call, query: NoticesQuery) -> Result<ReadResult<Page<NoticeView>>, Problem> {
-    let (after, limit) =
-        (query.cursor.as_ref().map(Cursor::key).transpose()?, query.limit.unwrap_or_default().get());
+    let after = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let limit = query.limit.unwrap_or_default().get();
     call.read(move |view| {
         let found = queries::newest::<Notices, _>(view, after, limit, |id, found| {
             query.kind.is_none_or(|kind| kind == NoticeKind::of(&found.content)).then_some((id, found))
@@ -93,12 +94,14 @@ fn with_link(app: &App, entry: (SubscriberId, Subscriber)) -> SubscriberView {
 }
 
 fn view_of((id, found): (SubscriberId, Subscriber)) -> SubscriberView {
-    let (status, Subscriber { email, consent, confirmed_at, unsubscribed_at }) = (found.status(), found);
+    let status = found.status();
+    let Subscriber { email, consent, confirmed_at, unsubscribed_at } = found;
     SubscriberView { id, email, status, consent, confirmed_at, unsubscribed_at, unsubscribe_url: None }
 }
 
 fn notice_view(view: &View<'_>, (id, notice): Entry) -> Result<NoticeView, Fault> {
-    let (kind, expires_at) = (NoticeKind::of(&notice.content), notice.expires_at(id));
+    let kind = NoticeKind::of(&notice.content);
+    let expires_at = notice.expires_at(id);
     let (status, reason) = match notice.state {
         State::AwaitingStock => (NoticeStatus::AwaitingStock, None),
         State::Pending { .. } => (NoticeStatus::Pending, None),
@@ -118,6 +121,8 @@ fn notice_view(view: &View<'_>, (id, notice): Entry) -> Result<NoticeView, Fault
         | Content::BusinessApproved(_)
         | Content::BusinessDeclined(_) => (None, None, None),
     };
-    let (email, language, created_at) = (notice.email, notice.language, id.created_at());
+    let email = notice.email;
+    let language = notice.language;
+    let created_at = id.created_at();
     Ok(NoticeView { id, kind, email, language, status, reason, created_at, expires_at, item, name, message })
 }

@@ -33,7 +33,8 @@ impl From<&Record> for LogLineView {
 
 /// Returns a page of the log lines of all nodes that match.
 pub async fn search(app: &App, params: &SearchQuery, level: &LevelQuery) -> Result<LogsView, Problem> {
-    let (mut query, nodes) = (store_query(params, Kind::Logs)?, members(app, params.node.as_ref())?);
+    let mut query = store_query(params, Kind::Logs)?;
+    let nodes = members(app, params.node.as_ref())?;
     query.conditions.extend(level.level.as_deref().map(at_least).transpose()?);
     let with =
         |more: &[Condition]| store::Query { conditions: [&query.conditions, more].concat(), ..query.clone() };

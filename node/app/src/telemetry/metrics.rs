@@ -42,7 +42,8 @@ pub async fn between(
     }
     let point =
         |time_us, sample: &Sample| MetricsPointView { time: timestamp(time_us), values: sample.values() };
-    let (mut nodes, mut of_all) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+    let mut nodes = BTreeMap::<_, Vec<_>>::new();
+    let mut of_all = BTreeMap::<_, Vec<_>>::new();
     for ((time_us, node), records) in steps {
         let samples: Vec<Sample> =
             records.iter().filter_map(|json| serde_json::from_str(json).ok()).collect();
@@ -54,7 +55,9 @@ pub async fn between(
     }
     let cluster =
         of_all.iter().map(|(time_us, samples)| point(*time_us, &Sample::over_nodes(samples))).collect();
-    let (since, until, step_s) = (timestamp(since_us), timestamp(until_us), step_us / 1_000_000);
+    let since = timestamp(since_us);
+    let until = timestamp(until_us);
+    let step_s = step_us / 1_000_000;
     MetricsRangeView { since, until, step_s, cluster, nodes, missing: merged.missing }
 }
 
@@ -74,7 +77,8 @@ mod tests {
 
     #[test]
     fn long_and_old_ranges_come_from_rollups() {
-        let (now, hour) = (100 * DAY_US, DAY_US / 24);
+        let now = 100 * DAY_US;
+        let hour = DAY_US / 24;
         assert_eq!(resolution(now - hour, now, 0, now), (Kind::Samples, 10_000_000));
         assert_eq!(resolution(now - hour, now, 15_000_000, now), (Kind::Samples, 20_000_000));
         assert_eq!(resolution(now - 26 * hour, now - 25 * hour, 0, now), (Kind::Rollups, 300_000_000));

@@ -80,7 +80,8 @@ pub(crate) fn timestamp(time_us: u64) -> Timestamp {
 
 /// Reads a duration as Go and Prometheus write it: `250ms`, `1.5s`, `1h30m`, `7d`.
 pub fn duration_us(text: &str) -> Option<u64> {
-    let (mut rest, mut sum) = (text, None);
+    let mut rest = text;
+    let mut sum = None;
     while !rest.is_empty() {
         let (number, tail) = rest.split_at(rest.find(|c: char| !c.is_ascii_digit() && c != '.')?);
         let (unit, tail) = tail.split_at(tail.find(|c: char| c.is_ascii_digit()).unwrap_or(tail.len()));

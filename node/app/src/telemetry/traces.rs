@@ -46,7 +46,8 @@ pub fn root_spans() -> Condition {
 
 /// Returns the trace for a trace id, a request id, or an order's id or number.
 pub async fn find(app: &App, id: &str) -> Result<TraceView, Problem> {
-    let (id, mut merged) = (id.trim().to_ascii_lowercase(), Merged::default());
+    let id = id.trim().to_ascii_lowercase();
+    let mut merged = Merged::default();
     let trace_id = if id.starts_with("req_") {
         let conditions = vec![Condition::equals("request_id", &id)];
         merged
@@ -80,7 +81,8 @@ pub async fn full_traces(
     ids: Vec<String>,
     merged: &mut Merged,
 ) -> Result<Vec<TraceView>, Problem> {
-    let (conditions, wanted) = (vec![Condition::of("trace_id", Test::OneOf(ids))], Wanted::Oldest(MAX_SPANS));
+    let conditions = vec![Condition::of("trace_id", Test::OneOf(ids))];
+    let wanted = Wanted::Oldest(MAX_SPANS);
     let nodes = members(app, None)?;
     merged
         .add(app, &nodes, &store::Query { conditions, wanted, ..store::Query::newest(Kind::Spans, 0) })

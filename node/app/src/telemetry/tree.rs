@@ -65,8 +65,8 @@ pub(crate) fn connect(mut spans: Vec<SpanView>) -> Vec<SpanView> {
         }
         children.entry(span.parent_id.clone().filter(|id| known.contains(id))).or_default().push(span);
     }
-    let (mut ordered, mut ahead) =
-        (Vec::new(), Vec::from_iter(children.remove(&None).into_iter().flatten().rev()));
+    let mut ordered = Vec::new();
+    let mut ahead = Vec::from_iter(children.remove(&None).into_iter().flatten().rev());
     while let Some(span) = ahead.pop() {
         let within = children.remove(&Some(span.span_id.clone())).into_iter().flatten().rev();
         ahead.extend(within.map(|child| SpanView { depth: span.depth + 1, ..child }));
@@ -76,7 +76,8 @@ pub(crate) fn connect(mut spans: Vec<SpanView>) -> Vec<SpanView> {
 }
 
 fn missing(span_id: String, parent_id: Option<String>, child: &SpanView) -> SpanView {
-    let (name, title) = (MISSING.to_owned(), format!("{MISSING}: parent of {}", child.title));
+    let name = MISSING.to_owned();
+    let title = format!("{MISSING}: parent of {}", child.title);
     SpanView {
         span_id,
         parent_id,

@@ -79,7 +79,9 @@ impl Server {
     /// # Errors
     /// When the listener has no address.
     pub fn start(listener: TcpListener, router: Router) -> io::Result<Server> {
-        let (address, control, stop) = (listener.local_addr()?, Shared::default(), CancellationToken::new());
+        let address = listener.local_addr()?;
+        let control = Shared::default();
+        let stop = CancellationToken::new();
         let faults = get(async |State(control): State<Shared>| Json(lock(&control).counts()))
             .post(async |State(control): State<Shared>, Json(planned): Json<Planned>| {
                 lock(&control).plan(planned);
@@ -192,7 +194,8 @@ async fn intercept(
         .filter(|(name, _)| **name != header::AUTHORIZATION)
         .map(|(name, value)| (name.as_str(), value.to_str().unwrap_or_default()))
         .collect();
-    let (method, path) = (head.method.to_string(), head.uri.to_string());
+    let method = head.method.to_string();
+    let path = head.uri.to_string();
     let (head, body) = next.run(Request::from_parts(head, Body::from(sent.clone()))).await.into_parts();
     let returned = to_bytes(body, usize::MAX).await.unwrap_or_default();
     lock(&control).record(json!({

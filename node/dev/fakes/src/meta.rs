@@ -46,7 +46,9 @@ impl Handle {
 /// # Errors
 /// When the listener has no address.
 pub fn serve(listener: TcpListener) -> io::Result<Handle> {
-    let (address, events, stop) = (listener.local_addr()?, Events::default(), CancellationToken::new());
+    let address = listener.local_addr()?;
+    let events = Events::default();
+    let stop = CancellationToken::new();
     let router = Router::new()
         .route("/{pixel}/events", post(receive))
         .route("/events", get(async |State(events): State<Events>| Json(list(&events))))
@@ -93,7 +95,8 @@ async fn receive(
 }
 
 fn fault(event: &Value) -> Option<&'static str> {
-    let (user, custom) = (&event["user_data"], &event["custom_data"]);
+    let user = &event["user_data"];
+    let custom = &event["custom_data"];
     let age_s = Timestamp::now().as_second().saturating_sub(event["event_time"].as_i64().unwrap_or(0));
     let has = |value: &Value| value.as_str().is_some_and(|text| !text.is_empty());
     let is_hash = |value: &Value| {

@@ -60,7 +60,8 @@ impl Pipeline {
         let stale_cookie = may_have_tags.then(|| console_host::stale_cookie(request.headers())).flatten();
         let design_token = crate::visit::design_token(request.uri()).map(str::to_owned);
         let is_head = request.method() == Method::HEAD;
-        let (version, is_large) = (request.version(), is_large(request.body()));
+        let version = request.version();
+        let is_large = is_large(request.body());
         let channel = request.extensions().get::<Channel>().copied();
         let sharing = Sharing::of(&self.app, request.uri().path(), request.headers()).await;
         let mut answer = match cache::find(&self.app, &request) {

@@ -70,7 +70,8 @@ impl Landing {
 
     /// Records it if the response is a page of the storefront, or leads to one.
     pub fn record(self, app: &App, response: &Response) {
-        let (status, headers) = (response.status(), response.headers());
+        let status = response.status();
+        let headers = response.headers();
         let is_shown = status.is_success() && text(headers, &CONTENT_TYPE).starts_with("text/html");
         if is_shown || (status.is_redirection() && is_landing(text(headers, &LOCATION))) {
             app.traffic.record(self.0);

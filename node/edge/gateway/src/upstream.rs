@@ -65,7 +65,8 @@ impl UpstreamProxy {
 
     pub fn cache_view(&self) -> StorefrontCacheView {
         let shopnode_proxy::Counts { hits, misses, cache_bytes, cache_entries, .. } = self.proxy.counts();
-        let (entries, bytes) = (cache_entries as u64, cache_bytes as u64);
+        let entries = cache_entries as u64;
+        let bytes = cache_bytes as u64;
         StorefrontCacheView { entries, bytes, limit_bytes: self.cache_bytes, hits, misses }
     }
 

@@ -45,7 +45,9 @@ pub fn seconds(text: &str) -> Option<u64> {
 
 /// Splits a list at the commas outside of quoted strings.
 fn split(text: &str) -> Vec<String> {
-    let (mut parts, mut is_quoted, mut is_escaped) = (vec![String::new()], false, false);
+    let mut parts = vec![String::new()];
+    let mut is_quoted = false;
+    let mut is_escaped = false;
     for letter in text.chars() {
         if letter == ',' && !is_quoted {
             parts.push(String::new());

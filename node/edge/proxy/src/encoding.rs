@@ -119,7 +119,8 @@ mod tests {
     #[test]
     fn compressed_bodies_are_shorter_and_come_back_whole() {
         let body = "a product, ".repeat(5_000);
-        let (mut by_brotli, mut by_gzip) = (String::new(), String::new());
+        let mut by_brotli = String::new();
+        let mut by_gzip = String::new();
         let compressed = Encoding::Brotli.compress(body.as_bytes()).unwrap();
         assert!(compressed.len() < body.len() / 10);
         brotli::Decompressor::new(&compressed[..], 4096).read_to_string(&mut by_brotli).unwrap();

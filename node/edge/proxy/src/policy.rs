@@ -179,12 +179,14 @@ impl Stored {
 
     /// Decides how the response may be used for a request now.
     pub fn usage(&self, request: &HeaderMap, now: SystemTime) -> Use {
-        let (said, asked) = (directives(&self.headers), Directives::of(request, &CACHE_CONTROL));
+        let said = directives(&self.headers);
+        let asked = Directives::of(request, &CACHE_CONTROL);
         let old_no_cache = asked.is_empty() && Directives::of(request, &PRAGMA).has("no-cache");
         if said.has("no-cache") || asked.has("no-cache") || old_no_cache {
             return Use::Revalidate;
         }
-        let (age, lifetime) = (self.age(now), self.lifetime());
+        let age = self.age(now);
+        let lifetime = self.lifetime();
         let least = Duration::from_secs(asked.seconds("min-fresh").unwrap_or(0));
         let is_young = asked.seconds("max-age").is_none_or(|most| age <= Duration::from_secs(most));
         if lifetime > age.saturating_add(least) && is_young {

@@ -83,7 +83,8 @@ impl Proxy {
         let inner =
             Arc::new(Inner { settings, store, builders, upstreams, compressing, hits, misses, failures });
         if let Some(path) = inner.settings.health_path.clone() {
-            let (weak, interval) = (Arc::downgrade(&inner), inner.settings.health_interval);
+            let weak = Arc::downgrade(&inner);
+            let interval = inner.settings.health_interval;
             tokio::spawn(async move {
                 while let Some(inner) = weak.upgrade() {
                     inner.upstreams.check(&path).await;
@@ -197,7 +198,8 @@ impl Proxy {
         };
         // It ends with an error when the other request is done.
         let _ = timeout(COLLAPSED_WAIT, ended.changed()).await;
-        let (found, now) = (store.find(&asked.key, &asked.headers), wall_clock());
+        let found = store.find(&asked.key, &asked.headers);
+        let now = wall_clock();
         if let Some(stored) = &found
             && stored.usage(&asked.headers, now) != Use::Revalidate
         {
@@ -273,7 +275,8 @@ impl Proxy {
         let plain = HeaderMap::new();
         let is_stream = is_stream(&head.headers);
         let is_shared = !is_stream && policy::is_storable(&plain, head.status, &head.headers) && {
-            let (status, headers) = (head.status, head.headers.clone());
+            let status = head.status;
+            let headers = head.headers.clone();
             let (body, compressed, varies) = Default::default();
             let stored = Stored { status, headers, body, compressed, varies, requested, received };
             stored.usage(&plain, received) != Use::Revalidate
@@ -291,7 +294,9 @@ impl Proxy {
         let mut whole = BytesMut::with_capacity(read.iter().map(Bytes::len).sum());
         read.iter().for_each(|bytes| whole.extend_from_slice(bytes));
         let varies = policy::varies(&asked.headers, &head.headers);
-        let (status, headers, body) = (head.status, head.headers, whole.freeze());
+        let status = head.status;
+        let headers = head.headers;
+        let body = whole.freeze();
         let mut stored =
             Stored { status, headers, body, compressed: Vec::new(), varies, requested, received };
         if is_shared && stored.is_compressible() {
@@ -337,7 +342,8 @@ impl Proxy {
     ) -> Result<(VecDeque<Bytes>, Option<Incoming>), Error> {
         let most = self.0.settings.object_bytes;
         let said = headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse::<usize>().ok());
-        let (mut read, mut bytes) = (VecDeque::new(), 0);
+        let mut read = VecDeque::new();
+        let mut bytes = 0;
         if said.is_some_and(|said| said > most) {
             return Ok((read, Some(body)));
         }
@@ -389,7 +395,8 @@ impl Proxy {
             None => Bytes::new(),
         };
         let attempts = if method.is_idempotent() && body.is_none() { ATTEMPTS } else { 1 };
-        let (mut tried, mut last) = (Vec::new(), Err(Error::Unreachable));
+        let mut tried = Vec::new();
+        let mut last = Err(Error::Unreachable);
         while tried.len() < attempts {
             let Some(index) = self.0.upstreams.choose(&tried) else { break };
             tried.push(index);

@@ -154,7 +154,8 @@ mod tests {
 
     fn answer(bytes: usize) -> Stored {
         let now = SystemTime::UNIX_EPOCH;
-        let (headers, body) = (HeaderMap::new(), Bytes::from(vec![0; bytes]));
+        let headers = HeaderMap::new();
+        let body = Bytes::from(vec![0; bytes]);
         Stored {
             status: StatusCode::OK,
             headers,
@@ -168,7 +169,8 @@ mod tests {
 
     #[test]
     fn the_least_recently_used_makes_room() {
-        let (store, none) = (Store::new(10_000, 2), HeaderMap::new());
+        let store = Store::new(10_000, 2);
+        let none = HeaderMap::new();
         store.put("a", &none, answer(10));
         store.put("b", &none, answer(10));
         assert!(store.find("a", &none).is_some());

@@ -247,7 +247,8 @@ impl HttpBody for Passing {
 
     fn size_hint(&self) -> SizeHint {
         let read: usize = self.read.iter().map(Bytes::len).sum();
-        let (read, rest) = (read as u64, self.rest.size_hint());
+        let read = read as u64;
+        let rest = self.rest.size_hint();
         let mut hint = SizeHint::new();
         hint.set_lower(rest.lower() + read);
         if let Some(upper) = rest.upper() {

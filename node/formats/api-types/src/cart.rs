@@ -416,7 +416,8 @@ fn problems(offer: &Offer, price: Option<Money>, currency: Currency, now: Timest
         let before = Money::new(then, currency);
         let detail =
             format!("The unit price has changed from {before} to {price} since you added this item.");
-        let (before, now) = (Some(before), Some(price));
+        let before = Some(before);
+        let now = Some(price);
         problems.push(ItemProblem { before, now, ..problem(ItemProblemCode::PriceChanged, detail) });
     }
     problems

@@ -64,7 +64,8 @@ impl Checks {
         of_what: &str,
     ) {
         if !allowed.contains(&found) {
-            let (least, most) = (allowed.start(), allowed.end());
+            let least = allowed.start();
+            let most = allowed.end();
             self.fail(
                 pointer.to_string(),
                 detail!(

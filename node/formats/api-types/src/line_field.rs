@@ -66,7 +66,8 @@ pub(crate) fn read_definitions(checks: &mut Checks, pointer: &str, fields: &mut 
     for position in 0..fields.len().min(LineField::MAX_COUNT) {
         let pointer = item(pointer, position);
         read_definition(checks, &pointer, &mut fields[position], owner);
-        let (earlier, field) = (&fields[..position], &fields[position]);
+        let earlier = &fields[..position];
+        let field = &fields[position];
         if earlier.iter().any(|other| other.label == field.label) {
             checks.fail(member(&pointer, "label"), detail!("an earlier field has the same label"));
         } else if earlier.iter().any(|other| other.key == field.key) {
@@ -107,7 +108,8 @@ fn read_definition(checks: &mut Checks, pointer: &str, field: &mut LineField, ow
         checks.fail(at("choices"), detail!("remove the choices, or change the type to a choice"));
     }
     for position in 0..field.choices.len().min(MAX_CHOICES) {
-        let (choice, pointer) = (clean(&field.choices[position]), item(&at("choices"), position));
+        let choice = clean(&field.choices[position]);
+        let pointer = item(&at("choices"), position);
         checks.line(&pointer, &choice, 1..=100);
         if field.choices[..position].contains(&choice) {
             checks.fail(pointer, detail!("\"{choice}\" is listed twice", choice));

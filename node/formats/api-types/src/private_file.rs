@@ -71,7 +71,8 @@ pub struct UploadInput {
 
 impl UploadInput {
     pub fn read(self, id: UploadId) -> Result<BeginUpload, Rejection> {
-        let (mut checks, name) = (Checks::new(), self.name.trim().to_owned());
+        let mut checks = Checks::new();
+        let name = self.name.trim().to_owned();
         checks.line("/name", &name, 1..=255);
         if name.contains(['/', '\\']) {
             checks.fail("/name", detail!("a file's name cannot contain a slash"));

@@ -132,7 +132,8 @@ impl MailServerInput {
         self,
         current: Option<&MailServer>,
     ) -> Result<(MailServer, Option<Private<String>>), Rejection> {
-        let (mut checks, security) = (Checks::new(), self.security);
+        let mut checks = Checks::new();
+        let security = self.security;
         let host = self.host.trim().to_ascii_lowercase();
         let address = host.parse::<IpAddr>().ok();
         let is_label = |label: &str| {

@@ -45,7 +45,8 @@ pub fn query_has_email(list: &str, query: &str, email: &str) -> bool {
 impl SavedView {
     /// Returns the command that saves the view.
     pub fn command(self, list: &str) -> Result<SaveView, Rejection> {
-        let (mut checks, name) = (Checks::new(), input::line(&self.name));
+        let mut checks = Checks::new();
+        let name = input::line(&self.name);
         checks.line("/name", &name, 1..=60);
         // Clients remove these segments from a path.
         if matches!(name.as_str(), "." | "..") {

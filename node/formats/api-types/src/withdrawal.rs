@@ -62,7 +62,8 @@ impl WithdrawalInput {
     pub fn read(&self) -> Result<Declaration, Rejection> {
         let mut checks = Checks::new();
         let tidy = |text: &Private<String>| Vec::from_iter(text.reveal().split_whitespace()).join(" ");
-        let (name, contract) = (tidy(&self.name), self.contract.as_ref().map(tidy).unwrap_or_default());
+        let name = tidy(&self.name);
+        let contract = self.contract.as_ref().map(tidy).unwrap_or_default();
         let items = self.items.as_ref().map(tidy).filter(|items| !items.is_empty());
         checks.line("/name", &name, 1..=100);
         checks.optional_line("/items", items.as_deref(), 1..=300);
@@ -160,7 +161,8 @@ pub struct DeclarationView {
 
 impl From<Declaration> for DeclarationView {
     fn from(Declaration { name, email, contract, items, lines, .. }: Declaration) -> Self {
-        let (items, lines) = (items.map(Private), WithdrawnLine::all(&lines));
+        let items = items.map(Private);
+        let lines = WithdrawnLine::all(&lines);
         Self { name: Private(name), email: Private(email), contract: Private(contract), items, lines }
     }
 }

@@ -99,7 +99,8 @@ impl Sheets {
                     self.decimal(tax.map(|tax| tax.percent).unwrap_or_default()),
                     Cell::plain(invoice.currency),
                 ];
-                let (net, tax) = (if position == 0 { group.net } else { 0 }, tax.map_or(0, |tax| tax.amount));
+                let net = if position == 0 { group.net } else { 0 };
+                let tax = tax.map_or(0, |tax| tax.amount);
                 let amounts = [group.net, net, tax, net + tax];
                 row.extend(amounts.map(|amount| self.amount(invoice.kind.sign() * amount, invoice.currency)));
                 row.extend(self.has_vat_ids.then(|| text(vat_id.filter(|_| needs_vat_id))));

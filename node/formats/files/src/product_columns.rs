@@ -98,7 +98,9 @@ pub(crate) struct Shown<'a> {
 product_columns! {
     fn read(cell, numbers, dates);
     PRODUCT, fn row(shown: &Shown<'_>, currency: Currency, zone: &ShopZone) {
-        let (product, variant, image) = (shown.product, shown.product.variants.get(shown.at), shown.product.images.get(shown.at));
+        let product = shown.product;
+        let variant = shown.product.variants.get(shown.at);
+        let image = shown.product.images.get(shown.at);
         let first = |cell: &dyn Fn() -> Cell| if shown.at == 0 { cell() } else { Cell::default() };
         let each = |cell: &dyn Fn(&Variant) -> Cell| variant.map(cell).unwrap_or_default();
         let name = |option: usize| first(&|| text(product.options.get(option)));

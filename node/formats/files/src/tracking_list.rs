@@ -54,7 +54,8 @@ pub fn tracking_list(file: &[u8], carrier: &str) -> Result<Vec<(u64, Tracking)>,
     let mut found = Vec::<(u64, Tracking)>::new();
     let mut is_on_data = named.is_none();
     while std::mem::take(&mut is_on_data) || rows.advance().map_err(|error| error.to_string())? {
-        let (row, cells) = (rows.number, cells(&rows.record));
+        let row = rows.number;
+        let cells = cells(&rows.record);
         let mut notes = Notes::default();
         qualifiers.check(&rows.record, row, &mut notes);
         for (name, cell) in header.iter().zip(&cells) {

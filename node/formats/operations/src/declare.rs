@@ -67,7 +67,8 @@ impl Route {
 }
 
 const fn parameters(path: &str) -> usize {
-    let (mut rest, mut count) = (path.as_bytes(), 0);
+    let mut rest = path.as_bytes();
+    let mut count = 0;
     while let [first, tail @ ..] = rest {
         count += (*first == b'{') as usize;
         rest = tail;

@@ -52,8 +52,8 @@ async fn find<T: Serialize + Send + 'static>(
     query: MetadataQuery,
     load: impl Fn(&View<'_>, [u8; 16]) -> Result<Option<T>, Fault> + Send + 'static,
 ) -> Result<Response, Problem> {
-    let (after, limit) =
-        (query.cursor.as_ref().map(Cursor::key).transpose()?, query.limit.unwrap_or_default().get());
+    let after = query.cursor.as_ref().map(Cursor::key).transpose()?;
+    let limit = query.limit.unwrap_or_default().get();
     let seen = call.read(move |view| {
         let ids = metadata::find(view, holder, (&query.key, &query.value), after, limit)?;
         let found = ids.try_map(|id| {

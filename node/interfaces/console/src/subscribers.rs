@@ -65,7 +65,8 @@ async fn stored(call: &Call) -> Result<StorefrontView, Problem> {
 }
 
 async fn settings(page: Page) -> Result<Screen, Problem> {
-    let (storefront, offered) = (stored(&page.call).await?, forms::offered(&page.call, None).await?.value);
+    let storefront = stored(&page.call).await?;
+    let offered = forms::offered(&page.call, None).await?.value;
     let can_email = page.call.app.customers_sign_in();
     Ok(page.show(
         "subscribers/settings.html",

@@ -79,7 +79,8 @@ async fn show(page: Page, PathId(id): PathId<WithdrawalId>) -> Result<Screen, Pr
 /// `number` is that of the order to which staff are about to match the withdrawal.
 async fn screen(page: Page, id: WithdrawalId, number: Option<String>) -> Result<Screen, Problem> {
     page.call.require(Scope::OrdersRead)?;
-    let (found, sees_images) = (find_withdrawal(&page.call, id).await?.value, page.may(Scope::CatalogRead));
+    let found = find_withdrawal(&page.call, id).await?.value;
+    let sees_images = page.may(Scope::CatalogRead);
     let seen = page.call.read(move |view| {
         let order = match (number.as_deref().map(shopnode_api_types::withdrawal::number_in), found.order_id) {
             (Some(Some(number)), _) => shop::order::by_number(view, number)?,
@@ -97,7 +98,8 @@ async fn screen(page: Page, id: WithdrawalId, number: Option<String>) -> Result<
             let mut all =
                 withdrawal::queries::of_order(view, id)?.into_iter().filter_map(|(_, it)| it.resolved);
             content["was_declined"] = json!(all.any(|end| end.resolution == Resolution::Declined));
-            (content["order"], content["lines"]) = (json!(OrderView::for_staff(id, &order)), json!(lines));
+            content["order"] = json!(OrderView::for_staff(id, &order));
+            content["lines"] = json!(lines);
         }
         Ok(content)
     });

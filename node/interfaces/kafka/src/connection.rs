@@ -98,8 +98,8 @@ impl<S: AsyncReadExt + AsyncWriteExt + Unpin> Connection<'_, S> {
                     continue;
                 }
                 Request::SaslAuthenticate(sasl) => {
-                    let (key, mut response) =
-                        (self.authenticate(&sasl.auth_bytes).await?, SaslAuthenticateResponse::default());
+                    let key = self.authenticate(&sasl.auth_bytes).await?;
+                    let mut response = SaslAuthenticateResponse::default();
                     if let Err(refusal) = key {
                         response.error_code = ResponseError::SaslAuthenticationFailed.code();
                         response.error_message = Some(refusal.into());
@@ -120,7 +120,8 @@ impl<S: AsyncReadExt + AsyncWriteExt + Unpin> Connection<'_, S> {
         let [_, "key", key] = Vec::from_iter(text.split('\0'))[..] else {
             return Ok(Err("the user name must be `key`, and the password an API key"));
         };
-        let (app, key) = (&self.broker.app, key.trim());
+        let app = &self.broker.app;
+        let key = key.trim();
         let mut checked = verify::bearer(app, key).await.map_err(failed)?;
         if checked.is_err() {
             app.rate_limits.charge_failure(ClientAddress(self.peer.ip())).map_err(failed)?;
@@ -215,7 +216,8 @@ pub fn failed(problem: Problem) -> anyhow::Error {
 }
 
 fn encode<R: Encodable + HeaderVersion>(request: &RequestHeader, response: R) -> Result<Vec<u8>> {
-    let (version, mut frame) = (request.request_api_version, Vec::new());
+    let version = request.request_api_version;
+    let mut frame = Vec::new();
     ResponseHeader::default()
         .with_correlation_id(request.correlation_id)
         .encode(&mut frame, R::header_version(version))?;
@@ -225,7 +227,8 @@ fn encode<R: Encodable + HeaderVersion>(request: &RequestHeader, response: R) ->
 
 fn api_versions(request: &RequestHeader) -> Result<Vec<u8>> {
     let served = SERVED.iter().filter_map(|(api, layouts)| {
-        let (min, max) = (*layouts.first()?.0.start(), *layouts.last()?.0.end());
+        let min = *layouts.first()?.0.start();
+        let max = *layouts.last()?.0.end();
         Some(ApiVersion::default().with_api_key(*api as i16).with_min_version(min).with_max_version(max))
     });
     let response = ApiVersionsResponse::default().with_api_keys(served.collect());

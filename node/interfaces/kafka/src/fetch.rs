@@ -58,7 +58,8 @@ impl Broker {
     pub async fn fetch(&self, request: FetchRequest) -> Result<FetchResponse> {
         let deadline =
             Instant::now() + Duration::from_millis(request.max_wait_ms.max(0) as u64).min(MAX_WAIT);
-        let (mut applied, mut fetch) = (self.replica.host.applied(), self.begin(&request).await?);
+        let mut applied = self.replica.host.applied();
+        let mut fetch = self.begin(&request).await?;
         loop {
             applied.mark_unchanged();
             let store = self.app.core.store().clone();
@@ -76,7 +77,8 @@ impl Broker {
 
     async fn begin(&self, request: &FetchRequest) -> Result<Fetch> {
         let ends = || self.app.read_now(|view| Ok((first_seq(view)?, last_seq(view)?))).map_err(failed);
-        let (topics, (mut first, mut last)) = (self.topics()?, ends()?.value);
+        let topics = self.topics()?;
+        let (mut first, mut last) = ends()?.value;
         let asked =
             || request.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |one| (topic, one)));
         // The client may have read further on another node. "Out of range" would make it jump.
@@ -136,7 +138,8 @@ impl Fetch {
                 .iter_mut()
                 .filter(|reader| reader.is_open() && (from..=end).contains(&reader.next))
             {
-                (reader.next, reader.scans) = (end, reader.scans + 1);
+                reader.next = end;
+                reader.scans += 1;
             }
         }
         Ok(())
@@ -145,7 +148,9 @@ impl Fetch {
     /// Returns the events of the requested topics in one view, and the sequence number at which it stopped.
     fn scan(&mut self, store: &Store, from: u64) -> Result<(Vec<Recorded>, u64), Fault> {
         let view = store.view().in_scope(STORE);
-        let (mut events, mut end, mut work) = (Vec::new(), from, 0);
+        let mut events = Vec::new();
+        let mut end = from;
+        let mut work = 0;
         self.first = first_seq(&view)?;
         // Retention may have passed a reader since the request began.
         for reader in self.readers.iter_mut().filter(|reader| reader.next < self.first) {
@@ -163,7 +168,8 @@ impl Fetch {
                     shop::Event::Broker(broker::Event::Published { data, .. }) => 1 + data.len() / 1_024,
                     _ => 1,
                 };
-                (end, self.time) = (seq + 1, batch.at.millis() as i64);
+                end = seq + 1;
+                self.time = batch.at.millis() as i64;
                 if event.is_restore()
                     || self.readers.iter().any(|reader| reader.topic.as_str() == event.describe().topic())
                 {
@@ -190,12 +196,14 @@ impl Fetch {
 
     /// Gives an event to a reader, if that has come along since `from`.
     fn give(&mut self, at: usize, recorded: &Recorded, from: u64) -> Result<()> {
-        let (reader, event) = (&mut self.readers[at], recorded.event.describe());
+        let reader = &mut self.readers[at];
+        let event = recorded.event.describe();
         if !reader.is_open() || !(from..=recorded.seq).contains(&reader.next) {
             return Ok(());
         }
         let value = serde_json::to_vec(&CloudEvent::of(STORE.0, recorded))?;
-        (self.bytes, reader.room) = (self.bytes + value.len(), reader.room.saturating_sub(value.len()));
+        self.bytes += value.len();
+        reader.room = reader.room.saturating_sub(value.len());
         let base = reader.records.first().map_or(recorded.seq, |first| first.offset as u64);
         let mut record = record(recorded.seq, recorded.at.millis() as i64, event.key().into(), value.into());
         // The library puts records into one batch if their sequences rise with their offsets. -1 means none.

@@ -50,7 +50,8 @@ impl Broker {
     }
 
     pub async fn join(&self, request: JoinGroupRequest, client: Client) -> anyhow::Result<JoinGroupResponse> {
-        let (id, known) = (self.app.fresh_request().map_err(failed)?.to_string(), request.member_id.clone());
+        let id = self.app.fresh_request().map_err(failed)?.to_string();
+        let known = request.member_id.clone();
         let waiting = self
             .coordinated(&request.group_id)
             .and_then(|mut groups| groups.join(request, id, client, Instant::now()));
@@ -100,7 +101,8 @@ impl Broker {
         &self,
         mut request: DescribeGroupsRequest,
     ) -> anyhow::Result<DescribeGroupsResponse> {
-        let (stored, mut seen) = (self.groups_with_offsets().await?, BTreeSet::new());
+        let stored = self.groups_with_offsets().await?;
+        let mut seen = BTreeSet::new();
         // Repeating a name must not multiply the response.
         request.groups.retain(|name| seen.insert(name.to_string()));
         let describe = |name: GroupId| {
@@ -209,7 +211,8 @@ impl Groups {
         client: Client,
         now: Instant,
     ) -> Outcome<Receiver<JoinGroupResponse>> {
-        let (name, is_new) = (request.group_id.to_string(), request.member_id.is_empty());
+        let name = request.group_id.to_string();
+        let is_new = request.member_id.is_empty();
         let id = if is_new { new_id } else { request.member_id.to_string() };
         let members = self.0.get(&name).map(|group| &group.members);
         let others = || members.into_iter().flatten().filter(|(other, _)| **other != id);
@@ -224,7 +227,8 @@ impl Groups {
         } else if is_new && self.0.values().map(|group| group.members.len()).sum::<usize>() >= MAX_MEMBERS {
             return Err(ResponseError::GroupMaxSizeReached);
         }
-        let ((joining, joined), millis) = (channel(), |millis: i32| Duration::from_millis(millis as u64));
+        let (joining, joined) = channel();
+        let millis = |millis: i32| Duration::from_millis(millis as u64);
         let member = Member {
             client,
             protocols: request.protocols,
@@ -256,7 +260,8 @@ impl Groups {
     }
 
     fn sync(&mut self, request: SyncGroupRequest, now: Instant) -> Outcome<Receiver<Bytes>> {
-        let (id, (syncing, synced)) = (request.member_id.as_str(), channel());
+        let id = request.member_id.as_str();
+        let (syncing, synced) = channel();
         let group = self.of(&request.group_id, id, request.generation_id, now)?;
         if matches!(group.phase, Phase::Joining { .. }) {
             return Err(ResponseError::RebalanceInProgress);
@@ -323,7 +328,8 @@ impl Group {
 
     /// Removes the members that are silent or late, and begins the next generation once all others have joined.
     fn advance(&mut self, now: Instant) {
-        let (before, phase) = (self.members.len(), self.phase);
+        let before = self.members.len();
+        let phase = self.phase;
         self.members.retain(|_, member| {
             if member.joining.is_some() || member.syncing.is_some() {
                 member.heard_at = now;
@@ -356,7 +362,8 @@ impl Group {
         let response = JoinGroupResponse::default()
             .with_leader(leader.clone().into())
             .with_protocol_name(Some(protocol));
-        (self.generation, self.phase) = (self.generation % i32::MAX + 1, Phase::Assigning);
+        self.generation = self.generation % i32::MAX + 1;
+        self.phase = Phase::Assigning;
         for (id, member) in &mut self.members {
             let own = response.clone().with_generation_id(self.generation).with_member_id(id.clone().into());
             // Only the first member gets the list.
@@ -394,7 +401,8 @@ mod tests {
 
     #[test]
     fn members_share_the_work_until_one_falls_silent() {
-        let (mut groups, start) = (Groups::default(), Instant::now());
+        let mut groups = Groups::default();
+        let start = Instant::now();
         let at = |seconds| start + Duration::from_secs(seconds);
         let mut a = groups.join(join("", "range"), "a".into(), Client::default(), at(0)).unwrap();
         let mut b = groups.join(join("", "range"), "b".into(), Client::default(), at(0)).unwrap();

@@ -47,7 +47,8 @@ impl Port {
         let Port { socket, tls, replica } = self;
         let broker =
             Arc::new(Broker { app, members: replica.peers.watch(), replica, tls, groups: Mutex::default() });
-        let (mut connections, mut ticks) = (JoinSet::new(), tokio::time::interval(TICK));
+        let mut connections = JoinSet::new();
+        let mut ticks = tokio::time::interval(TICK);
         loop {
             tokio::select! {
                 accepted = socket.accept() => match accepted {

@@ -21,7 +21,8 @@ pub struct Topics(BTreeMap<String, u16>);
 impl Topics {
     /// Returns a partition that exists, and the number of its topic's partitions.
     pub fn partition(&self, topic: &str, partition: i32) -> Option<(u16, u16)> {
-        let (partition, count) = (u16::try_from(partition).ok()?, *self.0.get(topic)?);
+        let partition = u16::try_from(partition).ok()?;
+        let count = *self.0.get(topic)?;
         (partition < count).then_some((partition, count))
     }
 }
@@ -52,7 +53,8 @@ impl Broker {
 
     /// Returns the leader, or the first broker if the leader's port is closed. During an election there is none.
     fn coordinator(&self) -> Option<MetadataResponseBroker> {
-        let (leader, brokers) = (self.replica.host.status().leader?, self.brokers());
+        let leader = self.replica.host.status().leader?;
+        let brokers = self.brokers();
         brokers.iter().find(|broker| broker.node_id.0 as u64 == leader).or(brokers.first()).cloned()
     }
 
@@ -74,7 +76,8 @@ impl Broker {
     }
 
     pub fn metadata(&self, request: MetadataRequest, version: i16) -> Result<MetadataResponse> {
-        let (Topics(known), brokers) = (self.topics()?, self.brokers());
+        let Topics(known) = self.topics()?;
+        let brokers = self.brokers();
         let mut names: Vec<String> = match request.topics.filter(|asked| version > 0 || !asked.is_empty()) {
             Some(asked) => asked.into_iter().filter_map(|topic| Some(topic.name?.to_string())).collect(),
             None => known.keys().cloned().collect(),

@@ -37,7 +37,9 @@ impl Broker {
     pub async fn list_offsets(&self, request: ListOffsetsRequest) -> Result<ListOffsetsResponse> {
         // The end of an older state would let a new consumer read events from before it began.
         ensure!(self.catch_up().await, "this node is behind");
-        let (known, mut offsets, mut topics) = (self.topics()?, BTreeMap::new(), Vec::new());
+        let known = self.topics()?;
+        let mut offsets = BTreeMap::new();
+        let mut topics = Vec::new();
         for topic in request.topics {
             let mut partitions = Vec::new();
             for asked in topic.partitions {
@@ -67,7 +69,8 @@ impl Broker {
     }
 
     pub async fn committed(&self, request: OffsetFetchRequest) -> Result<OffsetFetchResponse> {
-        let (name, mut offsets) = (request.group_id.to_string(), KafkaOffsets::new());
+        let name = request.group_id.to_string();
+        let mut offsets = KafkaOffsets::new();
         let mut result = check_name(&name);
         if result.is_ok() && self.catch_up().await {
             let group = self.app.read_now(|view| Ok(view.get::<KafkaGroups>(&name)?)).map_err(failed)?.value;
@@ -101,7 +104,9 @@ impl Broker {
     }
 
     pub async fn commit(&self, request: OffsetCommitRequest, actor: Actor) -> Result<OffsetCommitResponse> {
-        let (known, mut offsets, mut topics) = (self.topics()?, KafkaOffsets::new(), Vec::new());
+        let known = self.topics()?;
+        let mut offsets = KafkaOffsets::new();
+        let mut topics = Vec::new();
         for topic in &request.topics {
             let partitions = topic.partitions.iter().map(|one| {
                 let note = one.committed_metadata.as_deref().unwrap_or_default();
@@ -149,8 +154,8 @@ impl Broker {
             request.generation_id_or_member_epoch,
         )?;
         let submitted = async {
-            let (id, command) =
-                (self.app.fresh_request()?, CommitKafkaOffsets { group: group.clone(), offsets });
+            let id = self.app.fresh_request()?;
+            let command = CommitKafkaOffsets { group: group.clone(), offsets };
             self.app.submit_as(actor, id, command, Instant::now() + SUBMIT_TIMEOUT).await
         };
         let reply = submitted.await.map_err(|_| ResponseError::CoordinatorNotAvailable)?;

@@ -61,7 +61,9 @@ requests! {
 /// Decodes a frame without its length.
 pub fn decode(mut frame: Bytes) -> Result<(RequestHeader, Request)> {
     let mut start = &frame[..];
-    let (key, version, correlation_id) = (start.try_get_i16()?, start.try_get_i16()?, start.try_get_i32()?);
+    let key = start.try_get_i16()?;
+    let version = start.try_get_i16()?;
+    let correlation_id = start.try_get_i32()?;
     let api = ApiKey::try_from(key).map_err(|()| anyhow!("unknown request {key}"))?;
     if api == ApiKey::ApiVersions {
         let header =

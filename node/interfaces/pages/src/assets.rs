@@ -43,8 +43,8 @@ pub fn paths() -> BTreeMap<&'static str, String> {
 /// Adds a route for each file. All other paths below `/assets/` are a storefront's.
 pub fn routes(routes: Routes) -> Routes {
     ASSETS.iter().fold(routes, |routes, &(name, _, media, text)| {
-        let (file, policy) =
-            (get(async move || asset(media, text)), Policy::open().stateless().same_for_all());
+        let file = get(async move || asset(media, text));
+        let policy = Policy::open().stateless().same_for_all();
         routes.page_named("/assets/{file}", &PATHS[name], &[], file, policy)
     })
 }

@@ -103,7 +103,8 @@ async fn show_code(call: Call, uri: Uri) -> Result<Response, Problem> {
         }
         return page(&call, StatusCode::OK, "login_elsewhere.html", &Login::default());
     };
-    let (form, is_again) = (Form::of([("email", email), ("next", next)]), parameter(&uri, "again").is_some());
+    let form = Form::of([("email", email), ("next", next)]);
+    let is_again = parameter(&uri, "again").is_some();
     page(&call, StatusCode::OK, "login_code.html", &Login { form, is_again, ..Login::default() })
 }
 

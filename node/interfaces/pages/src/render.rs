@@ -70,7 +70,8 @@ fn formats(state: &State) -> Result<Arc<Formats>, Error> {
 fn text_values(texts: &Texts) -> Value {
     let own =
         texts.all().filter_map(|(key, text)| Some((key.strip_prefix("customer.")?.to_owned(), &*text.text)));
-    let (mut all, is_german) = (file::table(own), texts.language.primary() == Language::GERMAN);
+    let mut all = file::table(own);
+    let is_german = texts.language.primary() == Language::GERMAN;
     match toml::from_str(STAFF_TEXTS[usize::from(is_german)]) {
         Ok(staff) => file::merge(&mut all, staff),
         Err(error) => tracing::error!(%error, "the texts for staff are invalid"),

@@ -41,7 +41,8 @@ struct Breakdown {
 }
 
 pub fn write(document: &Document) -> Result<String, Obstacle> {
-    let (invoice, wording) = (&document.invoice, Wording::of(document));
+    let invoice = &document.invoice;
+    let wording = Wording::of(document);
     if invoice.currency.exponent() > 2 {
         return Err(Obstacle::Decimals);
     }
@@ -79,9 +80,12 @@ fn vat_country(buyer: &Buyer) -> Option<&str> {
 }
 
 fn breakdowns(wording: Wording<'_>) -> Result<Vec<Breakdown>, Obstacle> {
-    let (invoice, mut all) = (wording.invoice, Vec::<Breakdown>::new());
+    let invoice = wording.invoice;
+    let mut all = Vec::<Breakdown>::new();
     for group in &invoice.groups {
-        let (category, rate, reason) = (Category::of(invoice, group), rate(group), reason(wording, group));
+        let category = Category::of(invoice, group);
+        let rate = rate(group);
+        let reason = reason(wording, group);
         match all.iter_mut().find(|known| (known.category, known.rate) == (category, rate)) {
             Some(known) => {
                 known.net += group.net;
@@ -95,7 +99,8 @@ fn breakdowns(wording: Wording<'_>) -> Result<Vec<Breakdown>, Obstacle> {
         }
     }
     // BR-S-09 and BR-CO-17 tolerate less than one major unit, and take a rate below 0.5% for none.
-    let (hundredths, whole) = (10_i128.pow(2 - invoice.currency.exponent()), Percent::ALL.millionths());
+    let hundredths = 10_i128.pow(2 - invoice.currency.exponent());
+    let whole = Percent::ALL.millionths();
     let is_tolerated = |part: &Breakdown| {
         let [net, tax] = [part.net, part.tax].map(|amount| i128::from(amount).abs() * hundredths);
         match part.rate {
@@ -243,7 +248,8 @@ impl Cii<'_> {
         let national =
             local().find(|known| known.area.region().is_empty()).map(|known| known.number.as_str());
         let other = local().map(|known| known.number.as_str()).rfind(|number| !is_vat_id(number));
-        let (any_id, tax_number) = (national.or(vat_id.as_deref()), other.or(tax_number.as_deref()));
+        let any_id = national.or(vat_id.as_deref());
+        let tax_number = other.or(tax_number.as_deref());
         let vat_id = self.vat_id(any_id);
         let contact = [
             ram("TelephoneUniversalCommunication", [optional("CompleteNumber", phone.as_deref())]),
@@ -304,8 +310,9 @@ impl Cii<'_> {
 
     fn settlement(&self) -> String {
         let Self { invoice, wording, .. } = self;
-        let (total, open, currency) =
-            (invoice.total().amount, invoice.open_amount(), invoice.currency.as_str());
+        let total = invoice.total().amount;
+        let open = invoice.open_amount();
+        let currency = invoice.currency.as_str();
         // A payment on account makes tax chargeable (BT-7). Only one breakdown may have that date (CII-SR-461).
         let first_taxed = self.breakdowns.iter().position(|part| part.tax != 0);
         let taxes = self.breakdowns.iter().enumerate().map(|(at, part)| {

@@ -76,7 +76,9 @@ pub fn place(page: &mut Vec<Mark>, mut y: f32, strips: &[Strip]) -> f32 {
 }
 
 pub fn paginate(strips: &[Strip], table_head: &[Strip], top: f32, bottom: f32) -> Vec<Vec<Mark>> {
-    let (mut pages, mut page, mut y) = (Vec::new(), Vec::new(), top);
+    let mut pages = Vec::new();
+    let mut page = Vec::new();
+    let mut y = top;
     for block in strips.split_inclusive(|strip| !strip.keeps) {
         let fits_a_page = height(block) <= bottom - top - height(table_head);
         for part in block.chunks(if fits_a_page { block.len() } else { 1 }) {

@@ -157,7 +157,8 @@ impl Fonts {
         let mut lines = Vec::new();
         let space = self.width(" ", style);
         for paragraph in text.lines() {
-            let (mut line, mut used) = (String::with_capacity(paragraph.len()), 0.0);
+            let mut line = String::with_capacity(paragraph.len());
+            let mut used = 0.0;
             for word in paragraph.split([' ', '\t']).filter(|word| !word.is_empty()) {
                 let mut add = |piece: &str, needed: f32, starts_word: bool| {
                     let is_spaced = starts_word && !line.is_empty();
@@ -207,7 +208,8 @@ impl Fonts {
     /// Returns the smallest parts between which a line may break, as they are shown.
     fn letters(&self, text: &str, style: Style) -> Vec<String> {
         // Composing turns a letter and its combining marks into the character that the font has.
-        let (composed, mut letters) = (String::from_iter(text.nfc()), Vec::new());
+        let composed = String::from_iter(text.nfc());
+        let mut letters = Vec::new();
         for grapheme in composed.graphemes(true) {
             match self.shaper.as_ref().and_then(|shaper| shaper.font_for(grapheme, style.is_bold)) {
                 Some(_) => letters.push(grapheme.to_owned()),

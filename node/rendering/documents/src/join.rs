@@ -144,7 +144,8 @@ fn pages(source: &Document) -> Option<Vec<Object>> {
 
 /// Returns a page's annotations as stamps, which look the same and do nothing (12.5.5). A label can be a filled-in form.
 fn appearances(source: &Document, page: &Dictionary) -> Option<Vec<Object>> {
-    let (mut stamps, mut room_bytes) = (Vec::new(), MAX_PARSED_BYTES / MAX_PAGES);
+    let mut stamps = Vec::new();
+    let mut room_bytes = MAX_PARSED_BYTES / MAX_PAGES;
     if !page.has(b"Annots") {
         return Some(stamps);
     }
@@ -169,7 +170,8 @@ fn appearances(source: &Document, page: &Dictionary) -> Option<Vec<Object>> {
 
 /// Appends everything that `objects` refer to. References are renumbered by position, starting at `first`.
 fn gather(source: &mut Document, mut objects: Vec<Object>, first: u32) -> Option<Vec<Object>> {
-    let (mut numbers, mut next) = (BTreeMap::new(), 0);
+    let mut numbers = BTreeMap::new();
+    let mut next = 0;
     while let Some(place) = objects.get_mut(next) {
         let mut object = std::mem::replace(place, Object::Null);
         let mut parts = vec![&mut object];

@@ -29,8 +29,8 @@ pub fn write(record: &Record, fonts: &Fonts, layout: &Layout, xml: Option<String
     let mut document =
         Document::new_with(SerializeSettings { configuration, enable_tagging: false, ..Default::default() });
 
-    let (wording, issued) =
-        (Wording::of(record), date_time(invoice.issued_at).ok_or_else(|| failed("its time is invalid"))?);
+    let wording = Wording::of(record);
+    let issued = date_time(invoice.issued_at).ok_or_else(|| failed("its time is invalid"))?;
     // No version: an upgrade alone must not change the bytes.
     let metadata = Metadata::new()
         .title(allowed_in_xml(&wording.title()))
@@ -84,7 +84,8 @@ fn draw(surface: &mut Surface<'_>, fonts: &Fonts, embedded: [&Font; 2], mark: &M
         Mark::Text { x, y, run } => {
             surface.set_fill(fill(run.style.color));
             if let Some(segments) = fonts.shaped(&run.text, run.style) {
-                let (mut start, size) = (Point::from_xy(*x, *y), run.style.size);
+                let mut start = Point::from_xy(*x, *y);
+                let size = run.style.size;
                 for segment in segments {
                     surface.draw_glyphs(
                         start,
@@ -104,7 +105,8 @@ fn draw(surface: &mut Surface<'_>, fonts: &Fonts, embedded: [&Font; 2], mark: &M
                 KrillaGlyph::new(id, glyph.advance, 0.0, 0.0, 0.0, at..at + c.len_utf8(), None)
             });
             let font = embedded[usize::from(run.style.is_bold)].clone();
-            let (start, glyphs) = (Point::from_xy(*x, *y), Vec::from_iter(glyphs));
+            let start = Point::from_xy(*x, *y);
+            let glyphs = Vec::from_iter(glyphs);
             surface.draw_glyphs(start, &glyphs, font, &run.text, run.style.size, false);
         }
         Mark::Area { x, y, width, height, color } => {
@@ -123,7 +125,8 @@ fn draw(surface: &mut Surface<'_>, fonts: &Fonts, embedded: [&Font; 2], mark: &M
 /// Returns whether a PDF can be written with these characters of a font.
 pub fn can_embed(typeface: &Typeface, text: &str) -> bool {
     let Some(segment) = typeface.shape(text, false, false) else { return false };
-    let (mut document, start) = (Document::new(), Point::from_xy(0.0, 0.0));
+    let mut document = Document::new();
+    let start = Point::from_xy(0.0, 0.0);
     document.start_page().surface().draw_glyphs(
         start,
         &segment.glyphs,

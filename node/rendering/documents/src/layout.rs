@@ -102,7 +102,8 @@ impl Sheet<'_> {
     }
 
     fn letterhead(&self) -> Vec<Strip> {
-        let (seller, width) = (&self.invoice.seller, self.right - ASIDE);
+        let seller = &self.invoice.seller;
+        let width = self.right - ASIDE;
         let mut lines = self.wording.address(&seller.address);
         lines.retain(|line| *line != seller.trading_name);
         lines.push(
@@ -120,7 +121,8 @@ impl Sheet<'_> {
     }
 
     fn parties(&self) -> Vec<Strip> {
-        let (mut labels, mut values) = (Vec::new(), Vec::new());
+        let mut labels = Vec::new();
+        let mut values = Vec::new();
         let value_x = ASIDE + 33.0 * MM;
         for (label, value) in self.details() {
             labels.resize(values.len(), self.fonts.fit("", LABEL, 0.0));
@@ -184,7 +186,8 @@ impl Sheet<'_> {
     }
 
     fn tax_ids(&self) -> Vec<(String, String)> {
-        let (seller, wording) = (&self.invoice.seller, self.wording);
+        let seller = &self.invoice.seller;
+        let wording = self.wording;
         let row = |name: &str, id: &str, is_sellers| {
             wording
                 .national_id(id, is_sellers)
@@ -207,7 +210,8 @@ impl Sheet<'_> {
     /// The one sentence that the reader needs, and what follows from it.
     fn summary(&self) -> Vec<Strip> {
         let Self { invoice, wording, .. } = self;
-        let (total, open) = (wording.money(invoice.total().amount), wording.money(invoice.open_amount()));
+        let total = wording.money(invoice.total().amount);
+        let open = wording.money(invoice.open_amount());
         let headline = match (invoice.kind, invoice.due_on.map(|day| wording.date(day))) {
             _ if invoice.is_internal() => total,
             (Kind::CreditNote, _) => wording.say("headline_credited", &[("amount", &total)]),

@@ -60,7 +60,8 @@ impl Document {
 
 /// Returns the document as PDF/A-3, with [`xml`] embedded if there is one. Blocks while it computes.
 pub fn pdf(document: &Document, read: &ReadPiece) -> Result<Vec<u8>, Error> {
-    let (fonts, xml) = (font::Fonts::load()?, cii::write(document));
+    let fonts = font::Fonts::load()?;
+    let xml = cii::write(document);
     let layout = layout::lay_out(document, &fonts, xml.as_ref().err().copied());
     if let Some(rendered) = with_fallbacks(document, &layout.missing, read)? {
         return Ok(rendered.pdf);

@@ -60,7 +60,8 @@ impl Typeface {
     }
 
     pub fn shape<'a>(&'a self, text: &'a str, is_bold: bool, is_rtl: bool) -> Option<Segment<'a>> {
-        let (font, style) = (FontRef::from_index(&self.file, 0).ok()?, usize::from(is_bold));
+        let font = FontRef::from_index(&self.file, 0).ok()?;
+        let style = usize::from(is_bold);
         let shaper = self.data.shaper(&font).instance(Some(&self.instances[style])).build();
         let mut buffer = UnicodeBuffer::new();
         buffer.push_str(text);
@@ -107,7 +108,9 @@ impl Shaper {
         let (levels, runs) = ParagraphBidiInfo::new(line, None).visual_runs(0..line.len());
         let mut segments = Vec::new();
         for run in runs {
-            let (is_rtl, mut rest, first) = (levels[run.start].is_rtl(), &line[run], segments.len());
+            let is_rtl = levels[run.start].is_rtl();
+            let mut rest = &line[run];
+            let first = segments.len();
             let built_in = &self.built_in[usize::from(is_bold)];
             let chosen =
                 rest.graphemes(true).map(|it| (self.font_for(it, is_bold).unwrap_or(built_in), it.len()));

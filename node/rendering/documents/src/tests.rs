@@ -28,7 +28,10 @@ fn address(name: &str, line1: &str, code: &str, city: &str, country: &str) -> Ad
 }
 
 fn item(title: &str, quantity: u32, [price, discount, net, tax]: [i64; 4], group: u16) -> Line {
-    let (kind, title, options, unit_price) = (LineKind::Item, title.into(), String::new(), Some(price));
+    let kind = LineKind::Item;
+    let title = title.into();
+    let options = String::new();
+    let unit_price = Some(price);
     Line { kind, sku: None, title, options, quantity, unit_price, discount, net, tax, group }
 }
 
@@ -162,11 +165,14 @@ fn national(country: &str, vat_id: &str, company: serde_json::Value) -> Invoice 
         ..invoice()
     };
     let seller = &mut invoice.seller;
-    (seller.address.name, seller.address.country) = ("Tern & Field".into(), country.into());
-    (seller.vat_id, seller.footer) = (Some(vat_id.into()), None);
+    seller.address.name = "Tern & Field".into();
+    seller.address.country = country.into();
+    seller.vat_id = Some(vat_id.into());
+    seller.footer = None;
     seller.company = serde_json::from_value(company).unwrap();
     let buyer = buyer(&mut invoice);
-    (buyer.company, buyer.vat_id) = (Some("Café Łoś".into()), Some("FR44732829320".into()));
+    buyer.company = Some("Café Łoś".into());
+    buyer.vat_id = Some("FR44732829320".into());
     buyer.address.iter_mut().for_each(|address| address.country = country.into());
     invoice.add_national(true, || Ok::<_, ()>(Note::Goods)).unwrap();
     invoice
@@ -186,7 +192,9 @@ fn examples() -> Vec<(&'static str, Invoice)> {
         ..invoice()
     };
     let due = with(invoice(), &|invoice| {
-        (invoice.language, invoice.is_test, invoice.supplied_on) = ("de-AT".into(), true, None);
+        invoice.language = "de-AT".into();
+        invoice.is_test = true;
+        invoice.supplied_on = None;
         invoice.settled = vec![(Provider::GiftCard, 1000)];
         invoice.due_on = Some(Date { day: 23, ..DAY });
         invoice.payment_instructions = Some("Tern & Field GmbH\nIBAN DE02 1203 0000 0000 2020 51".into());
@@ -194,7 +202,8 @@ fn examples() -> Vec<(&'static str, Invoice)> {
             Some(address("Max Kern", "Elbchaussee 3", "22765", "Hamburg", "DE"));
     });
     let credit = with(invoice(), &|invoice| {
-        (invoice.kind, invoice.number) = (Kind::CreditNote, "CN-2026-000007".into());
+        invoice.kind = Kind::CreditNote;
+        invoice.number = "CN-2026-000007".into();
         let id = ids::InvoiceId::least_at(ISSUED);
         invoice.corrects = ["INV-2026-000123", "INV-2026-000131"]
             .map(|number| Reference { id, number: number.into(), date: DAY })
@@ -228,15 +237,18 @@ fn examples() -> Vec<(&'static str, Invoice)> {
         &[("GST", "5", 500), ("QST", "9.975", 998)],
     );
     let quebec = with(quebec, &|invoice| {
-        (invoice.prices_include_tax, invoice.seller.vat_id) = (false, Some("123456789RT0001".into()));
+        invoice.prices_include_tax = false;
+        invoice.seller.vat_id = Some("123456789RT0001".into());
         invoice.seller.address = address("Tern Inc.", "1 Rue Peel", "H3C 0L9", "Montréal", "CA");
     });
     let pickup = with(untaxed(&[Some(TaxReason::IntraCommunitySupply)]), &|invoice| {
-        (invoice.destination, invoice.supplied_on) = (None, None);
+        invoice.destination = None;
+        invoice.supplied_on = None;
         buyer(invoice).address = None;
     });
     let small_business = with(untaxed(&[None]), &|invoice| {
-        (invoice.seller.vat_id, invoice.seller.tax_number) = (None, Some("37/123/45678".into()));
+        invoice.seller.vat_id = None;
+        invoice.seller.tax_number = Some("37/123/45678".into());
         invoice.seller.exemption_note = Some("Small business under § 19 UStG.".into());
     });
     let mixed = [
@@ -559,7 +571,8 @@ fn pages_say_what_the_directive_demands_in_the_language_of_the_record() {
 #[test]
 fn only_new_documents_follow_the_seller_s_tax_system() {
     let mut sold = Invoice { language: "en".into(), ..example("quebec") };
-    (sold.seller.address.country, sold.seller.vat_id) = ("AU".into(), Some("51824753556".into()));
+    sold.seller.address.country = "AU".into();
+    sold.seller.vat_id = Some("51824753556".into());
     assert_has(&pages(&sold)[0], &["Invoice|", "Our VAT ID", "51824753556"]);
     sold.rendering = Rendering::Third;
     sold.groups[0].taxes[0].name = "Tax".into();
@@ -572,10 +585,12 @@ fn only_new_documents_follow_the_seller_s_tax_system() {
     assert_has(&pages(&refunded)[0], &["Refund: "]);
 
     let mut swiss = sold.clone();
-    (swiss.seller.address.country, swiss.seller.vat_id) = ("CH".into(), Some("CHE123456788".into()));
+    swiss.seller.address.country = "CH".into();
+    swiss.seller.vat_id = Some("CHE123456788".into());
     assert_has(&pages(&swiss)[0], &["CHE-123.456.788 MWST"]);
     for mut unregistered in [sold, swiss] {
-        (unregistered.groups[0].reason, unregistered.groups[0].taxes) = (None, Vec::new());
+        unregistered.groups[0].reason = None;
+        unregistered.groups[0].taxes = Vec::new();
         let page = pages(&unregistered).remove(0);
         assert!(!page.contains("Tax invoice") && !page.contains("MWST"), "{page}");
     }

@@ -222,7 +222,8 @@ impl<'a> Wording<'a> {
 
     /// The currency's code takes the place of a symbol that the font lacks, such as that of the baht.
     fn amount(self, money: Money) -> String {
-        let (text, symbol) = (self.texts.money(money), self.texts.symbol(&money.currency));
+        let text = self.texts.money(money);
+        let symbol = self.texts.symbol(&money.currency);
         if font::has(symbol) { text } else { text.replace(symbol, money.currency.as_str()) }
     }
 

@@ -43,7 +43,8 @@ pub fn write(document: &Document, fonts: &Fonts, layout: &Layout, xml: Option<&s
     let [root, tree, profile, metadata, info] = [(); 5].map(|()| next.bump());
     let pages = Vec::from_iter(layout.pages.iter().map(|_| next.bump()));
     for (id, marks) in pages.iter().zip(&layout.pages) {
-        let (contents, drawn) = (next.bump(), content::draw(fonts, &subsets, layout.size.1, marks)?);
+        let contents = next.bump();
+        let drawn = content::draw(fonts, &subsets, layout.size.1, marks)?;
         pdf.stream(contents, &deflate(&drawn, Compression::fast())?).filter(Filter::FlateDecode);
         let mut page = pdf.page(*id);
         page.parent(tree).media_box(Rect::new(0.0, 0.0, layout.size.0, layout.size.1)).contents(contents);
@@ -52,9 +53,11 @@ pub fn write(document: &Document, fonts: &Fonts, layout: &Layout, xml: Option<&s
     pdf.pages(tree).count(pages.len() as i32).kids(pages);
     pdf.icc_profile(profile, SRGB).n(3);
 
-    let (wording, author, time) =
-        (Wording::of(document), &invoice.seller.trading_name, invoice.issued_at.to_string());
-    let (title, issued) = (wording.title(), date(&time)?);
+    let wording = Wording::of(document);
+    let author = &invoice.seller.trading_name;
+    let time = invoice.issued_at.to_string();
+    let title = wording.title();
+    let issued = date(&time)?;
     pdf.metadata(metadata, xmp::packet(&title, author, time.get(..19)?, xml.is_some())?.as_bytes());
     pdf.document_info(info)
         .title(TextStr(&allowed_in_xml(&title)))
@@ -87,7 +90,8 @@ pub fn write(document: &Document, fonts: &Fonts, layout: &Layout, xml: Option<&s
 }
 
 fn prepare(fonts: &Fonts) -> Option<([Subset; 2], Ref)> {
-    let (characters, mut next) = ((' '..='~').chain(USUAL.chars()).collect(), Ref::new(1));
+    let characters = (' '..='~').chain(USUAL.chars()).collect();
+    let mut next = Ref::new(1);
     let mut subset = |is_bold| Subset::new(fonts, is_bold, &characters, &mut next);
     Some(([subset(false)?, subset(true)?], next))
 }
@@ -114,7 +118,8 @@ fn own_subsets(fonts: &Fonts, usual: &[Subset], layout: &Layout, next: &mut Ref)
 
 /// Embeds the XML, and returns its file specification.
 fn attach(pdf: &mut Pdf, xml: &str, issued: Date, next: &mut Ref) -> Option<Ref> {
-    let (stream, specification) = (next.bump(), next.bump());
+    let stream = next.bump();
+    let specification = next.bump();
     let deflated = deflate(xml.as_bytes(), Compression::fast())?;
     let mut file = pdf.embedded_file(stream, &deflated);
     file.subtype(Name(b"text/xml")).filter(Filter::FlateDecode);

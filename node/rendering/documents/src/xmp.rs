@@ -16,7 +16,8 @@ const ENTRY: usize = 20;
 
 /// Returns the metadata of a PDF/A-3b file. `time` is in UTC, without a zone.
 pub fn packet(title: &str, author: &str, time: &str, has_xml: bool) -> Option<String> {
-    let (title, author) = (escaped(title), escaped(author));
+    let title = escaped(title);
+    let author = escaped(author);
     let schemas = "<rdf:Description rdf:about=\"\" xmlns:pdfaExtension=\"http://www.aiim.org/pdfa/ns/extension/\" \
          xmlns:pdfaSchema=\"http://www.aiim.org/pdfa/ns/schema#\" xmlns:pdfaProperty=\"http://www.aiim.org/pdfa/ns/property#\">\
          <pdfaExtension:schemas><rdf:Bag></rdf:Bag></pdfaExtension:schemas></rdf:Description></rdf:RDF>";
@@ -56,7 +57,8 @@ pub fn declare_factur_x(pdf: &[u8]) -> Option<Vec<u8>> {
         let (offset, rest) = leading_number(std::str::from_utf8(entry).ok()?)?;
         moved += &format!("{:010}{rest}", if offset > start { offset + growth } else { offset });
     }
-    let (length, table) = (xmp.len(), table + growth);
+    let length = xmp.len();
+    let table = table + growth;
     let tail = format!(
         "{length}{before}{xmp}{objects}\nxref\n{range}\n{moved}trailer{trailer}startxref\n{table}{end}"
     );

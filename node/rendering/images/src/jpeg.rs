@@ -72,7 +72,9 @@ fn scan_length(file: &[u8]) -> usize {
 /// Reads the header; `None` if the file has none.
 pub fn header(file: &[u8]) -> Option<Header> {
     let mut rest = file.strip_prefix(&SOI)?;
-    let (mut frame, mut has_profile, mut scans) = (None, false, 0);
+    let mut frame = None;
+    let mut has_profile = false;
+    let mut scans = 0;
     while let Some((segment, after)) = first(rest) {
         match segment.marker {
             EOI => break,
@@ -89,8 +91,8 @@ pub fn header(file: &[u8]) -> Option<Header> {
         return None;
     }
     let (marker, [_, height_high, height_low, width_high, width_low, channels]) = frame?;
-    let (width, height) =
-        (u16::from_be_bytes([width_high, width_low]), u16::from_be_bytes([height_high, height_low]));
+    let width = u16::from_be_bytes([width_high, width_low]);
+    let height = u16::from_be_bytes([height_high, height_low]);
     // The decoder holds all coefficients of an image with several scans, two bytes each.
     let has_coefficients = marker == SOF2 || scans > 1;
     let pixel_bytes = u64::from(channels) * if has_coefficients { 3 } else { 1 };

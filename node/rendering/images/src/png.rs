@@ -35,8 +35,12 @@ pub fn header(file: &[u8]) -> Option<Header> {
     let (header, mut rest) =
         first(file.strip_prefix(SIGNATURE)?).filter(|(first, _)| &first.kind == b"IHDR")?;
     let number = |at: usize| Some(u32::from_be_bytes(*header.data.get(at..)?.first_chunk()?));
-    let (width, height, depth) = (number(0)?, number(4)?, *header.data.get(8)?);
-    let (mut can_scale, mut own_gamma, mut has_space) = (true, false, false);
+    let width = number(0)?;
+    let height = number(4)?;
+    let depth = *header.data.get(8)?;
+    let mut can_scale = true;
+    let mut own_gamma = false;
+    let mut has_space = false;
     while let Some((chunk, after)) = first(rest).filter(|(chunk, _)| &chunk.kind != b"IDAT") {
         match &chunk.kind {
             // An animation, and colours beyond sRGB: the encoder could write neither.
@@ -90,6 +94,7 @@ fn turned(exif: &[u8]) -> Option<Vec<u8>> {
 /// Returns a whole chunk.
 pub(super) fn chunk(kind: &[u8; 4], data: &[u8]) -> Vec<u8> {
     let body = [&kind[..], data].concat();
-    let (length, checksum) = ((data.len() as u32).to_be_bytes(), crc32fast::hash(&body).to_be_bytes());
+    let length = (data.len() as u32).to_be_bytes();
+    let checksum = crc32fast::hash(&body).to_be_bytes();
     [&length[..], &body, &checksum].concat()
 }

@@ -140,8 +140,10 @@ impl Source {
         if decoder.total_bytes() > max_bytes {
             return Err(Unscaled::Memory);
         }
-        let (orientation, profile) = (decoder.orientation()?, decoder.icc_profile()?);
-        let (size, is_grey) = (turned(decoder.dimensions(), orientation), !decoder.color_type().has_color());
+        let orientation = decoder.orientation()?;
+        let profile = decoder.icc_profile()?;
+        let size = turned(decoder.dimensions(), orientation);
+        let is_grey = !decoder.color_type().has_color();
         Ok((
             Source { format, size, orientation, profile, is_grey, is_large: whole_bytes > MAX_WHOLE_BYTES },
             decoder,
@@ -192,9 +194,11 @@ impl Source {
         let has_alpha = image.color().has_alpha();
         let image =
             if self.is_grey && has_alpha { DynamicImage::from(image.into_luma_alpha8()) } else { image };
-        let (mut bytes, profile) = (Vec::new(), self.profile.clone());
+        let mut bytes = Vec::new();
+        let profile = self.profile.clone();
         if self.format == ImageType::Png || has_alpha {
-            let (compression, filter) = (CompressionType::Default, FilterType::Adaptive);
+            let compression = CompressionType::Default;
+            let filter = FilterType::Adaptive;
             write(&image, PngEncoder::new_with_quality(&mut bytes, compression, filter), profile)?;
         } else {
             write(&image, JpegEncoder::new_with_quality(&mut bytes, quality), profile)?;
@@ -206,7 +210,8 @@ impl Source {
     fn write_webp(&self, image: DynamicImage) -> Result<Vec<u8>, Unscaled> {
         let defaults = WebPConfig::new().map_err(|()| Unscaled::Webp)?;
         let config = WebPConfig { quality: WEBP_QUALITY, method: WEBP_METHOD, ..defaults };
-        let (width, height) = (image.width(), image.height());
+        let width = image.width();
+        let height = image.height();
         let encoded = if image.color().has_alpha() {
             Encoder::from_rgba(image.into_rgba8().as_raw(), width, height).encode_advanced(&config)
         } else {

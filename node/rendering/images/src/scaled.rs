@@ -180,7 +180,8 @@ impl ScaledImages {
 
     /// Scales an image for browsers before one requests it.
     pub(super) async fn prepare(&self, hash: BlobHash, width: u32, uploaded: Bytes) {
-        let (key, shared) = ((hash, width, Encoding::Webp), self.0.clone());
+        let key = (hash, width, Encoding::Webp);
+        let shared = self.0.clone();
         let turn = self.lane(hash).lock_owned().await;
         let made = spawn_blocking(move || {
             let _turn = turn;

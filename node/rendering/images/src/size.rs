@@ -48,7 +48,8 @@ fn avif(file: &[u8]) -> Option<(u32, u32)> {
     let primary = big(primary, 4, if *primary.first()? == 0 { 2 } else { 4 })?;
     let properties = find(meta, b"iprp")?;
     let all = find(properties, b"ipco")?;
-    let (mut size, mut is_turned) = (None, false);
+    let mut size = None;
+    let mut is_turned = false;
     for number in associated(find(properties, b"ipma")?, primary)? {
         match number.checked_sub(1).and_then(|index| boxes(all).nth(index as usize)) {
             Some((b"ispe", data)) => size = big(data, 4, 4).zip(big(data, 8, 4)),
@@ -137,8 +138,8 @@ mod tests {
         let extent = |width: u8| boxed(b"ispe", &[&[0, 0, 0, 0, 0, 0, 0, width, 0, 0, 0, 2]]);
         let all = boxed(b"ipco", &[&extent(9), &extent(200), &boxed(b"irot", &[&[1]])]);
         let associations = boxed(b"ipma", &[&[0, 0, 0, 0, 0, 0, 0, 2], &[0, 1, 1, 1], &[0, 2, 2, 2, 0x83]]);
-        let (primary, properties) =
-            (boxed(b"pitm", &[&[0, 0, 0, 0, 0, 2]]), boxed(b"iprp", &[&all, &associations]));
+        let primary = boxed(b"pitm", &[&[0, 0, 0, 0, 0, 2]]);
+        let properties = boxed(b"iprp", &[&all, &associations]);
         check(
             &[boxed(b"ftyp", &[b"avif\0\0\0\0"]), boxed(b"meta", &[&[0; 4], &primary, &properties])].concat(),
             (2, 200),

@@ -20,7 +20,8 @@ type Chunk<'a> = (&'a [u8; 4], &'a [u8]);
 pub(super) fn chunks(file: &[u8]) -> impl Iterator<Item = Chunk<'_>> {
     let mut rest = file.get(12..).unwrap_or_default();
     std::iter::from_fn(move || {
-        let (kind, length) = (rest.first_chunk::<4>()?, little(rest, 4, 4)? as usize);
+        let kind = rest.first_chunk::<4>()?;
+        let length = little(rest, 4, 4)? as usize;
         let (data, after) = rest.get(8..)?.split_at_checked(length)?;
         rest = after.get(length % 2..).unwrap_or_default();
         Some((kind, data))

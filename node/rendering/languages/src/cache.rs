@@ -39,7 +39,8 @@ pub(crate) fn find(key: &Key) -> Option<Arc<Texts>> {
 }
 
 pub(crate) fn keep(key: Key, texts: Texts) -> Arc<Texts> {
-    let (texts, mut kept) = (Arc::new(texts), TEXTS.lock().unwrap_or_else(PoisonError::into_inner));
+    let texts = Arc::new(texts);
+    let mut kept = TEXTS.lock().unwrap_or_else(PoisonError::into_inner);
     kept.retain(|(known, _)| *known != key);
     if kept.len() == KEPT {
         kept.remove(0);

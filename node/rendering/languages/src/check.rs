@@ -62,10 +62,11 @@ pub fn text(key: &str, text: &str) -> Result<(), Detail> {
     if text.split('{').skip(1).any(|rest| !rest.contains('}')) {
         return Err(detail!("a value lacks its closing brace").into());
     }
-    let (used, (required, optional)) = (values(text), allowed_values(key, original));
+    let used = values(text);
+    let (required, optional) = allowed_values(key, original);
     if let Some(unknown) = used.iter().find(|name| !required.contains(*name) && !optional.contains(name)) {
-        let (value, known) =
-            (braced(unknown), Vec::from_iter(required.iter().chain(optional).map(|name| braced(name))));
+        let value = braced(unknown);
+        let known = Vec::from_iter(required.iter().chain(optional).map(|name| braced(name)));
         return Err(match known.is_empty() {
             true => detail!("this text has no values: remove {value}", value),
             false => {

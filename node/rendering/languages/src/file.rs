@@ -33,7 +33,8 @@ pub(crate) fn parse(source: &str) -> Result<BTreeMap<String, String>, Detail> {
         }
         detail!("line {line}: {message}", line, message = error.message())
     })?;
-    let (mut texts, mut open) = (BTreeMap::new(), Vec::from_iter(table));
+    let mut texts = BTreeMap::new();
+    let mut open = Vec::from_iter(table);
     while let Some((key, value)) = open.pop() {
         match value {
             toml::Value::Table(table) => {

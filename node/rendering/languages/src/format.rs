@@ -22,8 +22,8 @@ impl Texts {
         let decimals = money.currency.exponent() as usize;
         let digits = format!("{:01$}", money.amount.unsigned_abs(), decimals + 1);
         let size = |name| self.get("format", name).parse::<usize>().unwrap_or(1).max(1);
-        let (is_grouped, group_size) =
-            (digits.len() - decimals >= 3 + size("minimum_grouping"), size("group_size"));
+        let is_grouped = digits.len() - decimals >= 3 + size("minimum_grouping");
+        let group_size = size("group_size");
         let pattern = self.get("format", if money.amount < 0 { "negative_amount" } else { "amount" });
         let symbol = self.symbol(&money.currency);
         // A space keeps a letter apart from a digit (UTS 35, part 3, "currencySpacing").
@@ -83,7 +83,8 @@ impl Texts {
     pub fn time(&self, time: &str) -> String {
         let [hh, minute] = [11..13, 14..16].map(|range| time.get(range).unwrap_or_default());
         let hour = hh.parse::<usize>().unwrap_or_default();
-        let (h, hour12) = (hour.to_string(), ((hour + 11) % 12 + 1).to_string());
+        let h = hour.to_string();
+        let hour12 = ((hour + 11) % 12 + 1).to_string();
         let period = self.item("periods", hour / 12).unwrap_or_default();
         let values = [("hh", hh), ("h", &h), ("hour12", &hour12), ("minute", minute), ("period", period)];
         self.say("format", "time", &values)

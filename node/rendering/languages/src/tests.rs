@@ -35,7 +35,8 @@ fn every_built_in_language_is_complete_and_passes_the_checks_of_an_upload() {
 fn amounts_dates_plurals_and_the_order_of_countries_are_those_of_intl() {
     let recorded: BTreeMap<Language, Value> = serde_json::from_str(include_str!("../intl.json")).unwrap();
     for (language, _) in built_in::languages() {
-        let (texts, intl) = (Texts::built_in(language), &recorded[&language]);
+        let texts = Texts::built_in(language);
+        let intl = &recorded[&language];
         let rows = |name: &str| intl[name].as_array().filter(|rows| !rows.is_empty()).unwrap();
         for row in rows("amounts") {
             let money = Money::new(row[1].as_i64().unwrap(), row[0].as_str().unwrap().parse().unwrap());

@@ -124,7 +124,8 @@ impl Texts {
     }
 
     fn join(language: Language, mut own: Vec<OwnTexts>) -> Texts {
-        let (sections, countries) = (BTreeMap::new(), OnceLock::new());
+        let sections = BTreeMap::new();
+        let countries = OnceLock::new();
         let mut texts = Texts { language: Language::ENGLISH, serial: cache::serial(), sections, countries };
         for step in Texts::steps(language) {
             let at = own.iter().position(|own| own.language == step.tag());

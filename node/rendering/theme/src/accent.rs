@@ -38,7 +38,8 @@ impl Accent {
 
     /// Returns the rules that follow the style sheet, for pages with these backgrounds. `in_dark` takes this colour's place there.
     pub(crate) fn rules(self, light: &[Self], in_dark: Self, dark: &[Self]) -> String {
-        let (text, dark) = (self.readable_on(light, 4.5), in_dark.brightened().readable_on(dark, 8.0));
+        let text = self.readable_on(light, 4.5);
+        let dark = in_dark.brightened().readable_on(dark, 8.0);
         let [label, dark_label] = [self, dark].map(Self::label);
         // The first rule is for `without-light-dark.css`, which overrides it in the dark.
         format!(
@@ -56,7 +57,8 @@ impl Accent {
 
     /// Returns near white for near black, which would otherwise turn grey in the dark.
     pub(crate) fn inverted_if_black(self) -> Self {
-        let (least, most) = (self.0.into_iter().min().unwrap_or(0), self.0.into_iter().max().unwrap_or(0));
+        let least = self.0.into_iter().min().unwrap_or(0);
+        let most = self.0.into_iter().max().unwrap_or(0);
         if most < 80 && most - least < 16 { Self([0xff - least; 3]) } else { self }
     }
 
@@ -74,7 +76,8 @@ impl Accent {
     }
 
     pub(crate) fn contrast(self, other: Self) -> f64 {
-        let (one, other) = (self.luminance() + 0.05, other.luminance() + 0.05);
+        let one = self.luminance() + 0.05;
+        let other = other.luminance() + 0.05;
         one.max(other) / one.min(other)
     }
 

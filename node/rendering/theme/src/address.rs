@@ -103,7 +103,8 @@ pub fn lines(address: &Address, texts: &Texts) -> Vec<String> {
 /// As [`lines`], with exactly this postal code.
 pub fn lines_with_code(address: &Address, code: Option<&str>, texts: &Texts) -> Vec<String> {
     let format = AddressFormat::of(&address.country);
-    let (city, region) = (Some(address.city.as_str()), address.region.as_deref());
+    let city = Some(address.city.as_str());
+    let region = address.region.as_deref();
     let is_code_first = format.fields.starts_with('Z');
     let place = if is_code_first { [code, city, region] } else { [city, region, code] };
     let place = place.into_iter().flatten().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");

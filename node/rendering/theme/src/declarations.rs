@@ -88,7 +88,8 @@ pub(crate) fn read(mut files: Vec<File>) -> Result<Declarations, ThemeError> {
                         return Err(file.error(&max, format!("`max` must be 1 to {MAX_BLOCKS}")));
                     }
                     let blocks = section.blocks.get_or_insert_default();
-                    (blocks.label, blocks.max) = (label, max.into_inner());
+                    blocks.label = label;
+                    blocks.max = max.into_inner();
                     file.add_settings(&mut blocks.settings, &settings, false)?;
                 }
             }

@@ -91,7 +91,8 @@ mod tests {
     #[test]
     fn a_time_moves_to_the_zone_and_a_day_stays() {
         let [english, german] = Language::CONSOLE.map(Texts::built_in);
-        let (time, zone) = ("2026-02-01T01:30:00.000Z", Some("America/Sao_Paulo"));
+        let time = "2026-02-01T01:30:00.000Z";
+        let zone = Some("America/Sao_Paulo");
         assert_eq!(local_date(time, zone, &german), "31.01.2026");
         assert_eq!(local_date("2026-02-01", zone, &german), "01.02.2026");
         assert_eq!(deadline(time.parse().unwrap(), zone, &english), "31 January 2026, 22:30 UTC-03");

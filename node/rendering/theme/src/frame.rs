@@ -137,7 +137,8 @@ impl Image {
     /// When the state cannot be read.
     pub fn read(read: &dyn ReadBytes, url: &str, alt: &str) -> Result<Image, Fault> {
         let size = image_size(read, url)?;
-        let (width, height) = (size.map(|size| size.width), size.map(|size| size.height));
+        let width = size.map(|size| size.width);
+        let height = size.map(|size| size.height);
         Ok(Image { url: url.to_owned(), srcset: image_srcset(url), alt: alt.to_owned(), width, height })
     }
 }
@@ -278,7 +279,8 @@ impl Frame {
     pub fn hiding(mut self, hidden: Hidden, storefront: &StorefrontSettings) -> Frame {
         if hidden == Hidden::Products {
             let menus = storefront.menus.clone().without_catalogue();
-            (self.menu, self.footer) = (self.links(&menus.main), self.links(&menus.footer));
+            self.menu = self.links(&menus.main);
+            self.footer = self.links(&menus.footer);
         }
         Frame { hidden, ..self }
     }

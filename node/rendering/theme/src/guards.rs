@@ -18,7 +18,9 @@ const MAX_TAG_COLONS: usize = 4;
 
 /// Returns the source with guards. `theme_tokens` counts the tokens of all files.
 pub(crate) fn add(path: &str, source: &str, theme_tokens: &mut usize) -> Result<String, ThemeError> {
-    let (mut tag, mut insertions, mut elifs) = (Vec::new(), Vec::new(), 0);
+    let mut tag = Vec::new();
+    let mut insertions = Vec::new();
+    let mut elifs = 0;
     // The compiler reports syntax errors.
     for (token, span) in tokenize(source, false, Default::default()).map_while(Result::ok) {
         let reject = |detail: &str| ThemeError::new(path, Some(span.start_line as usize), detail);
@@ -48,7 +50,8 @@ pub(crate) fn add(path: &str, source: &str, theme_tokens: &mut usize) -> Result<
     }
     // The sort is stable, so insertions at one place keep their order.
     insertions.sort_by_key(|(offset, _)| *offset);
-    let (mut guarded, mut copied) = (String::new(), 0);
+    let mut guarded = String::new();
+    let mut copied = 0;
     for (offset, text) in insertions {
         guarded.extend([&source[copied..offset as usize], text]);
         copied = offset as usize;
@@ -74,7 +77,8 @@ fn guard_tag(
         [(Token::BlockStart, _), (Token::Ident(name), _), ..] => *name,
         _ => "",
     };
-    let (mut open, mut colons) = (Vec::<Bracket>::new(), 0);
+    let mut open = Vec::<Bracket>::new();
+    let mut colons = 0;
     let mut is_target = matches!(statement, "for" | "set");
     for (at, (token, span)) in tag.iter().enumerate().skip(1) {
         let before = &tag[at - 1].0;

@@ -22,7 +22,8 @@ pub(crate) fn colour(declared: &[Setting], values: &Values, name: &str) -> Optio
 
 /// No value needs escaping, because [`Setting::value_in`] returns only colours, options and the URLs of uploads for these types.
 pub(crate) fn rules(declared: &[Setting], values: &Values, accent: Accent) -> String {
-    let (mut faces, mut variables) = (String::new(), String::new());
+    let mut faces = String::new();
+    let mut variables = String::new();
     for setting in declared {
         let name = format!("set-{}", setting.name.replace('_', "-"));
         let value = match (setting.kind, setting.value_in(values)) {

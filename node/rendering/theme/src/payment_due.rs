@@ -39,7 +39,8 @@ pub struct PaymentDue {
 impl PaymentDue {
     /// Returns `None` unless an offline payment is due.
     pub fn of(frame: &Frame, settings: &Settings, order: &Order) -> Option<PaymentDue> {
-        let (amount, (_, attempt)) = (order.manual_payment_due()?, order.open_attempt()?);
+        let amount = order.manual_payment_due()?;
+        let (_, attempt) = order.open_attempt()?;
         // While the method exists, a corrected account also reaches the orders that are not paid yet.
         let terms = attempt.offline.as_deref().map(|kept| {
             let is_it =
@@ -48,7 +49,8 @@ impl PaymentDue {
         });
         let terms = terms.as_ref();
         let instructions = terms.map_or(&settings.payment_instructions, |terms| &terms.instructions);
-        let (account, reference) = (terms.and_then(|terms| terms.account.as_ref()), order.number.to_string());
+        let account = terms.and_then(|terms| terms.account.as_ref());
+        let reference = order.number.to_string();
         Some(PaymentDue {
             kind: terms.map(|terms| terms.kind),
             title: terms.map(|terms| frame.translate(&terms.title)),
@@ -79,7 +81,8 @@ fn transfer(account: &BankAccount, amount: Money, reference: &str) -> Option<Str
     if !(country.is_in_eea || bic.is_some() && SEPA_OUTSIDE_EEA.contains(&country.code)) {
         return None;
     }
-    let (bic, euros) = (bic.as_deref().unwrap_or_default(), format::decimal(amount));
+    let bic = bic.as_deref().unwrap_or_default();
+    let euros = format::decimal(amount);
     let text = format!("BCD\n002\n1\nSCT\n{bic}\n{holder}\n{iban}\nEUR{euros}\n\n\n{reference}");
     (amount.currency == Currency::EUR && amount.amount <= MAX_QR_CENTS && text.len() <= MAX_QR_BYTES)
         .then_some(text)

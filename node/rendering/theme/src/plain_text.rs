@@ -16,7 +16,8 @@ pub fn plain_lines(body: &str) -> Vec<String> {
 
 /// `html` comes from the cleaner, so its tags are balanced and it has only five entities.
 fn without_tags(html: &str) -> String {
-    let (mut text, mut link) = (String::new(), None);
+    let mut text = String::new();
+    let mut link = None;
     // The next number of each open list; `None` for bullets.
     let mut lists: Vec<Option<u32>> = Vec::new();
     for (position, part) in html.split('<').enumerate() {

@@ -50,7 +50,8 @@ pub(crate) struct Source {
 
 /// Compiles templates, which are given by path.
 pub(crate) fn compile(templates: BTreeMap<String, Source>) -> Result<Environment<'static>, ThemeError> {
-    let (mut environment, mut tokens) = (environment(), 0);
+    let mut environment = environment();
+    let mut tokens = 0;
     // A merchant's template could make a marked fragment show a visitor's data.
     let shares_fragments = templates.values().all(|source| source.is_built_in);
     // This makes an error name the undefined variable, at a small cost to each rendering.
@@ -254,7 +255,8 @@ fn with(pattern: &Value, values: Kwargs) -> Result<String, Error> {
 fn options(choices: &Value, chosen: &str) -> Result<Value, Error> {
     let mut html = String::new();
     for choice in choices.try_iter()? {
-        let (value, label) = (choice.get_item_by_index(0)?, choice.get_item_by_index(1)?);
+        let value = choice.get_item_by_index(0)?;
+        let label = choice.get_item_by_index(1)?;
         let Some((value, label)) = value.as_str().zip(label.as_str()) else {
             return Err(Error::new(
                 ErrorKind::InvalidOperation,

@@ -295,7 +295,8 @@ fn a_theme_replaces_built_in_texts_and_the_merchant_replaces_those_of_the_theme(
 
 #[test]
 fn the_built_in_theme_stands_in_for_a_template_that_fails() {
-    let (frame, page) = (frame(), json!({}));
+    let frame = frame();
+    let page = json!({});
     let templates =
         BUILT_IN.iter().map(|(path, _)| *path).filter(|path| Kind::of(path) == Ok(Kind::Template));
     for path in templates.take(3).chain([PAGE]) {

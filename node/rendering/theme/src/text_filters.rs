@@ -70,14 +70,17 @@ fn nl2br(value: &Value) -> Result<Value, Error> {
 }
 
 fn replace(text: &Value, old: &Value, new: &Value) -> Result<String, Error> {
-    let (text, old, new) = (read(text)?, read(old)?, read(new)?);
+    let text = read(text)?;
+    let old = read(old)?;
+    let new = read(new)?;
     count(text.matches(&old).count().saturating_mul(new.len()))?;
     Ok(text.replace(&old, &new))
 }
 
 /// Without a separator, it splits at white space.
 fn split(text: &Value, separator: Option<&str>) -> Result<Vec<Value>, Error> {
-    let (text, item) = (read(text)?, |part: &str| count(ITEM_BYTES).map(|()| Value::from(part)));
+    let text = read(text)?;
+    let item = |part: &str| count(ITEM_BYTES).map(|()| Value::from(part));
     count(separator.map_or(0, str::len))?;
     match separator {
         Some(separator) => text.split(separator).map(item).collect(),
@@ -87,7 +90,8 @@ fn split(text: &Value, separator: Option<&str>) -> Result<Vec<Value>, Error> {
 
 /// Cuts between words where there are any. `length` includes the ending.
 fn truncate(text: &Value, length: usize, ending: Option<&str>) -> Result<String, Error> {
-    let (text, ending) = (read(text)?, ending.unwrap_or("…"));
+    let text = read(text)?;
+    let ending = ending.unwrap_or("…");
     if text.chars().nth(length).is_none() {
         return Ok(text);
     }

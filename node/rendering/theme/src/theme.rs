@@ -99,8 +99,10 @@ impl Theme {
 
     fn compile_here(number: u32, own: BTreeMap<String, Vec<u8>>) -> Result<Theme, ThemeError> {
         let built_in = BUILT_IN.iter().map(|(path, bytes)| ((*path).to_owned(), Cow::Borrowed(*bytes)));
-        let (mut templates, mut assets) = (BTreeMap::new(), BTreeMap::new());
-        let (mut locales, mut declared) = (Locales::default(), Vec::new());
+        let mut templates = BTreeMap::new();
+        let mut assets = BTreeMap::new();
+        let mut locales = Locales::default();
+        let mut declared = Vec::new();
         let files_without_design = warnings::files_without_design(|path| own.get(path).map(Vec::as_slice));
         let files_without_fields = files_without_fields(&own);
         let lacks_pickup_points = lacks(&own, "pages/checkout.html", "pickup_points");
@@ -116,7 +118,8 @@ impl Theme {
                 }
                 Kind::Texts => locales.add(&path, text(&path, &bytes)?)?,
                 Kind::Declarations => {
-                    let (text, is_own) = (text(&path, &bytes)?.to_owned(), matches!(bytes, Cow::Owned(_)));
+                    let text = text(&path, &bytes)?.to_owned();
+                    let is_own = matches!(bytes, Cow::Owned(_));
                     declared.push(declarations::File { path, text, is_own });
                 }
                 Kind::Asset(media) if path.ends_with(".css") && matches!(bytes, Cow::Borrowed(_)) => {
@@ -176,7 +179,8 @@ impl Theme {
             serde_json::from_slice(bytes)
                 .map_err(|error| ThemeError::new(wanted, Some(error.line()), error.to_string()))
         };
-        let (mut shops, home) = (read("shop.json")?, read("pages/home.html.json")?);
+        let mut shops = read("shop.json")?;
+        let home = read("pages/home.html.json")?;
         let samples = [Sample::Empty, Sample::Filled(&home)];
         for (shop, sample) in shops.iter_mut().zip(samples.iter().cycle()) {
             shop["settings"] = sample.values(&self.declarations.settings).into();

@@ -56,8 +56,9 @@ impl Frame {
         if let Some(accent) =
             look::colour(declared, &design.settings, "accent").filter(|accent| *accent != self.colour)
         {
-            (self.colour, self.accent, self.on_accent) =
-                (accent, accent.to_string(), accent.label().to_string());
+            self.colour = accent;
+            self.accent = accent.to_string();
+            self.on_accent = accent.label().to_string();
         }
         Ok(self)
     }

@@ -21,7 +21,8 @@ mod tests {
 
     #[test]
     fn it_doubles_within_its_bounds() {
-        let (min, max) = (Duration::from_millis(100), Duration::from_secs(10));
+        let min = Duration::from_millis(100);
+        let max = Duration::from_secs(10);
         for (failures, full) in [(1, 100), (2, 200), (4, 800), (30, 10_000), (u32::MAX, 10_000)] {
             let full = Duration::from_millis(full);
             let chosen = delay(failures, min, max);

@@ -104,7 +104,8 @@ impl DiskReserve {
 async fn is_repeated(host: &Host, envelope: &Envelope, deadline: Instant) -> bool {
     // Without a majority, the command is not accepted anyway.
     let _ = host.read(Consistency::Lease, None, deadline).await;
-    let (host, envelope) = (host.clone(), envelope.clone());
+    let host = host.clone();
+    let envelope = envelope.clone();
     let look = tokio::task::spawn_blocking(move || {
         let status = host.status();
         let now = Timestamp::from_millis(status.last_stamp_ms);
@@ -125,7 +126,8 @@ mod tests {
     fn a_disk_is_low_before_it_is_short() {
         use Room::{Enough, Low, Short};
         let mut settings = Config::default().storage;
-        (settings.disk_reserve_mb, settings.disk_warning_mb) = (512, 2_048);
+        settings.disk_reserve_mb = 512;
+        settings.disk_warning_mb = 2_048;
         let check = |total_mb: u64, free_mb: u64, before, expect| {
             let disk = FileSystem { total_bytes: total_mb << 20, free_bytes: free_mb << 20 };
             assert_eq!(disk.room(&settings, before), expect, "{free_mb} of {total_mb} MiB, {before:?}");

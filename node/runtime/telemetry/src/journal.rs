@@ -54,8 +54,10 @@ mod tests {
     #[test]
     fn a_reader_that_hangs_loses_whole_lines_and_holds_nobody() {
         const LINES: usize = 20_000;
-        let ((ours, mut theirs), metrics) = (UnixStream::pair().unwrap(), Metrics::new().unwrap());
-        let (journal, line) = (Journal::new(ours, metrics.clone()).unwrap(), format!("{:199}\n", "a line"));
+        let (ours, mut theirs) = UnixStream::pair().unwrap();
+        let metrics = Metrics::new().unwrap();
+        let journal = Journal::new(ours, metrics.clone()).unwrap();
+        let line = format!("{:199}\n", "a line");
         let (done, is_done) = std::sync::mpsc::channel();
         let sent = line.clone();
         std::thread::spawn(move || {

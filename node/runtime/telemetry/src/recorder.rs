@@ -175,8 +175,10 @@ impl Layer<Registry> for Recorder {
     }
 
     fn on_event(&self, event: &Event<'_>, context: Context<'_, Registry>) {
-        let (time_us, level) = (wall_us(), *event.metadata().level());
-        let (mut members, mut trace) = (Members::new(), None);
+        let time_us = wall_us();
+        let level = *event.metadata().level();
+        let mut members = Members::new();
+        let mut trace = None;
         // The outermost span first: inner spans, and last the event itself, have the more precise values.
         for span in context.event_scope(event).into_iter().flat_map(|scope| scope.from_root()) {
             if let Some(open) = span.extensions().get::<Open>() {

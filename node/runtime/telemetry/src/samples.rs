@@ -108,7 +108,8 @@ impl Reading {
             }
             _ => ((*name).to_owned(), read(self)),
         };
-        let (now, before) = (self.latencies(), earlier.latencies());
+        let now = self.latencies();
+        let before = earlier.latencies();
         let latencies = std::array::from_fn(|at| now[at].saturating_sub(before[at]));
         Sample { values: SERIES.iter().map(value).collect(), latencies }
     }
@@ -159,12 +160,14 @@ impl Sample {
     /// Interpolates within a bucket, as `histogram_quantile` of Prometheus does.
     fn percentile_ms(&self, share: f64) -> Option<f64> {
         let wanted = *self.latencies.last().filter(|all| **all > 0)? as f64 * share;
-        let (mut lower, mut below) = (0.0, 0.0);
+        let mut lower = 0.0;
+        let mut below = 0.0;
         for (upper, count) in REQUEST_SECONDS.into_iter().zip(self.latencies.map(|count| count as f64)) {
             if count >= wanted {
                 return Some(rounded((lower + (upper - lower) * (wanted - below) / (count - below)) * 1e3));
             }
-            (lower, below) = (upper, count);
+            lower = upper;
+            below = count;
         }
         Some(lower * 1e3)
     }

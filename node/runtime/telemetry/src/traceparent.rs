@@ -36,7 +36,8 @@ pub fn trace_fields(traceparent: Option<&str>) -> HeaderMap {
     let Some(trace) = traceparent.and_then(parse_traceparent).or_else(current_trace) else {
         return HeaderMap::new();
     };
-    let (parent, state) = (format_traceparent(&trace), cached(&trace.trace_id));
+    let parent = format_traceparent(&trace);
+    let state = cached(&trace.trace_id);
     let mut fields = HeaderMap::new();
     for (name, text) in [("traceparent", Some(parent.as_str())), ("tracestate", state.as_deref())] {
         if let Some(value) = text.and_then(|text| HeaderValue::from_str(text).ok()) {

@@ -154,7 +154,8 @@ mod tests {
         check("a", None);
         check("A=1,b=2", None);
         check("a=1=2", None);
-        let (long, short) = (format!("long={}", "x".repeat(200)), format!("s={}", "y".repeat(98)));
+        let long = format!("long={}", "x".repeat(200));
+        let short = format!("s={}", "y".repeat(98));
         let many = [short.as_str(), &long, &short, &short, &short, &long].join(",");
         check(&many, Some(&[short.as_str(); 4].join(",")));
         check(&vec!["a=1"; 33].join(","), None);

@@ -162,7 +162,8 @@ mod tests {
 
     #[test]
     fn a_token_undoes_one_change_of_one_shop() {
-        let ((keys, _), (others, _)) = (keys(), keys());
+        let (others, _) = keys();
+        let (keys, _) = keys();
         for number in 0..50 {
             let id = AccountMailId([number; 16]);
             let token = keys.undo_token(id);

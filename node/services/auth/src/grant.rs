@@ -208,7 +208,8 @@ mod tests {
 
     #[test]
     fn a_code_is_read_back_in_its_own_shop() {
-        let (keys, others) = (keys(), keys());
+        let others = keys();
+        let keys = keys();
         for nonce in [None, Some("n".repeat(512))] {
             let code = code(nonce);
             let text = keys.seal_code(&code).unwrap();
@@ -235,7 +236,8 @@ mod tests {
 
     #[test]
     fn tokens_are_the_same_on_every_node_and_none_can_be_made_up() {
-        let (keys, others) = (keys(), keys());
+        let others = keys();
+        let keys = keys();
         for byte in 0..50 {
             let id = GrantId([byte; 16]);
             let token = keys.refresh_token(id, 300);

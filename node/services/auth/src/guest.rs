@@ -73,7 +73,8 @@ mod tests {
             let directory = tempfile::tempdir().unwrap();
             GuestTokens::new(&SealKey::create(directory.path()).unwrap()).unwrap()
         });
-        let (order, cart) = (OrderId([1; 16]), CartId([1; 16]));
+        let order = OrderId([1; 16]);
+        let cart = CartId([1; 16]);
         let token = one.for_order(order);
         assert!(one.opens_order(order, 0, &token));
         assert!(!one.opens_order(OrderId([2; 16]), 0, &token));

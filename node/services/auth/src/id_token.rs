@@ -190,8 +190,11 @@ mod tests {
     fn a_new_key_signs_once_apps_know_it() {
         let key = |id: &str, created, retired: Option<u64>| {
             let at = Timestamp::from_millis;
-            let (modulus, exponent, sealed_private_key) = (Vec::new(), Vec::new(), Vec::new());
-            let (created_at, retired_at) = (at(created), retired.map(at));
+            let modulus = Vec::new();
+            let exponent = Vec::new();
+            let sealed_private_key = Vec::new();
+            let created_at = at(created);
+            let retired_at = retired.map(at);
             (id.to_owned(), IdTokenKey { modulus, exponent, sealed_private_key, created_at, retired_at })
         };
         let check = |keys: &[_], now, expect: Option<&str>| {

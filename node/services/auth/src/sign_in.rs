@@ -144,7 +144,8 @@ mod tests {
 
     #[test]
     fn a_session_s_token_is_good_in_one_shop_and_none_can_be_made_up() {
-        let ((keys, _), (others, _)) = (keys(), keys());
+        let (others, _) = keys();
+        let (keys, _) = keys();
         for number in 0..50 {
             // Some of the tags have an underscore.
             let id = SessionId([number; 16]);

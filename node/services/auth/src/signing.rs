@@ -127,7 +127,8 @@ mod tests {
     fn a_key_opens_only_where_it_was_sealed() {
         let directory = tempfile::tempdir().unwrap();
         let seal = SealKey::create(directory.path()).unwrap();
-        let (one, two) = (new_signing_key(&seal).unwrap(), new_signing_key(&seal).unwrap());
+        let one = new_signing_key(&seal).unwrap();
+        let two = new_signing_key(&seal).unwrap();
         let keys =
             vec![(one.id.clone(), one.public, one.sealed), (two.id.clone(), two.public, two.sealed.clone())];
         let keys = SigningKeys::open(keys, true, &seal).unwrap();

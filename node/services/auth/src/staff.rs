@@ -161,7 +161,8 @@ mod tests {
 
     #[test]
     fn a_session_s_token_is_good_in_one_shop_and_none_can_be_made_up() {
-        let ((keys, seal), (others, _)) = (keys(), keys());
+        let (others, _) = keys();
+        let (keys, seal) = keys();
         for number in 0..50 {
             let id = StaffSessionId([number; 16]);
             let token = keys.session_token(id);
@@ -177,7 +178,8 @@ mod tests {
 
     #[test]
     fn secrets_follow_from_what_they_replace() {
-        let ((keys, _), (others, _)) = (keys(), keys());
+        let (others, _) = keys();
+        let (keys, _) = keys();
         assert_eq!(keys.next_totp(b"a"), keys.next_totp(b"a"));
         assert_ne!(keys.next_totp(b"a"), keys.next_totp(b"b"));
         assert_ne!(keys.next_totp(b"a"), others.next_totp(b"a"));

@@ -223,7 +223,8 @@ mod tests {
 
     #[test]
     fn an_app_s_token_names_the_person_and_the_grant() {
-        let (keys, grant) = (keys(), GrantId([7; 16]));
+        let keys = keys();
+        let grant = GrantId([7; 16]);
         let token = issue_for(&keys, US, ("cus_1", "cli_1", "account"), grant, NOW).unwrap();
         let claims = check(&keys, (None, US.1), &token, NOW).unwrap();
         let names = (claims.sub.as_str(), claims.client_id.as_str(), claims.grant);
@@ -232,7 +233,8 @@ mod tests {
 
     #[test]
     fn a_token_is_known_to_the_keys_that_verified_it() {
-        let (keys, others) = (keys(), keys());
+        let others = keys();
+        let keys = keys();
         let token = issue(&keys, US, ("cli_1", "orders:place"), NOW).unwrap();
         let presented = Presented::new(&token);
         assert!(!presented.is_known_to(&keys));
@@ -257,7 +259,8 @@ mod tests {
         let forged: Claims = serde_json::from_str(&text(claims)).unwrap();
         let sign = |typ: &str, kid: &str, alg, claims: &Claims, key: &EncodingKey| {
             let mut header = Header::new(alg);
-            (header.typ, header.kid) = (Some(typ.to_owned()), Some(kid.to_owned()));
+            header.typ = Some(typ.to_owned());
+            header.kid = Some(kid.to_owned());
             encode(&header, claims, key).unwrap()
         };
         let public = URL_SAFE_NO_PAD.decode(keys.published()[0].x.as_ref().unwrap()).unwrap();

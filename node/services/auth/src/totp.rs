@@ -47,8 +47,8 @@ pub fn base32(secret: &[u8]) -> String {
 pub fn address(secret: &[u8], issuer: &str, account: &str) -> String {
     // A colon separates both.
     let plain = issuer.replace(':', " ");
-    let (issuer, account) =
-        (utf8_percent_encode(&plain, NON_ALPHANUMERIC), utf8_percent_encode(account, NON_ALPHANUMERIC));
+    let issuer = utf8_percent_encode(&plain, NON_ALPHANUMERIC);
+    let account = utf8_percent_encode(account, NON_ALPHANUMERIC);
     format!("otpauth://totp/{issuer}:{account}?secret={}&issuer={issuer}", base32(secret))
 }
 

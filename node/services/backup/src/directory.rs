@@ -154,7 +154,8 @@ impl Directory {
 
     /// Returns the content of a file, up to `max_bytes`.
     pub(super) fn read(&self, file: &str, max_bytes: u64) -> Result<Option<Vec<u8>>, BackupError> {
-        let (path, mut bytes) = (self.path(file), Vec::new());
+        let path = self.path(file);
+        let mut bytes = Vec::new();
         match File::open(&path).and_then(|file| file.take(max_bytes).read_to_end(&mut bytes)) {
             Ok(_) => Ok(Some(bytes)),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
@@ -163,7 +164,8 @@ impl Directory {
     }
 
     pub(super) fn list(&self, folder: &str) -> Result<Listing, BackupError> {
-        let (path, mut listing) = (self.path(folder), Listing::default());
+        let path = self.path(folder);
+        let mut listing = Listing::default();
         let entries = match fs::read_dir(&path).and_then(Iterator::collect::<io::Result<Vec<_>>>) {
             Err(error) if error.kind() == ErrorKind::NotFound && !folder.is_empty() => Vec::new(),
             entries => entries.map_err(BackupError::io("list", path.display()))?,
@@ -271,7 +273,8 @@ mod tests {
 
     #[test]
     fn an_unmounted_share_is_refused_until_it_is_mounted_again() {
-        let (share, data) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let share = tempfile::tempdir().unwrap();
+        let data = tempfile::tempdir().unwrap();
         // Each check is that of a node that has just started.
         let check = || MountPoint::new(data.path()).check(&share.path().join("backups"));
         let run = |command: &mut Command| command.arg(share.path()).status().unwrap().success();

@@ -111,7 +111,8 @@ mod tests {
     /// Backups are kept for years: a change here needs a new version.
     #[test]
     fn golden_bytes() {
-        let (hash, bytes) = (BlobHash([7; 32]), head(ONE, BlobHash([7; 32]), 0x0001_0203));
+        let hash = BlobHash([7; 32]);
+        let bytes = head(ONE, BlobHash([7; 32]), 0x0001_0203);
         assert_eq!(bytes, [&[1][..], &[7; 32], &[0, 1, 2, 3]].concat());
         assert_eq!((bytes.len(), parse(&bytes[1..])), (1 + HEAD_BYTES, Some((hash, 0x0001_0203))));
         assert_eq!(parse(&head(ONE, hash, MAX_BLOB_BYTES + 1)[1..]), None);

@@ -72,12 +72,14 @@ impl OpenBackup {
         let piece = opener.next_piece()?.ok_or_else(|| BackupError::Truncated(what.clone()))?;
         let (&version, rest) = piece.split_first().ok_or_else(|| BackupError::Truncated(what.clone()))?;
         if ![WITHOUT_IMAGES, WITH_IMAGES, IN_ARCHIVE, WITH_FILES].contains(&version) {
-            let (found, known) = (u32::from(version), u32::from(WITH_FILES));
+            let found = u32::from(version);
+            let known = u32::from(WITH_FILES);
             return Err(BackupError::Version { what, found, known });
         }
         let split = rest.split_first_chunk::<KEY_BYTES>();
         let (seal_key, rest) = split.ok_or_else(|| BackupError::Truncated(what.clone()))?;
-        let (seal_key, rest) = (Zeroizing::new(*seal_key), Zeroizing::new(rest.to_vec()));
+        let seal_key = Zeroizing::new(*seal_key);
+        let rest = Zeroizing::new(rest.to_vec());
         let has_images = [WITH_IMAGES, WITH_FILES].contains(&version);
         let manifest = head.manifest;
         let mut backup =

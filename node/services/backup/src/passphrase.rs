@@ -140,7 +140,8 @@ mod tests {
         let fresh = || Passphrase::new(Zeroizing::new("correct horse battery".to_owned())).unwrap();
         let used = fresh();
         for (salt, passes) in [(1, 1), (1, 1), (2, 1), (2, 2)] {
-            let (salt, strength) = ([salt; SALT_BYTES], Strength { memory_kib: 8, passes, lanes: 1 });
+            let salt = [salt; SALT_BYTES];
+            let strength = Strength { memory_kib: 8, passes, lanes: 1 };
             assert_eq!(
                 used.key(&salt, strength).unwrap().bytes(),
                 fresh().key(&salt, strength).unwrap().bytes()

@@ -137,11 +137,13 @@ impl BackupService {
         now: Timestamp,
         mut progress: impl FnMut(u64, u64) -> bool,
     ) -> Result<(Name, Manifest, usize), BackupError> {
-        let (backups, passphrase) = (self.open_store_with(RetryPolicy::Job)?, self.passphrase()?);
+        let backups = self.open_store_with(RetryPolicy::Job)?;
+        let passphrase = self.passphrase()?;
         backups.tidy("")?;
         let (captured, pieces) = {
             let view = store.view();
-            let (captured, view) = (CapturedState::of_view(&view, index(&view)?)?, view.in_scope(STORE));
+            let captured = CapturedState::of_view(&view, index(&view)?)?;
+            let view = view.in_scope(STORE);
             (captured, files.hold(shop::catalog::file_pieces(&view)?))
         };
         let captured = captured.with(&gather(&pieces)).with_files(files, pieces);

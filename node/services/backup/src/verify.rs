@@ -27,7 +27,8 @@ pub fn verify(
             return Err(BackupError::Stopped);
         }
     }
-    let (mut check, what) = (CopyCheck::new(), source.to_string());
+    let mut check = CopyCheck::new();
+    let what = source.to_string();
     while let Some(piece) = backup.next_piece()? {
         check.push(&piece).map_err(frame_error(&what))?;
         if !progress(check.records(), backup.manifest.records) {

@@ -146,7 +146,8 @@ impl Cluster {
 
     /// Starts a node with a clock that is ahead by `ahead_ms`.
     pub async fn restart_with_clock(&mut self, id: NodeId, ahead_ms: i64) {
-        let (config, metrics) = (Config::default(), Metrics::new().unwrap());
+        let config = Config::default();
+        let metrics = Metrics::new().unwrap();
         let began = Instant::now();
         loop {
             let transport = self.transport(id);

@@ -81,7 +81,8 @@ pub fn webhooks(config: &Config) -> Result<WebhookSecrets> {
         let current = current.with_context(|| format!("payments.{name}.webhook_secret_file"))?;
         anyhow::Ok(current.map(|current| SigningSecrets { current, previous: None }))
     };
-    let (stripe, sandbox) = (&config.payments.stripe, &config.payments.sandbox);
+    let stripe = &config.payments.stripe;
+    let sandbox = &config.payments.sandbox;
     let sandbox_file = sandbox.webhook_secret_file.as_ref().filter(|_| sandbox.enabled);
     Ok(WebhookSecrets {
         stripe: read("stripe", stripe.webhook_secret_file.as_ref())?,

@@ -126,7 +126,8 @@ impl Connections {
             if let (None, Some(address)) = (self.configured_sender(), &sender.address) {
                 config.from.clone_from(address);
             }
-            (config.from_name, config.reply_to) = (sender.name.clone(), sender.reply_to.clone());
+            config.from_name = sender.name.clone();
+            config.reply_to = sender.reply_to.clone();
             Mailer::new(&config).context("mail")
         });
         mailer.map(Some)

@@ -45,7 +45,8 @@ pub struct PurchaseEvent {
 impl PurchaseEvent {
     /// Returns `None` once the personal data is gone. `phone` is in E.164 form.
     pub fn new(purchase: &Purchase, order: &Order, phone: Option<&str>, public_base: &str) -> Option<Self> {
-        let (browser, buyer) = (purchase.browser()?.reveal(), order.personal.as_ref()?.reveal());
+        let browser = purchase.browser()?.reveal();
+        let buyer = order.personal.as_ref()?.reveal();
         let address = buyer.billing_address.as_ref().or(buyer.shipping_address.as_ref());
         let mut user =
             json!({"client_ip_address": browser.ip_address, "client_user_agent": browser.user_agent});
@@ -107,7 +108,8 @@ impl Meta {
         let url = format!("{}/{}/events", self.base_url.as_str().trim_end_matches('/'), event.pixel);
         let request = http.as_ref().ok_or_else(unusable)?.post(url);
         let request = request.json(&json!({"data": [event.json], "access_token": token}));
-        let (mut response, mut body) = (request.send().await.map_err(silent)?, Vec::new());
+        let mut response = request.send().await.map_err(silent)?;
+        let mut body = Vec::new();
         while body.len() <= MAX_ANSWER_BYTES
             && let Some(chunk) = response.chunk().await.map_err(silent)?
         {

@@ -75,7 +75,8 @@ impl Vies {
         {
             body.extend_from_slice(&chunk);
         }
-        let (status, answer) = (response.status(), serde_json::from_slice(&body).unwrap_or(Value::Null));
+        let status = response.status();
+        let answer = serde_json::from_slice(&body).unwrap_or(Value::Null);
         let proof = answer["requestIdentifier"].as_str().filter(|number| (1..=64).contains(&number.len()));
         let checked = |result, consultation_number| Checked {
             result,

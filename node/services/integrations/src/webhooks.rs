@@ -109,7 +109,8 @@ impl WebhookClient {
             request = request.header(name, value);
         }
         let mut response = request.body(body).timeout(TIMEOUT).send().await?;
-        let (status, mut text) = (response.status(), Vec::new());
+        let status = response.status();
+        let mut text = Vec::new();
         while text.len() < MAX_RESPONSE_BYTES
             && let Ok(Some(chunk)) = response.chunk().await
         {
@@ -164,15 +165,17 @@ mod tests {
 
     #[tokio::test]
     async fn a_private_address_gets_requests_only_if_its_network_is_listed() {
-        let (listener, requests) =
-            (tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::new(AtomicU32::new(0)));
-        let (port, counted) = (listener.local_addr().unwrap().port(), requests.clone());
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let requests = Arc::new(AtomicU32::new(0));
+        let port = listener.local_addr().unwrap().port();
+        let counted = requests.clone();
         let busy = move || async move {
             counted.fetch_add(1, Ordering::Relaxed);
             (StatusCode::TOO_MANY_REQUESTS, [("retry-after", "7")], "slow\ndown")
         };
         tokio::spawn(axum::serve(listener, axum::Router::new().fallback(busy)).into_future());
-        let (strict, open) = (client(&[]), client(&["127.0.0.0/8"]));
+        let strict = client(&[]);
+        let open = client(&["127.0.0.0/8"]);
         let headers = || ["a", "b", "c", "d"].map(|name| (name, String::new()));
         for host in ["erp.test", "127.0.0.1", "0x7f.1"] {
             let url = format!("http://{host}:{port}/");

@@ -23,7 +23,8 @@ impl Later {
         if shop.hidden_from_public != Hidden::Nothing && shop.wholesale_groups.is_empty() {
             self.report.note(Section::Emptied, "wholesale groups", "no customer can see prices or order");
         }
-        let (first, last) = (storefront(then)?.settings, storefront(end)?.settings);
+        let first = storefront(then)?.settings;
+        let last = storefront(end)?.settings;
         let kept = self.list_fields("storefront", first.clone(), &last);
         if kept.order_emails.is_empty() && !first.order_emails.is_empty() && !last.order_emails.is_empty() {
             self.report.note(Section::Emptied, "order emails", "nobody is told of new orders");

@@ -189,7 +189,8 @@ mod tests {
 
     #[test]
     fn a_later_state_shows_what_was_taken_away() {
-        let (owner, id) = (passkey::Owner::Staff(ADA), PasskeyId([3; 16]));
+        let owner = passkey::Owner::Staff(ADA);
+        let id = PasskeyId([3; 16]);
         let lost = passkey::Passkey {
             credential: vec![1],
             party: "example.com".into(),
@@ -202,7 +203,8 @@ mod tests {
         };
         let then = state("manager", "orders:read stock:read", 1).with::<passkey::Passkeys>((owner, id), lost);
         let end = state("packer", "orders:read catalog:read", 2);
-        let (then, end) = (then.0.view().in_scope(STORE), end.0.view().in_scope(STORE));
+        let then = then.0.view().in_scope(STORE);
+        let end = end.0.view().in_scope(STORE);
         let repeated = |lineage| {
             let mut later = Later::default();
             later.compare_across_gap(&then, &end, lineage).unwrap();

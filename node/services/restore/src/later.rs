@@ -73,12 +73,13 @@ pub struct Search<'a> {
 impl Search<'_> {
     /// Reads all timelines of the shop that go on after the restored point.
     pub fn run(self, plan: &Plan) -> Result<Later, BackupError> {
-        let (point, counters) =
-            (self.restored.point, shop::apply::read_counters(&self.store.view().in_scope(STORE))?);
+        let point = self.restored.point;
+        let counters = shop::apply::read_counters(&self.store.view().in_scope(STORE))?;
         let mut later = Later { counters, index: point.index, ..Later::default() };
         if point.index < plan.end.index {
             let export = self.store.export()?;
-            let (mut frames, mut incoming) = (export.reader(&[])?, self.scratch.receive()?);
+            let mut frames = export.reader(&[])?;
+            let mut incoming = self.scratch.receive()?;
             while let Some(frame) = frames.next_frame()? {
                 incoming.push(&frame)?;
             }
@@ -154,7 +155,8 @@ impl Search<'_> {
         let newer = later.repeat.split_off(known + older);
         self.compare(point, lineage, later)?;
         if point.at >= self.restored.point.at {
-            let (then, end) = (self.store.view().in_scope(STORE), self.scratch.view().in_scope(STORE));
+            let then = self.store.view().in_scope(STORE);
+            let end = self.scratch.view().in_scope(STORE);
             later.compare_across_gap(&then, &end, lineage)?;
         }
         later.repeat.extend(newer);
@@ -162,7 +164,8 @@ impl Search<'_> {
     }
 
     fn compare(&self, point: Point, lineage: Lineage, later: &mut Later) -> Result<(), Fault> {
-        let (then, end) = (self.store.view().in_scope(STORE), self.scratch.view().in_scope(STORE));
+        let then = self.store.view().in_scope(STORE);
+        let end = self.scratch.view().in_scope(STORE);
         let counters = shop::apply::read_counters(&end)?;
         later.counters.next_seq = later.counters.next_seq.max(counters.next_seq);
         later.counters.next_order_number = later.counters.next_order_number.max(counters.next_order_number);

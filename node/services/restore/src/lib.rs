@@ -209,7 +209,8 @@ impl Restoring {
         );
         let connections = shop::providers::connections(&store.view().in_scope(STORE))?;
         for connection in connections.iter().filter(|it| it.payments.is_some()) {
-            let (title, moment) = (&connection.title, prepared.moment);
+            let title = &connection.title;
+            let moment = prepared.moment;
             prepared.lines.push(format!(
                 "compare the payments and refunds at {title} since {moment} with your orders: the shop cannot list them"
             ));
@@ -233,7 +234,8 @@ impl Restoring {
         store: &Store,
         blobs: &BlobStores,
     ) -> Result<Prepared> {
-        let (total, mut progress) = (backup.manifest.records, report::progress("", 0));
+        let total = backup.manifest.records;
+        let mut progress = report::progress("", 0);
         let each = |done| progress(shopnode_backup::archive::Step::Records { done, total });
         let received = backup.receive(store, Some(blobs), shop::restore::is_kept, each).map_err(with_code)?;
         let shopnode_backup::Manifest { cluster, index, created_at, node, .. } = backup.manifest;
@@ -274,7 +276,8 @@ impl Restoring {
             plan.restore(&self.passphrase, store.clone(), Some(blobs), &mut progress).map_err(with_code)?;
         let mut lines: Vec<String> =
             restored.warnings.iter().map(|warning| format!("warning: {warning}")).collect();
-        let (timeline, root) = (&plan.timeline.name, self.root.display());
+        let timeline = &plan.timeline.name;
+        let root = self.root.display();
         lines.push(format!("restored {} of timeline {timeline} to {root}", restored.point));
         lines.push(format!("from the backup at {}, with digest {:032x}", restored.backup, restored.digest));
         lines.push(format!("the digest matched the cluster's at index {}", restored.verified.index));
@@ -301,8 +304,8 @@ impl Restoring {
             next_seq: later.counters.next_seq + orders * EVENTS_PER_ORDER,
             next_order_number: later.counters.next_order_number + orders,
         };
-        let (index, clock) =
-            (plan.largest_index().max(later.index) + margin * ENTRIES_PER_ORDER, SystemClock::start());
+        let index = plan.largest_index().max(later.index) + margin * ENTRIES_PER_ORDER;
+        let clock = SystemClock::start();
         let stamp = (fresh_request_id(&clock)?, clock.now());
         change(store, |tx| {
             shop::restore::forget_machines(tx)?;
@@ -366,8 +369,10 @@ pub async fn begin<T>(
 ) -> Result<T> {
     // The new cluster may reuse log indexes, so the read model could not tell what it lacks.
     fresh_copy::remove(&root.join(READ_MODEL), |path| std::fs::remove_dir_all(path))?;
-    let (identity, transport) = (Identity::FIRST, Arc::new(Isolated));
-    let (clock, metrics) = (SystemClock::start(), Metrics::new()?);
+    let identity = Identity::FIRST;
+    let transport = Arc::new(Isolated);
+    let clock = SystemClock::start();
+    let metrics = Metrics::new()?;
     let replica = Replica::open(config, &identity, directory, transport, clock, &metrics).await?;
     let begun = async {
         replica.ready(READY_WITHIN).await?;

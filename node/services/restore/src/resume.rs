@@ -30,9 +30,11 @@ pub async fn raise_version(replica: &Replica) -> Result<()> {
 
 /// Repeats the revocations and erasures, and notes the results. Returns whether a key of the shop's staff was revoked.
 pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) -> Result<bool> {
-    let (mut has_revoked_admin, now) = (false, SystemClock::start().now());
+    let mut has_revoked_admin = false;
+    let now = SystemClock::start().now();
     for (command, at) in std::mem::take(&mut later.repeat) {
-        let (summary, state) = (command.properties().summary, || replica.store.view().in_scope(STORE));
+        let summary = command.properties().summary;
+        let state = || replica.store.view().in_scope(STORE);
         let narrowed = narrow(command.clone(), now.since(at), &state())?;
         // A command without a time comes from a comparison.
         if at.millis() > 0 && !command.properties().erases && narrowed.as_ref() != Some(&command) {

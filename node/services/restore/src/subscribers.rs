@@ -64,7 +64,8 @@ mod tests {
             state.with::<Subscribers>(SubscriberId([number; 16]), record)
         };
         let then = (1..=3).fold(State::empty(), |state, number| with(state, number, None));
-        let (end, mut later) = (with(with(State::empty(), 1, None), 2, Some(AT)), Later::default());
+        let end = with(with(State::empty(), 1, None), 2, Some(AT));
+        let mut later = Later::default();
         later
             .compare_access(&then.0.view().in_scope(STORE), &end.0.view().in_scope(STORE), Lineage::Same)
             .unwrap();

@@ -39,8 +39,8 @@ fn right() -> Passphrase {
 }
 
 fn restoring(file: &Path, root: &Path) -> Restoring {
-    let (from, text) =
-        (Origin::File { source: Source::File(file.to_owned()), margin: 10_000 }, SHIPPED.to_owned());
+    let from = Origin::File { source: Source::File(file.to_owned()), margin: 10_000 };
+    let text = SHIPPED.to_owned();
     Restoring {
         from,
         root: root.to_owned(),
@@ -70,7 +70,8 @@ async fn open(root: &Path) -> (DataDir, Replica) {
             directory
         }
     };
-    let (config, clock) = (Config::default(), SystemClock::start());
+    let config = Config::default();
+    let clock = SystemClock::start();
     let metrics = Metrics::new().unwrap();
     let replica =
         Replica::open(&config, &Identity::FIRST, &directory, Arc::new(Isolated), clock, &metrics).await;
@@ -101,8 +102,9 @@ fn verify(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_shop_is_the_same_shop_in_another_cluster() {
     let home = tempfile::tempdir().unwrap();
-    let (old, new, file) =
-        (home.path().join("old"), home.path().join("new"), home.path().join("x.shopbackup"));
+    let old = home.path().join("old");
+    let new = home.path().join("new");
+    let file = home.path().join("x.shopbackup");
     let (directory, replica) = open(&old).await;
     let seal = SealKey::create(&directory.secrets()).unwrap();
     for at in 0..300 {
@@ -114,7 +116,9 @@ async fn a_restored_shop_is_the_same_shop_in_another_cluster() {
         replica.proposer.run(Actor::System, job.into()).await.unwrap();
     }
     // The shop keeps selling while the backup is written.
-    let (store, path, key) = (replica.store.clone(), file.clone(), seal.bytes().to_owned());
+    let store = replica.store.clone();
+    let path = file.clone();
+    let key = seal.bytes().to_owned();
     let captured = CapturedState::of(&store, |view| raft::applied_index(view)).unwrap();
     let digest = store.digest();
     let counters = shop::apply::read_counters(&store.view().in_scope(STORE)).unwrap();
@@ -187,7 +191,9 @@ async fn a_restored_shop_is_the_same_shop_in_another_cluster() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_backup_without_images_is_one_of_the_first_version() {
     let home = tempfile::tempdir().unwrap();
-    let (old, new, file) = (home.path().join("old"), home.path().join("new"), home.path().join("x"));
+    let old = home.path().join("old");
+    let new = home.path().join("new");
+    let file = home.path().join("x");
     let (directory, replica) = open(&old).await;
     let seal = SealKey::create(&directory.secrets()).unwrap();
     let blobs = Arc::new(BlobStore::open(&directory.blobs()).unwrap());
@@ -251,9 +257,11 @@ fn a_wrong_passphrase_and_a_file_that_is_no_backup_give_different_errors() {
 #[test]
 fn a_backup_of_a_passphrase_with_a_mark_is_opened_without_it() {
     let home = tempfile::tempdir().unwrap();
-    let (store, path) = (Store::open(Arc::new(MemoryEngine::new())).unwrap(), home.path().join("x"));
+    let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();
+    let path = home.path().join("x");
     let captured = CapturedState::of(&store, |_| Ok(0)).unwrap();
-    let (seal, mut file) = (SealKey::create(home.path()).unwrap(), std::fs::File::create(&path).unwrap());
+    let seal = SealKey::create(home.path()).unwrap();
+    let mut file = std::fs::File::create(&path).unwrap();
     let marked = passphrase("\u{feff}correct horse battery");
     create(&captured, &origin(), &seal, &marked, LIGHT, &mut file, "it", |_| true).unwrap();
     verify(&path, &right(), |_| true).unwrap();
@@ -325,7 +333,9 @@ async fn a_backup_that_cannot_be_used_leaves_no_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_linked_configuration_stays_a_link() {
     let home = tempfile::tempdir().unwrap();
-    let (old, new, file) = (home.path().join("old"), home.path().join("new"), home.path().join("x"));
+    let old = home.path().join("old");
+    let new = home.path().join("new");
+    let file = home.path().join("x");
     let (directory, replica) = open(&old).await;
     write(&replica.store, &SealKey::create(&directory.secrets()).unwrap(), &file);
     replica.close().await;

@@ -74,7 +74,8 @@ impl Later {
                 );
             }
             Event::Withdrawal(withdrawal) => {
-                let (changed, kind) = (withdrawal.changed(), event.describe().kind());
+                let changed = withdrawal.changed();
+                let kind = event.describe().kind();
                 let order = changed.order_id.map_or("no order".to_owned(), |order| order.to_string());
                 self.orders.extend(changed.order_id);
                 if matches!(withdrawal, shop::withdrawal::Event::Declared(_)) {
@@ -156,8 +157,8 @@ impl Later {
         let first_discarded = shop::apply::read_counters(then)?.next_seq;
         for record in end.scan::<KafkaGroups>(Span::all()) {
             let (group, last) = record?;
-            let (known, mut offsets) =
-                (then.get::<KafkaGroups>(&group)?.unwrap_or_default().offsets, last.offsets);
+            let known = then.get::<KafkaGroups>(&group)?.unwrap_or_default().offsets;
+            let mut offsets = last.offsets;
             offsets.retain(|partition, _| !known.contains_key(partition));
             for (seq, _) in offsets.values_mut() {
                 *seq = first_discarded.min(*seq);
@@ -173,7 +174,8 @@ impl Later {
         for id in std::mem::take(&mut self.orders) {
             let Some(last) = end.get::<Orders>(&id)? else { continue };
             self.report.number_order(id, last.number);
-            let (subject, line) = (format!("#{} ({id})", last.number), facts(&last));
+            let subject = format!("#{} ({id})", last.number);
+            let line = facts(&last);
             let first = then.get::<Orders>(&id)?;
             if let Some(first) = &first {
                 self.compare_contact(id, first, &last, lineage);
@@ -198,7 +200,8 @@ impl Later {
 
 /// A corrected email address or phone number is [kept](crate::contacts), and so is not named.
 fn lost_correction(first: &Order, last: &Order) -> Option<&'static str> {
-    let (first, last) = (first.personal.as_ref()?.reveal(), last.personal.as_ref()?.reveal());
+    let first = first.personal.as_ref()?.reveal();
+    let last = last.personal.as_ref()?.reveal();
     if first.shipping_address != last.shipping_address {
         return Some("its shipping address was corrected, and the old one is back");
     }
@@ -227,8 +230,10 @@ mod tests {
         let offsets = |seq: u64| KafkaOffsets::from([(("orders".to_owned(), 0), (seq, String::new()))]);
         let group = || KafkaGroup { offsets: offsets(50), updated_at: AT };
         let state = || State::empty().with::<KafkaGroups>("old".into(), group());
-        let (then, end) = (state(), state().with::<KafkaGroups>("new".into(), group()));
-        let (then, end) = (then.0.view().in_scope(STORE), end.0.view().in_scope(STORE));
+        let then = state();
+        let end = state().with::<KafkaGroups>("new".into(), group());
+        let then = then.0.view().in_scope(STORE);
+        let end = end.0.view().in_scope(STORE);
         let mut later = Later::default();
         later.compare_kafka_groups(&then, &end).unwrap();
         let next = shop::apply::read_counters(&then).unwrap().next_seq;

@@ -169,7 +169,8 @@ mod tests {
 
     /// Returns a copy of the files, as a crash would leave them.
     fn crash_after(last: &str) -> tempfile::TempDir {
-        let (live, copy) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let live = tempfile::tempdir().unwrap();
+        let copy = tempfile::tempdir().unwrap();
         let db = open(&live.path().join("db"), OpenFlags::default()).unwrap();
         reserve(&db).unwrap();
         db.execute_batch("CREATE TABLE t (text TEXT); PRAGMA journal_mode = WAL").unwrap();

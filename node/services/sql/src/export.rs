@@ -62,7 +62,8 @@ impl ReadModel {
         index: u64,
         now: Timestamp,
     ) -> Result<File, Error> {
-        let (directory, has_room) = (&self.shared.directory, &*self.shared.replica.has_room);
+        let directory = &self.shared.directory;
+        let has_room = &*self.shared.replica.has_room;
         // The copy has no indexes, so it is smaller than the read model.
         if !has_room() || FileSystem::of(directory)?.free_bytes < fs::metadata(self.shared.file())?.len() {
             return Err(no_room());
@@ -116,7 +117,8 @@ fn copy_table(
         vec!["?"; names.len()].join(", ")
     ))?;
     let mut select = source.prepare(&format!("SELECT {} FROM {}", names.join(", "), table.name))?;
-    let (mut rows, mut count) = (select.query([])?, 0_u64);
+    let mut rows = select.query([])?;
+    let mut count = 0_u64;
     while let Some(row) = rows.next()? {
         for at in 0..names.len() {
             insert.raw_bind_parameter(at + 1, row.get_ref(at)?)?;

@@ -18,7 +18,8 @@ pub(crate) fn pack<K: AsRef<[u8]>, const N: usize>(items: impl IntoIterator<Item
 /// Removes the first item. Returns `None` if there is no whole item.
 pub(crate) fn take<'a, const N: usize>(bytes: &mut &'a [u8]) -> Option<(&'a [u8], [i64; N])> {
     let length = usize::try_from(number(bytes)?).ok()?;
-    let (key, mut numbers) = (bytes.split_off(..length)?, [0; N]);
+    let key = bytes.split_off(..length)?;
+    let mut numbers = [0; N];
     for slot in &mut numbers {
         *slot = number(bytes)?;
     }
@@ -53,7 +54,8 @@ mod tests {
 
     #[test]
     fn items_are_read_as_they_were_packed() {
-        let (long, numbers) = ([7; 300], [0, -1, 64, i64::MIN, i64::MAX]);
+        let long = [7; 300];
+        let numbers = [0, -1, 64, i64::MIN, i64::MAX];
         let Value::Blob(bytes) = pack([(&long[..], numbers), (&[], numbers)]) else { panic!("no blob") };
         let mut rest = bytes.as_slice();
         assert_eq!(take(&mut rest), Some((&long[..], numbers)));

@@ -62,8 +62,10 @@ impl Source {
 
     /// Reads the next few records after the whole key `after`. The result is empty at the end of the table.
     pub fn scan(&self, view: &View<'_>, after: Option<&[u8]>) -> Result<Vec<(Raw, Raw)>, Fault> {
-        let (start, end) = (self.start(after), self.end());
-        let (mut records, mut bytes) = (Vec::new(), 0);
+        let start = self.start(after);
+        let end = self.end();
+        let mut records = Vec::new();
+        let mut bytes = 0;
         for record in view.scan_bytes(KeyRange { start, end: Some(end) }, Direction::Forward) {
             let (key, value) = record?;
             bytes += value.len();
@@ -123,7 +125,8 @@ pub(crate) struct Statements {
 
 impl Statements {
     pub fn of(table: &'static Table) -> Statements {
-        let (name, columns) = (table.name, table.column_names());
+        let name = table.name;
+        let columns = table.column_names();
         let owner = if table.is_full_text() { &["rowid"] } else { table.owner };
         let conditions = owner.iter().map(|column| format!("{column} = ?")).collect::<Vec<_>>();
         let of_owner =

@@ -89,7 +89,8 @@ impl ReadModel {
     /// # Errors
     /// `read_model_unavailable` during a rebuild, and `overloaded` if no connection is free.
     pub async fn snapshot(&self, lane: Lane, deadline: Instant) -> Result<Snapshot, Error> {
-        let (shared, readers) = (self.shared.clone(), &self.shared.readers);
+        let shared = self.shared.clone();
+        let readers = &self.shared.readers;
         let places = if lane == Lane::Long { &readers.long } else { &readers.quick };
         let Ok(Ok(place)) = tokio::time::timeout_at(deadline.into(), places.clone().acquire_owned()).await
         else {

@@ -35,7 +35,8 @@ pub(crate) struct Bench {
 
 impl Bench {
     pub fn new() -> Bench {
-        let (desk, directory) = (Desk::new(), tempfile::tempdir().unwrap());
+        let desk = Desk::new();
+        let directory = tempfile::tempdir().unwrap();
         let model = ReadModel::start(directory.path().join("sql"), replica(&desk.harness.store)).unwrap();
         Bench { model, desk, directory }
     }

@@ -134,7 +134,8 @@ impl AdviceCart {
 
 impl AdviceAddress {
     fn of(address: &Address) -> Self {
-        let (area, private) = (Area::of(address), |text: &str| filled(text).map(Private));
+        let area = Area::of(address);
+        let private = |text: &str| filled(text).map(Private);
         Self {
             country: address.country.clone(),
             region: filled(area.region()),

@@ -104,7 +104,8 @@ pub(crate) struct Advised<'a> {
 
 impl<'a> Advised<'a> {
     pub fn of(rules: &'a Rules, all: &'a [GivenAdvice]) -> Self {
-        let (mut responses, mut rates) = (Vec::new(), Vec::new());
+        let mut responses = Vec::new();
+        let mut rates = Vec::new();
         for adviser in &rules.advisers {
             let Some(GivenAdvice { advice, .. }) = find(all, adviser) else { continue };
             responses.push((adviser, advice.as_ref()));
@@ -126,7 +127,9 @@ impl<'a> Advised<'a> {
         let chosen = priced.breakdown.shipping.as_ref().map(|charge| &charge.method);
         let is_own =
             |name: &&Slug| rules.shipping.iter().flat_map(|it| &it.methods).any(|it| it.name == **name);
-        let (mut refusal, mut failure, none) = (None, None, Advice::default());
+        let mut refusal = None;
+        let mut failure = None;
+        let none = Advice::default();
         for &(adviser, response) in &self.responses {
             let advice = response.unwrap_or(&none);
             refusal = refusal.or(advice.refusal.as_ref());

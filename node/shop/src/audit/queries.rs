@@ -81,7 +81,8 @@ pub fn list(
 /// time, so it halves the trail until one is left.
 fn first_at(read: &dyn ReadBytes, time: Timestamp) -> Result<u64, Fault> {
     let newest = read.scan::<Trail>(Span::all().reversed()).next().transpose()?;
-    let (mut low, mut high) = (0, newest.map_or(0, |(index, _)| index + 1));
+    let mut low = 0;
+    let mut high = newest.map_or(0, |(index, _)| index + 1);
     while low < high {
         let middle = low + (high - low) / 2;
         match read.scan::<Trail>(Span::from(&middle)).next().transpose()? {

@@ -24,7 +24,8 @@ pub fn replay_golden_logs(mut check: impl FnMut(&Harness, &[Command])) {
             (8..=crate::VERSIONS.most).flat_map(|later| [(0, later), (raised_at, later)])
         {
             let harness = Harness::new();
-            let (mut shop, mut sent) = (Shop::default(), Vec::new());
+            let mut shop = Shop::default();
+            let mut sent = Vec::new();
             let raise = RaiseActiveVersion { to: later + 1, program: "next".into() }.into();
             let raise =
                 (now_ms, seed, Envelope { command: raise, dedupe: Dedupe::Idempotent, ..last.clone() });

@@ -72,7 +72,8 @@ fn an_entry_says_who_changed_what() {
 fn only_changes_by_staff_and_clients_are_told() {
     let check = |actor, active_version, expect| {
         let mut harness = harness();
-        (harness.actor, harness.active_version) = (actor, active_version);
+        harness.actor = actor;
+        harness.active_version = active_version;
         harness.ok(category("Tea"));
         assert_eq!(entries(&harness).len(), expect, "{actor:?} at {active_version}");
     };
@@ -245,7 +246,8 @@ fn found_in(bytes: &[u8]) -> Option<String> {
 /// The recorded logs contain every command. A staff member sends them all.
 #[test]
 fn no_entry_has_personal_data_secrets_or_hashes() {
-    let (mut sent, mut told) = (BTreeSet::new(), BTreeSet::new());
+    let mut sent = BTreeSet::new();
+    let mut told = BTreeSet::new();
     replay_golden_logs(|harness, commands| {
         let audited = commands.iter().filter(|command| command.properties().audited);
         sent.extend(audited.map(|command| told_as(command).to_owned()));

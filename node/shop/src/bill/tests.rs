@@ -35,7 +35,8 @@ fn same_net() -> Value {
 #[test]
 fn a_unit_price_has_the_decimals_that_it_needs() {
     let check = |amount, quantity, code: &str, expected: &str| {
-        let (price, currency) = (UnitPrice::of(amount, quantity), code.parse().unwrap());
+        let price = UnitPrice::of(amount, quantity);
+        let currency = code.parse().unwrap();
         assert_eq!(price.complete(Money::new(price.minor, currency).to_string(), currency, "."), expected);
         assert_eq!(price.times(quantity), amount);
     };
@@ -90,7 +91,8 @@ fn two_taxes_stay_apart_after_a_cancellation() {
         Some(Address { region: Some("QC".into()), ..address("Ada", "CA", "H3Z 2Y7") });
     let id = buy(&mut desk, command);
     desk.harness.ok(CancelUnits { order: id, lines: vec![(0, 1)] });
-    let (order, documents) = (desk.order(id), desk.documents(id));
+    let order = desk.order(id);
+    let documents = desk.documents(id);
     let invoiced =
         |at: usize| documents[0].groups[0].taxes[at].amount - documents[1].groups[0].taxes[at].amount;
     let taxes = Bill::of_order(&order).taxes(order.pricing.as_deref());

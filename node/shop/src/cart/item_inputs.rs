@@ -57,7 +57,8 @@ impl ItemInputs {
 
     /// Returns the line that orders an item.
     pub(crate) fn line(&self, item: &Item) -> LineRequest {
-        let (recipient, fields) = (self.recipient(item.id).cloned(), self.values(item.id).clone());
+        let recipient = self.recipient(item.id).cloned();
+        let fields = self.values(item.id).clone();
         LineRequest { sku: item.sku.clone(), quantity: item.quantity, recipient, fields }
     }
 

@@ -82,7 +82,8 @@ pub struct Offer {
 /// Returns the current offers for a cart's items, in the order of the items.
 pub fn offers(read: &dyn ReadBytes, id: CartId, cart: &Cart) -> Result<Vec<Offer>, Fault> {
     let then = read.get::<CartPrices>(&id)?.unwrap_or_default();
-    let (inputs, mut definitions) = (ItemInputs::of(read, id)?, LineFields::default());
+    let inputs = ItemInputs::of(read, id)?;
+    let mut definitions = LineFields::default();
     let offer = |item: &Item| {
         let sku = read.get::<Skus>(&item.sku)?;
         let pre_order_until = match sku.as_ref().and_then(|sku| sku.terms.ships_from) {

@@ -68,7 +68,8 @@ pub(super) fn remember_prices(ctx: &mut Ctx<'_, '_>, id: CartId, cart: &Cart) ->
     }
     let before = ctx.tx.get::<CartPrices>(&id)?.unwrap_or_default();
     let mut now = ItemPrices::default();
-    let (inputs, mut definitions) = (ItemInputs::of(&*ctx.tx, id)?, LineFields::default());
+    let inputs = ItemInputs::of(&*ctx.tx, id)?;
+    let mut definitions = LineFields::default();
     for item in &cart.items {
         let known = before.prices.iter().find(|(known, _)| *known == item.id).map(|(_, price)| *price);
         let price = if known.is_none()

@@ -85,7 +85,8 @@ fn carts_of_others_are_not_there() {
 #[test]
 fn forgotten_carts_are_trimmed_and_placed_ones_sooner() {
     let mut desk = Desk::new();
-    let (old, placed) = (create(&mut desk, None), create(&mut desk, None));
+    let old = create(&mut desk, None);
+    let placed = create(&mut desk, None);
     let mut place = lines(&[]);
     place.wanted = Wanted::Cart { cart: placed, revision: Some(1) };
     desk.place(place);

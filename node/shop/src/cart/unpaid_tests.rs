@@ -52,7 +52,8 @@ fn an_order_is_replaced_only_after_its_payment_has_ended_and_late_money_goes_bac
         }
         desk.place(place(cart));
         see(&mut desk, first, PaymentStatus::Captured);
-        let (first, levels) = (desk.order(first), desk.levels("TEA-1"));
+        let first = desk.order(first);
+        let levels = desk.levels("TEA-1");
         assert_eq!((first.status, first.refunding(), levels.held, levels.committed), (status, 999, 1, 0));
     }
 }

@@ -65,8 +65,8 @@ impl Unit {
 impl NetContent {
     /// Returns the price of one [base unit](Unit::base), rounded half up. Both prices are in minor units.
     pub fn unit_price(self, price: i64) -> Option<i64> {
-        let (scaled, quantity) =
-            (i128::from(price) * i128::from(self.unit.base().1), i128::from(self.quantity));
+        let scaled = i128::from(price) * i128::from(self.unit.base().1);
+        let quantity = i128::from(self.quantity);
         (2 * scaled + quantity).checked_div(2 * quantity)?.try_into().ok()
     }
 }

@@ -147,7 +147,9 @@ impl Filled {
     pub fn of(definitions: &[LineField], values: &LineFieldValues, currency: Option<Currency>) -> Self {
         let mut filled = Self::default();
         for field in definitions {
-            let (key, label, value) = (&field.key, &field.label, values.get(&field.key));
+            let key = &field.key;
+            let label = &field.label;
+            let value = values.get(&field.key);
             let mut error = field.check(value);
             if let Some(currency) = currency.filter(|_| value.is_some()) {
                 match field.surcharge_in(currency) {

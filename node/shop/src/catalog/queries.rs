@@ -97,7 +97,8 @@ pub fn published_ids(
     before: Option<ProductId>,
     limit: usize,
 ) -> Result<Vec<ProductId>, Fault> {
-    let (filter, status) = (Filter { newest_first: true, ..Filter::default() }, Status::Published);
+    let filter = Filter { newest_first: true, ..Filter::default() };
+    let status = Status::Published;
     match category {
         Some(category) => {
             let span = filter.span::<ProductsByCategory>(|id| (category.clone(), status, id), before);
@@ -170,7 +171,8 @@ mod tests {
     }
 
     fn listed(harness: &Harness, filter: &Filter, limit: usize) -> Vec<String> {
-        let (mut all, mut after) = (Vec::new(), None);
+        let mut all = Vec::new();
+        let mut after = None;
         loop {
             let found = products(&harness.view(), filter, after, limit).unwrap();
             all.extend(found.items.iter().map(|(_, product)| product.slug.to_string()[4..].to_owned()));

@@ -79,7 +79,8 @@ mod tests {
     fn each_order_keeps_its_own_stock_when_skus_are_swapped_and_reused() {
         let mut desk = Desk::new();
         desk.harness.active_version = 10;
-        let (tea, pot) = (desk.place(lines(&[("TEA-1", 2)])), desk.place(lines(&[("POT-1", 3)])));
+        let tea = desk.place(lines(&[("TEA-1", 2)]));
+        let pot = desk.place(lines(&[("POT-1", 3)]));
         for (old, new) in [("TEA-1", "SPARE"), ("POT-1", "TEA-1"), ("SPARE", "POT-1")] {
             desk.rename(old, new);
         }

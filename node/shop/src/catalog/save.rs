@@ -46,7 +46,8 @@ pub fn save(
     if let Some(before) = before {
         crate::email::pre_orders::product_saved(ctx, id, before, &product)?;
     }
-    let (revision, status) = (product.revision, product.status);
+    let revision = product.revision;
+    let status = product.status;
     ctx.emit(crate::Event::Catalog(match before {
         None => Event::ProductCreated { product: id, revision, status },
         Some(_) => Event::ProductUpdated { product: id, revision, status },
@@ -251,7 +252,8 @@ fn index(
     let keys = |product: &Product| -> BTreeSet<_> {
         product.categories().map(|category| (category.clone(), product.status, id)).collect()
     };
-    let (old, new) = (before.map(keys).unwrap_or_default(), keys(product));
+    let old = before.map(keys).unwrap_or_default();
+    let new = keys(product);
     for gone in old.difference(&new) {
         ctx.tx.delete::<ProductsByCategory>(gone)?;
     }
@@ -307,7 +309,8 @@ fn emit_price_changes(ctx: &mut Ctx<'_, '_>, id: ProductId, before: Option<&Prod
     for variant in &product.variants {
         let Some(old) = before.get(&variant.id) else { continue };
         let change = |before: Option<Money>, after: Option<Money>| {
-            let (variant, sku) = (variant.id, variant.sku.clone());
+            let sku = variant.sku.clone();
+            let variant = variant.id;
             crate::Event::Catalog(Event::PriceChanged { product: id, variant, sku, before, after })
         };
         for price in &variant.prices {

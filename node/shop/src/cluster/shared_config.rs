@@ -54,7 +54,8 @@ impl SharedConfig {
     /// Returns the configuration after the changes. Its revision rises only if a value differs.
     #[must_use]
     pub fn with(&self, changes: &ConfigChanges) -> SharedConfig {
-        let (mut changed, revision) = (self.clone(), self.revision + 1);
+        let mut changed = self.clone();
+        let revision = self.revision + 1;
         for (key, value) in changes.iter().filter(|(key, value)| self.get(key) != value.as_ref()) {
             changed.revision = revision;
             match value.clone() {

@@ -104,7 +104,8 @@ fn merge_values(own: &mut Values, before: &Values, after: &Values) {
 
 /// Changes, moves, removes and adds sections in `own` as it was done between `before` and `after`. All others keep their places.
 fn merge_sections(own: &[Section], before: &[Section], after: &[Section]) -> Vec<Section> {
-    let (origins, places) = (counterparts(after, before), counterparts(before, own));
+    let origins = counterparts(after, before);
+    let places = counterparts(before, own);
     let place_of = |origin: &Option<usize>| origin.and_then(|origin| places[origin]);
     let mut targets = Vec::from_iter(origins.iter().filter_map(place_of));
     if !origins.iter().flatten().is_sorted() {

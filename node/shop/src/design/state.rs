@@ -54,7 +54,8 @@ pub(crate) fn make_live(ctx: &mut Ctx<'_, '_>, design: &Design) -> Result<Design
     let mut storefront = storefront(&*ctx.tx)?;
     let replaced = live_design(&*ctx.tx, &storefront.settings)?;
     design.write_to(&mut storefront.settings);
-    (storefront.revision, storefront.updated_at) = (storefront.revision + 1, ctx.now);
+    storefront.revision += 1;
+    storefront.updated_at = ctx.now;
     ctx.tx.put::<LiveDesign>(&(), design)?;
     ctx.tx.put::<StorefrontTable>(&(), &storefront)?;
     ctx.emit(crate::Event::Storefront(Event::Updated { revision: storefront.revision }));
@@ -67,7 +68,8 @@ pub(crate) fn follow_storefront(
     before: &StorefrontSettings,
     after: &StorefrontSettings,
 ) -> Result<(), Halt> {
-    let (before, after) = (Design::of_storefront(before), Design::of_storefront(after));
+    let before = Design::of_storefront(before);
+    let after = Design::of_storefront(after);
     if before == after {
         return Ok(());
     }

@@ -19,7 +19,8 @@ pub fn recipient_key(address: &str) -> u32 {
 
 /// Queues an email. A notification is stored under the number of an event, so this emits one.
 pub(crate) fn queue(ctx: &mut Ctx<'_, '_>, order: OrderId, kind: Kind) -> Result<(), Fault> {
-    let (seq, now) = (ctx.next_seq(), ctx.now);
+    let seq = ctx.next_seq();
+    let now = ctx.now;
     ctx.emit(crate::Event::Notification(Event::Queued { order, kind, seq }));
     let state = State::Pending { next_at: now };
     outbox::store(ctx, seq, &Notification { kind, order, created_at: now, tries: 0, state })

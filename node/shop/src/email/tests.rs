@@ -103,7 +103,8 @@ fn a_list_is_newest_first_and_by_status() {
     harness.ok(report(2, Delivery::Sent));
     harness.ok(report(4, Delivery::Failed { reason: "550".into() }));
     let list = |status, limit| {
-        let (mut all, mut before) = (Vec::new(), None);
+        let mut all = Vec::new();
+        let mut before = None;
         loop {
             let found = queries::list(&harness.view(), status, before, limit).unwrap();
             all.extend(found.items.iter().map(|(seq, _)| *seq));

@@ -22,7 +22,8 @@ impl Execute for SetGuardRules {
             let detail = format!("the rules are at revision {}", before.revision);
             return Err(Rejection::new(Code::PreconditionFailed, detail).into());
         }
-        let (rules, revision) = (self.rules.clone(), before.revision + 1);
+        let rules = self.rules.clone();
+        let revision = before.revision + 1;
         let after = Guard { rules, updated_at: ctx.now, revision, ..before };
         ctx.tx.put::<GuardTable>(&(), &after)?;
         Ok(crate::Outcome::Done)

@@ -43,7 +43,10 @@ fn expired<T: Table<Key: Copy, Value = StoredReply>>(
     is_end: impl Fn(&T::Key, &T::Key) -> bool,
 ) -> Result<ExpiredReplies<T::Key>, Fault> {
     let span = after.map_or_else(Span::all, |after| Span::after(&after));
-    let (mut expired, mut young, mut last, mut examined) = (Vec::new(), None, None, 0);
+    let mut expired = Vec::new();
+    let mut young = None;
+    let mut last = None;
+    let mut examined = 0;
     for record in read.scan::<T>(span).take(MAX_REPLIES_EXAMINED) {
         let (key, stored) = record?;
         if young.is_some_and(|young| is_end(&young, &key)) {

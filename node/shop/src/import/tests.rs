@@ -40,7 +40,8 @@ fn step(id: JobId, command: impl Into<Command>) -> Step {
 #[test]
 fn a_repeated_step_is_recorded_once_and_undone_once() {
     let mut harness = harness();
-    let (id, sku) = (create(&mut harness, false, None), "TEA-1".parse().unwrap());
+    let id = create(&mut harness, false, None);
+    let sku = "TEA-1".parse().unwrap();
     for _ in 0..2 {
         harness.ok(step(id, UpsertProducts { products: vec![tea("tea", "TEA-1")] }));
         let sku = "TEA-1".parse().unwrap();
@@ -79,7 +80,8 @@ fn only_one_job_follows_another_unless_it_fails() {
 fn a_preview_is_kept_for_a_day_and_an_import_for_30() {
     let mut harness = harness();
     harness.lease("retention");
-    let (import, preview) = (create(&mut harness, false, None), create(&mut harness, true, None));
+    let import = create(&mut harness, false, None);
+    let preview = create(&mut harness, true, None);
     harness.ok(AddItems { id: preview, items: (0..150).map(|at| (at, Item::Piece(vec![1]))).collect() });
     harness.ok(step(import, UpsertProducts { products: vec![tea("tea", "TEA-1")] }));
     let mut left_after = |millis| {

@@ -20,8 +20,8 @@ pub fn sku(read: &dyn ReadBytes, typed: &Sku) -> Result<Option<Sku>, Fault> {
     // that exists.
     let mut beginnings = vec![String::new()];
     for letter in super::code(typed.as_str()).chars() {
-        let (lower, upper): (String, String) =
-            (letter.to_lowercase().collect(), letter.to_uppercase().collect());
+        let lower: String = letter.to_lowercase().collect();
+        let upper: String = letter.to_uppercase().collect();
         let cases = if lower == upper { vec![lower] } else { vec![upper, lower] };
         let mut longer = Vec::new();
         for candidate in
@@ -70,7 +70,8 @@ pub fn correct_skus(read: &dyn ReadBytes, command: &mut Command) -> Result<bool,
     let mut is_other = false;
     for typed in named(command) {
         if let Some(meant) = sku(read, typed)?.filter(|meant| meant != typed) {
-            (*typed, is_other) = (meant, true);
+            *typed = meant;
+            is_other = true;
         }
     }
     Ok(is_other)

@@ -7,7 +7,9 @@ pub fn line(typed: &str) -> String {
     if is_plain(typed) {
         return typed.to_owned();
     }
-    let (mut line, mut held, mut is_apart) = (String::with_capacity(typed.len()), String::new(), false);
+    let mut line = String::with_capacity(typed.len());
+    let mut held = String::new();
+    let mut is_apart = false;
     for c in typed.chars().filter(|c| !is_nothing(*c)) {
         if c.is_whitespace() {
             is_apart = true;
@@ -20,7 +22,8 @@ pub fn line(typed: &str) -> String {
             } else if line.chars().next_back().is_some_and(is_joined) {
                 line.push_str(&held);
             }
-            (held, is_apart) = (String::new(), false);
+            held = String::new();
+            is_apart = false;
             line.push(c);
         }
     }
@@ -169,7 +172,8 @@ mod tests {
     proptest! {
         #[test]
         fn reading_twice_is_reading_once(text in any::<String>()) {
-            let (once, coded) = (line(&text), code(&text));
+            let once = line(&text);
+            let coded = code(&text);
             assert_eq!(line(&once), once);
             assert_eq!(code(&coded), coded);
         }

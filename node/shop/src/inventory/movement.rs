@@ -102,7 +102,8 @@ pub(crate) fn move_stock(
 pub(crate) fn follow_sku(ctx: &mut Ctx<'_, '_>, old: &Sku, new: &Sku) -> Result<(), Halt> {
     let cause = |note| Cause { reason: Reason::Transferred, order: None, note: Some(note) };
     for location in inventory::queries::locations(&*ctx.tx)?.locations {
-        let (from, to) = ((old.clone(), location.id), (new.clone(), location.id));
+        let from = (old.clone(), location.id);
+        let to = (new.clone(), location.id);
         let Some(source) = ctx.tx.get::<Stock>(&from)? else { continue };
         let target = ctx.tx.get::<Stock>(&to)?.unwrap_or_default();
         let target = StockRow { safety: source.safety, low_at: source.low_at, ..target };

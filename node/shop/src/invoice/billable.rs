@@ -22,7 +22,8 @@ pub(super) fn billable(order: &Order, invoiced: &Invoiced, active_version: u32) 
     let item = |posting: &Posting| {
         let Subject::Item(position) = posting.subject else { return None };
         let line = order.lines.get(usize::from(position))?;
-        let (sold, units) = (order.priced_units(line), billable_units(order, invoiced, position, line));
+        let sold = order.priced_units(line);
+        let units = billable_units(order, invoiced, position, line);
         if units == sold || units == 0 {
             return (units > 0).then(|| posting.clone());
         }

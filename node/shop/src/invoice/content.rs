@@ -27,8 +27,10 @@ pub(super) fn buyer(personal: &Personal) -> (Option<Private<Buyer>>, Option<Stri
     let address = postal(&personal.billing_address).or_else(|| shipping_address.clone());
     let shipping_address = personal.pickup_point.as_ref().map(|point| point.address()).or(shipping_address);
     let destination = shipping_address.as_ref().or(address.as_ref()).map(|address| address.country.clone());
-    let (company, vat_id) = (personal.details.company.clone(), personal.details.vat_id.clone());
-    let (email, purchase_order) = (personal.email.clone(), personal.details.purchase_order.clone());
+    let company = personal.details.company.clone();
+    let vat_id = personal.details.vat_id.clone();
+    let email = personal.email.clone();
+    let purchase_order = personal.details.purchase_order.clone();
     let mut checkout_fields = personal.checkout_fields().to_vec();
     checkout_fields.retain(|field| field.kind != LineFieldType::PurchaseOrder);
     let buyer = Buyer {
@@ -135,7 +137,8 @@ pub(super) fn lines(
 /// Returns what the units of a posting cost when they were ordered, after discounts. `other_units` of the line come
 /// before them. `None`: the order no longer says it, because its tax has changed.
 fn at_full_price(order: &Order, position: u16, posting: &Posting, other_units: i64) -> Option<Posting> {
-    let (item, units) = (order.lines.get(usize::from(position))?, u32::try_from(posting.units).ok()?);
+    let item = order.lines.get(usize::from(position))?;
+    let units = u32::try_from(posting.units).ok()?;
     let Some(pricing) = &order.pricing else {
         return Some(Posting { net: item.unit_price * posting.units, ..posting.clone() });
     };
@@ -173,7 +176,8 @@ pub(super) fn line(order: &Order, posting: &Posting, groups: &[Posting]) -> Line
             let Some(item) = order.lines.get(usize::from(position)) else { return line };
             line.kind = LineKind::Item;
             line.sku = (!item.is_custom()).then(|| item.sku.clone());
-            (line.title, line.options) = (item.title.clone(), item.options.clone());
+            line.title = item.title.clone();
+            line.options = item.options.clone();
             let priced = pricing.and_then(|pricing| pricing.lines.get(usize::from(position)));
             let is_gross = pricing.is_some_and(|pricing| pricing.prices_include_tax);
             let has_other_tax = is_gross
@@ -183,7 +187,8 @@ pub(super) fn line(order: &Order, posting: &Posting, groups: &[Posting]) -> Line
             let discount =
                 item.unit_price * posting.units - if is_gross { posting.total() } else { posting.net };
             if line.quantity > 0 && !has_other_tax && discount >= 0 {
-                (line.unit_price, line.discount) = (Some(item.unit_price), discount);
+                line.unit_price = Some(item.unit_price);
+                line.discount = discount;
             }
         }
     }

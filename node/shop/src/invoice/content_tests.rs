@@ -185,7 +185,9 @@ fn a_french_invoice_has_the_siren_and_for_a_business_the_notes() {
         desk.pay(order);
         desk.documents(order).remove(0)
     };
-    let (mug, both, business) = ([("MUG", 1)], [("MUG", 1), ("BOOK", 1)], Some("Café SARL"));
+    let mug = [("MUG", 1)];
+    let both = [("MUG", 1), ("BOOK", 1)];
+    let business = Some("Café SARL");
     assert!(sell(&mut desk, &mug, business).notes.is_empty());
 
     move_seller(&mut desk, "FR", "FR40 303 265 045");

@@ -95,8 +95,8 @@ impl Issuer<'_> {
         invoiced: &mut Invoiced,
         target: Vec<Posting>,
     ) -> Result<(), Fault> {
-        let (changes, has_ledger) =
-            (ledger::difference(&invoiced.postings, target), ctx.active_version >= LEDGER_SINCE);
+        let changes = ledger::difference(&invoiced.postings, target);
+        let has_ledger = ctx.active_version >= LEDGER_SINCE;
         if has_ledger && !invoiced.documents.is_empty() && only_names_items(&changes) {
             changes.iter().for_each(|posting| ledger::post(&mut invoiced.postings, posting, 1));
             invoiced.refunds = self.order.refunds.len() as u8;
@@ -119,8 +119,8 @@ impl Issuer<'_> {
         let is_credit = !is_replacement && ledger::total(&credited) + ledger::total(&goodwill) <= 0;
         if is_credit { &mut credited } else { &mut added }.extend(goodwill);
 
-        let (count, others) =
-            (invoiced.documents.len(), ledger::total(&invoiced.postings) + ledger::total(&credited));
+        let count = invoiced.documents.len();
+        let others = ledger::total(&invoiced.postings) + ledger::total(&credited);
         for (kind, postings) in [(Kind::Invoice, added), (Kind::CreditNote, credited)] {
             // Free items wait for a document that has an amount.
             if postings.iter().any(|posting| posting.total() != 0 || (has_ledger && posting.has_amount())) {
@@ -163,11 +163,13 @@ impl Issuer<'_> {
         let language = personal.and_then(|personal| personal.details.language.clone());
         let language = language.or(last.map(|last| last.language.clone())).unwrap_or(shop_language);
         let postings = Vec::from_iter(changes.iter().map(|posting| posting.times(kind.sign())));
-        let (total, offsets) = (ledger::total(&postings), UtcOffsets::read(&*ctx.tx)?);
+        let total = ledger::total(&postings);
+        let offsets = UtcOffsets::read(&*ctx.tx)?;
         let date = offsets.date(ctx.now);
         let groups = ledger::by_class(&postings, Subject::Goodwill);
         let has_details = ctx.active_version >= INVOICE_DETAILS_SINCE;
-        let (mut lines, mut line_fields) = (Vec::new(), BTreeMap::new());
+        let mut lines = Vec::new();
+        let mut line_fields = BTreeMap::new();
         for posting in &postings {
             if let Subject::Item(position) = posting.subject
                 && !order.line_fields(position).is_empty()
@@ -228,8 +230,8 @@ impl Issuer<'_> {
             invoice.corrects = corrected(&earlier, &invoice);
         } else if invoice.open_amount() > 0 {
             let (deadline, instructions) = content::terms(&*ctx.tx, order)?;
-            (invoice.due_on, invoice.payment_instructions) =
-                (deadline.map(|at| offsets.date(at)), instructions);
+            invoice.due_on = deadline.map(|at| offsets.date(at));
+            invoice.payment_instructions = instructions;
         }
         if has_details && kind == Kind::Invoice {
             invoice.authorized = content::authorized(order, others, invoice.open_amount());

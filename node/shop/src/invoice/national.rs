@@ -136,7 +136,8 @@ impl Invoice {
             None => seller.vat_id.as_deref().filter(|_| kind == NumberKind::Siren).and_then(siren_in),
         };
         if number.is_some() {
-            (seller.company.number, seller.number_kind) = (number, Some(kind));
+            seller.company.number = number;
+            seller.number_kind = Some(kind);
         }
         if is_business && !notes.is_empty() {
             self.notes = [&[supply()?], notes].concat();

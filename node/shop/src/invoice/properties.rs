@@ -269,7 +269,8 @@ fn invoices_minus_credit_notes_equal_the_money_kept() {
             if !pays_later {
                 desk.pay(first);
             }
-            let (mut known, mut latest) = (Vec::new(), first);
+            let mut known = Vec::new();
+            let mut latest = first;
             for (choice, step) in steps {
                 let is_accepted = play(&mut desk, if choice == 0 { latest } else { first }, &step);
                 let orders: BTreeMap<OrderId, Order> =

@@ -96,7 +96,8 @@ fn an_invoice_has_the_tax_of_its_order_and_a_cancellation_takes_it_back() {
     let mut desk = shop(IssueOn::Payment, german_tax(true));
     let mut command = to_berlin(&[("COFFEE", 1), ("MUG", 1)]);
     command.checkout.codes = vec!["TEN".into()];
-    let (unpaid, order) = (desk.place(command.clone()), buy(&mut desk, command));
+    let unpaid = desk.place(command.clone());
+    let order = buy(&mut desk, command);
     assert_eq!(sums(&desk, unpaid), [""; 0]);
     desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
     assert_eq!(
@@ -134,7 +135,8 @@ fn each_shipment_has_an_invoice_and_a_credit_note_names_the_right_one() {
 fn an_order_that_ships_unpaid_gets_its_invoice_then_with_the_way_to_pay() {
     let mut desk = shop(IssueOn::Payment, german_tax(true));
     desk.settings(|settings| {
-        (settings.manual_payments, settings.payment_instructions) = (true, Some("By bank transfer".into()));
+        settings.manual_payments = true;
+        settings.payment_instructions = Some("By bank transfer".into());
     });
     let order = desk.place(PlaceOrder { payment: by_hand(), ..to_berlin(&[("MUG", 2)]) });
     assert_eq!(sums(&desk, order), [""; 0]);
@@ -215,7 +217,8 @@ fn the_tax_of_an_external_provider_is_assigned_to_its_rates() {
     let mut desk =
         shop(IssueOn::Payment, json!({"home": "DE", "prices_include_tax": false, "provider": "outside"}));
     let mut command = to_berlin(&[("COFFEE", 1), ("MUG", 1)]);
-    let (view, now) = (desk.harness.view(), desk.harness.now());
+    let view = desk.harness.view();
+    let now = desk.harness.now();
     let occasion = Occasion { now, active_version: 9, actor: crate::Actor::Guest };
     let quote = command.quote(&view, &RulesCache::default().get(&view).unwrap(), occasion).unwrap();
     drop(view);
@@ -223,7 +226,8 @@ fn the_tax_of_an_external_provider_is_assigned_to_its_rates() {
     let named = from_value(json!([rate("19", 1980, 376), rate("7", 1780, 125)])).unwrap();
     let as_fee = from_value(json!([rate("0", 3760, 501)])).unwrap();
     for (taxes, expected) in [(named, "7% 1780+125, 19% 1980+376"), (as_fee, "13.32% 3760+501")] {
-        let (id, question) = ("1".into(), quote.tax_question.as_ref().unwrap().hash());
+        let id = "1".into();
+        let question = quote.tax_question.as_ref().unwrap().hash();
         command.checkout.outside_tax = Some(ExternalTax {
             id,
             question,
@@ -333,7 +337,8 @@ fn with_ebook(issue_on: IssueOn) -> Desk {
     let mut content = tea("ebook", "EBOOK");
     content.variants[0].prices = vec![Money::new(600, Currency::EUR)];
     let details = &mut content.variants[0].details;
-    (details.needs_shipping, details.tracks_stock) = (false, false);
+    details.needs_shipping = false;
+    details.tracks_stock = false;
     details.downloads = vec!["guide".parse().unwrap()];
     desk.harness.ok(CreateProduct { content });
     desk

@@ -102,7 +102,8 @@ mod tests {
     #[test]
     fn finished_jobs_go_after_a_while() {
         let mut harness = Harness::new();
-        let (done, running) = (create(&mut harness), create(&mut harness));
+        let done = create(&mut harness);
+        let running = create(&mut harness);
         harness.ok(FinishJob { id: done, status: JobStatus::Completed, detail: None });
         harness.pass_millis(FINISHED_KEPT_MILLIS);
         create(&mut harness);

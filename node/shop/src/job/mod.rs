@@ -144,7 +144,8 @@ pub fn jobs(
 
 /// Returns the running jobs that were created at `since` or later, oldest first, and the `since` for the next search.
 pub fn running(read: &dyn ReadBytes, since: Timestamp) -> Result<(Vec<(JobId, Job)>, Timestamp), Fault> {
-    let (mut running, mut newest) = (Vec::new(), since);
+    let mut running = Vec::new();
+    let mut newest = since;
     for record in read.scan::<Jobs>(Span::all().reversed()) {
         let (id, job) = record?;
         if job.created_at < since {

@@ -14,7 +14,8 @@ pub type Lane = (String, bool);
 
 /// Returns the lanes that have calls, whether or not they are due.
 pub fn lanes(read: &dyn ReadBytes) -> Result<Vec<Lane>, Fault> {
-    let (mut lanes, mut span) = (Vec::new(), Span::all());
+    let mut lanes = Vec::new();
+    let mut span = Span::all();
     while let Some(((lane, ..), _)) = read.scan::<LabelWork>(span).next().transpose()? {
         span = Span::after(&(lane.clone(), Timestamp::from_millis(u64::MAX), LabelId([0; 16])));
         lanes.push(lane);

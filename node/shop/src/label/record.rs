@@ -85,7 +85,8 @@ impl Record {
             Change::Tracked => None,
         };
         if let Some(state) = state {
-            (label.state, label.changed_at) = (state, ctx.now);
+            label.state = state;
+            label.changed_at = ctx.now;
             label.is_cancel_queued = change == Change::CancelQueued;
         }
         // Whoever cancels a label has dealt with it.
@@ -95,7 +96,8 @@ impl Record {
         }
         label.schedule(ctx.now);
         let parcel_status = label.parcel;
-        let (order_id, number) = (self.draft.id, self.draft.order.number);
+        let order_id = self.draft.id;
+        let number = self.draft.order.number;
         let changed = Changed { order_id, number, label_id: self.id, parcel_status };
         ctx.emit(Event::Order(order::Event::Label(change, changed)));
     }
@@ -141,12 +143,15 @@ impl Label {
             State::Bought if self.tracking.is_some() && !self.is_final() => poll(30 * MINUTE_MILLIS),
             State::Bought | State::Failed | State::Canceled => None,
         };
-        (self.calls.scheduled_at, self.calls.retries, self.calls.error) = (now, 0, None);
+        self.calls.scheduled_at = now;
+        self.calls.retries = 0;
+        self.calls.error = None;
     }
 
     /// Schedules the same call again.
     pub(super) fn retry(&mut self, now: Timestamp, error: Option<String>) {
-        let (age, retries) = (now.since(self.changed_at), self.calls.retries);
+        let age = now.since(self.changed_at);
+        let retries = self.calls.retries;
         self.schedule(now);
         let limit = (age / 10).clamp(MINUTE_MILLIS / 4, 60 * MINUTE_MILLIS);
         let backoff = 500_u64 << retries.min(20);

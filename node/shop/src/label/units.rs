@@ -43,7 +43,10 @@ impl Order {
     }
 
     pub(crate) fn erase_label_texts(&mut self) {
-        self.labels.iter_mut().for_each(|label| (label.street, label.reason) = (None, None));
+        self.labels.iter_mut().for_each(|label| {
+            label.street = None;
+            label.reason = None;
+        });
     }
 }
 
@@ -86,7 +89,8 @@ impl Record {
 
     /// Creates the fulfilment of a bought label that [can ship](Self::can_ship).
     pub fn ship(&mut self, ctx: &mut Ctx<'_, '_>) -> Result<(), Halt> {
-        let (label, before) = (self.label().clone(), self.draft.order.lines.clone());
+        let label = self.label().clone();
+        let before = self.draft.order.lines.clone();
         FulfilOrder { order: self.draft.id, lines: label.lines, tracking: label.tracking }
             .ship_in(ctx, &mut self.draft)?;
         let mut sources = Vec::new();
@@ -96,7 +100,8 @@ impl Record {
         }
         let ordinal = self.draft.order.fulfilments.len() as u8;
         let label = self.label_mut();
-        (label.fulfilment, label.sources) = (Some(ordinal), sources);
+        label.fulfilment = Some(ordinal);
+        label.sources = sources;
         Ok(())
     }
 }

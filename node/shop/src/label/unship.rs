@@ -27,7 +27,9 @@ impl Record {
     pub fn unship(&mut self, ctx: &mut Ctx<'_, '_>) -> Result<(), Halt> {
         let label = self.label().clone();
         let Some(ordinal) = label.fulfilment else { return Ok(()) };
-        let (order_id, order, at) = (self.draft.id, &self.draft.order, usize::from(ordinal) - 1);
+        let order_id = self.draft.id;
+        let order = &self.draft.order;
+        let at = usize::from(ordinal) - 1;
         let numbers =
             [&order.fulfilments[at].tracking, &label.tracking].map(|it| it.as_ref().map(|it| &it.number));
         if order.fulfilments[at].delivered_at.is_some() || numbers[0].is_some() && numbers[0] != numbers[1] {
@@ -56,7 +58,8 @@ impl Record {
             inventory::release(ctx, order_id, after.released, Claim::Commit, inventory::Reason::Released)?;
             let canceled = UnitsCanceled { order_id, number, units: after.canceled_units };
             ctx.emit(Event::Order(order::Event::UnitsCanceled(canceled)));
-            let (amount, owed) = (after.owed.total(), Some(after.owed));
+            let amount = after.owed.total();
+            let owed = Some(after.owed);
             give_back_of_all(ctx, &mut self.draft, amount, RefundCause::UnitsCanceled, owed)?;
             lifecycle::complete_if_done(ctx, &mut self.draft);
         }
@@ -95,7 +98,8 @@ fn without(
     if before.bad_debt() > 0 || (!in_use.is_empty() && !can_cancel) {
         return None;
     }
-    let (mut released, mut owed) = (Outstanding::new(), Purpose::default());
+    let mut released = Outstanding::new();
+    let mut owed = Purpose::default();
     let canceled_units: u64 = in_use.iter().map(|units| u64::from(units.refunded)).sum();
     if can_cancel && leaves_nothing(before, label) {
         // Canceling refunds the rest. That is right only for the shipping of a parcel that never left.

@@ -15,7 +15,8 @@ const UNNAMED_TAX: u16 = u16::MAX;
 
 /// Returns all units of a line.
 pub(super) fn of_line(pricing: &Breakdown, position: u16, line: &PricedLine) -> Posting {
-    let (subject, net) = (Subject::Item(position), line.total - line.tax);
+    let subject = Subject::Item(position);
+    let net = line.total - line.tax;
     if line.tax_reason == Some(TaxReason::OutsideProvider) {
         return of_provider(&pricing.taxes, subject, net, line.tax);
     }
@@ -74,7 +75,8 @@ pub(crate) fn of_shipping(order: &Order, rule: UntaxedShipping) -> Vec<Posting> 
         for at in &class.taxes {
             let Some((all, amount)) = left.get_mut(usize::from(*at)) else { continue };
             let share = if base == *all { *amount } else { half_up(*amount, base, *all) };
-            (*all, *amount) = (*all - base, *amount - share);
+            *all -= base;
+            *amount -= share;
             taxes.push(share);
         }
         net -= base;

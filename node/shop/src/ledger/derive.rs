@@ -58,7 +58,8 @@ pub(crate) fn open(ctx: &Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<
 fn derive(order: &Order, documented: &[Posting]) -> Vec<Entry> {
     let mut entries = Vec::new();
     if was_confirmed(order) {
-        let (shipping, mut before) = (shipping_parts(order, UntaxedShipping::AsOnePart), Vec::new());
+        let shipping = shipping_parts(order, UntaxedShipping::AsOnePart);
+        let mut before = Vec::new();
         let has_goodwill = documented.iter().any(|posting| posting.subject == Subject::Goodwill);
         for (at, reason, standing) in replay(order) {
             let earlier = if has_goodwill && reason != Reason::ItemsAdded { documented } else { &before };
@@ -167,8 +168,8 @@ fn take(standing: &mut Standing, purpose: &Purpose) {
         if line.is_removed {
             sold.units = sold.units.saturating_sub(line.quantity);
         } else {
-            (sold.refunded_units, sold.refunded) =
-                (sold.refunded_units + line.quantity, sold.refunded + line.amount);
+            sold.refunded_units += line.quantity;
+            sold.refunded += line.amount;
         }
     }
     standing.shipping = (standing.shipping - purpose.shipping).max(0);

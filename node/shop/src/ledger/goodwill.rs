@@ -33,7 +33,8 @@ pub(crate) fn spread_goodwill(sold: &[Posting], before: &[Posting], amount: i64)
 
 /// Returns the goodwill among `postings`, cut down so that no class loses more than it has in `sold`.
 pub(crate) fn within(sold: &[Posting], postings: &[Posting]) -> Vec<Posting> {
-    let (classes, mut kept) = (by_class(sold, Subject::Goodwill), Vec::new());
+    let classes = by_class(sold, Subject::Goodwill);
+    let mut kept = Vec::new();
     let goodwill = postings.iter().filter(|posting| posting.subject == Subject::Goodwill);
     for given in goodwill.map(|posting| posting.times(-1)) {
         let Some(room) = classes.iter().find(|room| room.class == given.class) else { continue };

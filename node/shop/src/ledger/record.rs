@@ -27,7 +27,8 @@ pub(crate) fn record(ctx: &Ctx<'_, '_>, order: &mut Order, first_event: usize) {
         None => {}
         Some(sale) => {
             let shipping = sale.postings.iter().filter(|posting| posting.subject == Subject::Shipping);
-            let (shipping, before) = (Vec::from_iter(shipping.cloned()), balance(&order.ledger));
+            let shipping = Vec::from_iter(shipping.cloned());
+            let before = balance(&order.ledger);
             let changes = difference(&before, Standing::of(order).postings(order, &shipping, &before));
             let is_new_line = |posting: &Posting| {
                 posting.units > 0 && before.iter().all(|known| known.subject != posting.subject)

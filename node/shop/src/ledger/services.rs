@@ -17,7 +17,8 @@ pub fn services(order: &Order, balance: &[Posting]) -> Vec<Posting> {
     };
     let is_service = |at| order.lines.get(usize::from(at)).is_some_and(|line| line.is_service);
     let mut services = sums(&|subject| matches!(subject, Subject::Item(at) if is_service(at)));
-    let (sold, kept) = (sums(&|subject| subject != Subject::Goodwill), sums(&|_| true));
+    let sold = sums(&|subject| subject != Subject::Goodwill);
+    let kept = sums(&|_| true);
     let share =
         |own: i64, kept: i64, sold: i64| if sold > 0 { half_up(own, kept.clamp(0, sold), sold) } else { 0 };
     for own in &mut services {

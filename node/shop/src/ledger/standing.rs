@@ -42,8 +42,9 @@ impl Standing {
             for (refund, (whole, unpaid)) in
                 order.to_mut().refunds.iter_mut().zip(debts).filter(|(refund, _)| refund.has_failed())
             {
-                (refund.state, refund.amount, refund.purpose) =
-                    (RefundState::Pending, unpaid.total(), Some(whole));
+                refund.state = RefundState::Pending;
+                refund.amount = unpaid.total();
+                refund.purpose = Some(whole);
             }
         }
         Self::after(&order, order.refunding() + order.attempts.iter().map(Attempt::lost).sum::<i64>())
@@ -60,11 +61,12 @@ impl Standing {
         if matches!(order.status, Status::Canceled | Status::Expired) {
             return Self::default();
         }
-        let (mut lines, shipping) = (Vec::with_capacity(order.lines.len()), order.refundable_shipping());
+        let mut lines = Vec::with_capacity(order.lines.len());
+        let shipping = order.refundable_shipping();
         let mut sold = shipping;
         for (position, line) in (0..).zip(&order.lines) {
-            let (refunded_units, refunded) =
-                (order.refunded_units(position), order.refunded_amount(position));
+            let refunded_units = order.refunded_units(position);
+            let refunded = order.refunded_amount(position);
             sold += (line.total - refunded).max(0);
             lines.push(Sold { units: order.priced_units(line), refunded_units, refunded });
         }
@@ -94,7 +96,8 @@ impl Standing {
 impl Sold {
     /// Cancellations take the first units of a line, so these are its last ones.
     fn posting(self, order: &Order, position: u16) -> Posting {
-        let (subject, kept) = (Subject::Item(position), self.units.saturating_sub(self.refunded_units));
+        let subject = Subject::Item(position);
+        let kept = self.units.saturating_sub(self.refunded_units);
         let canceled = order.lines[usize::from(position)].quantity - self.units;
         let [all, of_kept] = [self.units, kept].map(|units| order.charged_for(position, units, canceled));
         let total = (all.total - self.refunded).max(0);

@@ -170,7 +170,8 @@ fn a_reduction_stays_with_the_last_unit_after_a_fee_and_a_failed_refund() {
     let mut with_fee = goodwill(order, Some(1640));
     with_fee.items.lines = vec![(0, 1)];
     desk.harness.ok(with_fee);
-    let (refund, cancel) = (RefundId::of(order, 2), crate::order::CancelUnits { order, lines: vec![(0, 1)] });
+    let refund = RefundId::of(order, 2);
+    let cancel = crate::order::CancelUnits { order, lines: vec![(0, 1)] };
     desk.observe(refund_report(refund, RefundStatus::Failed, 1640), Source::Webhook);
     assert!(desk.harness.refused(cancel.clone()).detail.contains("send it again"));
     desk.harness.ok(MarkRefundSent { refund });
@@ -418,7 +419,8 @@ fn take_back(desk: &mut Desk, order: OrderId, how: Reason) {
 
 /// Ends a dispute over the whole payment.
 fn decide(desk: &mut Desk, order: OrderId, status: DisputeStatus) {
-    let (id, amount) = (PaymentId::of(order, 1), desk.order(order).total());
+    let id = PaymentId::of(order, 1);
+    let amount = desk.order(order).total();
     let dispute = payment::Dispute {
         object: "du_1".into(),
         status,

@@ -44,7 +44,8 @@ pub enum Delivery {
 impl Execute for ReportPurchases {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(&*ctx.tx)?;
-        let (mut account, now) = (account(&*ctx.tx)?, ctx.now);
+        let mut account = account(&*ctx.tx)?;
+        let now = ctx.now;
         for Ended { number, revision, delivery } in &self.results {
             let Some(old) = ctx.tx.get::<Purchases>(number)? else { continue };
             let State::Pending { browser, tries, .. } = old.state.clone() else { continue };
@@ -63,7 +64,8 @@ impl Execute for ReportPurchases {
                 continue;
             }
             if *delivery == Delivery::Sent {
-                (account.accepted_at, account.failure) = (Some(now), None);
+                account.accepted_at = Some(now);
+                account.failure = None;
             } else if let Some((message, is_token_refused)) = failure {
                 let since = account.failure.as_ref().map_or(now, |known| known.since);
                 account.failure =

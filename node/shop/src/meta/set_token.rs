@@ -14,7 +14,8 @@ impl Execute for SetMetaToken {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let before = account(&*ctx.tx)?;
         if before.sealed_token != self.sealed_token {
-            let (sealed_token, revision) = (self.sealed_token.clone(), before.revision + 1);
+            let sealed_token = self.sealed_token.clone();
+            let revision = before.revision + 1;
             ctx.tx.put::<MetaAccountTable>(
                 &(),
                 &MetaAccount { sealed_token, revision, ..MetaAccount::default() },

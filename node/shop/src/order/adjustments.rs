@@ -88,7 +88,8 @@ impl Order {
     /// Returns the minor units that the buyer still pays for the units of a line that are neither canceled nor refunded.
     pub fn reducible(&self, position: u16) -> i64 {
         let Some(line) = self.lines.get(usize::from(position)) else { return 0 };
-        let (sold, left) = (self.priced_units(line), (line.total - self.refunded_amount(position)).max(0));
+        let sold = self.priced_units(line);
+        let left = (line.total - self.refunded_amount(position)).max(0);
         let mut settlements = self.returns.iter().filter_map(|one| one.settlement.as_ref());
         // After a tax correction, the calculation below can be off by a cent.
         if self.exemption(Subject::Item(position)).is_some() && settlements.all(|it| it.deduction == 0) {

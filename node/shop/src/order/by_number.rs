@@ -14,7 +14,8 @@ const MAX_CONCURRENT: usize = 5_000;
 
 pub fn by_number(read: &dyn ReadBytes, number: u64) -> Result<Option<(OrderId, Order)>, Fault> {
     let least = |millis| OrderId::least_at(Timestamp::from_millis(millis));
-    let (mut low, mut high) = (0, (1 << (8 * TIME_BYTES)) - 1);
+    let mut low = 0;
+    let mut high = (1 << (8 * TIME_BYTES)) - 1;
     while low < high {
         let middle = u64::midpoint(low, high);
         match read.scan(Span::<Orders>::from(&least(middle))).next().transpose()? {
@@ -51,7 +52,8 @@ mod tests {
         let mut desk = Desk::new();
         desk.sell("JAM", 100, 1, Backorder::default());
         let first = desk.place(lines(&[("JAM", 1)]));
-        let (order, mut ids) = (desk.order(first), vec![first]);
+        let order = desk.order(first);
+        let mut ids = vec![first];
         for later in 1..40u8 {
             let mut id = OrderId::least_at(desk.harness.now().plus_millis(1 + u64::from(later / 5).pow(3)));
             id.0[15] = later.wrapping_mul(101);

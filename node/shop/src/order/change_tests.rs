@@ -108,7 +108,8 @@ fn an_added_item_is_taxed_and_gets_the_order_s_percentage_but_not_its_amount() {
         let order = paid(&mut desk, &[("TEA-1", 2)]);
         desk.harness.ok(edit(order, &[("POT-1", 1)], &[]));
         let edited = desk.order(order);
-        let (line, pricing) = (&edited.lines[1], edited.pricing.as_ref().unwrap());
+        let line = &edited.lines[1];
+        let pricing = edited.pricing.as_ref().unwrap();
         assert_eq!((line.discount, line.tax), (discount, ((4500 - discount) * 19 + 50) / 100));
         assert_eq!((edited.due(), pricing.promotions[0].amount), (line.total, edited.totals.discount));
         assert_eq!((pricing.taxes.len(), pricing.taxes[0].amount), (1, edited.totals.tax));

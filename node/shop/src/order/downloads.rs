@@ -180,7 +180,8 @@ pub(super) fn grant(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Halt
         for from in &mut line.allocations {
             let taken = from.outstanding().min(units);
             if taken > 0 {
-                (from.shipped, units) = (from.shipped + taken, units - taken);
+                from.shipped += taken;
+                units -= taken;
                 inventory::add_to(&mut rows, &line.sku, line.variant, from.location, taken);
             }
         }

@@ -109,7 +109,8 @@ pub(crate) fn follow_skus(tx: &mut Txn<'_>, renamed: &BTreeMap<&Sku, &Sku>) -> R
         let mut is_changed = false;
         for sku in draft.content.agreement.lines.iter_mut().filter_map(|line| line.sku.as_mut()) {
             if let Some(new) = renamed.get(&*sku).copied().cloned() {
-                (*sku, is_changed) = (new, true);
+                *sku = new;
+                is_changed = true;
             }
         }
         if is_changed {

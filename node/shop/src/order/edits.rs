@@ -33,7 +33,8 @@ pub struct Edit {
 impl Edit {
     /// Makes the record of a change that only removes units from this order.
     pub(crate) fn of(order: &Order, at: Timestamp, removed: &Purpose) -> Self {
-        let (lines, refunds) = (order.lines.len() as u16, order.refunds.len() as u8);
+        let lines = order.lines.len() as u16;
+        let refunds = order.refunds.len() as u8;
         Self {
             at,
             added: lines..lines,

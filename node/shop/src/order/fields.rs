@@ -54,7 +54,8 @@ impl FilledLines {
         records: impl Iterator<Item = Option<&'a mut SkuRecord>>,
         currency: impl Fn(usize) -> Option<Currency>,
     ) -> Result<Self, Fault> {
-        let (mut all, mut definitions) = (Self::default(), LineFields::default());
+        let mut all = Self::default();
+        let mut definitions = LineFields::default();
         for (at, (line, record)) in lines.iter().zip(records).enumerate() {
             let Some(record) = record else { continue };
             let filled = definitions.fill(read, record, &line.fields, currency(at))?;
@@ -170,8 +171,8 @@ impl Order {
         position: u16,
         line: &Line,
     ) -> Result<LineRequest, Fault> {
-        let (recipient, fields) =
-            (self.recipient(position).cloned().map(Private), self.line_values(position));
+        let recipient = self.recipient(position).cloned().map(Private);
+        let fields = self.line_values(position);
         Ok(LineRequest { sku: line.current_sku(read)?, quantity: line.quantity, recipient, fields })
     }
 

@@ -58,7 +58,8 @@ fn bought(wanted: &[(&str, u32)]) -> (Desk, OrderId) {
 
 /// Returns the balance of each of the order's cards, and whether it is disabled.
 fn cards(shop: &Desk, order: OrderId) -> Vec<(i64, bool)> {
-    let (order, view) = (shop.order(order), shop.harness.view());
+    let order = shop.order(order);
+    let view = shop.harness.view();
     let found =
         order.lines.iter().flat_map(|line| line.issued_cards()).map(|id| gift_card::get(&view, *id).unwrap());
     found.map(|card| (card.balance.amount, card.is_disabled)).collect()
@@ -96,7 +97,8 @@ fn each_unit_is_issued_once_and_only_after_the_capture() {
     shop.harness.ok(command);
     shop.harness.ok(issue(&shop, order));
     assert_eq!(cards(&shop, order), [(5000, false); 2]);
-    let (done, view) = (shop.order(order), shop.harness.view());
+    let done = shop.order(order);
+    let view = shop.harness.view();
     assert_eq!((done.status, done.fulfilment_status()), (Status::Completed, FulfilmentStatus::Delivered));
     assert_eq!(crate::user::account_mails(&view, 9).unwrap().len(), 2);
     assert!(gift_cards::to_issue(&view, 9).unwrap().is_empty());
@@ -156,7 +158,8 @@ fn a_dispute_disables_the_card_until_it_is_won() {
         shop.place(with_first_card(&[("POT-1", 1)]));
         let payment = PaymentId::of(order, 1);
         for (status, expected) in [(DisputeStatus::NeedsResponse, (500, true)), (end, expected)] {
-            let (amount, reason) = (Money::new(5000, Currency::EUR), "fraudulent".into());
+            let amount = Money::new(5000, Currency::EUR);
+            let reason = "fraudulent".into();
             shop.harness.ok(ObserveDispute {
                 provider: Provider::Sandbox,
                 payment: Some(payment),
@@ -189,7 +192,8 @@ fn the_tax_provider_learns_nothing_of_a_card_or_its_refund() {
     let occasion = Occasion { now: shop.harness.now(), active_version: 9, actor: Actor::Guest };
     let question = place.quote(&shop.harness.view(), &rules, occasion).unwrap().tax_question.unwrap();
     assert_eq!(Vec::from_iter(question.lines.iter().map(|line| line.amount)), [0, 4500]);
-    let (id, question) = ("taxcalc_1".to_owned(), question.hash());
+    let id = "taxcalc_1".to_owned();
+    let question = question.hash();
     place.checkout.outside_tax = Some(ExternalTax {
         id,
         question,

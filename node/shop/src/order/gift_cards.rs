@@ -209,7 +209,8 @@ pub(crate) fn reconcile(
         cards.iter_mut().for_each(|card| card.suspend(!before.is_disputed));
     }
 
-    let (mut gift_card_ids, mut amount) = (Vec::new(), Money::new(0, order.currency));
+    let mut gift_card_ids = Vec::new();
+    let mut amount = Money::new(0, order.currency);
     for ((card, old), new) in stored.iter().zip(&cards).filter(|((_, old), new)| old != *new) {
         gift_card_history::record(ctx, *card, old)?;
         ctx.tx.put::<GiftCards>(card, new)?;

@@ -224,7 +224,8 @@ impl World {
                 let capture = if *manual_capture { CaptureMode::Manual } else { CaptureMode::Automatic };
                 let mut choice = card(capture);
                 if *by_hand {
-                    (choice.provider, choice.method) = (Provider::Manual, String::new());
+                    choice.provider = Provider::Manual;
+                    choice.method = String::new();
                 }
                 command.payment = Some(choice);
                 let actor = self.desk.harness.actor;
@@ -265,7 +266,8 @@ impl World {
                 self.run(AdjustStock { sku: sku(SKUS[*at]), location: None, by: *by, reason: None });
             }
             Action::Transfer(at, quantity) => {
-                let (from, to) = (self.desk.location, self.second);
+                let from = self.desk.location;
+                let to = self.second;
                 self.run(TransferStock { sku: sku(SKUS[*at]), from, to, quantity: *quantity });
             }
             Action::Work(at, answer) => {
@@ -311,7 +313,8 @@ impl World {
             }
             Action::Issue(amount) => {
                 self.gift_cards += 1;
-                let (hash, amount) = (self.gift_cards.to_string(), Money::new(*amount, Currency::EUR));
+                let hash = self.gift_cards.to_string();
+                let amount = Money::new(*amount, Currency::EUR);
                 self.run(IssueGiftCard {
                     code: GiftCode { hash, ending: "ABCD".into() },
                     amount,
@@ -418,7 +421,8 @@ impl World {
 
     /// Edits an order, and checks that the difference is refunded or due, exactly as the plan has said.
     fn edit(&mut self, command: EditOrder) {
-        let (id, harness) = (command.order, &self.desk.harness);
+        let id = command.order;
+        let harness = &self.desk.harness;
         let before = self.desk.order(id);
         let occasion = Occasion {
             now: harness.now(),
@@ -429,7 +433,8 @@ impl World {
         if self.run(command).is_none() {
             return;
         }
-        let (plan, after) = (plan.expect("an edit has a plan"), self.desk.order(id));
+        let plan = plan.expect("an edit has a plan");
+        let after = self.desk.order(id);
         let balance = before.due().max(0) + after.totals.total - before.totals.total;
         let returned = after.refunding() - before.refunding();
         assert_eq!(
@@ -797,7 +802,8 @@ fn check_states(harness: &Harness, orders: &BTreeMap<OrderId, Order>) {
     assert_eq!(listed, said);
     let ended = [State::Captured, State::Voided, State::Canceled, State::Declined];
     for state in State::OPEN.into_iter().chain(ended) {
-        let (mut found, mut after) = (Vec::new(), None);
+        let mut found = Vec::new();
+        let mut after = None;
         loop {
             let piece = payment::queries::orders_with(&view, state, after, 2).expect("a piece");
             found.extend(piece.items.iter().map(|(id, _)| *id));
@@ -831,7 +837,8 @@ proptest::proptest! {
 
     #[test]
     fn whatever_happens_files_follow_the_money(actions in vec(action(), 1..60)) {
-        let (mut world, mut granted) = (World::new(VERSIONS.most), BTreeSet::new());
+        let mut world = World::new(VERSIONS.most);
+        let mut granted = BTreeSet::new();
         for (name, needs_shipping) in [("TEA-1", false), ("CUP-1", true)] {
             let mut record = world.desk.harness.view().get::<Skus>(&sku(name)).expect("a read").expect("a SKU");
             record.details.needs_shipping = needs_shipping;

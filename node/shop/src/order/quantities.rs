@@ -113,7 +113,8 @@ impl<'a> Buyer<'a> {
 
 /// Returns the units that lines have of a variant, and of its product.
 fn units<'r>(record: &SkuRecord, lines: impl Iterator<Item = (u32, &'r SkuRecord)>) -> (u32, u32) {
-    let (mut of_variant, mut of_product) = (0_u32, 0_u32);
+    let mut of_variant = 0_u32;
+    let mut of_product = 0_u32;
     for (units, other) in lines.filter(|(_, other)| other.product == record.product) {
         of_product = of_product.saturating_add(units);
         if other.variant == record.variant {

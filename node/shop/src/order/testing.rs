@@ -67,7 +67,8 @@ impl Desk {
         let product = crate::catalog::product(&self.harness.view(), id).unwrap().unwrap();
         let mut content = product.content();
         content.variants[0].sku = sku(new);
-        let (replaces, renamed) = (Some((id, product.revision)), vec![(sku(old), sku(new))]);
+        let replaces = Some((id, product.revision));
+        let renamed = vec![(sku(old), sku(new))];
         self.harness.ok(crate::catalog::SaveProduct { replaces, content, stock: Vec::new(), renamed });
     }
 

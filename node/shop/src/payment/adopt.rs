@@ -104,7 +104,8 @@ pub(super) fn adopt(
     payment: PaymentId,
     report: &RefundReport,
 ) -> Result<Option<usize>, Halt> {
-    let (amount, first) = (report.amount.amount, draft.order.refunds.len());
+    let amount = report.amount.amount;
+    let first = draft.order.refunds.len();
     let Some(attempt) = queries::attempt(&draft.order, payment) else { return Ok(None) };
     let position = usize::from(payment.ordinal()) - 1;
     // Stripe shows the part that was not captured as a refund, unless the capture used API version 2025-03-31, as ours do.
@@ -121,7 +122,8 @@ pub(super) fn adopt(
         let is_open = refund.payment == payment && refund.object.is_none() && !refund.state.is_final();
         is_open && (refund.state == RefundState::Created || refund.amount > left_at_provider)
     };
-    let (mut room, mut replaced) = (refundable(draft, position), Vec::new());
+    let mut room = refundable(draft, position);
+    let mut replaced = Vec::new();
     for (at, refund) in draft.order.refunds.iter().enumerate().rev() {
         if room < amount && can_be_replaced(refund) {
             room += refund.amount;
@@ -240,8 +242,10 @@ pub(super) fn assign_matching(
 pub(super) fn replace(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, at: usize) -> Refund {
     let refund = &mut draft.order.refunds[at];
     let before = refund.clone();
-    (refund.state, refund.failure) = (RefundState::Failed, Some(REPLACED.to_owned()));
-    (refund.object, refund.updated_at) = (None, ctx.now);
+    refund.state = RefundState::Failed;
+    refund.failure = Some(REPLACED.to_owned());
+    refund.object = None;
+    refund.updated_at = ctx.now;
     ctx.emit(Event::Payment(payment::Event::RefundFailed {
         order_id: draft.id,
         payment_id: before.payment,

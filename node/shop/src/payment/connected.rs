@@ -131,7 +131,8 @@ pub(super) fn open(
     }
     payment::test_money::check_payment(&*ctx.tx, ctx.active_version, order, !connection.account.is_live)?;
     attempt(ctx.now, &connection, order).ok_or_else(|| {
-        let (provider, amount) = (connection.title, Money::new(order.due(), order.currency));
+        let provider = connection.title;
+        let amount = Money::new(order.due(), order.currency);
         let detail =
             detail!("{provider} cannot charge {amount}: choose another payment method", provider, amount);
         Rejection::at(Code::AmountNotChargeable, pointer, detail).into()
@@ -140,7 +141,8 @@ pub(super) fn open(
 
 /// Returns an attempt over what is due; `None` if the connection cannot charge that.
 pub(super) fn attempt(now: Timestamp, connection: &Connection, order: &Order) -> Option<Attempt> {
-    let (rules, due) = (connection.payments.as_ref()?, order.due());
+    let rules = connection.payments.as_ref()?;
+    let due = order.due();
     let currency = rules.charging(Money::new(due, order.currency))?;
     let rules = Rules { currencies: vec![currency], ..*rules };
     let amount = currency.round_down(due);
@@ -202,7 +204,8 @@ pub(super) fn give_up(
     failure: Option<&str>,
 ) -> Result<(), Halt> {
     let is_restored = is_restored(ctx, &draft.order)?;
-    let (order_id, payment_id) = (draft.id, payment_id(draft.id, position));
+    let order_id = draft.id;
+    let payment_id = payment_id(draft.id, position);
     let attempt = &mut draft.order.attempts[position];
     attempt.watch(is_restored || attempt.has_payable_page() || attempt.may_still_be_captured(ctx.now));
     attempt.authorized = 0;
@@ -244,7 +247,8 @@ pub(super) fn note_try(
     position: usize,
     shown: Shown,
 ) -> Result<(), Halt> {
-    let (wanted, now) = (is_wanted(&draft.order), ctx.now);
+    let wanted = is_wanted(&draft.order);
+    let now = ctx.now;
     let attempt = &mut draft.order.attempts[position];
     let Some(sent) = &mut attempt.sent else { return Ok(()) };
     sent.note_try(now);

@@ -188,7 +188,8 @@ pub(crate) fn store_with_new_code(
 
 /// Queues the email with a card's code, as a node has sealed it.
 pub(crate) fn queue_mail(ctx: &mut Ctx<'_, '_>, sealed: Vec<u8>) -> Result<(), Halt> {
-    let (id, expires_at) = (AccountMailId::fresh(&mut ctx.ids), ctx.now.plus_millis(EMAIL_MILLIS));
+    let id = AccountMailId::fresh(&mut ctx.ids);
+    let expires_at = ctx.now.plus_millis(EMAIL_MILLIS);
     Ok(ctx.tx.insert::<AccountMails>(&id, &AccountMail { sealed, expires_at })?)
 }
 
@@ -273,7 +274,8 @@ pub(crate) fn pay(
         is_test: card.is_test(),
         ..unsent
     });
-    let (order_id, payment_id) = (draft.id, payment_id(draft.id, position));
+    let order_id = draft.id;
+    let payment_id = payment_id(draft.id, position);
     ctx.emit(Event::Payment(payment::Event::Captured {
         order_id,
         payment_id,

@@ -74,7 +74,8 @@ pub(super) fn attempt(
     let capture = (report.status == PaymentStatus::Authorized
         || (1..report.authorized).contains(&report.captured))
     .then_some(CaptureMode::Manual);
-    let (mut paying, choice) = (order.clone(), Choice { provider, method: String::new(), capture });
+    let mut paying = order.clone();
+    let choice = Choice { provider, method: String::new(), capture };
     if let Err(halt) = payment::open(ctx, &settings(&*ctx.tx)?, &mut paying, &choice, "") {
         return if matches!(halt, Halt::Fault(_)) { Err(halt) } else { Ok(None) };
     }

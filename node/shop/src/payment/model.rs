@@ -208,7 +208,8 @@ pub struct Sent {
 impl Sent {
     /// Records a try without a result, so that the next one waits longer.
     pub(super) fn note_try(&mut self, now: Timestamp) {
-        (self.touched_at, self.tries) = (now, self.tries.saturating_add(1));
+        self.touched_at = now;
+        self.tries = self.tries.saturating_add(1);
         if self.answer == Answer::Awaited {
             self.answer = Answer::Missing;
         }

@@ -92,8 +92,8 @@ pub(super) fn refund_exchange(
             && refundable_of(&new.order, 0) >= missing
             && has_room(&new.order);
         if is_refundable && paid.is_some_and(|paid| paid.payment == payment && paid.amount >= missing) {
-            let (at, is_all) =
-                (new.order.refunds.len(), missing == new.order.refundable() && new.order.is_paid());
+            let at = new.order.refunds.len();
+            let is_all = missing == new.order.refundable() && new.order.is_paid();
             let purpose = if is_all { Purpose::of_rest(&new.order) } else { Purpose::default() };
             give_back(ctx, &mut new, 0, missing, RefundCause::Requested)?;
             purpose::record(ctx, &mut new.order, at, Some(purpose));
@@ -134,7 +134,8 @@ fn follow(
     let Some(id) = first_order(order, position, active_version) else { return Ok(None) };
     let Some(mut first) = read.get::<Orders>(&id)? else { return Ok(None) };
     let Some(shares) = lower(&mut first, new, amount) else { return Ok(None) };
-    let (mut found, mut adopted) = (Vec::new(), Refundable::of(&first, active_version));
+    let mut found = Vec::new();
+    let mut adopted = Refundable::of(&first, active_version);
     for Share { refund, payment, amount } in shares {
         let moved = first.refunds[refund].purpose.as_mut().map(|from| split(from, amount));
         let amount = adopted.after_assigning(amount, &moved.unwrap_or_default());
@@ -159,7 +160,8 @@ fn lower(first: &mut Order, new: OrderId, mut owed: i64) -> Option<Vec<Share>> {
     while owed > 0 {
         let refund = first.refunds.iter().position(|it| it.to_order() == Some(new) && it.amount > 0)?;
         let paid = &mut first.refunds[refund];
-        let (part, payment) = (owed.min(paid.amount), usize::from(paid.payment.ordinal()).wrapping_sub(1));
+        let part = owed.min(paid.amount);
+        let payment = usize::from(paid.payment.ordinal()).wrapping_sub(1);
         paid.amount -= part;
         owed -= part;
         let amount = part.min(refundable_of(first, payment));

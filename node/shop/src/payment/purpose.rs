@@ -134,7 +134,9 @@ impl Purpose {
             let part = line.amount.min(amount);
             if part > 0 {
                 taken.lines.push(RefundedLine { amount: part, ..*line });
-                (line.quantity, line.amount, amount) = (0, line.amount - part, amount - part);
+                line.quantity = 0;
+                line.amount -= part;
+                amount -= part;
             }
         }
         taken.shipping = self.shipping.min(amount);

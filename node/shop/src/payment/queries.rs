@@ -88,7 +88,8 @@ pub(crate) fn pick(
     limit: usize,
     is_wanted: impl Fn(&Order) -> bool,
 ) -> Result<Found<(OrderId, Order), OrderId>, Fault> {
-    let (mut items, mut last) = (Vec::new(), None);
+    let mut items = Vec::new();
+    let mut last = None;
     for (looked_at, record) in orders.enumerate() {
         let (id, order) = record?;
         if looked_at == MAX_LOOKED_AT || items.len() == limit {

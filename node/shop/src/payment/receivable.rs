@@ -101,7 +101,8 @@ pub fn list_overdue(
     let key = |id: OrderId| (Status::Open.key(), id);
     let span = Span::<OrdersByStatus>::after(&key(after.unwrap_or(OrderId([0; 16]))))
         .until(&key(OrderId([0xff; 16])));
-    let (mut items, mut last) = (Vec::new(), None);
+    let mut items = Vec::new();
+    let mut last = None;
     for (looked_at, entry) in read.scan(span).enumerate() {
         let ((_, id), _) = entry?;
         if looked_at == MAX_LOOKED_AT || items.len() == limit {
@@ -156,11 +157,13 @@ pub(super) fn awaited(order: &Order) -> Option<(usize, &Attempt)> {
 
 /// A replacement keeps the payment term of the latest invoice that it replaces.
 fn term_start(read: &dyn ReadBytes, invoice: &Invoice) -> Result<Timestamp, Fault> {
-    let (mut start, mut replaced) = (invoice.issued_at, invoice.replaces.last().map(|it| it.id));
+    let mut start = invoice.issued_at;
+    let mut replaced = invoice.replaces.last().map(|it| it.id);
     while let Some(id) = replaced
         && let Some(earlier) = read.get::<Invoices>(&id)?
     {
-        (start, replaced) = (earlier.issued_at, earlier.replaces.last().map(|it| it.id));
+        start = earlier.issued_at;
+        replaced = earlier.replaces.last().map(|it| it.id);
     }
     Ok(start)
 }

@@ -109,7 +109,8 @@ impl Refundable {
     }
 
     fn is_price_with_tax(&self, refund: &Unassigned, owed: i64, items: &Purpose) -> bool {
-        let (amount, tax) = (refund.amount, self.corrected.tax(owed, items));
+        let amount = refund.amount;
+        let tax = self.corrected.tax(owed, items);
         // The tax of the refund and that of its items were rounded separately.
         (1..amount).contains(&refund.value)
             && (1..=amount).contains(&owed)

@@ -65,7 +65,9 @@ pub(super) fn record(order: &mut Order, first: usize, how: Repeat) {
         let mut debts = Vec::from_iter((0..=u8::MAX).zip(not_repeated(order)));
         // A debt of just this amount is meant, or else the latest.
         debts.sort_by_key(|(_, debt)| debt.total() == new.amount);
-        let (mut items, mut left, mut repeats) = (whole(new), new.amount, Vec::new());
+        let mut items = whole(new);
+        let mut left = new.amount;
+        let mut repeats = Vec::new();
         for (position, mut debt) in debts.into_iter().rev() {
             let failed = &order.refunds[usize::from(position)];
             let part = match how {
@@ -190,9 +192,12 @@ fn subtract(from: &mut Purpose, part: &Purpose) {
     for mut taken in part.lines.iter().copied() {
         for line in &mut from.lines {
             if is_same(line, &taken) {
-                let (units, amount) = (line.quantity.min(taken.quantity), line.amount.min(taken.amount));
-                (line.quantity, line.amount) = (line.quantity - units, line.amount - amount);
-                (taken.quantity, taken.amount) = (taken.quantity - units, taken.amount - amount);
+                let units = line.quantity.min(taken.quantity);
+                let amount = line.amount.min(taken.amount);
+                line.quantity -= units;
+                line.amount -= amount;
+                taken.quantity -= units;
+                taken.amount -= amount;
             }
         }
     }

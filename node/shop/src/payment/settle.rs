@@ -311,7 +311,8 @@ pub(super) fn append(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, refund: Refund) -
     let Refund { payment, amount, cause, state, .. } = refund;
     draft.order.refunds.push(refund);
     let refund_id = RefundId::of(draft.id, draft.order.refunds.len() as u8);
-    let (order_id, payment_id) = (draft.id, payment);
+    let order_id = draft.id;
+    let payment_id = payment;
     let amount = Money::new(amount, draft.order.currency);
     ctx.emit(Event::Payment(payment::Event::RefundCreated {
         order_id,

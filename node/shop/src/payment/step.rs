@@ -317,11 +317,13 @@ fn of_attempt(
 }
 
 fn sending(order: &Order, attempt: &Attempt, call: Call, amount_minor: i64) -> Step {
-    let (provider, object) = (attempt.provider, attempt.object.clone());
+    let provider = attempt.provider;
+    let object = attempt.object.clone();
     let amount = Money::new(amount_minor, order.currency);
     match call.operation {
         Operation::Authorize => {
-            let (method, capture) = (attempt.method.clone(), attempt.capture);
+            let method = attempt.method.clone();
+            let capture = attempt.capture;
             Step::Authorize { call, provider, method, amount, capture }
         }
         Operation::Capture => Step::Capture { call, provider, object, amount },
@@ -333,7 +335,8 @@ fn sending(order: &Order, attempt: &Attempt, call: Call, amount_minor: i64) -> S
 
 fn look_up(payment: PaymentId, attempt: &Attempt, sent: &Sent, now: Timestamp) -> (Timestamp, Step) {
     let call = Call { payment, operation: sent.operation, sequence: sent.sequence };
-    let (provider, object) = (attempt.provider, attempt.object.clone());
+    let provider = attempt.provider;
+    let object = attempt.object.clone();
     let (due, alarm) = if attempt.is_clearing() {
         (after_pause(sent, CLEARING_BACKOFF_MILLIS), now.since(sent.first_at) >= CLEARING_MILLIS)
     } else if attempt.is_watched() {
@@ -357,7 +360,8 @@ fn of_refund(
 ) -> Option<(Timestamp, Step)> {
     let ordinal = u8::try_from(position + 1).unwrap_or(u8::MAX);
     let attempt = order.attempts.get(usize::from(refund.payment.ordinal()).checked_sub(1)?)?;
-    let (provider, amount) = (attempt.provider, Money::new(refund.amount, order.currency));
+    let provider = attempt.provider;
+    let amount = Money::new(refund.amount, order.currency);
     let sequence = match &refund.sent {
         None => u16::from(ordinal),
         // The provider has failed under the last key, and executed nothing.
@@ -373,7 +377,8 @@ fn of_refund(
         (RefundState::Pending, Some(sent)) if sent.answer == Answer::Pending => {
             let longest =
                 if version >= CLEARING_REFUNDS_SINCE { CLEARING_BACKOFF_MILLIS } else { MAX_BACKOFF_MILLIS };
-            let (object, alarm) = (refund.object.clone(), now.since(sent.first_at) >= CLEARING_MILLIS);
+            let object = refund.object.clone();
+            let alarm = now.since(sent.first_at) >= CLEARING_MILLIS;
             Some((
                 after_pause(sent, longest),
                 Step::LookUp { call, refund: Some(refund_id), provider, object, alarm },

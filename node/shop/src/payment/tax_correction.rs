@@ -37,7 +37,8 @@ impl EnteredRefund {
         };
         let is_unused = |refund: &Refund| refund.deductible() == refund.amount - refund.corrected_tax;
         let (position, refund) = find(Refund::is_unassigned).or_else(|| find(is_unused))?;
-        let (net, has_tax) = (amount - refund.corrected_tax, refund.corrected_tax > 0);
+        let net = amount - refund.corrected_tax;
+        let has_tax = refund.corrected_tax > 0;
         let can_pay = order.due() <= 0 && (1..=classification::goodwill(order)).contains(&net);
         if !can_pay || (refund.is_unassigned() && !has_tax) {
             return None;
@@ -52,7 +53,8 @@ impl EnteredRefund {
 
     /// Lets the refund pay for the reduction.
     pub fn assign(self, ctx: &mut Ctx<'_, '_>, draft: &mut Draft, purpose: &mut Purpose) -> Result<(), Halt> {
-        let (refund, cause) = (&draft.order.refunds[self.position], RefundCause::Requested);
+        let refund = &draft.order.refunds[self.position];
+        let cause = RefundCause::Requested;
         if refund.is_unassigned() {
             let found = Refundable::of(&draft.order, ctx.active_version).assign(refund.amount, purpose);
             return assign_matching(ctx, draft, found, cause, purpose).map(drop);

@@ -66,7 +66,8 @@ impl Warning {
 
     /// Returns the open and lost disputes of an order, and of the orders whose returns have paid for it.
     pub fn disputes(read: &dyn ReadBytes, id: OrderId) -> Result<Vec<Self>, Fault> {
-        let (mut found, mut next) = (Vec::new(), Some(id));
+        let mut found = Vec::new();
+        let mut next = Some(id);
         while let Some(id) = next
             && let Some(order) = read.get::<Orders>(&id)?
         {

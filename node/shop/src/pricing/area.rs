@@ -139,7 +139,8 @@ impl Area {
 
     /// Compares country, region and the plain prefix. From active version 9 on, `Place` compares addresses.
     pub(super) fn contains(&self, place: &Self) -> bool {
-        let (area, place) = (&self.0, &place.0);
+        let area = &self.0;
+        let place = &place.0;
         (area.country == place.country || self.is_everywhere())
             && (area.region.is_empty() || area.region == place.region)
             && (area.postal.is_empty() || place.postal.starts_with(&area.postal))

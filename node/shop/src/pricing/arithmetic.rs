@@ -43,7 +43,8 @@ fn divide(amount: i64, part: i64, whole: i64) -> (i64, i64) {
     if let Some(product) = amount.checked_mul(part) {
         return (product / whole, product % whole);
     }
-    let (product, whole) = (i128::from(amount) * i128::from(part), i128::from(whole));
+    let product = i128::from(amount) * i128::from(part);
+    let whole = i128::from(whole);
     ((product / whole) as i64, (product % whole) as i64)
 }
 

@@ -114,7 +114,9 @@ impl PricedLine {
 
     fn first(&self, units: u32, quantity: u32) -> Totals {
         let share = |amount| half_up(amount, units.into(), quantity.into());
-        let (subtotal, tax, total) = (share(self.subtotal), share(self.tax), share(self.total));
+        let subtotal = share(self.subtotal);
+        let tax = share(self.tax);
+        let total = share(self.total);
         let left = if self.tax_in_prices == 0 { total - tax } else { share(self.subtotal - self.discount) };
         Totals { subtotal, discount: subtotal - left, tax, shipping: 0, total }
     }

@@ -174,11 +174,14 @@ pub(super) fn round_as_paid(kept: &BTreeMap<usize, KeptPrice>, breakdown: &mut B
         if let Some(line) = breakdown.lines.get_mut(*at).filter(|_| price.exemption.is_some()) {
             for share in std::mem::take(&mut line.taxes) {
                 let rate = &mut breakdown.taxes[usize::from(share.tax)];
-                (rate.net, rate.amount) = (rate.net - (line.total - line.tax), rate.amount - share.amount);
+                rate.net -= line.total - line.tax;
+                rate.amount -= share.amount;
             }
             let total = price.paid.map_or(line.total - line.tax, |paid| paid.total);
             line.tax_in_prices = line.subtotal - line.discount - total;
-            (line.tax, line.total, line.tax_reason) = (0, total, price.exemption);
+            line.tax = 0;
+            line.total = total;
+            line.tax_reason = price.exemption;
         }
         let Some((line, paid)) = breakdown.lines.get_mut(*at).zip(price.paid) else { continue };
         let total = paid.total - line.total;

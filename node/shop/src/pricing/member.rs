@@ -67,7 +67,8 @@ impl Member {
         if let Some(table) = &self.rules.tax {
             tax::apply(table, &self.basket(goods, price, 1), None, &mut priced);
         }
-        let (line, is_gross) = (&priced.breakdown.lines[0], priced.breakdown.prices_include_tax);
+        let line = &priced.breakdown.lines[0];
+        let is_gross = priced.breakdown.prices_include_tax;
         QuantityPrice {
             min_quantity: 1,
             price: if is_gross { Money::new(line.total, price.currency) } else { price },
@@ -77,12 +78,14 @@ impl Member {
 
     /// As [`Member::taxed`], for goods at the standard rate.
     pub fn taxed_as_standard(&self, price: Money) -> Option<QuantityPrice> {
-        let (sku, details) = (&"ANY".parse().ok()?, &VariantDetails::default());
+        let sku = &"ANY".parse().ok()?;
+        let details = &VariantDetails::default();
         Some(self.taxed(Goods { sku, details, is_gift_card: false }, price))
     }
 
     fn basket<'a>(&'a self, goods: Goods<'a>, base: Money, quantity: u32) -> Basket<'a> {
-        let (Goods { sku, details, is_gift_card }, base_price) = (goods, base.amount);
+        let Goods { sku, details, is_gift_card } = goods;
+        let base_price = base.amount;
         Basket {
             now: self.now,
             active_version: self.active_version,

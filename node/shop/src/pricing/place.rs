@@ -96,7 +96,8 @@ impl<'a> Place<'a> {
         };
         place.territory = territories::ALL.iter().find(is_here);
         if let Some(territory) = place.named_territory() {
-            (place.country, place.is_in_country) = (territory.country, territory.is_part_of_country());
+            place.country = territory.country;
+            place.is_in_country = territory.is_part_of_country();
             place.postal_code = postal::bare(territory.country, place.postal_code);
             if !territory.has(place.postal_code) {
                 place.postal_code = territory.prefix();

@@ -92,7 +92,8 @@ impl<'a> British<'a> {
             return None;
         }
         if let Extent::Through(last) = extent {
-            let (first, last) = (self.as_district()?, British::of(last, extent).as_district()?);
+            let first = self.as_district()?;
+            let last = British::of(last, extent).as_district()?;
             return (first..=last)
                 .contains(&code.district.parse().ok()?)
                 .then(|| (last - first + 1) * block(4));
@@ -203,7 +204,8 @@ pub(super) fn read(
         .filter(|part| part.bytes().any(|byte| byte.is_ascii_digit()))
         .collect();
     let (first, last) = parts.split_at(parts.len() / 2);
-    let (first, last) = (first.concat(), last.concat());
+    let first = first.concat();
+    let last = last.concat();
     let is_range = parts.len() > 1 && parts.len().is_multiple_of(2) && have_one_shape(&first, &last);
     match format(country).filter(|_| parts.len() > 1).map(|format| format.may_be_one(&first, &last)) {
         Some(true) if is_range => {

@@ -24,7 +24,8 @@ const SKUS: [&str; 5] = ["A", "B", "C", "D", "E"];
 
 fn promotions() -> impl Strategy<Value = Vec<Promotion>> {
     let of = |(at, (kind, size, [goods, rewards, classes])): (usize, (u8, i64, [u8; 3]))| {
-        let (percent, amounts) = (size.to_string(), [eur(size * size)]);
+        let percent = size.to_string();
+        let amounts = [eur(size * size)];
         let mut promotion = match kind {
             0 => json!({"kind": "product_percentage", "percent": percent}),
             1 => json!({"kind": "order_percentage", "percent": percent}),

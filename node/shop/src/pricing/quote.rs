@@ -112,7 +112,9 @@ pub fn quote(
     checkout: &Checkout,
 ) -> Result<Priced, Halt> {
     let terms = &shopper.terms;
-    let (mut entered, mut spare, mut unknown) = (Vec::<Promotion>::new(), Vec::new(), Vec::new());
+    let mut entered = Vec::<Promotion>::new();
+    let mut spare = Vec::new();
+    let mut unknown = Vec::new();
     for (position, code) in checkout.codes.iter().enumerate() {
         match by_code(read, code)?.filter(|promotion| !promotion.paused) {
             Some(promotion) if entered.contains(&promotion) => {}

@@ -64,7 +64,8 @@ impl Simulated {
         if is_undeliverable(&after) && !is_undeliverable(&before) {
             self.undeliverable += 1;
         } else if before.totals != after.totals {
-            let (before, after) = (before.totals, after.totals);
+            let before = before.totals;
+            let after = after.totals;
             self.changed += 1;
             self.add_difference(SimulatedDifference {
                 currency: order.currency,

@@ -86,7 +86,8 @@ fn a_single_use_code_pays_for_one_order_even_if_money_comes_late() {
         order.checkout.codes = codes.iter().map(|code| (*code).to_owned()).collect();
         order
     };
-    let (plain, late) = (shop.place(with(&[])), shop.place(with(&["A", "B"])));
+    let plain = shop.place(with(&[]));
+    let late = shop.place(with(&["A", "B"]));
     assert_eq!([plain, late].map(|order| shop.order(order).totals.total), [1000, 900]);
     assert_eq!(shop.harness.refused(with(&["A"])).code, Code::CouponHeld);
 

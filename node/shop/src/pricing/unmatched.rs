@@ -122,7 +122,8 @@ mod tests {
     fn a_carrier_s_service_is_chosen_by_the_same_names() {
         let mut table = shipping(&["JP-47"]).table;
         table.methods[0].service = from_value(json!({"connection": "post", "code": "air"})).unwrap();
-        let (name, address) = (&table.methods[0].name, "JP-Okinawa".parse().unwrap());
+        let name = &table.methods[0].name;
+        let address = "JP-Okinawa".parse().unwrap();
         assert!(table.service_for(name, &address, REGION_NAMES_SINCE).is_some());
         assert!(table.service_for(name, &address, REGION_NAMES_SINCE - 1).is_none());
     }

@@ -121,7 +121,8 @@ impl StripeHealth {
             }
             StripeSignal::Accepted { call } => _ = self.refusals.remove(call),
             StripeSignal::Event if quiet_millis >= RECORD_EVERY_MILLIS => {
-                (self.last_event_at, self.silent_since) = (Some(now), None);
+                self.last_event_at = Some(now);
+                self.silent_since = None;
             }
             StripeSignal::Paid if quiet_millis >= EVENT_WITHIN_MILLIS => {
                 self.silent_since = self.silent_since.or(Some(now));

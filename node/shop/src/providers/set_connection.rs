@@ -36,7 +36,8 @@ impl Execute for SetConnection {
         // Failures with other credentials prove nothing about these.
         let same = old.filter(|old| old.is_same_account(&new) && old.sealed == new.sealed);
         new.failures = same.map(|old| old.failures).unwrap_or_default();
-        (new.revision, new.updated_at) = (revision + 1, ctx.now);
+        new.revision = revision + 1;
+        new.updated_at = ctx.now;
         crate::advice::connection_changed(ctx, &self.connection.name, Some(&mut new))?;
         ctx.tx.put::<ConnectionTable>(&new.name.to_string(), &new)?;
         Ok(Outcome::Done)

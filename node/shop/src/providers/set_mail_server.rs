@@ -17,7 +17,8 @@ impl Execute for SetMailServer {
         let before = mail_server(&*ctx.tx)?;
         check_revision(Some(self.if_revision), before.revision, "the mail server")?;
         if before.server != self.server {
-            let (server, revision) = (self.server.clone(), before.revision + 1);
+            let server = self.server.clone();
+            let revision = before.revision + 1;
             ctx.tx
                 .put::<MailServerTable>(&(), &MailServerRecord { server, updated_at: ctx.now, revision })?;
         }

@@ -39,7 +39,8 @@ impl Execute for SetStripe {
             // It was about the old keys.
             ctx.tx.delete::<StripeHealthTable>(&())?;
         }
-        let (connection, revision) = (self.connection.clone(), before.revision + 1);
+        let connection = self.connection.clone();
+        let revision = before.revision + 1;
         ctx.tx.put::<StripeTable>(&(), &StripeRecord { connection, updated_at: ctx.now, revision })?;
         Ok(Outcome::Done)
     }

@@ -35,7 +35,8 @@ fn the_account_stays_while_a_payment_or_a_refund_is_unfinished() {
     desk.place(lines(&[("TEA-1", 1)]));
     desk.harness.ok(set(&desk, Some(("acct_a", true)), 1));
     let see = |desk: &mut Desk, report| {
-        let (fence, provider) = (Some(fence()), Provider::Stripe);
+        let fence = Some(fence());
+        let provider = Provider::Stripe;
         desk.harness.ok(Observe { fence, provider, source: Source::Answer, report });
     };
     let mut order = lines(&[("TEA-1", 2)]);

@@ -165,7 +165,8 @@ impl Exchange {
 fn replaced_by(order: &Order, id: ReturnId) -> Vec<Replaced> {
     let lines = order.returns.get(id.position()).into_iter().flat_map(|one| &one.lines);
     Vec::from_iter(lines.filter_map(|returned| {
-        let (line, units) = (returned.line, order.units_to_refund(id.position(), returned.line));
+        let line = returned.line;
+        let units = order.units_to_refund(id.position(), returned.line);
         (units > 0).then(|| Replaced { line, units, value: payment::value_of(order, line, units) })
     }))
 }

@@ -53,7 +53,8 @@ impl Plan {
         exchange_total: i64,
         active_version: u32,
     ) -> Result<Self, Rejection> {
-        let (one, deduction) = (order.find_return(id)?, refund.deduction);
+        let one = order.find_return(id)?;
+        let deduction = refund.deduction;
         let money = |minor| Money::new(minor, order.currency);
         let mut plan = Self { deduction, exchange_total, ..Self::default() };
         let mut lines = Vec::new();

@@ -95,7 +95,8 @@ impl Receipt {
                     detail!("only the {quantity} that have arrived can be restocked", quantity),
                 );
             }
-            (line.received, line.restocked) = (quantity, restock.saturating_sub(elsewhere.restocked));
+            line.received = quantity;
+            line.restocked = restock.saturating_sub(elsewhere.restocked);
             let sold = &order.lines[usize::from(position)];
             if line.restocked > 0 && !sold.is_custom() {
                 match self.location {
@@ -111,7 +112,8 @@ impl Receipt {
             return Err(Rejection::at(Code::InvalidValue, "/lines", detail));
         }
         let one = &mut order.returns[id.position()];
-        (one.lines, one.received_at) = (lines, Some(now));
+        one.lines = lines;
+        one.received_at = Some(now);
         Ok((before, rows))
     }
 }

@@ -55,7 +55,8 @@ impl ReturnRefund {
             Plan::of(&draft.order, id, self, placed.map_or(0, |(_, total)| total), ctx.active_version)?;
         self.check(&plan, &draft.order)?;
 
-        let (first, mut rest) = (draft.order.refunds.len() as u8, plan.purpose.clone());
+        let first = draft.order.refunds.len() as u8;
+        let mut rest = plan.purpose.clone();
         let worthless = Vec::from_iter(rest.lines.iter().filter(|line| line.amount == 0).copied());
         let mut credit = rest.take(plan.credit);
         credit.lines.extend(worthless);

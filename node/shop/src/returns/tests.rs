@@ -262,7 +262,8 @@ fn a_return_of_an_unpaid_order_lowers_what_is_due() {
     desk.settings(|settings| settings.manual_payments = true);
     let payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
     let mut by_invoice = || desk.place(PlaceOrder { payment: payment.clone(), ..lines(&[("TEA-1", 3)]) });
-    let (order, whole) = (by_invoice(), by_invoice());
+    let order = by_invoice();
+    let whole = by_invoice();
     ship(&mut desk, order, &[(0, 2)]);
     run(&mut desk, at_once(order, &[(0, 1)], ReturnRefund::default()));
     let after = desk.order(order);
@@ -300,7 +301,8 @@ fn an_exchange_refunds_or_requests_the_difference() {
     assert_eq!((desk.order(order).returns.len(), desk.levels("POT-1").on_hand), (0, 9));
 
     let id = run(&mut desk, at_once(order, &[(1, 1)], exchange("TEA-1", 1)));
-    let (new, after) = (new_order(&desk, id), desk.order(order));
+    let new = new_order(&desk, id);
+    let after = desk.order(order);
     assert_eq!((refunds(&desk, order), after.refunds[0].to_order()), (vec![999, 3_501], Some(new)));
     let cheaper = desk.order(new);
     assert_eq!((cheaper.status, cheaper.due(), cheaper.exchange_of), (order::Status::Open, 0, Some(id)));

@@ -57,9 +57,11 @@ impl Order {
             {
                 let unsettled = self.unsettled(one, position);
                 let part = refunded.min(unsettled - found.refunded);
-                (found.refunded, refunded) = (found.refunded + part, refunded - part);
+                found.refunded += part;
+                refunded -= part;
                 let part = restocked.min(unsettled - found.restocked);
-                (found.restocked, restocked) = (found.restocked + part, restocked - part);
+                found.restocked += part;
+                restocked -= part;
             }
         }
         found
@@ -108,7 +110,8 @@ impl Order {
             if part > 0 {
                 inventory::add_to(rows, &line.sku, line.variant, source.location, part);
             }
-            (units, earlier) = (units - part, earlier.saturating_sub(source.shipped));
+            units -= part;
+            earlier = earlier.saturating_sub(source.shipped);
         }
     }
 

@@ -202,7 +202,8 @@ fn a_list_is_newest_first_and_by_status() {
     harness.ok(report(2, attempt, Finding::Sent));
     harness.ok(report(4, attempt, Finding::Refused { reason: "21211".into() }));
     let list = |status, limit| {
-        let (mut all, mut before) = (Vec::new(), None);
+        let mut all = Vec::new();
+        let mut before = None;
         loop {
             let found = queries::list(&harness.view(), status, before, limit).unwrap();
             all.extend(found.items.iter().map(|(seq, _)| *seq));

@@ -82,7 +82,8 @@ fn numbers(text: &str) -> impl Iterator<Item = &str> {
 /// Returns whether two texts share more than half of their words, or of their bytes at both ends.
 fn is_mostly_same(one: &str, other: &str) -> bool {
     let [one, other] = [one, other].map(unicode::to_lowercase);
-    let (words, others) = (words(&one), words(&other));
+    let others = words(&other);
+    let words = words(&one);
     words.intersection(&others).count() * 2 > words.len().max(others.len())
         || similarity(&one, &other) * 2 > one.len().max(other.len())
 }
@@ -203,7 +204,8 @@ impl Snapshot {
             candidates.extend(added.iter().filter(|new| new.field == old.field).map(|new| (old, *new)));
         }
         candidates.sort_by_cached_key(|(old, new)| Reverse(similarity(&old.text, &new.text)));
-        let (mut paired, mut edits) = (BTreeSet::new(), Vec::new());
+        let mut paired = BTreeSet::new();
+        let mut edits = Vec::new();
         for (old, new) in candidates {
             if !paired.contains(old) && !paired.contains(new) {
                 paired.extend([old, new]);

@@ -66,7 +66,8 @@ pub fn own_languages(read: &dyn ReadBytes) -> Result<OwnLanguages, Fault> {
 /// or English. So no document is in a language that the merchant has not chosen.
 pub fn invoice_language(read: &dyn ReadBytes, tag: &str) -> Result<String, Fault> {
     let primary = |tag: &str| tag.split('-').next().unwrap_or_default().to_ascii_lowercase();
-    let (offered, wanted) = (super::storefront(read)?.settings.languages, primary(tag));
+    let offered = super::storefront(read)?.settings.languages;
+    let wanted = primary(tag);
     let named = |tag: &str| offered.iter().find(|own| own.eq_ignore_ascii_case(tag));
     let closest = named(tag).or(named(&wanted)).or_else(|| offered.iter().find(|own| primary(own) == wanted));
     Ok(closest.cloned().unwrap_or_else(|| if wanted == "de" { wanted } else { "en".to_owned() }))

@@ -87,7 +87,9 @@ pub fn newest<T: Table<Key: Copy>, R>(
     limit: usize,
     pick: impl Fn(T::Key, T::Value) -> Option<R>,
 ) -> Result<Found<R, T::Key>, Fault> {
-    let (mut span, mut items, mut last) = (Span::<T>::all().reversed(), Vec::new(), None);
+    let mut span = Span::<T>::all().reversed();
+    let mut items = Vec::new();
+    let mut last = None;
     if let Some(after) = after {
         span = span.resume_after(&after);
     }
@@ -127,7 +129,8 @@ pub fn restocked(
     mut after: Option<VariantKey>,
     now: Timestamp,
 ) -> Result<Found<VariantKey, VariantKey>, Fault> {
-    let (mut items, settings) = (Vec::new(), storefront(read)?.settings);
+    let mut items = Vec::new();
+    let settings = storefront(read)?.settings;
     for _ in 0..VARIANTS_PER_STEP {
         let behind = |(product, variant)| Span::after(&(product, variant, NoticeId([0xff; 16])));
         let next = read.scan::<StockWaitlist>(after.map_or_else(Span::all, behind)).next().transpose()?;

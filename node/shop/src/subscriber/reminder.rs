@@ -34,8 +34,8 @@ pub(crate) fn schedule_reminder(ctx: &mut Ctx<'_, '_>, cart: CartId, email: &str
             None => store_notice(ctx.tx, id, None)?,
         }
     }
-    let (content, due_at) =
-        (Content::CheckoutReminder { cart, left_at: ctx.now }, ctx.now.plus_millis(DELAY_MILLIS));
+    let content = Content::CheckoutReminder { cart, left_at: ctx.now };
+    let due_at = ctx.now.plus_millis(DELAY_MILLIS);
     add_notice(ctx, &found.email, &found.consent.language, content, State::due(due_at)).map(drop)
 }
 

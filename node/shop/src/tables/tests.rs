@@ -86,7 +86,8 @@ fn a_numbered_table_is_audited_by_its_rule() {
 /// Snapshots and backups are both exports of the store.
 #[test]
 fn a_numbered_table_is_restored_with_its_files_and_rehearsed_without_its_secrets() {
-    let (harness, copy) = (Harness::new(), Harness::new());
+    let harness = Harness::new();
+    let copy = Harness::new();
     change(&harness, fill);
     let mut incoming = copy.store.receive_only(restore::is_kept).unwrap();
     let mut reader = harness.store.export().unwrap().reader(&[]).unwrap();
@@ -122,7 +123,8 @@ fn no_table_denies_what_its_golden_examples_have() {
     for file in fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden")).unwrap() {
         let text = fs::read_to_string(file.unwrap().path()).unwrap();
         for line in text.lines().filter_map(|line| line.strip_prefix("value ")) {
-            let (name, hex) = (line.split(' ').next(), line.rsplit(' ').next().unwrap());
+            let name = line.split(' ').next();
+            let hex = line.rsplit(' ').next().unwrap();
             let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap());
             let bytes = Vec::from_iter(bytes);
             for table in ALL.iter().filter(|table| (table.value_type)().rsplit("::").next() == name) {

@@ -139,7 +139,8 @@ mod tests {
 
     /// The whole list, page by page.
     fn list(harness: &Harness, filter: &Filter, limit: usize) -> Vec<CustomerId> {
-        let (mut all, mut after) = (Vec::new(), None);
+        let mut all = Vec::new();
+        let mut after = None;
         loop {
             let found = customers(&harness.view(), filter, after, limit).unwrap();
             all.extend(found.items.iter().map(|(id, _)| *id));

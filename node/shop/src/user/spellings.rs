@@ -82,7 +82,8 @@ mod tests {
 
     #[test]
     fn only_the_domain_has_another_spelling() {
-        let (unicode, ascii) = ("jörg@mail.bücher.example", "jörg@mail.xn--bcher-kva.example");
+        let unicode = "jörg@mail.bücher.example";
+        let ascii = "jörg@mail.xn--bcher-kva.example";
         assert_eq!(spellings(unicode), [unicode, ascii]);
         assert_eq!(spellings(ascii), [ascii, unicode]);
         assert_eq!(spellings_at(ascii, 9), [ascii]);

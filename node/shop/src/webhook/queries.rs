@@ -96,7 +96,8 @@ pub fn round(
     let expired = |seq, error| Delivery { seq, attempt: 0, status: None, millis: 0, error: Some(error) };
     let first = first_seq(read)?;
     if progress.after + 1 < first {
-        let (from, to) = (progress.after + 1, first - 1);
+        let from = progress.after + 1;
+        let to = first - 1;
         round
             .expired
             .push(expired(to, format!("the events {from} to {to} expired before they could be sent")));
@@ -132,7 +133,8 @@ fn news(
     after: &mut u64,
     limit: usize,
 ) -> Result<Vec<Due>, Fault> {
-    let (mut found, mut examined) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut examined = 0;
     for entry in batches_after(read, *after)? {
         let (first, mut batch) = entry?;
         for (seq, event) in (first..).zip(std::mem::take(&mut batch.events)) {
@@ -142,7 +144,8 @@ fn news(
             if found.len() == limit || examined == MAX_EXAMINED {
                 return Ok(found);
             }
-            (*after, examined) = (seq, examined + 1);
+            *after = seq;
+            examined += 1;
             if endpoint.wants(&event) && !progress.retries.contains_key(&seq) {
                 found.push(Due { recorded: Recorded::of(&batch, seq, event), attempt: 1, is_retry: false });
             }

@@ -27,7 +27,8 @@ impl Hook {
         shop.active_version = crate::VERSIONS.most;
         shop.lease(QUEUE);
         shop.ok(CreateTopic { name: "erp".into(), partitions: 1, retention_days: None });
-        let (url, events) = ("https://erp.example/in?token=1".into(), vec![pattern.into()]);
+        let url = "https://erp.example/in?token=1".into();
+        let events = vec![pattern.into()];
         let created = shop.ok(CreateWebhook {
             url,
             events,
@@ -41,7 +42,8 @@ impl Hook {
 
     fn publish(&mut self, count: usize) {
         for _ in 0..count {
-            let (topic, kind) = ("erp".into(), "order.placed".into());
+            let topic = "erp".into();
+            let kind = "order.placed".into();
             self.shop.ok(PublishEvent { topic, kind, key: "k".into(), data: "1".into() });
         }
     }
@@ -52,16 +54,20 @@ impl Hook {
 
     /// Returns the report of a round in which the endpoint responds with `status`.
     fn report(&self, status: impl Fn(u64) -> u16) -> Option<ReportDeliveries> {
-        let ((endpoint, progress), view, now) = (self.stored(), self.shop.view(), self.shop.now());
+        let (endpoint, progress) = self.stored();
+        let view = self.shop.view();
+        let now = self.shop.now();
         progress.is_due(last_seq(&view).unwrap(), now).then_some(())?;
         let round = round(&view, &endpoint, &progress, now).unwrap();
         let sent = round.events.iter().map(|due| {
-            let (seq, status) = (due.recorded.seq, status(due.recorded.seq));
+            let seq = due.recorded.seq;
+            let status = status(due.recorded.seq);
             let error = (status != 200).then(|| "no".to_owned());
             Delivery { seq, attempt: due.attempt, status: Some(status), millis: 1, error }
         });
         let deliveries = round.expired.iter().cloned().chain(sent).collect();
-        let (id, revision) = (self.id, progress.revision);
+        let id = self.id;
+        let revision = progress.revision;
         Some(ReportDeliveries {
             fence: fence(),
             id,
@@ -117,7 +123,8 @@ fn after_an_outage_every_event_is_sent_at_once() {
 
 #[test]
 fn a_rejected_event_holds_up_no_other() {
-    let (mut hook, status) = (Hook::new("*"), |seq| if seq == 2 { 500 } else { 200 });
+    let mut hook = Hook::new("*");
+    let status = |seq| if seq == 2 { 500 } else { 200 };
     hook.publish(2);
     assert_eq!(hook.send(status), [2, 3]);
     hook.shop.pass_millis(5_000);

@@ -16,7 +16,8 @@ const MAX_ORDERS: usize = 32;
 
 /// `withdrawn` is stored already. This stores the earlier orders, so the caller must not hold a draft of one.
 pub(crate) fn refund_earlier_deliveries(ctx: &mut Ctx<'_, '_>, withdrawn: &Order) -> Result<(), Halt> {
-    let (mut earlier, mut next) = (Vec::new(), withdrawn.exchange_of);
+    let mut earlier = Vec::new();
+    let mut next = withdrawn.exchange_of;
     while let Some(from) = next {
         if earlier.len() == MAX_ORDERS {
             return Ok(());

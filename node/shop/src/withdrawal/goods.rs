@@ -120,7 +120,8 @@ pub(super) fn choose(
     order: &Order,
     lines: &[(u16, u32)],
 ) -> Result<Result<Units, Rejection>, Fault> {
-    let (most, is_whole) = (withdrawable(order), lines.is_empty());
+    let most = withdrawable(order);
+    let is_whole = lines.is_empty();
     if let Err(wrong) = check_lines(lines, &most) {
         return Ok(Err(wrong));
     }
@@ -185,7 +186,8 @@ pub(super) fn take(
         }
     }
     withdrawal.returns.extend(own);
-    (withdrawal.is_accepted, withdrawal.keeps) = (true, units.keeps);
+    withdrawal.is_accepted = true;
+    withdrawal.keeps = units.keeps;
     record::store(ctx, id, Some(&withdrawal))?;
     draft.save(ctx).map(drop)
 }

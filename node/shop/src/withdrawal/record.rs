@@ -61,8 +61,10 @@ pub(super) fn acknowledge(
     id: WithdrawalId,
     record: &mut Withdrawal,
 ) -> Result<(), Fault> {
-    let (order, now) = (record.matched().unwrap_or(email::NO_ORDER), ctx.now);
-    let (kind, state) = (Kind::WithdrawalReceived(id), State::Pending { next_at: now });
+    let order = record.matched().unwrap_or(email::NO_ORDER);
+    let now = ctx.now;
+    let kind = Kind::WithdrawalReceived(id);
+    let state = State::Pending { next_at: now };
     record.is_acknowledged = true;
     outbox::store(ctx, seq, &Notification { kind, order, created_at: now, tries: 0, state })
 }

@@ -8,7 +8,8 @@ use crate::{check, event, part, sixteen, value};
 
 #[test]
 fn application() {
-    let (customer, at) = (CustomerId(sixteen(1)), Timestamp::from_millis(70_000));
+    let customer = CustomerId(sixteen(1));
+    let at = Timestamp::from_millis(70_000);
     let [vat_id, phone, message] = ["DE1", "+49", "Hi"].map(|text| Some(text.to_owned()));
     let application = Application {
         business: Private(Business { company: "Café".into(), vat_id, phone, message }),

@@ -76,7 +76,8 @@ fn category() -> Category {
 
 #[test]
 fn catalog() {
-    let (revision, status) = (2, Status::Draft);
+    let revision = 2;
+    let status = Status::Draft;
     let upserted = |change| Upserted { product: PRODUCT, change };
     let products = [Change::Created, Change::Updated, Change::Unchanged].map(upserted).to_vec();
     let record = SkuRecord {

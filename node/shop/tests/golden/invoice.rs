@@ -26,7 +26,8 @@ fn day(day: u8) -> Date {
 
 fn credit_note() -> Invoice {
     let address = |name: &str| Address { name: name.into(), country: "DE".into(), ..Address::default() };
-    let (percent, area) = ("19".parse().expect("a rate"), "DE".parse().expect("an area"));
+    let percent = "19".parse().expect("a rate");
+    let area = "DE".parse().expect("an area");
     Invoice {
         kind: Kind::CreditNote,
         number: "CN-2026-000001".into(),
@@ -107,9 +108,11 @@ fn credit_note() -> Invoice {
 
 #[test]
 fn invoice() {
-    let (id, of) = (InvoiceId(sixteen(2)), |found| event(shop::Event::Invoice(found)));
+    let id = InvoiceId(sixteen(2));
+    let of = |found| event(shop::Event::Invoice(found));
     let issued = |kind| {
-        let (order_id, total) = (OrderId(sixteen(1)), Money::new(1190, Currency::EUR));
+        let order_id = OrderId(sixteen(1));
+        let total = Money::new(1190, Currency::EUR);
         of(Event::Issued(Issued { invoice_id: id, order_id, kind, number: "1".into(), total }))
     };
     let settings = InvoiceSettings {

@@ -137,8 +137,12 @@ fn observe(source: Source, report: Report) -> Observe {
 }
 
 fn events() -> Vec<Event> {
-    let (order_id, payment_id, refund_id) = (ORDER, payment(), RefundId::of(ORDER, 1));
-    let (amount, operation, code) = (money(), Operation::Capture, "refused".to_owned());
+    let order_id = ORDER;
+    let payment_id = payment();
+    let refund_id = RefundId::of(ORDER, 1);
+    let amount = money();
+    let operation = Operation::Capture;
+    let code = "refused".to_owned();
     vec![
         Event::Sending { order_id, payment_id, operation, sequence: 2 },
         Event::ActionRequired { order_id, payment_id },
@@ -158,9 +162,10 @@ fn events() -> Vec<Event> {
 #[test]
 fn payments() {
     let choice = Choice { provider: Provider::Manual, method: String::new(), capture: None };
-    let (gift_card, expires_at) =
-        (GiftCardId(sixteen(3)), Some(shop::Timestamp::from_millis(1_900_000_000_000)));
-    let (amount, balance) = (money(), Money::new(5, money().currency));
+    let gift_card = GiftCardId(sixteen(3));
+    let expires_at = Some(shop::Timestamp::from_millis(1_900_000_000_000));
+    let amount = money();
+    let balance = Money::new(5, money().currency);
     let card = GiftCard {
         code: GiftCode { hash: "ab".into(), ending: "H6WN".into() },
         amount,
@@ -411,7 +416,9 @@ fn since_9() -> Vec<crate::Golden> {
 /// Returns the formats of hosted Checkout.
 fn hosted() -> Vec<crate::Golden> {
     use shop::payment::{CancelAttempt, Hosted, ObserveSession};
-    let (order_id, payment_id, session) = (ORDER, payment(), "cs_1".to_owned());
+    let order_id = ORDER;
+    let payment_id = payment();
+    let session = "cs_1".to_owned();
     let Report::Payment(report) = payment_report(PaymentStatus::Processing) else { unreachable!() };
     let hosted = Some(Hosted { session: Some(session.clone()), is_delayed: true });
     vec![

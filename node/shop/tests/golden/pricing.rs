@@ -37,8 +37,9 @@ fn positions<T: DeserializeOwned>(name: &str) -> Vec<Golden> {
 }
 
 fn tax_transactions() -> Vec<Golden> {
-    let (at, later, kind) =
-        (Timestamp::from_millis(1), Timestamp::from_millis(2), TaxProblemKind::ViesBlocked);
+    let at = Timestamp::from_millis(1);
+    let later = Timestamp::from_millis(2);
+    let kind = TaxProblemKind::ViesBlocked;
     let error = TaxCallError { detail: "e".into(), is_refusal: true, is_stored: false };
     let shares = vec![Share { total: 3, tax: 4, is_gross: true }];
     let request = TaxRequest::Reverse { sale: "s".into(), currency: Currency::EUR, shares };
@@ -75,7 +76,8 @@ fn tax_transactions() -> Vec<Golden> {
 
 #[test]
 fn pricing() {
-    let (at, name) = (Timestamp::from_millis(1), "/promotion/name");
+    let at = Timestamp::from_millis(1);
+    let name = "/promotion/name";
     let outside = ExternalTax {
         id: "1".into(),
         question: [2; 32],

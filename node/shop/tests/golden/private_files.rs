@@ -6,7 +6,9 @@ use crate::{check, value};
 
 #[test]
 fn private_files() {
-    let (name, key, at) = ("Guide.pdf", "guide".parse().unwrap(), Timestamp::from_millis(5));
+    let name = "Guide.pdf";
+    let key = "guide".parse().unwrap();
+    let at = Timestamp::from_millis(5);
     let file = PrivateFile {
         name: name.into(),
         bytes: 9,

@@ -12,8 +12,10 @@ use crate::{check, event, part, sixteen, value};
 
 #[test]
 fn returns() {
-    let (id, at) = (ReturnId::of(OrderId(sixteen(1)), 2), Timestamp::from_millis(70_000));
-    let (card, new) = (GiftCardId(sixteen(2)), OrderId(sixteen(3)));
+    let id = ReturnId::of(OrderId(sixteen(1)), 2);
+    let at = Timestamp::from_millis(70_000);
+    let card = GiftCardId(sixteen(2));
+    let new = OrderId(sixteen(3));
     let lines = vec![RefundedLine { line: 1, quantity: 2, amount: 300, is_removed: false }];
     let mut returned = order(OrderStatus::Completed, Hold::Committed);
     returned.exchange_of = Some(id);

@@ -30,7 +30,8 @@ fn form(name: &str, command: impl Into<shop::Command>) -> Golden {
 
 #[test]
 fn staff() {
-    let (by, scopes) = (Scopes::EVERY, Scopes::of(&[Scope::OrdersRead]));
+    let by = Scopes::EVERY;
+    let scopes = Scopes::of(&[Scope::OrdersRead]);
     let sign_in = SignIn {
         member: ID,
         compared_with: 300,

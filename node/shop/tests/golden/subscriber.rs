@@ -6,8 +6,9 @@ use crate::{check, event, part, sixteen, value};
 
 #[test]
 fn subscriber() {
-    let (id, at, email) =
-        (SubscriberId(sixteen(1)), Timestamp::from_millis(70_000), || Private("ada@example.com".into()));
+    let id = SubscriberId(sixteen(1));
+    let at = Timestamp::from_millis(70_000);
+    let email = || Private("ada@example.com".into());
     let consent = |source| Consent {
         requested_at: at,
         source,

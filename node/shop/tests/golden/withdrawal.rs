@@ -9,7 +9,8 @@ use crate::{check, event, part, sixteen, value};
 
 #[test]
 fn withdrawal() {
-    let (id, order) = (WithdrawalId(sixteen(1)), OrderId(sixteen(2)));
+    let id = WithdrawalId(sixteen(1));
+    let order = OrderId(sixteen(2));
     let changed = || Changed {
         withdrawal_id: id,
         order_id: Some(order),
@@ -24,7 +25,8 @@ fn withdrawal() {
         lines: vec![(1, 2)],
         language: Some("de".into()),
     };
-    let (at, note) = (Timestamp::from_millis(70_000), Some(Private("Twice".into())));
+    let at = Timestamp::from_millis(70_000);
+    let note = Some(Private("Twice".into()));
     let record = Withdrawal {
         declaration: Some(Private(declaration)),
         order: Some((order, Proof::Staff)),

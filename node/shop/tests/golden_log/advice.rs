@@ -26,7 +26,9 @@ fn unadvised() -> PlaceOrder {
 
 /// Returns an order of one unit at 10.99, with a response that counts for a minute. Null is a failure.
 fn advised(player: &Player, response: Value) -> PlaceOrder {
-    let (mut order, view, now) = (unadvised(), player.view(), Timestamp::from_millis(player.now_ms));
+    let mut order = unadvised();
+    let view = player.view();
+    let now = Timestamp::from_millis(player.now_ms);
     let rules = RulesCache::default().get(&view).expect("the rules");
     let cart = order.advice_cart(&view, &rules, Occasion { now, active_version: 10, actor: Actor::Guest });
     order.checkout.advice = vec![GivenAdvice {

@@ -17,7 +17,8 @@ pub fn play() -> Vec<Entry> {
         player.ok(RaiseActiveVersion { to, program: "0.4.0".into() });
     }
     let mut settings = Box::<StorefrontSettings>::default();
-    (settings.forms.business_account, settings.identity.email) = (true, Some("shop@example.com".into()));
+    settings.forms.business_account = true;
+    settings.identity.email = Some("shop@example.com".into());
     player.ok(UpdateStorefront { if_revision: None, settings, password: None });
     for (name, sends_email) in [("ada", true), ("bob", false), ("eve", true), ("ian", false)] {
         let shop::Outcome::User(Outcome::Customer { id: customer, .. }) =

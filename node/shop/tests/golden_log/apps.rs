@@ -42,7 +42,8 @@ fn code(player: &Player, number: u8, client: ClientId, customer: CustomerId) -> 
     let mut id = GrantId::least_at(now);
     id.0[15] = number;
     let scopes = Scopes::of(&[Scope::OpenId, Scope::OfflineAccess]);
-    let (person, has_agreed) = (Person::Customer(customer), number % 2 == 1);
+    let person = Person::Customer(customer);
+    let has_agreed = number % 2 == 1;
     OpenGrant { id, person, client, scopes, signed_in_at: now, has_agreed }
 }
 
@@ -53,7 +54,8 @@ pub fn play() -> Vec<Entry> {
     player.refused(create("$argon2id$x", false), "level_too_low");
     player.ok(RaiseActiveVersion { to: 8, program: "0.8.0".into() });
 
-    let (client, public) = (created(&mut player, "$argon2id$x", false), created(&mut player, "", true));
+    let client = created(&mut player, "$argon2id$x", false);
+    let public = created(&mut player, "", true);
     player.refused(SetApp { client: public, app: app(false) }, "conflict");
     player.ok(SetApp { client, app: app(true) });
     let personal = Personal {
@@ -104,7 +106,9 @@ pub fn play() -> Vec<Entry> {
     player.now_ms += 20 * MINUTE;
     player.ok(RequestDevice { client, scopes, code: [3; 32] });
 
-    let (modulus, exponent, sealed_private_key) = (vec![1; 256], vec![1, 0, 1], vec![2; 60]);
+    let modulus = vec![1; 256];
+    let exponent = vec![1, 0, 1];
+    let sealed_private_key = vec![2; 60];
     player.ok(AddIdTokenKey { key_id: "k".into(), modulus, exponent, sealed_private_key });
     player.ok(RetireIdTokenKey { key_id: "k".into() });
     let open = code(&player, 61, client, customer);

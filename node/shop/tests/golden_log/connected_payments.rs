@@ -64,8 +64,10 @@ fn pay_twice() -> (Player, PaymentId) {
         Choice { provider: Provider::Connected, method: name.into(), capture: None }
     });
     let place = PlaceOrder { payment: Some(bank), ..order(lines(&[("rooibos-1", 100)]), None) };
-    let (order, caller) = (placed(player.play(place, Dedupe::Request)), Caller::Staff);
-    let (first, second) = (PaymentId::of(order, 1), PaymentId::of(order, 2));
+    let order = placed(player.play(place, Dedupe::Request));
+    let caller = Caller::Staff;
+    let first = PaymentId::of(order, 1);
+    let second = PaymentId::of(order, 2);
     send(&mut player, first, Operation::Authorize, 1);
     player.ok(seen("bank", first, PaymentStatus::RequiresAction));
     player.ok(CancelAttempt { order, caller });
@@ -85,7 +87,8 @@ fn pay_twice() -> (Player, PaymentId) {
     });
     send(&mut player, first, Operation::Refund, 257);
 
-    let (status, amount) = (DisputeStatus::Lost, Money::new(10, Currency::EUR));
+    let status = DisputeStatus::Lost;
+    let amount = Money::new(10, Currency::EUR);
     let dispute =
         Some(Dispute { object: "d".into(), status, amount, reason: "other".into(), respond_by: None });
     player.ok(ObserveConnected { dispute, ..seen("wallet", second, PaymentStatus::Captured) });

@@ -27,7 +27,8 @@ pub fn play() -> Vec<Entry> {
     player.refused(set("pay", 2, 1), "precondition_failed");
     let name = || "pay".parse().expect("a slug");
     for (revision, failure) in [(1, Some("timeout")), (1, Some("invalid")), (1, None), (7, Some("stale"))] {
-        let (call, failure) = ("payment.create".into(), failure.map(Into::into));
+        let call = "payment.create".into();
+        let failure = failure.map(Into::into);
         player.ok(ReportConnection { name: name(), revision, call, failure });
     }
     player.ok(set("pay", 1, 1));

@@ -24,7 +24,9 @@ pub fn play() -> Vec<Entry> {
     }
     player.refused(remove("19"), "level_too_low");
     player.ok(RaiseActiveVersion { to: 8, program: "0.8.0".into() });
-    let (modulus, exponent, sealed_private_key) = (vec![1; 256], vec![1, 0, 1], vec![2; 60]);
+    let modulus = vec![1; 256];
+    let exponent = vec![1, 0, 1];
+    let sealed_private_key = vec![2; 60];
     player.ok(AddIdTokenKey { key_id: "of-id-tokens".into(), modulus, exponent, sealed_private_key });
     for key_id in ["18", "19", "of-id-tokens"] {
         player.ok(remove(key_id));

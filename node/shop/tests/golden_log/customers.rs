@@ -72,7 +72,8 @@ pub fn play() -> Vec<Entry> {
     let fence = Fence { queue: "notifications".into(), epoch: 1 };
     player.ok(ReportAccountMails { fence, mails: Vec::new() });
 
-    let (placed, after) = (place(&mut player), place(&mut player));
+    let placed = place(&mut player);
+    let after = place(&mut player);
     player.ok(TakeLease { queue: "retention".into(), holder: 1, after_epoch: 0 });
     player.refused(ClaimOrder { order: placed, customer, has_token: false }, "not_found");
     player.ok(ClaimOrder { order: placed, customer, has_token: true });

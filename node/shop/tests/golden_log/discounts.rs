@@ -43,7 +43,8 @@ pub fn play() -> Vec<Entry> {
     player.refused(add.clone(), "conflict");
     let place = |sku, method: &str, codes: &[&str]| {
         let mut order = order(lines(&[(sku, 1)]), None);
-        (order.checkout.shipping_method, order.checkout.codes) = (of(json!(method)), of(json!(codes)));
+        order.checkout.shipping_method = of(json!(method));
+        order.checkout.codes = of(json!(codes));
         order
     };
     player.refused(place("cup-1", "post", &["A"]), "coupon_not_applicable");

@@ -25,7 +25,8 @@ pub fn play() -> Vec<Entry> {
     {
         let mut content = content(name, price);
         let details = &mut content.variants[0].details;
-        (details.needs_shipping, details.tracks_stock) = (needs_shipping, false);
+        details.needs_shipping = needs_shipping;
+        details.tracks_stock = false;
         details.downloads = vec!["guide".parse().expect("a key")];
         player.ok(CreateProduct { content });
     }

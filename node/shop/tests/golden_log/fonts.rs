@@ -14,7 +14,9 @@ use crate::Entry;
 use crate::script::{Player, fill, lines, order, pay, placed, set_up};
 
 fn add(player: &mut Player, byte: u8) {
-    let (id, hash, key) = (UploadId([byte; 16]), [byte; 32], "font".parse().expect("a slug"));
+    let id = UploadId([byte; 16]);
+    let hash = [byte; 32];
+    let key = "font".parse().expect("a slug");
     let font = AddFont { upload: id, hash, name: "Sans".into() };
     player.ok(BeginUpload { id, key, name: "font".into(), bytes: 9, replace: true });
     player.refused(font.clone(), "conflict");
@@ -23,7 +25,8 @@ fn add(player: &mut Player, byte: u8) {
 }
 
 pub fn play() -> Vec<Entry> {
-    let (mut player, remove) = (Player::new(), |byte| RemoveFont { hash: [byte; 32] });
+    let mut player = Player::new();
+    let remove = |byte| RemoveFont { hash: [byte; 32] };
     set_up(&mut player);
     fill(&mut player);
     for to in 8..=11 {

@@ -36,7 +36,8 @@ pub fn play() -> Vec<Entry> {
     });
     player.refused(CancelAttempt { order: card, caller }, "payment_in_progress");
 
-    let (first, second) = (PaymentId::of(order, 1), PaymentId::of(order, 2));
+    let first = PaymentId::of(order, 1);
+    let second = PaymentId::of(order, 2);
     send(&mut player, first, Operation::Authorize, 1);
     hear(&mut player, first, "cs", PaymentStatus::RequiresAction);
     player.ok(CancelAttempt { order, caller });

@@ -52,7 +52,9 @@ fn open() -> (Player, OrderId) {
     let place = PlaceOrder { payment: None, ..order(lines(&[("sencha-1", 3)]), None) };
     let id = inventory::queries::locations(&player.view()).expect("locations").locations[0].id;
     let country = place.personal.reveal().shipping_address.clone().expect("an address").country;
-    let (name, line1, city) = ("Store".into(), "Quay 7".into(), "Port".into());
+    let name = "Store".into();
+    let line1 = "Quay 7".into();
+    let city = "Port".into();
     let address = Some(shop::user::Address { name, line1, city, country, ..Default::default() });
     player.ok(UpdateLocation { id, if_revision: 0, name: "Main".into(), address, is_closed: false });
     let order = placed(Ok(player.ok(place)));

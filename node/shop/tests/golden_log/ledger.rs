@@ -89,7 +89,8 @@ fn adjust(order: OrderId, kind: AdjustmentKind) -> AdjustOrder {
 }
 
 fn lose_dispute(player: &mut Player, order: OrderId) {
-    let (status, amount) = (DisputeStatus::Lost, Money::new(500, Currency::EUR));
+    let status = DisputeStatus::Lost;
+    let amount = Money::new(500, Currency::EUR);
     player.ok(ObserveDispute {
         provider: Provider::Sandbox,
         payment: Some(PaymentId::of(order, 1)),

@@ -261,7 +261,8 @@ fn path(name: &str) -> PathBuf {
 }
 
 fn read(text: &str) -> (Vec<Entry>, String) {
-    let (mut entries, mut results) = (Vec::new(), String::new());
+    let mut entries = Vec::new();
+    let mut results = String::new();
     for line in text.lines() {
         let fields: Vec<&str> = line.split(' ').collect();
         match fields.as_slice() {

@@ -51,7 +51,8 @@ fn change_carts(player: &mut Player) {
         Outcome::Cart(cart::Outcome::Cart(id, cart)) => (id, cart),
         other => panic!("{other:?}"),
     };
-    let (first, second) = (cart.items[0].id, cart.items[1].id);
+    let first = cart.items[0].id;
+    let second = cart.items[1].id;
     player.ok(ChangeItem { cart: id, caller, revision: Some(1), item: first, quantity: 4 });
     player.refused(RemoveItem { cart: id, caller, revision: Some(1), item: second }, "precondition_failed");
     player.ok(RemoveItem { cart: id, caller, revision: Some(2), item: second });

@@ -11,7 +11,9 @@ use crate::Entry;
 use crate::script::{Player, fill, set_up};
 
 fn signed_in(player: &mut Player, person: u8) -> CustomerId {
-    let (address, device, tag) = ([person; 32], [person; 16], [1; 32]);
+    let address = [person; 32];
+    let device = [person; 16];
+    let tag = [1; 32];
     player.ok(RequestSignInCode { address, device, is_known: false, tag, mail: vec![1] });
     let email = Private(format!("{person}@example.com"));
     match player.ok(SignIn { address, device, tag, email, user_agent: Private("Browser".into()) }) {
@@ -37,7 +39,8 @@ pub fn play() -> Vec<Entry> {
     player.refused(sign_in(1), "not_found");
     player.refused(link(CustomerId([9; 16]), 1), "not_found");
 
-    let (ada, eve) = (signed_in(&mut player, 1), signed_in(&mut player, 2));
+    let ada = signed_in(&mut player, 1);
+    let eve = signed_in(&mut player, 2);
     for _ in 0..2 {
         player.ok(link(ada, 1));
         player.ok(sign_in(1));

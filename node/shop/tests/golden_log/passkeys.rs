@@ -12,7 +12,9 @@ use crate::script::{Player, fill, set_up};
 const MINUTE: u64 = 60 * 1_000;
 
 fn signed_in(player: &mut Player, person: u8) -> CustomerId {
-    let (address, device, tag) = ([person; 32], [person; 16], [1; 32]);
+    let address = [person; 32];
+    let device = [person; 16];
+    let tag = [1; 32];
     player.ok(RequestSignInCode { address, device, is_known: false, tag, mail: vec![1] });
     let email = Private(format!("{person}@example.com"));
     match player.ok(SignIn { address, device, tag, email, user_agent: Private("Browser".into()) }) {
@@ -71,7 +73,8 @@ pub fn play() -> Vec<Entry> {
     player.refused(add(nobody, 1), "not_found");
 
     let customer = signed_in(&mut player, 1);
-    let (ada, eve) = (Owner::Customer(customer), Owner::Customer(signed_in(&mut player, 2)));
+    let ada = Owner::Customer(customer);
+    let eve = Owner::Customer(signed_in(&mut player, 2));
     let first = added(&mut player, ada, 1);
     assert_eq!(added(&mut player, ada, 1), first);
     player.refused(add(eve, 1), "already_exists");

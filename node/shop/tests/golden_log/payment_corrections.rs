@@ -44,7 +44,8 @@ pub fn play() -> Vec<Entry> {
     }
 
     let order = placed(player.play(teas, Dedupe::Request));
-    let (payment, stored) = (PaymentId::of(order, 1), queries::get(&player.view(), order).expect("a read"));
+    let payment = PaymentId::of(order, 1);
+    let stored = queries::get(&player.view(), order).expect("a read");
     let observe =
         |report| Observe { fence: None, provider: Provider::Sandbox, source: Source::Webhook, report };
     player.ok(observe(testing::report(

@@ -26,7 +26,8 @@ fn shipping(zones: &[&str]) -> SetShipping {
 fn to(country: &str, postal_code: &str) -> PlaceOrder {
     let mut order = order(lines(&[("pot-1", 1)]), None);
     let address = order.personal.0.shipping_address.as_mut().expect("an address");
-    (address.country, address.postal_code) = (country.into(), Some(postal_code.into()));
+    address.country = country.into();
+    address.postal_code = Some(postal_code.into());
     order
 }
 
@@ -93,7 +94,9 @@ pub fn play() -> Vec<Entry> {
     player.sender = Some((Actor::Guest, None));
     player.refused(with_code(), "coupon_not_applicable");
 
-    let (device, tag, email) = ([1; 16], [1; 32], Private("eve@example.com".to_owned()));
+    let device = [1; 16];
+    let tag = [1; 32];
+    let email = Private("eve@example.com".to_owned());
     let code = |address| RequestSignInCode { address, device, is_known: false, tag, mail: vec![1; 9] };
     player.ok(code([1; 32]));
     let sign_in =

@@ -40,7 +40,8 @@ pub fn play() -> Vec<Entry> {
 
     for (if_revision, security) in (0..).zip([MailSecurity::Starttls, MailSecurity::Tls, MailSecurity::None])
     {
-        let (user, sealed_password) = (Some("shop".into()), Some(vec![3; 5]));
+        let user = Some("shop".into());
+        let sealed_password = Some(vec![3; 5]);
         let server = MailServer { host: "mail.example".into(), port: 587, security, user, sealed_password };
         player.ok(SetMailServer { if_revision, server: Some(server) });
     }

@@ -23,7 +23,8 @@ pub fn play() -> Vec<Entry> {
     let start = Timestamp::from_millis(player.now_ms + 600_000);
     let mut content = content("harvest", 900);
     content.variants[0].backorder = Backorder::Allow;
-    (content.details.available_from, content.details.ships_from) = (Some(start), "2026-12-01".parse().ok());
+    content.details.available_from = Some(start);
+    content.details.ships_from = "2026-12-01".parse().ok();
     player.ok(CreateProduct { content });
     player.ok(SetWaitingRoom {
         admitted_per_minute: Some(60),

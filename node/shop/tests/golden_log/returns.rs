@@ -54,7 +54,8 @@ pub fn play() -> Vec<Entry> {
 
     let settings = ReturnSettings { window_days: 14, address: Some("Dock 1".into()), instructions: None };
     player.ok(UpdateReturnSettings { if_revision: Some(0), settings });
-    let (id, message) = (|ordinal| ReturnId::of(order, ordinal), Some(Private("Thank you".to_owned())));
+    let id = |ordinal| ReturnId::of(order, ordinal);
+    let message = Some(Private("Thank you".to_owned()));
     for quantity in [1, 2, 3] {
         player.ok(request(quantity));
     }

@@ -361,7 +361,9 @@ pub fn pay(player: &mut Player, order: OrderId) {
 
 fn consume(player: &mut Player) {
     player.ok(CreateTopic { name: "acme".into(), partitions: 2, retention_days: Some(60) });
-    let (topic, kind, key) = ("acme".to_owned(), "acme.seen.v1".to_owned(), "k".to_owned());
+    let topic = "acme".to_owned();
+    let kind = "acme.seen.v1".to_owned();
+    let key = "k".to_owned();
     player.ok(PublishEvent { topic, kind, key, data: "{}".into() });
     for member in ["b", "a"] {
         player.ok(JoinGroup { group: "g".into(), member: member.into() });

@@ -18,7 +18,8 @@ pub fn play() -> Vec<Entry> {
         player.ok(RaiseActiveVersion { to, program: "0.5.0".into() });
     }
     for round in 0..6 {
-        let (revision, text) = (round * 3, Some(SharedValue::Text(round.to_string())));
+        let revision = round * 3;
+        let text = Some(SharedValue::Text(round.to_string()));
         player.ok(change(Some(revision), "a", text.clone()));
         player.refused(change(Some(revision), "a", None), "conflict");
         // The same value keeps the revision.

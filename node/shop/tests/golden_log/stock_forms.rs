@@ -15,7 +15,8 @@ pub fn play() -> Vec<Entry> {
     player.ok(RaiseActiveVersion { to: 9, program: "0.9.0".into() });
     let first = content("sencha", 999);
     let mut second = first.clone();
-    let (old, new): (Sku, Sku) = (first.variants[0].sku.clone(), "SENCHA".parse().expect("a SKU"));
+    let old: Sku = first.variants[0].sku.clone();
+    let new: Sku = "SENCHA".parse().expect("a SKU");
     second.variants[0].sku = new.clone();
     let count =
         |sku: &Sku, location, on_hand| SetStock { sku: sku.clone(), location, on_hand, if_on_hand: None };

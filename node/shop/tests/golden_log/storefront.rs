@@ -53,7 +53,8 @@ fn catalogue(player: &mut Player, sencha: ProductId) {
     player.ok(UpdateProduct { id: sencha, if_revision: 3, content: product });
     player.ok(RecordImageSize { hash: [7; 32], size: ImageSize { width: 800, height: 1_000 } });
     let inside = |parent: &str| {
-        let (products, conditions) = (vec![sencha], vec![Condition::Tag("fresh".into())]);
+        let products = vec![sencha];
+        let conditions = vec![Condition::Tag("fresh".into())];
         Box::new(CategoryDetails {
             parent: Some(slug(parent)),
             products,

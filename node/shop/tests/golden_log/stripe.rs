@@ -32,7 +32,8 @@ pub fn play() -> Vec<Entry> {
     ] {
         player.ok(ReportStripe { signal });
     }
-    let (payment, amount) = (PaymentId::of(order, 1), Money::new(1, Currency::EUR));
+    let payment = PaymentId::of(order, 1);
+    let amount = Money::new(1, Currency::EUR);
     for status in [Lost, AppealNeedsResponse, Lost, AppealUnderReview, Won] {
         let dispute =
             Dispute { object: "du_1".into(), status, amount, reason: "general".into(), respond_by: None };

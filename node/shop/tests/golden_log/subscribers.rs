@@ -30,7 +30,8 @@ pub fn play() -> Vec<Entry> {
     };
     let settings = Box::new(StorefrontSettings { forms, ..StorefrontSettings::default() });
     player.ok(UpdateStorefront { if_revision: None, settings, password: None });
-    let (email, language) = (|name: &str| Private(format!("{name}@example.com")), || "en".to_owned());
+    let email = |name: &str| Private(format!("{name}@example.com"));
+    let language = || "en".to_owned();
     let due = |player: &Player| {
         queries::due(&player.view(), Timestamp::from_millis(player.now_ms), 10).expect("a queue")
     };
@@ -70,10 +71,11 @@ pub fn play() -> Vec<Entry> {
         .expect("a waiting list")
         .items[0];
     player.ok(ReleaseStockNotices { fence: fence(), variant });
-    let (name, message) = (Private("Ada".into()), Private("Hello".into()));
+    let name = Private("Ada".into());
+    let message = Private("Hello".into());
     player.ok(SendContactMessage { email: email("ada"), language: language(), name, message });
-    let (failed, retry) =
-        (Delivery::Failed { reason: "550".into() }, Delivery::Retry { at: Timestamp::default() });
+    let failed = Delivery::Failed { reason: "550".into() };
+    let retry = Delivery::Retry { at: Timestamp::default() };
     let results =
         due(&player).into_iter().zip([Some(Delivery::Sent), Some(failed), Some(retry), None]).collect();
     player.ok(ReportNotices { fence: fence(), results });

@@ -31,7 +31,8 @@ fn take_during_a_void(player: &mut Player) {
     };
     let place = PlaceOrder { payment: Some(choice()), ..order(lines(&[("rooibos-1", 2)]), None) };
     let order = placed(player.play(place, Dedupe::Request));
-    let (first, second) = (PaymentId::of(order, 1), PaymentId::of(order, 2));
+    let first = PaymentId::of(order, 1);
+    let second = PaymentId::of(order, 2);
     send(player, first, Operation::Authorize, 1);
     hear(player, first, PaymentStatus::Declined, Source::Answer);
     player.ok(OpenAttempt { order, caller: Caller::Staff, choice: choice() });

@@ -14,7 +14,8 @@ use crate::Entry;
 use crate::script::{Player, content, fill, set_up};
 
 fn create(player: &mut Player) -> Result<WebhookId, shop::Rejection> {
-    let (url, events) = ("https://erp.example/in".into(), vec!["product.*".into()]);
+    let url = "https://erp.example/in".into();
+    let events = vec!["product.*".into()];
     let command =
         CreateWebhook { url, events, description: "ERP".into(), sealed_secret: vec![1; 5], header: None };
     match player.play(command, shop::command::Dedupe::Idempotent)? {
@@ -31,7 +32,8 @@ fn report(id: WebhookId, revision: u64, sent: &[(u64, u32, u16)]) -> ReportDeliv
         millis: 40,
         error: (status >= 300).then(|| "no".into()),
     };
-    let (fence, deliveries) = (Fence { queue: QUEUE.into(), epoch: 1 }, sent.iter().map(delivery).collect());
+    let fence = Fence { queue: QUEUE.into(), epoch: 1 };
+    let deliveries = sent.iter().map(delivery).collect();
     ReportDeliveries { fence, id, revision, after: 12, deliveries, retry_after_millis: 0 }
 }
 
@@ -57,7 +59,9 @@ pub fn play() -> Vec<Entry> {
     player.refused(ResendWebhook { id: kept, event }, "not_found");
     player.ok(DeleteWebhook { id: deleted });
 
-    let (url, events, description) = (None, Some(vec!["*".into()]), Some("All".into()));
+    let url = None;
+    let events = Some(vec!["*".into()]);
+    let description = Some("All".into());
     let update = UpdateWebhook {
         id: kept,
         if_revision: Some(1),
@@ -105,7 +109,8 @@ pub fn play_headers() -> Vec<Entry> {
         player.refused(update("https://other.example/", None), "invalid_value");
         player.ok(update("https://other.example/", Some(last)));
     }
-    let (url, events) = ("https://erp.example/in".into(), vec!["*".into()]);
+    let url = "https://erp.example/in".into();
+    let events = vec!["*".into()];
     player.ok(CreateWebhook { url, events, description: String::new(), sealed_secret: vec![1; 5], header });
     player.into_entries()
 }

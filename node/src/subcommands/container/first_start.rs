@@ -43,7 +43,8 @@ pub fn create_or_join(volume: &Volume, environment: &Environment) -> Result<()> 
 
 /// Creates the shop in a directory that no node runs from, so that the next start can delete what a crash has left.
 fn create(volume: &Volume, environment: &Environment) -> Result<()> {
-    let (node, unfinished) = (volume.node(), volume.0.join("node.unfinished"));
+    let node = volume.node();
+    let unfinished = volume.0.join("node.unfinished");
     if node.read_dir().is_ok_and(|mut files| files.next().is_some()) {
         if let Err(error @ DataDirError::LostFormat(_)) = DataDir::open(&node) {
             return Err(error.into());
@@ -97,7 +98,8 @@ fn join(
              SHOPNODE_CLUSTER__ADVERTISE to the HOST:PORT that leads to that port"
         );
     }
-    let (arguments, mut reported) = (environment.arguments(volume.node()), String::new());
+    let arguments = environment.arguments(volume.node());
+    let mut reported = String::new();
     loop {
         match attempt(&arguments, peer, token)? {
             Attempt::Joined(joined) => {

@@ -126,7 +126,8 @@ impl Cluster {
     }
 
     async fn trust_new_nodes(&self, home: &Home) -> Result<()> {
-        let (api, path) = (self.api(home)?, "/admin/v1/cluster/autopilot");
+        let api = self.api(home)?;
+        let path = "/admin/v1/cluster/autopilot";
         let mut autopilot = api.get(path).await?;
         autopilot["stable_ms"] = STABLE_MS.into();
         api.put(path, &autopilot).await?;

@@ -116,7 +116,9 @@ impl Member {
                     .await?
             }
         };
-        let (api, path, link) = (api.anonymous(), "/admin/v1/staff/invitation", text(&invited, "/url")?);
+        let api = api.anonymous();
+        let path = "/admin/v1/staff/invitation";
+        let link = text(&invited, "/url")?;
         let invitation = api.post(path, &json!({"invitation": link})).await?;
         let code = totp::code_at(&from_base32(text(&invitation, "/totp/secret")?), wall_us() / 1_000_000);
         let accepted =

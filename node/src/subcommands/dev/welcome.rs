@@ -19,7 +19,8 @@ pub fn text(
 ) -> String {
     let mut text = String::new();
     let Some(node) = file.nodes.first() else { return text };
-    let (http, token) = (&node.http, &file.admin_token);
+    let http = &node.http;
+    let token = &file.admin_token;
     // Writing to a String cannot fail.
     let _ = writeln!(text, "The shop is open.\n");
     let _ = writeln!(text, "  storefront       {}/", storefront.unwrap_or(http));

@@ -52,7 +52,8 @@ fn name(http: &Http) -> Option<&str> {
 }
 
 fn resolve(name: &str) -> Vec<IpAddr> {
-    let ((sender, receiver), name) = (channel(), name.to_owned());
+    let (sender, receiver) = channel();
+    let name = name.to_owned();
     // The system's resolver takes no deadline.
     std::thread::spawn(move || drop(sender.send((name, 0).to_socket_addrs())));
     let found = receiver.recv_timeout(LOOKUP_LIMIT).ok().and_then(Result::ok);
@@ -87,7 +88,8 @@ mod tests {
 
     #[test]
     fn every_address_of_the_domain_should_be_this_machine_s() {
-        let (own, other): (IpAddr, IpAddr) = ("192.0.2.1".parse().unwrap(), "2001:db8::1".parse().unwrap());
+        let own: IpAddr = "192.0.2.1".parse().unwrap();
+        let other: IpAddr = "2001:db8::1".parse().unwrap();
         let warned = |addresses: &[IpAddr]| warning("shop.example", addresses, |address| address == own);
         assert_eq!(warned(&[own]), None);
         assert!(warned(&[]).unwrap().contains("no address for shop.example"));

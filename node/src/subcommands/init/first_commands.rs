@@ -87,7 +87,9 @@ pub(super) async fn set_up_storefront(
     founding: &Founding,
     is_protected: bool,
 ) -> Result<Option<String>> {
-    let (mut settings, mut password, mut hash) = (Box::new(settings(founding).1), None, None);
+    let mut settings = Box::new(settings(founding).1);
+    let mut password = None;
+    let mut hash = None;
     if is_protected {
         let text = storefront_password(random()?);
         settings.access = Access::Password;
@@ -117,7 +119,8 @@ pub(crate) async fn invite_owner(proposer: &Proposer, email: &str) -> Result<Sec
 }
 
 async fn seed(replica: &Replica, clock: &demo::PastClock) -> Result<()> {
-    let (proposer, goods) = (&replica.proposer, demo::demo()?);
+    let proposer = &replica.proposer;
+    let goods = demo::demo()?;
     // Stock belongs to SKUs, so the products come first.
     run_all(proposer, UpsertProducts::chunks(goods.products)).await?;
     run_all(proposer, goods.stock.iter().cloned().map(set_stock).collect()).await?;

@@ -22,9 +22,11 @@ pub type Setting = (&'static str, Value);
 /// # Errors
 /// When the path of the data directory cannot be written into the configuration.
 pub fn settings(arguments: &InitArguments) -> Result<Vec<Setting>> {
-    let (https, mut settings) = (&arguments.https, Vec::new());
+    let https = &arguments.https;
+    let mut settings = Vec::new();
     let mut add = |key, value: Option<String>| settings.extend(value.map(|value| (key, Value::from(value))));
-    let (mut listen, mut redirect) = (arguments.http, None);
+    let mut listen = arguments.http;
+    let mut redirect = None;
     let everywhere = |port| SocketAddr::new(all_interfaces(), port);
     if let Some(url) = &https.domain {
         listen = listen.or(url.port_or_known_default().map(everywhere));
@@ -107,7 +109,9 @@ pub fn all_interfaces() -> IpAddr {
 pub fn merge(file: &Path, existing: &str, settings: &[Setting]) -> Result<String> {
     // The caller reports a syntax error, with its line.
     let Ok(present) = existing.parse::<Table>() else { return Ok(existing.to_owned()) };
-    let (defaults, mut text, mut left) = (SHIPPED.parse::<Table>()?, existing.to_owned(), Vec::new());
+    let defaults = SHIPPED.parse::<Table>()?;
+    let mut text = existing.to_owned();
+    let mut left = Vec::new();
     for setting @ (key, value) in settings {
         let found = value_at(&present, key);
         if found == Some(value) {
@@ -138,7 +142,8 @@ pub fn merge(file: &Path, existing: &str, settings: &[Setting]) -> Result<String
 /// Adds a key that the file lacks, as that of an earlier release does.
 fn with_new_line(text: &str, key: &str, value: &Value) -> Option<String> {
     let (section, name) = key.rsplit_once('.')?;
-    let (heading, setting) = (format!("[{section}]"), format!("{name} = {value}"));
+    let heading = format!("[{section}]");
+    let setting = format!("{name} = {value}");
     let mut lines = Vec::from_iter(text.lines());
     match lines.iter().position(|line| *line == heading) {
         Some(at) => lines.insert(at + 1, &setting),

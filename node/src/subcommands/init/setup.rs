@@ -49,7 +49,9 @@ impl Setup {
     /// # Errors
     /// When an option conflicts with the configuration, a file cannot be used, or a port of the domain is in use.
     pub fn prepare(arguments: &InitArguments, purpose: Purpose<'_>) -> Result<Setup> {
-        let (root, https, mut settings) = (&arguments.data, &arguments.https, options::settings(arguments)?);
+        let root = &arguments.data;
+        let https = &arguments.https;
+        let mut settings = options::settings(arguments)?;
         let path = root.join("config.toml");
         let existing = path.exists().then(|| read_text(&path)).transpose();
         let existing = existing.with_context(|| format!("cannot read {}", path.display()))?;
@@ -96,7 +98,8 @@ impl Setup {
     /// # Errors
     /// When writing fails.
     pub fn extend(&self, settings: &[Setting]) -> Result<String> {
-        let (mut text, is_writable) = (self.text.clone(), self.edit.is_some() || !self.path.exists());
+        let mut text = self.text.clone();
+        let is_writable = self.edit.is_some() || !self.path.exists();
         for setting @ (key, value) in settings {
             match options::merge(&self.path, &text, std::slice::from_ref(setting)) {
                 Ok(merged) if is_writable => text = merged,

@@ -12,11 +12,14 @@ use crate::subcommands::arguments::{InitArguments, SERVICE_DATA};
 const UNIT: &str = "/usr/lib/systemd/system/shopnode.service";
 
 pub(super) fn text(arguments: &InitArguments, founded: &Founded) -> String {
-    let (root, config) = (&arguments.data, &founded.config);
+    let root = &arguments.data;
+    let config = &founded.config;
     let mut parts =
         vec![format!("created {}; start the node with: {}", root.display(), start_command(root, config))];
     if let Some(country) = arguments.country {
-        let (code, currency, zone) = (country.code, country.currency, country.time_zone);
+        let code = country.code;
+        let currency = country.currency;
+        let zone = country.time_zone;
         parts.insert(
             0,
             format!("country {code}, currency {currency}, time zone {zone}; the owner can change each"),
@@ -127,7 +130,8 @@ mod tests {
     fn without_https_the_link_is_at_localhost() {
         let check = |listen: &str, public_url: &str, base: &str, expect: Option<&str>| {
             let mut config = Config::default();
-            (config.http.listen, config.http.public_url) = (listen.parse().unwrap(), public_url.parse().ok());
+            config.http.listen = listen.parse().unwrap();
+            config.http.public_url = public_url.parse().ok();
             assert_eq!(link_base(&config), base);
             match (advice(&config), expect) {
                 (Some(advice), Some(part)) => assert!(advice.contains(part), "{advice}"),

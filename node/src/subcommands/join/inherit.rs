@@ -19,7 +19,8 @@ pub(super) fn settings(
     own: &Config,
     inheritance: &Inheritance,
 ) -> Result<Vec<Setting>> {
-    let (Inheritance { shared, model }, mut settings) = (inheritance, Vec::new());
+    let Inheritance { shared, model } = inheritance;
+    let mut settings = Vec::new();
     let has_acme = shared.get("http.tls.acme.enabled") == Some(&SharedValue::Text(true.to_string()));
     let is_public = shared.get("http.public_url").is_some() || !model.floating_addresses.is_empty();
     // Otherwise this node would serve plain HTTP on the port for HTTPS.
@@ -60,7 +61,8 @@ pub(super) fn save(root: &Path, inheritance: &Inheritance) -> Result<()> {
 
 /// Names the settings that only the other node has.
 pub(super) fn warnings(config: &Config, model: &ModelNode) -> Vec<String> {
-    let (id, keys) = (model.id, model.own_keys.iter().map(String::as_str));
+    let id = model.id;
+    let keys = model.own_keys.iter().map(String::as_str);
     let missing = keys.filter(|key| !config.sources.keys.contains_key(*key));
     let (shareable, local): (Vec<_>, Vec<_>) = missing.partition(|key| is_shareable(key));
     let adopt = format!("run `shopctl config adopt {id}`, and restart this node once it is ready");
@@ -81,7 +83,8 @@ mod tests {
     fn the_port_for_https_is_not_inherited_without_a_certificate() {
         let matches = JoinArguments::augment_args(Command::new("join"))
             .get_matches_from(["join", "a:1", "--token", "t"]);
-        let (arguments, own) = (JoinArguments::from_arg_matches(&matches).unwrap(), Config::default());
+        let arguments = JoinArguments::from_arg_matches(&matches).unwrap();
+        let own = Config::default();
         let keys = |inheritance: &Inheritance| {
             Vec::from_iter(settings(&arguments, &own, inheritance).unwrap().into_iter().map(|(key, _)| key))
         };

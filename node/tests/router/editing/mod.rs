@@ -237,7 +237,8 @@ async fn a_no_in_any_column_wins() {
 #[tokio::test]
 async fn nothing_is_lost_unnoticed() {
     let shop = empty_shop().await;
-    let (products, collections) = (include_str!("products.csv"), include_str!("collections.csv"));
+    let products = include_str!("products.csv");
+    let collections = include_str!("collections.csv");
     import(&shop, "", products).await;
     import(&shop, "collections", collections).await;
     for (kind, file) in [

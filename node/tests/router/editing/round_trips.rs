@@ -169,7 +169,9 @@ impl Table {
 
     /// Types a text into any row. A value of the whole record moves to that row.
     fn edit(&mut self, column: &str, text: &str, random: &mut Random) {
-        let (at, key, part) = (self.place(column), self.place(self.kind.key), self.part(column));
+        let at = self.place(column);
+        let key = self.place(self.kind.key);
+        let part = self.part(column);
         let fitting = Vec::from_iter(
             (0..self.rows.len()).filter(|row| !self.rows[*row][part.unwrap_or(key)].is_empty()),
         );
@@ -233,7 +235,8 @@ async fn a_subscriber_who_is_a_customer_keeps_their_record() {
     let subscribers = "email,status,source,confirmed_at,unsubscribed_at,wording\n\
         cy@example.com,subscribed,form,2025-01-21 10:00:00,,Email me news.\n\
         di@example.com,unsubscribed,checkout,2025-02-01 10:00:00,2025-03-01 11:00:00,Email me news.";
-    let (first, second) = (empty_shop().await, empty_shop().await);
+    let first = empty_shop().await;
+    let second = empty_shop().await;
     import(&first, "subscribers", subscribers).await;
     for shop in [&first, &second] {
         import(shop, "customers", customers).await;
@@ -268,7 +271,8 @@ async fn exactly_the_edit_happens_or_a_message_names_the_cause() {
             table = check(&shop, &table.shuffled(&mut random), &table, None).await;
         }
         for _ in 0..DELETIONS {
-            let (at, key) = (random.below(table.rows.len()), table.place(kind.key));
+            let at = random.below(table.rows.len());
+            let key = table.place(kind.key);
             let is_sibling =
                 |other: usize| table.rows.get(other).is_some_and(|row| row[key] == table.rows[at][key]);
             let mut edited = table.clone();

@@ -142,7 +142,8 @@ async fn the_summary_explains_why_documents_and_money_differ() {
 
 #[tokio::test]
 async fn the_files_have_signed_rows_and_come_in_one_archive() {
-    let (shop, april) = (two_months().await, "exports/books?month=2025-04&separator=semicolon");
+    let shop = two_months().await;
+    let april = "exports/books?month=2025-04&separator=semicolon";
     let invoices = shop.file(&format!("{april}&file=invoices")).await;
     assert_eq!(invoices.len(), 3);
     assert_eq!(
@@ -163,7 +164,8 @@ async fn the_files_have_signed_rows_and_come_in_one_archive() {
     let request = Request::get(format!("/admin/v1/{april}")).header("host", "shop.example");
     let request = request.header("authorization", format!("Bearer {}", shop.harness.admin));
     let (_, _, bytes) = shop.harness.send_for_bytes(request.body(Body::empty()).unwrap()).await;
-    let (mut archive, mut text) = (zip::ZipArchive::new(Cursor::new(bytes)).unwrap(), String::new());
+    let mut archive = zip::ZipArchive::new(Cursor::new(bytes)).unwrap();
+    let mut text = String::new();
     archive.by_name("invoices-2025-04-01-to-2025-04-30.csv").unwrap().read_to_string(&mut text).unwrap();
     assert_eq!((archive.len(), text.lines().skip(1).map(str::to_owned).collect()), (4, invoices));
 }

@@ -11,7 +11,8 @@ use crate::product_forms::{open, send, submit};
 #[tokio::test]
 async fn an_excess_is_confirmed_first_and_can_be_reversed() {
     let shop = Shop::with(&[(49_490, 1)]).await;
-    let (harness, order) = (&shop.harness, shop.placed(json!({})).await);
+    let harness = &shop.harness;
+    let order = shop.placed(json!({})).await;
     let page = open(harness, &order.replace("admin/v1", "console")).await;
     let asked = submit(harness, &page, "record_payment", &[("amount", "49490")]).await.text;
     assert!(asked.contains("48,995.10 more than is due"), "{asked}");
@@ -31,7 +32,8 @@ async fn an_excess_is_confirmed_first_and_can_be_reversed() {
 #[tokio::test]
 async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
     let shop = Shop::with(&[(2_000, 3)]).await;
-    let (harness, order) = (&shop.harness, shop.placed(json!({"payment": card()})).await);
+    let harness = &shop.harness;
+    let order = shop.placed(json!({"payment": card()})).await;
     shop.card_is(&order, PaymentStatus::Captured).await;
     shop.act(&order, "fulfilments", json!({})).await;
     let payment: shop::ids::PaymentId = id(&shop.get(&order).await["payment_attempt"]).parse().unwrap();
@@ -67,7 +69,8 @@ async fn the_console_asks_what_a_refund_in_the_dashboard_was_for() {
     assert!(summary.contains("Refunded before") && summary.contains(">Refund €20.00</button>"), "{summary}");
 
     let mut body = units(0, 2);
-    (body["receive"], body["refund"]) = (json!({}), json!({}));
+    body["receive"] = json!({});
+    body["refund"] = json!({});
     shop.act(&order, "returns", body).await;
     assert_eq!(each(&shop.get(&order).await["refunds"], "/amount/amount"), json!([2_000, 2_000, 0]));
 }

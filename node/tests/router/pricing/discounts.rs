@@ -204,7 +204,8 @@ async fn generated_codes_are_used_once_exported_and_deleted_with_their_promotion
     let once = json!({"kind": "order_percentage", "percent": "10", "single_use_codes": true});
     shop.promote("once", once.clone()).await;
     let path = "/admin/v1/promotions/once/codes";
-    let (post, get) = (format!("POST {path}"), format!("GET {path}"));
+    let post = format!("POST {path}");
+    let get = format!("GET {path}");
     let generate =
         || shop.harness.admin(&post, &["idempotency-key: codes"], r#"{"count": 2000, "prefix": "tea"}"#);
     let codes = generate().await.expect(200)["codes"].take();

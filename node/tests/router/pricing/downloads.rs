@@ -24,8 +24,8 @@ impl Shop {
     }
 
     async fn upload(&self, key: &str, text: &str) {
-        let (line, length) =
-            (format!("PUT /admin/v1/files/{key}?name={key}.txt"), format!("content-length: {}", text.len()));
+        let line = format!("PUT /admin/v1/files/{key}?name={key}.txt");
+        let length = format!("content-length: {}", text.len());
         self.harness.admin(&line, &[&length], text).await.expect(200);
     }
 
@@ -65,8 +65,8 @@ impl Shop {
 
     async fn dispute_is(&self, order: &str, status: DisputeStatus) {
         let order = self.get(order).await;
-        let (payment, amount) =
-            (id(&order["payment_attempt"]), serde_json::from_value(order["total"].clone()).unwrap());
+        let payment = id(&order["payment_attempt"]);
+        let amount = serde_json::from_value(order["total"].clone()).unwrap();
         self.harness.run(ObserveDispute {
             provider: Provider::Sandbox,
             payment: payment.parse().ok(),
@@ -217,7 +217,8 @@ async fn a_later_date_does_not_delay_a_paid_download() {
 #[tokio::test]
 async fn a_link_follows_the_catalog_and_opens_one_file() {
     let (shop, product) = Shop::with_e_book().await;
-    let (earlier, patch) = (shop.paid_by_card().await, format!("PATCH {product}"));
+    let earlier = shop.paid_by_card().await;
+    let patch = format!("PATCH {product}");
     shop.change(&patch, json!({"details": {"ships_from": "2090-01-01"}})).await;
     let order = shop.paid_by_card().await;
     let link = shop.links(&order).await.remove(0);

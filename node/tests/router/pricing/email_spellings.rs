@@ -33,7 +33,8 @@ async fn both_spellings_of_a_domain_are_one_customer() {
         shop.change("POST /store/v1/withdrawals", declaration).await;
         assert_eq!(shop.get("/admin/v1/withdrawals").await["data"][0]["proof"], "email");
 
-        let (session, body) = (browser(&shop.harness, second).await, r#"{"postal_code": "10115"}"#);
+        let session = browser(&shop.harness, second).await;
+        let body = r#"{"postal_code": "10115"}"#;
         let claimed =
             shop.harness.call("POST /store/v1/me/orders/unclaimed", &[&session, OWN_PAGE], body).await;
         assert_eq!(claimed.expect(200)["data"].as_array().unwrap().len(), 2);

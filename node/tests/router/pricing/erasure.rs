@@ -87,7 +87,8 @@ fn names_grace(bytes: &[u8]) -> bool {
 
 /// Returns the keys of the records in which Grace appears.
 pub(super) fn stored_copies(shop: &Shop) -> BTreeSet<String> {
-    let (view, mut found) = (shop.harness.core.store().view().in_scope(STORE), BTreeSet::new());
+    let view = shop.harness.core.store().view().in_scope(STORE);
+    let mut found = BTreeSet::new();
     for record in view.scan_bytes(KeyRange { start: vec![0], end: None }, Direction::Forward) {
         let (key, value) = record.unwrap();
         if names_grace(&key[..]) || names_grace(&value[..]) {
@@ -106,7 +107,8 @@ pub(super) fn stored_copies(shop: &Shop) -> BTreeSet<String> {
 pub(super) async fn served_copies(shop: &Shop, ids: &[String]) -> BTreeSet<String> {
     let emails = each(&shop.get("/admin/v1/notifications").await["data"], "/cause_seq");
     let emails = Vec::from_iter(emails.as_array().unwrap().iter().map(Value::to_string));
-    let (document, mut found) = (shop.get("/openapi.json").await, BTreeSet::new());
+    let document = shop.get("/openapi.json").await;
+    let mut found = BTreeSet::new();
     for (route, methods) in document["paths"].as_object().unwrap() {
         if methods.get("get").is_none() || !route.contains("/v1/") || route.matches('{').count() > 1 {
             continue;

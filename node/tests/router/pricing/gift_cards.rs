@@ -43,7 +43,8 @@ async fn a_gift_card_lowers_no_tax_and_keeps_its_rest() {
 #[tokio::test]
 async fn a_card_that_does_not_pay_places_no_order_and_says_why() {
     let shop = Shop::with(&[(1000, 1)]).await;
-    let (empty, lost) = (issue(&shop, eur(1000)).await, issue(&shop, eur(1000)).await);
+    let empty = issue(&shop, eur(1000)).await;
+    let lost = issue(&shop, eur(1000)).await;
     let dollars = issue(&shop, json!({"amount": 1000, "currency": "USD"})).await;
     shop.place(with(empty["code"].clone())).await.expect(201);
     shop.change(&format!("POST /admin/v1/gift-cards/{}/disable", id(&lost)), json!({})).await;
@@ -75,7 +76,8 @@ async fn a_card_that_does_not_pay_places_no_order_and_says_why() {
 
 #[tokio::test]
 async fn a_repeated_request_issues_one_card_and_older_nodes_get_none() {
-    let (shop, body) = (Shop::with(&[(1000, 1)]).await, json!({"amount": eur(500)}).to_string());
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let body = json!({"amount": eur(500)}).to_string();
     let issue = async || {
         shop.harness.admin("POST /admin/v1/gift-cards", &["idempotency-key: once"], &body).await.expect(201)
     };
@@ -112,8 +114,8 @@ async fn a_card_s_details_are_erased_with_its_customer_and_its_balance_stays() {
     let shop = Shop::with(&[]).await;
     let customer = shop.customer(json!({})).await["customer_id"].take();
     let body = json!({"amount": eur(500), "customer_id": customer, "note": " Late parcel "});
-    let (card, other) =
-        (shop.send("POST /admin/v1/gift-cards", body).await.expect(201), issue(&shop, eur(1)).await);
+    let card = shop.send("POST /admin/v1/gift-cards", body).await.expect(201);
+    let other = issue(&shop, eur(1)).await;
     assert_eq!((&card["note"], &card["customer_id"]), (&json!("Late parcel"), &customer));
     let customer = customer.as_str().unwrap();
     for (query, cards) in [

@@ -73,8 +73,8 @@ impl Shop {
 
     /// Returns the order's status, the number of its shipments, and the units on hand and committed.
     async fn shipping_state(&self) -> Value {
-        let (order, stock) =
-            (self.get("/admin/v1/orders/1001").await, self.get("/admin/v1/stock?sku=S0").await);
+        let order = self.get("/admin/v1/orders/1001").await;
+        let stock = self.get("/admin/v1/stock?sku=S0").await;
         let row = &stock["data"][0];
         json!([
             order["status"],

@@ -45,7 +45,8 @@ async fn a_failed_debit_can_be_paid_again_until_the_order_expires() {
             card_country: None,
             is_test: false,
         };
-        let (provider, source) = (Provider::Sandbox, Source::Webhook);
+        let provider = Provider::Sandbox;
+        let source = Source::Webhook;
         shop.harness.run(ObserveSession { fence: None, provider, source, session: "cs_1".into(), report });
     };
     debit_is(PaymentStatus::Processing, 0);

@@ -243,7 +243,8 @@ async fn a_correction_changes_no_amount() {
 async fn no_response_and_no_stored_byte_has_an_erased_value() {
     let shop = with_ring(Shop::open(harness(), "EUR", &[]).await).await;
     shop.change(SETTINGS, checkout_fields()).await;
-    let (person, lines) = (json!({"email": "ada@example.com"}), json!([engraved("Hopper")]));
+    let person = json!({"email": "ada@example.com"});
+    let lines = json!([engraved("Hopper")]);
     let content = json!({"currency": "EUR", "email": person["email"], "lines": lines, "checkout_fields": {"po": "Hopper"}});
     let order = shop.placed(content.clone()).await;
     shop.change("POST /admin/v1/drafts", content).await;

@@ -40,7 +40,8 @@ impl Shop {
     }
 
     fn backlog(&self) -> Backlog {
-        let (view, mut backlog) = (self.harness.core.store().view().in_scope(STORE), Backlog::default());
+        let view = self.harness.core.store().view().in_scope(STORE);
+        let mut backlog = Backlog::default();
         shopnode_workers::backlog::step(&mut backlog, &view, self.harness.app.clock.now(), Part::FIRST)
             .unwrap();
         backlog

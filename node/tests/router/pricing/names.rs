@@ -79,7 +79,8 @@ async fn locations_clients_customers_and_nodes_are_found_by_name() {
     assert_eq!(shop.get("/admin/v1/customers/Grace@example.com").await["id"], customer["customer_id"]);
 
     let text = |text: &str| text.to_owned();
-    let (cluster, http) = (text("127.0.0.1:7080"), text("127.0.0.1:8080"));
+    let cluster = text("127.0.0.1:7080");
+    let http = text("127.0.0.1:8080");
     let info = NodeInfo { name: text("alpha"), zone: text("a"), cluster, http, version: text("0.3.0") };
     shop.harness.run(RegisterNode { info, key_sha256: [1; 32] });
     for to in [json!("alpha"), json!(1)] {

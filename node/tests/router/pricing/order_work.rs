@@ -8,7 +8,8 @@ use super::{Shop, each};
 #[tokio::test]
 async fn a_batch_ships_what_it_can_and_can_be_repeated() {
     let shop = Shop::with(&[(1000, 3)]).await;
-    let (partly, canceled) = (shop.placed(json!({})).await, shop.placed(json!({})).await);
+    let partly = shop.placed(json!({})).await;
+    let canceled = shop.placed(json!({})).await;
     shop.placed(json!({})).await;
     shop.placed(json!({"payment": null})).await;
     shop.act(&partly, "fulfilments", units(0, 1)).await;
@@ -89,7 +90,8 @@ async fn corrections_reach_the_emails() {
     );
 
     shop.act(&order, "fulfilments", json!({})).await;
-    let (sent, tracking) = (shop.emails().len(), json!({"carrier": "DHL", "number": "JD02"}));
+    let sent = shop.emails().len();
+    let tracking = json!({"carrier": "DHL", "number": "JD02"});
     shop.change("PUT /admin/v1/fulfilments/1001/tracking", json!({"tracking": tracking, "notify": true}))
         .await;
     assert!(shop.emails()[sent].text.contains("JD02"));

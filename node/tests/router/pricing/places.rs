@@ -41,7 +41,8 @@ async fn check_tax(shop: &Shop, cases: &[(&str, i64)]) {
 }
 
 async fn check_zones(zones: &[&str], cases: &[(&str, &str)]) {
-    let (shop, mut found) = (shipping(zones).await, Vec::new());
+    let shop = shipping(zones).await;
+    let mut found = Vec::new();
     for (place, _) in cases {
         let price = shop.order(to(place)).await["shipping"]["amount"].as_u64().unwrap();
         found.push((*place, zones[price as usize - 1]));

@@ -31,8 +31,8 @@ async fn the_lowest_price_that_applies_wins() {
     ]);
     set_rules(&shop, rules).await;
     assert_eq!(shop.total().await, 1000);
-    let (twice, trader) =
-        (json!({"lines": [shop.lines[0], shop.lines[0]]}), shop.customer(json!({"group": "trade"})).await);
+    let twice = json!({"lines": [shop.lines[0], shop.lines[0]]});
+    let trader = shop.customer(json!({"group": "trade"})).await;
     for (changes, list, total) in
         [(twice, "bulk", 1800), (to("AT"), "austria", 800), (merge_patch(to("AT"), trader), "trade", 700)]
     {
@@ -88,8 +88,10 @@ async fn a_kept_answer_ends_with_its_sale() {
 
 #[tokio::test]
 async fn other_caches_keep_no_answer_beyond_its_sale() {
-    let harness =
-        Harness::with(|config| (config.cache.shared_max_age_s, config.cache.cdn_max_age_s) = (3_600, 3_600));
+    let harness = Harness::with(|config| {
+        config.cache.shared_max_age_s = 3_600;
+        config.cache.cdn_max_age_s = 3_600;
+    });
     let shop = Shop::open(harness, "EUR", &[(1000, 1)]).await;
     let until = shop.harness.app.clock.now().plus_millis(600_000);
     set_rules(&shop, json!([{"list": "sale", "price": eur(900), "until": until}])).await;
@@ -112,10 +114,8 @@ async fn a_cart_costs_what_its_order_does() {
     let cart =
         shop.send("POST /store/v1/carts", json!({"currency": "EUR", "items": shop.lines})).await.expect(201);
     assert_eq!((&cart["total"], &cart["items"][0]["unit_price"]), (&eur(2594), &eur(900)));
-    let (path, token) = (
-        format!("/store/v1/carts/{}", id(&cart)),
-        format!("shopnode-cart-token: {}", cart["cart_token"].as_str().unwrap()),
-    );
+    let path = format!("/store/v1/carts/{}", id(&cart));
+    let token = format!("shopnode-cart-token: {}", cart["cart_token"].as_str().unwrap());
     let cart =
         shop.harness.call(&format!("GET {path}?country=fr&codes=ten"), &[&token], "").await.expect(200);
     let body = shop.body(merge_patch(to("FR"), json!({"codes": ["ten"], "expected_total": cart["total"]})));

@@ -102,7 +102,8 @@ async fn texts_for_search_engines_customs_numbers_and_notes_come_back() {
     let details = json!({"seo_title": "Green tea", "seo_description": "From Uji"});
     shop.change(&format!("PATCH /admin/v1/products/{}", id(&product)), json!({"details": details})).await;
     let shown = shop.get("/store/v1/products/s0").await;
-    let (texts, variant) = (&shown["details"], &shown["variants"][0]["details"]);
+    let texts = &shown["details"];
+    let variant = &shown["variants"][0]["details"];
     assert_eq!(
         [&texts["seo_title"], &texts["seo_description"], &variant["hs_code"], &variant["origin"]],
         ["Green tea", "From Uji", "090210", "JP"]

@@ -13,7 +13,8 @@ async fn paid(shop: &Shop, changes: Value) -> Value {
 
 /// Cancels units of a line, and returns the tax that the order loses and the refund.
 async fn give_back(shop: &Shop, order: &mut Value, line: u16, quantity: u32) -> (i64, i64) {
-    let (tax, path) = (due(order).0, format!("POST /admin/v1/orders/{}/cancel", id(order)));
+    let tax = due(order).0;
+    let path = format!("POST /admin/v1/orders/{}/cancel", id(order));
     *order = shop.send(&path, json!({"lines": [{"line": line, "quantity": quantity}]})).await.expect(200);
     (
         tax - due(order).0,
@@ -28,7 +29,8 @@ async fn units_give_the_same_sum_one_by_one_as_at_once() {
     shop.tax(json!({})).await;
     shop.promote("off", json!({"kind": "order_amount", "amounts": [eur(334)], "products": {"skus": ["S0"]}}))
         .await;
-    let (mut order, mut other) = (paid(&shop, json!({})).await, paid(&shop, json!({})).await);
+    let mut order = paid(&shop, json!({})).await;
+    let mut other = paid(&shop, json!({})).await;
     assert_eq!(shop.harness.admin("DELETE /admin/v1/promotions/off", &[], "").await.status, 204);
     for expected in [(142, 888), (141, 887), (142, 888)] {
         assert_eq!(give_back(&shop, &mut order, 0, 1).await, expected);

@@ -64,7 +64,8 @@ async fn withdraw(shop: &Shop, order: &str) -> i64 {
 async fn the_worked_examples_hold() {
     let shop = open(&[(999, 3)], "DE").await;
     shop.promote("off", json!({"kind": "order_amount", "amounts": [eur(334)]})).await;
-    let (singly, together) = (shipped(&shop, json!({})).await, shipped(&shop, json!({})).await);
+    let singly = shipped(&shop, json!({})).await;
+    let together = shipped(&shop, json!({})).await;
     for expected in [888, 887, 888] {
         assert_eq!(take_back(&shop, &singly, 0, 1).await, expected);
     }
@@ -115,7 +116,8 @@ async fn the_worked_examples_hold() {
 #[tokio::test]
 async fn only_its_buyer_requests_and_cancels_a_return_and_only_a_cashier_refunds_it() {
     let shop = Shop::with(&[(1000, 2)]).await;
-    let (harness, body) = (&shop.harness, shop.body(json!({})).to_string());
+    let harness = &shop.harness;
+    let body = shop.body(json!({})).to_string();
     let placed = harness.call("POST /store/v1/orders", &["idempotency-key: order"], &body).await.expect(201);
     let token = format!("shopnode-order-token: {}", placed["order_token"].as_str().unwrap());
     shop.act(&format!("/admin/v1/orders/{}", id(&placed)), "fulfilments", json!({})).await;

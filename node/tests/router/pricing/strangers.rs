@@ -108,7 +108,8 @@ async fn creating_a_customer_does_not_reveal_an_account() {
 #[tokio::test]
 async fn a_stranger_cannot_reserve_an_address() {
     let shop = Shop::open(harness(), "EUR", &[]).await;
-    let (harness, email) = (&shop.harness, "new@example.com");
+    let harness = &shop.harness;
+    let email = "new@example.com";
     let body = json!({"email": email}).to_string();
     harness.call("POST /store/v1/customers", &[], &body).await.expect(201);
     let ada = browser(harness, ADA).await;

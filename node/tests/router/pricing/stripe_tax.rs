@@ -54,7 +54,8 @@ async fn quotes_and_the_first_order_share_one_calculation() {
 #[tokio::test]
 async fn quotes_beyond_the_budget_are_estimates_and_orders_go_on() {
     let (shop, stripe) = open("outside", |config| {
-        (config.rate_limit.tax_quote.per_minute, config.rate_limit.tax_quote.burst) = (1, 2);
+        config.rate_limit.tax_quote.per_minute = 1;
+        config.rate_limit.tax_quote.burst = 2;
     })
     .await;
     for quantity in 1..=3 {
@@ -173,7 +174,8 @@ async fn an_order_of_500_lines_is_taxed_recorded_and_reversed() {
         Value::from_iter((0..500).map(|at| if at % 7 == 0 { 0 } else { at }))
     );
 
-    let (app, path) = (&shop.harness.app, format!("/admin/v1/orders/{}", id(&order)));
+    let app = &shop.harness.app;
+    let path = format!("/admin/v1/orders/{}", id(&order));
     let order = id(&order).parse().unwrap();
     shop.harness.run(AcquireLease { queue: QUEUE.into(), holder: 1 });
     let lines = [300, 301, 302, 499].map(|line| json!({"line": line, "quantity": 1}));

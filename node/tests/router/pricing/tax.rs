@@ -29,8 +29,8 @@ async fn tax_is_rounded_once_for_a_rate() {
         ("BH", "BHD", "10", false, &[(4995, 2)], (999, 10_989), 999),
         ("TN", "TND", "19", false, &[(12_345, 1)], (2346, 14_691), 2346),
     ] {
-        let (shop, table) =
-            (Shop::open(Harness::new(), currency, lines).await, at(home, percent, is_gross, "taxed"));
+        let shop = Shop::open(Harness::new(), currency, lines).await;
+        let table = at(home, percent, is_gross, "taxed");
         shop.tax(table.clone()).await;
         assert_eq!(due(&shop.order(to(home)).await), expected, "{home}");
         shop.tax(merge_patch(table, json!({"round_per_line": true}))).await;

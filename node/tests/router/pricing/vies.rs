@@ -47,7 +47,10 @@ async fn check(State(vies): State<Arc<Vies>>, body: String) -> String {
 async fn open(own_id: &str) -> (Shop, Arc<Vies>) {
     let vies = Arc::new(Vies::default());
     let url = serve(Router::new().route("/", post(check)).with_state(vies.clone())).await;
-    let harness = Harness::with(|config| (config.tax.vies_url, config.tax.timeout_ms) = (Some(url), 30_000));
+    let harness = Harness::with(|config| {
+        config.tax.vies_url = Some(url);
+        config.tax.timeout_ms = 30_000;
+    });
     let shop = Shop::open(harness, "EUR", &[(11_900, 1)]).await;
     shop.tax(json!({"vat_id": own_id})).await;
     (shop, vies)

@@ -25,7 +25,8 @@ async fn a_storefront_that_is_off_has_no_pages() {
 #[tokio::test]
 async fn a_password_closes_every_page_also_those_in_the_cache() {
     let shop = Shop::open().await;
-    let (mut friend, mut stranger) = (shop.browser(), shop.browser());
+    let mut friend = shop.browser();
+    let mut stranger = shop.browser();
     stranger.page("/products/tea").await;
     shop.admin("PATCH /admin/v1/storefront", json!({"access": "password", "password": "open sesame"})).await;
     assert_eq!(friend.post("/password", &[("password", "sesame")]).await.status, 422);
@@ -44,7 +45,8 @@ async fn a_password_closes_every_page_also_those_in_the_cache() {
 #[tokio::test]
 async fn a_theme_is_seen_in_its_preview_only_and_never_changes_the_sign_in() {
     let shop = Shop::open().await;
-    let (mut developer, mut shopper) = (shop.browser(), shop.browser());
+    let mut developer = shop.browser();
+    let mut shopper = shop.browser();
     let number = shop.push(&[("parts/footer.html", "<p>Draft</p>"), ("assets/custom.css", "p{margin:7px}")]);
     let link = shop.admin(&format!("POST /admin/v1/themes/{number}/preview"), json!({})).await;
     shopper.page("/products/tea").await;

@@ -193,9 +193,10 @@ async fn hidden_methods_stay_hidden() {
 
     let order = place(&shop, "a", json!({})).await.expect(201);
     assert_eq!(order["shipping"], euros(990));
-    let (id, token) = (order["id"].as_str().unwrap(), order["order_token"].as_str().unwrap());
-    let (line, token) =
-        (format!("POST /store/v1/orders/{id}/payment-attempts"), format!("shopnode-order-token: {token}"));
+    let id = order["id"].as_str().unwrap();
+    let token = order["order_token"].as_str().unwrap();
+    let line = format!("POST /store/v1/orders/{id}/payment-attempts");
+    let token = format!("shopnode-order-token: {token}");
     let fields =
         ["content-type: application/json", "idempotency-key: a-guest-s-key-of-enough-length", &token];
     for payment in [json!({"provider": "manual", "method": "transfer"}), json!({"provider": "manual"})] {
@@ -285,7 +286,8 @@ async fn slow_extensions_are_asked_together_and_stop_no_other_order() {
 async fn using_up_the_budget_neither_dodges_advice_nor_stops_orders() {
     let shop = Shop::with(|config| {
         allow_fakes(config);
-        (config.rate_limit.advice_quote.per_minute, config.rate_limit.advice_quote.burst) = (1, 1);
+        config.rate_limit.advice_quote.per_minute = 1;
+        config.rate_limit.advice_quote.burst = 1;
     })
     .await;
     let fake = connect(&shop, "rates", json!({"refusal": "No."})).await;
@@ -317,8 +319,8 @@ async fn staff_work_without_advice() {
     );
     act("mark-paid", json!({})).await;
 
-    let (line, moved) =
-        (format!("PATCH {order}/contact"), json!({"shipping_address": {"postal_code": "80331"}}));
+    let line = format!("PATCH {order}/contact");
+    let moved = json!({"shipping_address": {"postal_code": "80331"}});
     has(
         &shop.harness.admin(&line, &["if-match: *"], &moved.to_string()).await.text,
         &["was for the old address"],

@@ -50,7 +50,8 @@ async fn a_business_applies_and_staff_approve_it() {
     }
     assert_eq!(apply(&mut ada, json!({"company": "Another"})).await, 409);
     has(&ada.page(PAGE).await, &["We have received your application. We will email"]);
-    let (mail, before) = (only(deliver(&shop, 0)), get(&shop, CUSTOMER).await);
+    let mail = only(deliver(&shop, 0));
+    let before = get(&shop, CUSTOMER).await;
     assert_eq!(
         (mail.to.as_str(), &before["terms"], &before["details"]["vat_id"]),
         ("shop@example.com", &Value::Null, &Value::Null)

@@ -91,7 +91,8 @@ async fn lists_have_pages_with_the_newest_first() {
         shop.write_article(&format!("day-{day}"), content).await;
     }
     let mut browser = shop.browser();
-    let (first, second) = (browser.page("/blogs/news").await, browser.page("/blogs/news?page=2").await);
+    let first = browser.page("/blogs/news").await;
+    let second = browser.page("/blogs/news?page=2").await;
     assert_eq!([&first, &second].map(|page| between(page, "/news/day-", "\"")), ["22", "10"]);
     has(&first, &["\"/blogs/news?page=2\" rel=\"next\""]);
     assert_eq!(browser.get("/blogs/news?page=3").await.status, 404);

@@ -81,7 +81,8 @@ fn a_figure_may_neither_grow_by_a_tenth_nor_fall_by_a_fifth() {
 
 async fn measure(directory: &Path) {
     let shop = open(directory).await;
-    let (harness, mut browser) = (&shop.harness, shop.browser());
+    let harness = &shop.harness;
+    let mut browser = shop.browser();
     let mut meter = Meter { shop: &shop, samples: BTreeMap::new() };
     IS_COUNTING.store(true, Relaxed);
 
@@ -130,7 +131,8 @@ async fn open(directory: &Path) -> Shop {
     }
     shop.harness.app.read_model.stop(Duration::ZERO);
 
-    let (settings, metrics) = (Telemetry::default(), shop.harness.app.metrics.clone());
+    let settings = Telemetry::default();
+    let metrics = shop.harness.app.metrics.clone();
     let store = Store::new(directory, &settings, metrics.clone());
     let runtime = tokio::runtime::Handle::current();
     let node = OfNode { name: "node-1", runtime: &runtime, store, metrics };

@@ -44,7 +44,8 @@ async fn every_change_that_a_page_shows_removes_it_from_the_cache() {
 #[tokio::test]
 async fn visitors_share_a_page_unless_their_currency_differs() {
     let shop = Shop::open().await;
-    let (mut buyer, mut other) = (shop.browser(), shop.browser());
+    let mut buyer = shop.browser();
+    let mut other = shop.browser();
     buyer.add_tea().await;
     let first = buyer.get("/products/tea?utm_source=letter").await;
     let second = other.get("/products/tea?gclid=1").await;

@@ -8,7 +8,8 @@ use super::{Shop, between, euros, has};
 #[tokio::test]
 async fn a_variant_is_chosen_by_its_values() {
     let shop = Shop::open().await;
-    let (mut browser, id) = (shop.browser(), shop.shirt["id"].as_str().unwrap());
+    let mut browser = shop.browser();
+    let id = shop.shirt["id"].as_str().unwrap();
     let page = browser.page("/products/shirt").await;
     has(
         &page,
@@ -91,7 +92,8 @@ async fn a_cart_becomes_one_order_whatever_is_repeated() {
     let shop = Shop::open().await;
     let mut browser = shop.browser();
     browser.add_tea().await;
-    let (page, mut tab) = (browser.page("/de/checkout").await, browser.clone());
+    let page = browser.page("/de/checkout").await;
+    let mut tab = browser.clone();
     has(&page, &["Zahlungspflichtig bestellen"]);
     *shop.harness.core.refuse.lock().unwrap() = Some(Unavailable::NoQuorum);
     let unknown = browser.check_out("/de/checkout", &page, &[]).await;
@@ -124,7 +126,8 @@ async fn a_cart_becomes_one_order_whatever_is_repeated() {
 async fn the_checkout_has_the_rate_limit_of_orders() {
     let shop = Shop::with(|config| {
         config.rate_limit.enabled = true;
-        (config.rate_limit.order.per_minute, config.rate_limit.order.burst) = (1, 1);
+        config.rate_limit.order.per_minute = 1;
+        config.rate_limit.order.burst = 1;
     });
     let shop = shop.await;
     let mut browser = shop.browser();

@@ -19,7 +19,9 @@ impl Shop {
 
     pub(super) fn cookie_of_owner(&self) -> String {
         let personal = Private(staff::Personal { email: "eve@example.com".into(), name: None });
-        let (by, role, secret_sha256) = (Scopes::EVERY, "owner".into(), [1; 32]);
+        let by = Scopes::EVERY;
+        let role = "owner".into();
+        let secret_sha256 = [1; 32];
         self.harness.run(InviteMember { by, personal, role, secret_sha256, mail: None });
         let joined = self.harness.run(AcceptInvitation {
             secret_sha256,
@@ -37,7 +39,8 @@ impl Shop {
 #[tokio::test]
 async fn staff_s_cookie_counts_only_in_the_console_s_own_requests() {
     let shop = Shop::with_console_host().await;
-    let (harness, cookie) = (&shop.harness, shop.cookie_of_owner());
+    let harness = &shop.harness;
+    let cookie = shop.cookie_of_owner();
     let read = format!("GET {CONSOLE}/admin/v1/settings");
     harness.call(&read, &[&cookie, OWN_PAGE], "").await.expect(200);
     harness
@@ -48,8 +51,8 @@ async fn staff_s_cookie_counts_only_in_the_console_s_own_requests() {
     harness.admin("GET /admin/v1/settings", &[], "").await.expect(200);
     has(harness.call("GET /", &[&cookie], "").await.header("set-cookie"), &["__Host-staff=;", "Max-Age=0"]);
 
-    let (invite, body) =
-        (format!("POST {CONSOLE}/admin/v1/staff"), r#"{"email": "a@example.com", "role": "owner"}"#);
+    let invite = format!("POST {CONSOLE}/admin/v1/staff");
+    let body = r#"{"email": "a@example.com", "role": "owner"}"#;
     let from_shop = harness.call(&invite, &[&cookie, "origin: https://shop.example"], body).await;
     assert_eq!(from_shop.verdict().1, "cross_site");
     let invited = harness.call(&invite, &[&cookie, &format!("origin: {CONSOLE}")], body).await.expect(201);
@@ -90,7 +93,8 @@ async fn each_host_serves_only_its_own_pages() {
 #[tokio::test]
 async fn staff_sign_in_for_apps_at_the_console() {
     let shop = Shop::with_console_host().await;
-    let (harness, cookie) = (&shop.harness, shop.cookie_of_owner());
+    let harness = &shop.harness;
+    let cookie = shop.cookie_of_owner();
     let begin = format!("client_id={SHOPCTL}&scope=%2A");
     let device = harness.call("POST /oauth/device_authorization", &[FORM], &begin).await.expect(200);
     let authorize = format!(
@@ -113,7 +117,8 @@ async fn staff_sign_in_for_apps_at_the_console() {
 async fn the_console_s_links_open_a_closed_storefront_while_the_session_lasts() {
     let shop = Shop::with_console_host().await;
     shop.admin("PATCH /admin/v1/storefront", json!({"access": "password"})).await;
-    let (mut browser, cookie) = (shop.browser(), shop.cookie_of_owner());
+    let mut browser = shop.browser();
+    let cookie = shop.cookie_of_owner();
     let link = shop.harness.call(&format!("GET {CONSOLE}/products/tea"), &[&cookie, OWN_PAGE], "").await;
     browser.get(&link.header("location").replace("&next", "x&next")).await;
     assert_eq!(browser.get("/products/tea").await.status, 303);
@@ -129,7 +134,8 @@ async fn the_console_s_links_open_a_closed_storefront_while_the_session_lasts() 
 #[tokio::test]
 async fn the_home_page_s_test_order_reaches_the_checkout() {
     let shop = Shop::with_console_host().await;
-    let (mut browser, cookie) = (shop.browser(), shop.cookie_of_owner());
+    let mut browser = shop.browser();
+    let cookie = shop.cookie_of_owner();
     let home = shop.harness.call(&format!("GET {CONSOLE}/console"), &[&cookie, OWN_PAGE], "").await;
     let home = home.text.replace("&#x2f;", "/");
     let click = format!("GET {CONSOLE}/cart/{}", between(&home, "href=\"/cart/", "\""));

@@ -67,7 +67,8 @@ async fn the_cart_follows_a_link_to_another_currency() {
 #[tokio::test]
 async fn signing_in_keeps_the_language_of_the_checkout() {
     let shop = Shop::with(|config| config.mail.smtp_url = "smtp://127.0.0.1:1".parse().ok()).await;
-    let (mut browser, german) = (shop.browser(), ["<html lang=\"de\""]);
+    let mut browser = shop.browser();
+    let german = ["<html lang=\"de\""];
     has(&browser.page("/login?next=/de/checkout").await, &german);
     let next = ("next", "/de/checkout");
     let asked = browser.post("/login", &[("email", "ada@example.com"), next]).await;

@@ -101,7 +101,8 @@ async fn only_a_preview_shows_the_draft() {
 #[tokio::test]
 async fn each_look_has_its_own_style_sheet_and_ten_publications_can_be_undone() {
     let shop = Shop::open().await;
-    let (mut browser, mut sheets) = (shop.browser(), Vec::new());
+    let mut browser = shop.browser();
+    let mut sheets = Vec::new();
     for corners in 10..21 {
         shop.publish_design(json!({"settings": {"corners": corners, "heading_font": "serif"}})).await;
         sheets.push((corners, styles_of(&browser.page("/").await).to_owned()));
@@ -324,7 +325,8 @@ async fn a_theme_without_declarations_gets_the_values_that_it_knows() {
 #[tokio::test]
 async fn a_push_reports_a_wrong_declaration_with_its_line() {
     let shop = Shop::open().await;
-    let (toml, html) = ("sections/own.toml", "sections/own.html");
+    let toml = "sections/own.toml";
+    let html = "sections/own.html";
     let declared = |name: &str, rest: &str| {
         format!("label = 'Own'\n[[settings]]\nlabel = 'A'\nname = '{name}'\ntype = {rest}")
     };

@@ -52,7 +52,8 @@ async fn withdraw(browser: &mut Browser<'_>, order: &str) -> Value {
 #[tokio::test]
 async fn the_waiver_is_asked_for_and_confirmed_and_the_link_comes_with_the_money() {
     let shop = Shop::open().await;
-    let (product, mut browser) = (shop.sell_e_book().await, shop.browser());
+    let product = shop.sell_e_book().await;
+    let mut browser = shop.browser();
     let page = browser.page("/products/guide").await;
     assert!(page.contains("Download: PDF (1\u{a0}kB)") && !page.contains("Plus shipping"), "{page}");
     browser.post("/cart/add", &[("product", &product)]).await;
@@ -85,7 +86,8 @@ async fn the_waiver_is_asked_for_and_confirmed_and_the_link_comes_with_the_money
 #[tokio::test]
 async fn a_withdrawal_respects_the_waiver() {
     let shop = Shop::open().await;
-    let (product, mut browser) = (shop.sell_e_book().await, shop.browser());
+    let product = shop.sell_e_book().await;
+    let mut browser = shop.browser();
     for (fields, returns) in [(&[SHOWN, TICKED][..], 0), (&[][..], 1)] {
         let order = buy(&mut browser, &product, fields).await;
         shop.receive_transfer(&order).await;
@@ -113,7 +115,8 @@ async fn a_withdrawal_respects_the_waiver() {
 #[tokio::test]
 async fn downloads_alone_promise_no_parcel() {
     let shop = Shop::open().await;
-    let (product, mut browser) = (shop.sell_e_book().await, shop.browser());
+    let product = shop.sell_e_book().await;
+    let mut browser = shop.browser();
     has(&shop.browser().page("/de/products/guide").await, &["Inkl. MwSt.</p>"]);
     let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
     has(&browser.page(&order).await, &["to the account below.</p>"]);

@@ -29,7 +29,8 @@ async fn a_payment_link_opens_one_order_at_the_agreed_price() {
     assert_eq!(get(&shop, &path).await["total"], euros(2_290));
     let quote = shop.admin("POST /admin/v1/draft-quotes", content("ada@example.com")).await;
     assert_eq!(quote["total"], euros(2_290));
-    let (place, link) = (format!("POST {path}/place"), json!({"payment": "link"}).to_string());
+    let place = format!("POST {path}/place");
+    let link = json!({"payment": "link"}).to_string();
     // A storefront may place orders, but not at its own prices. The warehouse may change orders, but not place them.
     for scopes in ["orders:place", "orders:read orders:write"] {
         let key = format!("authorization: Bearer {}", shop.harness.key(None, scopes.parse().unwrap()));
@@ -40,7 +41,8 @@ async fn a_payment_link_opens_one_order_at_the_agreed_price() {
     shop.harness.admin(&place, &["idempotency-key: c"], &link).await.expect(409);
 
     let url = placed["payment_link"]["url"].as_str().unwrap();
-    let (page, mut browser) = (url.strip_prefix("https://shop.example").unwrap(), shop.browser());
+    let page = url.strip_prefix("https://shop.example").unwrap();
+    let mut browser = shop.browser();
     has(&browser.page(page).await, &["Your order is reserved until", "Engraving", "Pay €22.90"]);
     browser.post(&format!("{page}/pay"), &[("payment", "manual:transfer")]).await;
     has(&browser.page(page).await, &["DE89 3704"]);

@@ -37,7 +37,8 @@ fn members(value: &Value, path: &str, found: &mut BTreeSet<String>) {
 }
 
 async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
-    let (mut browser, mut seen) = (shop.browser(), Vec::new());
+    let mut browser = shop.browser();
+    let mut seen = Vec::new();
     let paths = "/ /de /collections /collections/goods /collections/all?option=Size:M&price_max=x /search?q=tea /search?q=zzzzzz \
         /search/suggest?q=tea /products/shirt /products/tea /products/bare /policies/terms-of-service /nothing /cart";
     for path in paths.split(' ') {
@@ -69,7 +70,8 @@ async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
             let tracking = json!({"carrier": "DHL", "number": "0034", "url": "https://carrier.example/0034"});
             shop.admin(&format!("POST {order}/fulfilments"), json!({"tracking": tracking})).await;
             placed = browser.get(&path).await;
-            let (request, withdraw) = (format!("{path}/return"), format!("{path}/withdrawal"));
+            let request = format!("{path}/return");
+            let withdraw = format!("{path}/withdrawal");
             seen.extend([browser.post(&request, &[]).await, browser.get(&withdraw).await]);
             let declared =
                 [("name", "Ada"), ("email", "ada@example.com"), ("extent", "part"), ("units-0", "1")];

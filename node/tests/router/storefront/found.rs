@@ -133,7 +133,8 @@ async fn the_feed_has_what_google_requires_and_nothing_that_it_refuses() {
     let file = "\0\0\0\u{1c}ftypavif\0\0\0\0avifmif1miaf";
     let avif =
         shop.harness.admin("POST /admin/v1/images", &["content-type: image/avif"], file).await.expect(201);
-    let (avif, gif) = (&avif["url"], shop.image(3).await);
+    let avif = &avif["url"];
+    let gif = shop.image(3).await;
     let barcodes = [
         ("2001234567893", false),
         ("212345678909", false),
@@ -203,8 +204,8 @@ async fn hostile_text_stays_text() {
         .await;
     shop.admin("PATCH /admin/v1/categories/goods", json!({"title": TEXT, "details": {"description": TEXT}}))
         .await;
-    let (image, company) =
-        (shop.image(3).await, json!({"name": TEXT, "address": TEXT, "contact": "a@example.com"}));
+    let image = shop.image(3).await;
+    let company = json!({"name": TEXT, "address": TEXT, "contact": "a@example.com"});
     let variant = |sku: &str, value: &str| json!({"sku": sku, "options": {TEXT: value}, "prices": [euros(100)], "backorder": "allow"});
     let product = json!({
         "title": TEXT, "slug": "odd", "description": TEXT, "vendor": TEXT, "category": "goods", "options": [TEXT], "images": [image],
@@ -232,10 +233,8 @@ async fn hostile_text_stays_text() {
     ] {
         texts.push(browser.page(path).await);
     }
-    let (checkout, typed) = (
-        texts.last().unwrap().clone(),
-        ["name", "line1", "line2", "company", "city", "note"].map(|name| (name, TEXT)),
-    );
+    let checkout = texts.last().unwrap().clone();
+    let typed = ["name", "line1", "line2", "company", "city", "note"].map(|name| (name, TEXT));
     texts.push(
         browser
             .check_out(

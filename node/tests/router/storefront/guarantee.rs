@@ -31,8 +31,8 @@ async fn a_shop_has_no_notice_until_it_is_switched_on() {
     has(&browser.page("/de").await, &["href=\"/de/legal-guarantee\""]);
     let german = ["GESETZLICHE GEWÄHRLEISTUNG", "href=\"https://europa.eu/youreurope/garantien\""];
     has(&browser.page("/de/legal-guarantee").await, &german);
-    let (english, german) =
-        (browser.get("/legal-guarantee/qr.svg").await, browser.get("/de/legal-guarantee/qr.svg").await);
+    let english = browser.get("/legal-guarantee/qr.svg").await;
+    let german = browser.get("/de/legal-guarantee/qr.svg").await;
     assert_eq!(german.header("content-type"), "image/svg+xml");
     assert_ne!(english.text, german.text);
 
@@ -50,7 +50,8 @@ async fn a_checkout_of_goods_has_it_once_in_any_theme() {
     let details = json!({"needs_shipping": false, "tracks_stock": false});
     let course = json!({"title": "Course", "variants": [{"sku": "COURSE", "prices": [euros(100)], "details": details}]});
     let course = shop.sell(course).await;
-    let (mut goods, mut service) = (shop.browser(), shop.browser());
+    let mut goods = shop.browser();
+    let mut service = shop.browser();
     goods.add_tea().await;
     service.post("/cart/add", &[("product", course["id"].as_str().unwrap())]).await;
     for files in [("assets/custom.css", "a {}"), ("pages/checkout.html", "<body><main>Ours</main></body>")] {
@@ -63,7 +64,8 @@ async fn a_checkout_of_goods_has_it_once_in_any_theme() {
 #[tokio::test]
 async fn an_uploaded_image_takes_the_place_of_the_layout_in_its_language() {
     let shop = with_notice().await;
-    let (image, mut browser) = (shop.image(7).await, shop.browser());
+    let image = shop.image(7).await;
+    let mut browser = shop.browser();
     shop.admin("PATCH /admin/v1/storefront", json!({"guarantee_images": {"de": image}})).await;
     let image = image.as_str().unwrap();
     has(&browser.page("/de/legal-guarantee").await, &[image, "class=\"transcript\"", "youreurope/garantien"]);

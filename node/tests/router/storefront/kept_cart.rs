@@ -50,7 +50,8 @@ async fn buying_again_replaces_the_unpaid_order_with_its_stock_code_and_gift_car
     shop.admin("PUT /admin/v1/promotions/once", once).await;
     let card = shop.admin("POST /admin/v1/gift-cards", json!({"amount": euros(500)})).await;
     shop.stock("TEA", 1);
-    let (mut browser, mut stranger) = (shop.browser(), shop.browser());
+    let mut browser = shop.browser();
+    let mut stranger = shop.browser();
     browser.add_tea().await;
     stranger.add_tea().await;
     let mut page = browser.page("/checkout").await;
@@ -92,7 +93,8 @@ async fn buying_again_replaces_the_unpaid_order_with_its_stock_code_and_gift_car
 #[tokio::test]
 async fn a_product_whose_last_unit_is_held_links_to_the_cart() {
     let shop = Shop::open().await;
-    let (mut browser, hint) = (shop.browser(), "href=\"/cart\">If you have an unpaid order");
+    let mut browser = shop.browser();
+    let hint = "href=\"/cart\">If you have an unpaid order";
     shop.stock("TEA", 0);
     assert!(!browser.page("/products/tea").await.contains(hint));
     shop.stock("TEA", 1);
@@ -109,7 +111,8 @@ async fn an_order_that_is_confirmed_in_another_tab_is_not_placed_again() {
     browser.add_tea().await;
     let path = order(&mut browser, &[ONLINE]).await;
     has(&browser.page("/cart").await, &[ONE_UNIT]);
-    let (page, pay) = (browser.page("/checkout").await, format!("{path}/pay"));
+    let page = browser.page("/checkout").await;
+    let pay = format!("{path}/pay");
     browser.post(&format!("{path}/change-payment"), &[]).await;
     browser.post(&pay, &[("payment", "manual:transfer")]).await;
     assert_eq!(browser.check_out("/checkout", &page, &[]).await.header("location"), pay);
@@ -174,7 +177,8 @@ async fn the_checkout_is_kept_with_the_cart_and_erased_with_the_person() {
 #[tokio::test]
 async fn a_cart_follows_its_customer() {
     let shop = shop_with_accounts().await;
-    let (mut phone, mut laptop) = (shop.browser(), shop.browser());
+    let mut phone = shop.browser();
+    let mut laptop = shop.browser();
     sign_in(&mut phone).await;
     phone.add_tea().await;
     let page = phone.page("/checkout").await;

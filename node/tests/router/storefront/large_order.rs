@@ -77,7 +77,8 @@ async fn it_is_pasted_bought_shipped_refunded_and_returned() {
     let placed = ada.check_out("/checkout", &checkout, &[]).await;
     let link = placed.header("location").trim_end_matches("/pay");
     let id = between(link, "/orders/", "/");
-    let (api, console) = (format!("POST /admin/v1/orders/{id}"), format!("/console/orders/{id}"));
+    let api = format!("POST /admin/v1/orders/{id}");
+    let console = format!("/console/orders/{id}");
     shop.admin(&format!("{api}/mark-paid"), json!({})).await;
 
     let invoice = get(&shop, "invoices").await["data"][0].take();

@@ -62,7 +62,8 @@ async fn a_typo_is_corrected_from_the_cart() {
     add(&mut browser, "Bo", &[]).await;
     let cart = browser.page("/cart").await;
     let id = between(&cart, "/cart/add?item=", "\"");
-    let (path, input) = (format!("/cart/add?item={id}"), format!("name=\"item\" value=\"{id}\""));
+    let path = format!("/cart/add?item={id}");
+    let input = format!("name=\"item\" value=\"{id}\"");
     has(&browser.page(&path).await, &["value=\"Adda\"", " checked>", input.as_str(), "Save changes"]);
     let mut stranger = shop.browser();
     assert_eq!(stranger.get(&path).await.header("location"), "/cart");
@@ -94,7 +95,8 @@ async fn staff_can_tell_lines_of_one_sku_apart() {
 async fn lines_stay_apart_through_a_sign_in_an_unpaid_order_and_a_reorder() {
     let shop = shop_with_accounts().await;
     label_tea(&shop, 5).await;
-    let (mut laptop, mut phone) = (shop.browser(), shop.browser());
+    let mut laptop = shop.browser();
+    let mut phone = shop.browser();
     sign_in(&mut laptop).await;
     for name in ["Ada", "Bo"] {
         add(&mut laptop, name, &[]).await;

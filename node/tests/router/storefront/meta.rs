@@ -114,7 +114,8 @@ async fn data_about_the_browser_is_exported_until_it_expires_or_is_canceled_or_e
         browser: shop::Private(browser),
     });
     shop.harness.core.behind_ms.store(0, Ordering::Relaxed);
-    let (canceled, erased) = (buy(&shop, "marketing", &[]).await, buy(&shop, "marketing", &[]).await);
+    let canceled = buy(&shop, "marketing", &[]).await;
+    let erased = buy(&shop, "marketing", &[]).await;
     assert_eq!(exported().await, 3);
 
     shop.harness.run(AcquireLease { queue: "meta".into(), holder: 1 });
@@ -170,7 +171,8 @@ async fn withdrawing_consent_deletes_that_browser_s_unsent_purchases() {
     connect(&shop).await;
     buy(&shop, "marketing", &[]).await;
     let services = shop.harness.app.read_now(|view| Ok(shop::storefront::services(view)?)).unwrap().value;
-    let (mut browser, version) = (shop.browser(), consent::version(&services));
+    let mut browser = shop.browser();
+    let version = consent::version(&services);
     browser.cookies.insert(cookies::CONSENT.into(), format!("{version}.marketing"));
     for payment in [None, Some(ONLINE)] {
         browser.add_tea().await;

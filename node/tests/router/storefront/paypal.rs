@@ -81,7 +81,8 @@ impl Connected {
 
     fn record(&self, seen: &Observed) {
         for (_, report) in translate::reports(seen, shop::VERSIONS.most) {
-            let (connection, source) = ("paypal".to_owned(), Source::Answer);
+            let connection = "paypal".to_owned();
+            let source = Source::Answer;
             self.shop.harness.run(ObserveConnected {
                 fence: None,
                 connection,
@@ -214,7 +215,8 @@ async fn it_is_offered_where_its_rules_allow_and_can_be_the_only_way_to_pay() {
 #[tokio::test]
 async fn only_a_completed_capture_confirms_the_order() {
     let it = Connected::open().await;
-    let (failed, clearing) = ("did not go through", "on its way");
+    let failed = "did not go through";
+    let clearing = "on its way";
     for (approval, captured, later) in [
         (Action::Approve, "Thank you for", None),
         (Action::Decline, failed, None),
@@ -241,7 +243,8 @@ async fn only_a_completed_capture_confirms_the_order() {
 #[tokio::test]
 async fn the_order_page_explains_the_refund_of_a_second_payment() {
     let it = Connected::open().await;
-    let (sale, explanation) = (it.order().await, "We received more than the total");
+    let sale = it.order().await;
+    let explanation = "We received more than the total";
     let order = sale.attempt.order();
     it.shop.admin(&format!("POST /store/v1/orders/{order}/cancel-payment"), json!({})).await;
     it.shop.admin(&format!("POST /admin/v1/orders/{order}/mark-paid"), json!({})).await;
@@ -413,16 +416,16 @@ async fn a_dispute_reaches_the_order_and_its_money_counts_once() {
 async fn returns_cause_few_look_ups_and_the_buyer_can_give_the_page_up() {
     let it = Connected::open().await;
     let sale = it.order().await;
-    let (order, before) =
-        (format!("/store/v1/orders/{}", sale.attempt.order()), it.fake.server.traffic().len());
+    let order = format!("/store/v1/orders/{}", sale.attempt.order());
+    let before = it.fake.server.traffic().len();
     for _ in 0..40 {
         assert_eq!(it.shop.harness.call(&format!("GET {order}/return"), &[], "").await.status, 200);
     }
     assert!((20..40).contains(&(it.fake.server.traffic().len() - before)));
 
     let token = format!("shopnode-order-token: {}", sale.path.rsplit('/').next().unwrap());
-    let (line, key) =
-        (format!("POST {order}/cancel-payment"), "idempotency-key: 7b1e4f0a-52c3-4d9e-8a61-3f0c9d2b5e74");
+    let line = format!("POST {order}/cancel-payment");
+    let key = "idempotency-key: 7b1e4f0a-52c3-4d9e-8a61-3f0c9d2b5e74";
     let view = it.shop.harness.call(&line, &[&token, key], "").await.expect(200);
     assert_eq!([&view["status"], &view["payment_attempt"]["status"]], ["pending_payment", "canceled"]);
 }

@@ -22,7 +22,8 @@ async fn open() -> (Shop, Handle) {
     let fake = fake().await;
     let shop = Shop::with(|config| {
         config.shipping.sendcloud_base_url = fake.server.base_url().parse().ok();
-        (config.rate_limit.enabled, config.rate_limit.order.burst) = (true, 100);
+        config.rate_limit.enabled = true;
+        config.rate_limit.order.burst = 100;
     })
     .await;
     offer_points(&shop).await;
@@ -63,7 +64,8 @@ fn order(method: Option<&str>) -> Value {
 
 async fn place(shop: &Shop, key: usize, method: Option<&str>, point: Value) -> TestResponse {
     let mut body = order(method);
-    (body["pickup_point"], body["payment"]) = (point, json!({"provider": "manual", "method": "transfer"}));
+    body["pickup_point"] = point;
+    body["payment"] = json!({"provider": "manual", "method": "transfer"});
     let key = format!("idempotency-key: an-order-to-a-pickup-point-{key}");
     shop.harness.call("POST /store/v1/orders", &[&key], &body.to_string()).await
 }
@@ -259,7 +261,8 @@ async fn the_customer_and_the_payment_provider_learn_where_the_parcel_really_goe
     let (shop, _fake) = open().await;
     let [kiosk, ..] = near(&shop, "DE", "20095").await;
     let placed = place(&shop, 0, Some("point"), json!({"id": kiosk})).await.expect(201);
-    let (id, view) = (placed["id"].as_str().unwrap(), || shop.harness.core.store().view().in_scope(STORE));
+    let id = placed["id"].as_str().unwrap();
+    let view = || shop.harness.core.store().view().in_scope(STORE);
     let stored = shop::order::queries::get(&view(), id.parse().unwrap()).unwrap().unwrap();
     let to = stored.delivery_address().unwrap();
     assert_eq!([to.name, to.line1], ["Ada", "Marktplatz 7"]);

@@ -63,7 +63,8 @@ async fn a_doubtful_line_is_named_and_nothing_is_added() {
         (&["BOX 10000"], "at most 10"),
     ] {
         for line in lines {
-            let (mut browser, text) = (shop.browser(), format!("\nBOX 1\n{line}"));
+            let mut browser = shop.browser();
+            let text = format!("\nBOX 1\n{line}");
             let sent = browser.post(PATH, &[("items", &text)]).await;
             assert_eq!((sent.status.as_u16(), cart(&browser)), (422, String::new()), "{line}");
             has(
@@ -117,8 +118,8 @@ async fn only_members_paste_and_their_rules_are_named() {
     )
     .await;
     let mut ada = crate::pages::Browser::signed_in(&shop.harness, "ada@example.com").await;
-    let (known, unknown) =
-        (ada.send(PATH, &[("items", "CASE 1")]).await, ada.send(PATH, &[("items", "NONE 1")]).await);
+    let known = ada.send(PATH, &[("items", "CASE 1")]).await;
+    let unknown = ada.send(PATH, &[("items", "NONE 1")]).await;
     assert_eq!((known.status.as_u16(), known.text), (403, unknown.text));
     shop.admin("PATCH /admin/v1/customers/ada@example.com", json!({"terms": {"group": "trade"}})).await;
     has(&ada.page("/cart").await, &[PATH]);

@@ -42,7 +42,8 @@ async fn order(shop: &Shop, sku: &str) -> String {
 #[tokio::test]
 async fn the_time_in_the_log_decides_on_every_route() {
     let shop = Shop::open().await;
-    let (open, shipped) = (order(&shop, "Red-M").await, order(&shop, "Red-M").await);
+    let open = order(&shop, "Red-M").await;
+    let shipped = order(&shop, "Red-M").await;
     shop.admin(&format!("POST {shipped}/mark-paid"), json!({})).await;
     shop.admin(&format!("POST {shipped}/fulfilments"), json!({})).await;
     let draft = shop.admin("POST /admin/v1/drafts", order_of("TEA")).await;
@@ -102,7 +103,8 @@ async fn a_shopper_is_told_when_the_sale_begins() {
 #[tokio::test]
 async fn everything_that_is_cached_changes_at_the_release_without_a_commit() {
     let shop = Shop::with(|config| {
-        (config.cache.shared_max_age_s, config.cache.cdn_max_age_s) = (600, 600);
+        config.cache.shared_max_age_s = 600;
+        config.cache.cdn_max_age_s = 600;
         config.rate_limit.enabled = false;
     })
     .await;
@@ -238,7 +240,8 @@ async fn the_console_takes_times_in_the_shops_zone_and_shows_pre_orders() {
     set_tea(&shop, json!({"available_from": "2050-07-02T08:00:00Z"})).await;
     has(&open(harness, "/console/history").await, &["2 Jul 2050, 10:00"]);
 
-    let (path, start) = ("/console/settings/waiting-room", ("starts_at", "2050-07-01T10:00"));
+    let path = "/console/settings/waiting-room";
+    let start = ("starts_at", "2050-07-01T10:00");
     let page = open(harness, path).await;
     assert_eq!(submit(harness, &page, "room", &[start]).await.status, 422);
     send(harness, &page, "room", &[start, ("admitted_per_minute", "60"), ("random_order", "on")]).await;

@@ -47,7 +47,8 @@ async fn a_line_follows_its_product() {
 #[tokio::test]
 async fn only_empty_addresses_are_shared() {
     let shop = Shop::open().await;
-    let (mut one, mut other) = (shop.browser(), shop.browser());
+    let mut one = shop.browser();
+    let mut other = shop.browser();
     one.add_tea().await;
     other.add_tea().await;
     let address = ["name", "line1", "line2", "company", "city", "billing_name", "billing_city"];

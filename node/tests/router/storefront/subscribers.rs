@@ -52,8 +52,8 @@ fn release(shop: &Shop) {
 pub(super) fn deliver(shop: &Shop, hours: u64) -> Vec<Mail> {
     release(shop);
     let app = &shop.harness.app;
-    let (now, links) =
-        (app.clock.now().plus_millis(hours * 3_600_000), &app.keys.account_mails.subscriptions);
+    let now = app.clock.now().plus_millis(hours * 3_600_000);
+    let links = &app.keys.account_mails.subscriptions;
     let due = app.read_now(|view| Ok(notices(view, now, links))).unwrap().value;
     let results = due.iter().map(|(id, mail)| (*id, mail.as_ref().map(|_| Delivery::Sent))).collect();
     shop.harness.run(ReportNotices { fence: fence(), results });
@@ -109,8 +109,8 @@ async fn buy(shop: &Shop, changes: &[(&str, &str)]) {
 
 #[tokio::test]
 async fn no_page_offers_an_email_unless_the_shop_can_and_wants_to_send_it() {
-    let (without_mail, off) =
-        (Shop::open().await, Shop::with(|config| config.mail.smtp_url = MAIL_SERVER.parse().ok()).await);
+    let without_mail = Shop::open().await;
+    let off = Shop::with(|config| config.mail.smtp_url = MAIL_SERVER.parse().ok()).await;
     switch_on(&without_mail).await;
     for shop in [without_mail, off] {
         let mut browser = leave_checkout(&shop, ADA).await;
@@ -135,7 +135,8 @@ async fn only_a_post_confirms_and_the_wording_is_recorded() {
     let first = browser.post("/de/forms/subscribe", &typed).await.text;
     browser.post("/de/forms/subscribe", &typed).await;
     let mail = only(deliver(&shop, 0));
-    let (question, pending) = (browser.page(&link(&mail)).await, newest(&shop).await);
+    let question = browser.page(&link(&mail)).await;
+    let pending = newest(&shop).await;
     assert_eq!(
         json!([mail.to, pending["status"], pending["consent"]["language"]]),
         json!([ADA, "pending", "de"])
@@ -284,7 +285,8 @@ async fn one_reminder_restores_the_cart_on_another_device() {
     subscribe(&shop, ADA, "consent_with_reminder").await;
     leave_checkout(&shop, ADA).await.post("/checkout/save", &[("email", ADA), ("city", "Prize")]).await;
     assert!(deliver(&shop, 3).is_empty());
-    let (mail, mut phone) = (only(deliver(&shop, 5)), shop.browser());
+    let mail = only(deliver(&shop, 5));
+    let mut phone = shop.browser();
     for _ in 0..2 {
         assert_eq!(phone.get(&link(&mail)).await.header("location"), "/cart");
     }
@@ -363,7 +365,8 @@ async fn forms_flood_neither_a_mailbox_nor_the_merchant() {
 #[tokio::test]
 async fn privacy_requests_cover_people_with_and_without_an_account() {
     let shop = open().await;
-    let (bob, alike) = ("bob@example.com", "a.da@example.com");
+    let bob = "bob@example.com";
+    let alike = "a.da@example.com";
     for email in [ADA, bob, alike] {
         subscribe(&shop, email, "consent").await;
         post(&shop, "stock-notices", json!({"email": email, "sku": "Red-S"})).await;

@@ -39,7 +39,8 @@ async fn buy(browser: &mut Browser<'_>) -> String {
 
 #[tokio::test]
 async fn nothing_changes_without_services_or_without_the_console_s_host() {
-    let (shared, separate) = (Shop::open().await, Shop::with_console_host().await);
+    let shared = Shop::open().await;
+    let separate = Shop::with_console_host().await;
     assert_eq!(set(&shared, &[meta()]).await.expect(200)["blocked_by"], "no_console_host");
     set(&separate, &[meta()]).await.expect(200);
     has(&separate.browser().page("/products/tea").await, &[PIXEL]);

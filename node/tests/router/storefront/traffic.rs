@@ -92,7 +92,8 @@ async fn sources_come_from_links_and_referrers() {
 
 #[tokio::test]
 async fn only_people_who_enter_the_shop_are_visits() {
-    let (shop, outside) = (Shop::open().await, "sec-fetch-site: cross-site");
+    let shop = Shop::open().await;
+    let outside = "sec-fetch-site: cross-site";
     for agent in ["curl/8.0", "Mozilla/5.0 (compatible; Googlebot/2.1)", "Mozilla/5.0 HeadlessChrome/140"] {
         shop.land(&format!("user-agent: {agent}"), "/", outside).await;
     }
@@ -123,8 +124,10 @@ fn arrival(visitor: u64, name: &str) -> Hit {
 
 #[test]
 fn each_step_counts_on_one_node_also_after_a_restart() {
-    let (mut nodes, cart) = (<[Counters; 3]>::default(), CartId::least_at(NOW));
-    let (landing, checkout) = (arrival(7, "ad"), Hit::Checkout { cart });
+    let mut nodes = <[Counters; 3]>::default();
+    let cart = CartId::least_at(NOW);
+    let landing = arrival(7, "ad");
+    let checkout = Hit::Checkout { cart };
     let hits =
         [(0, &landing), (2, &landing), (1, &Hit::Cart { visitor: 7, cart }), (2, &checkout), (0, &checkout)];
     for (server, hit) in hits {
@@ -146,7 +149,8 @@ fn each_step_counts_on_one_node_also_after_a_restart() {
 
 #[test]
 fn counters_are_limited_in_number_and_age() {
-    let (mut counters, later) = (Counters::default(), NOW.plus_millis(4 * 3_600_000));
+    let mut counters = Counters::default();
+    let later = NOW.plus_millis(4 * 3_600_000);
     for visitor in 0..1_000 {
         counters.count(&arrival(visitor, &visitor.to_string()), true, DAY, NOW);
     }

@@ -63,7 +63,8 @@ async fn the_public_form_tells_nothing_and_only_staff_move_money() {
     let shop = Shop::open().await;
     shop.admin("PATCH /admin/v1/settings", json!({"time_zone": "Europe/Berlin"})).await;
     let (_, order) = shop.paid_order().await;
-    let (mut browser, mut pages) = (shop.browser(), Vec::new());
+    let mut browser = shop.browser();
+    let mut pages = Vec::new();
     for contract in ["#4711", "#1001", "#1001"] {
         let form = [
             ("nonce", "n"),
@@ -110,7 +111,8 @@ async fn the_public_form_tells_nothing_and_only_staff_move_money() {
 #[tokio::test]
 async fn a_guest_requests_and_cancels_a_return_and_then_withdraws() {
     let shop = Shop::open().await;
-    let ((page, order), mut browser) = (shop.paid_order().await, shop.browser());
+    let (page, order) = shop.paid_order().await;
+    let mut browser = shop.browser();
     assert!(!browser.page(&page).await.contains("Return items"));
     shop.admin(&format!("POST {order}/fulfilments"), json!({})).await;
     let form = format!("{page}/return");

@@ -44,10 +44,8 @@ async fn metafields_arrive_private_and_an_export_restores_them() {
         ("Style (product.metafields.custom.style)", "'70s"),
         ("Metafield: custom.other [product_reference]", "cup"),
     ];
-    let (names, cells) = (
-        columns.map(|(name, _)| name).join(","),
-        columns.map(|(_, cell)| cell.replace('"', "\"\"")).join("\",\""),
-    );
+    let names = columns.map(|(name, _)| name).join(",");
+    let cells = columns.map(|(_, cell)| cell.replace('"', "\"\"")).join("\",\"");
     let (shop, job) =
         shop_with(&format!("Handle,Title,Variant Price,{names}\nmug,Mug,9.50,\"{cells}\"\n")).await;
     let expected = json!({

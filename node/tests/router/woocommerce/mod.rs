@@ -136,7 +136,8 @@ async fn texts_arrive_as_wordpress_shows_them() {
 
 #[tokio::test]
 async fn products_with_one_name_stay_apart() {
-    let (men, kids) = (include_str!("woo-same-name-1.csv"), include_str!("woo-same-name-2.csv"));
+    let men = include_str!("woo-same-name-1.csv");
+    let kids = include_str!("woo-same-name-2.csv");
     // With both IDs and SKUs, and with only one of them.
     for (column, renamed) in [("ID,", "ID,"), ("ID,", "Other,"), ("SKU,", "Other,")] {
         let (shop, _) = shop_with(&men.replace(column, renamed)).await;
@@ -209,7 +210,8 @@ async fn in_stock_without_a_quantity_is_for_sale() {
 
 #[tokio::test]
 async fn a_sale_keeps_its_dates() {
-    let (shop, file) = (upgraded().await, include_str!("woo-sale-dates.csv"));
+    let shop = upgraded().await;
+    let file = include_str!("woo-sale-dates.csv");
     shop.admin("PATCH /admin/v1/settings", &["if-match: *"], r#"{"time_zone": "Asia/Tokyo"}"#)
         .await
         .expect(200);

@@ -43,7 +43,8 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
     if let Ok(scratch) = holder.node.service.scratch.try_lock() {
         let _ = std::fs::remove_dir_all(&scratch.0);
     }
-    let (mut is_damaged, mut replacement) = (false, None);
+    let mut is_damaged = false;
+    let mut replacement = None;
     while holder.pause(EVERY / 4) {
         let (Ok(position), now) = (holder.position(), holder.context.now()) else { continue };
         let is_older =
@@ -61,7 +62,9 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
             let done = holder.note(Part::Backup, open().and_then(|writer| back_up(holder, &writer)));
             backups.note(done.is_some(), EVERY * 2);
             if is_damaged && done.is_some() {
-                (is_damaged, replacement, proofs.next) = (false, holder.progress.place().1, Instant::now());
+                is_damaged = false;
+                replacement = holder.progress.place().1;
+                proofs.next = Instant::now();
             }
         } else if !is_due
             && newest.is_some()
@@ -91,7 +94,8 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
 }
 
 fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
-    let (now, goes_on) = (holder.context.now(), || holder.goes_on());
+    let now = holder.context.now();
+    let goes_on = || holder.goes_on();
     let mut archived = writer.images()?;
     if !holder.node.service.settings.continuous {
         images::gather(holder);
@@ -128,7 +132,8 @@ fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
 /// Tests a restore, and records the result.
 fn run_test(holder: &Holder, timeline: &str) -> Result<Point, BackupError> {
     let now = || holder.progress.after_known_tests(holder.context.now());
-    let (node, began_at) = (&holder.node, now());
+    let node = &holder.node;
+    let began_at = now();
     let proven = prove(&node.service, holder.inventory.clone(), &node.replica.store, began_at, |rest| {
         holder.pause(rest)
     });

@@ -23,8 +23,10 @@ const MAX_JOBS: usize = 10;
 
 /// `passphrase` is the fingerprint of the one with which the newest backup was tried.
 pub(super) fn run(holder: &Holder, timeline: &str, passphrase: Option<&str>) {
-    let (service, mut writer, mut checker, mut due) =
-        (&holder.node.service, None, Checker::default(), Instant::now());
+    let service = &holder.node.service;
+    let mut writer = None;
+    let mut checker = Checker::default();
+    let mut due = Instant::now();
     let mut adopted_until = Timestamp::from_millis(holder.position().map_or(0, |position| position.now_ms));
     let mut retry_after = RETRY_AFTER;
     let cause = loop {
@@ -63,8 +65,8 @@ pub(super) fn run(holder: &Holder, timeline: &str, passphrase: Option<&str>) {
 }
 
 fn report(holder: &Holder, checker: &Checker) {
-    let (now, created_at) =
-        (holder.context.now(), holder.context.read_blocking(|view| cluster_created_at(view)));
+    let now = holder.context.now();
+    let created_at = holder.context.read_blocking(|view| cluster_created_at(view));
     let since = created_at.ok().flatten().max(Some(now.minus_millis(RUNNING_MILLIS)));
     let shop = checker.others.iter().find(|(_, other)| !other.is_same_shop);
     let cluster = checker.others.iter().find(|(_, other)| other.is_same_shop && other.changed_at() > since);

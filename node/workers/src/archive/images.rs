@@ -13,7 +13,8 @@ use super::status::Part;
 use super::{EVERY, Holder, files};
 
 pub(super) fn run(holder: &Holder, timeline: &str) {
-    let (mut writer, mut archived) = (None, None);
+    let mut writer = None;
+    let mut archived = None;
     let mut pieces = BTreeSet::new();
     loop {
         let mut rest = EVERY / 4;

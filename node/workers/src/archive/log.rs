@@ -23,7 +23,8 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
     let mut due = Instant::now();
     loop {
         let began = Instant::now();
-        let (is_due, before) = (began >= due, holder.progress.place().0.map(|cursor| cursor.archived));
+        let is_due = began >= due;
+        let before = holder.progress.place().0.map(|cursor| cursor.archived);
         let pass = archive(is_due);
         if pass == Some(Pass::Idle) && before != holder.progress.place().0.map(|cursor| cursor.archived) {
             due = began + Duration::from_secs(holder.node.service.settings.upload_every_s) - EVERY / 2;

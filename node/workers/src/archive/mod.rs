@@ -91,9 +91,11 @@ impl Reconciler for Archive {
         match (fences.of(QUEUE), &self.archiving) {
             (Some(fence), Some(archiving)) if self.running.is_none() => {
                 let stop = CancellationToken::new();
-                let (guard, runtime) = (stop.clone().drop_guard(), Handle::current());
-                let (node, context, progress) =
-                    (archiving.clone(), context.clone(), archiving.status.begin());
+                let guard = stop.clone().drop_guard();
+                let runtime = Handle::current();
+                let node = archiving.clone();
+                let context = context.clone();
+                let progress = archiving.status.begin();
                 let holder = Holder {
                     node,
                     context,
@@ -159,13 +161,15 @@ impl Holder {
     }
 
     fn spawn(&self, timeline: &str, run: impl FnOnce(&Holder, &str) + Send + 'static) -> JoinHandle<()> {
-        let (holder, timeline) = (self.clone(), timeline.to_owned());
+        let holder = self.clone();
+        let timeline = timeline.to_owned();
         spawn_blocking(move || run(&holder, &timeline))
     }
 
     /// Reads what the archive holds into the progress, and returns the timeline to continue.
     fn find_place(&self) -> Result<String, BackupError> {
-        let (host, (mut name, next)) = (&self.node.replica.host, self.node.service.timeline_names()?);
+        let host = &self.node.replica.host;
+        let (mut name, next) = self.node.service.timeline_names()?;
         let writer = self.open(&name, RetryPolicy::Request)?;
         let is_versioned = writer.add_configuration()?;
         let mut survey = writer.survey()?;
@@ -191,7 +195,8 @@ impl Holder {
                 timeline = name,
                 "the archive has another history than this cluster: starting a new timeline"
             );
-            (survey, name) = (self.open(&next, RetryPolicy::Request)?.survey()?, next);
+            survey = self.open(&next, RetryPolicy::Request)?.survey()?;
+            name = next;
         }
         if let Some(fault) = &survey.fault {
             warn!(fault, "repairing the archive");

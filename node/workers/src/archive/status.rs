@@ -106,12 +106,15 @@ impl Progress {
             let archived = reach.map_or(run.end(), |reach| reach.min(run.end())).index;
             Cursor { run: run.name().min(archived + 1), archived }
         });
-        (known.backup, known.proven_at, known.has_images) = (backup, proven_at, false);
+        known.backup = backup;
+        known.proven_at = proven_at;
+        known.has_images = false;
         known.update_failed_test(failed_test);
         known.destination.is_versioned = is_versioned;
         known.errors.retain(|part, _| *part == Part::Log);
         if let Some(reach) = reach {
-            (known.restorable_until, known.waiting_since) = (reach.at, Some(reach.at));
+            known.restorable_until = reach.at;
+            known.waiting_since = Some(reach.at);
         }
         known.loss = known.loss.take().or(fault.map(|fault| (fault, run.map_or(0, |run| run.end().index))));
     }
@@ -154,7 +157,8 @@ impl Progress {
         abandoned_timeline: Option<String>,
     ) {
         let mut known = self.lock();
-        (known.destination.other_shop, known.destination.other_cluster) = (other_shop, other_cluster);
+        known.destination.other_shop = other_shop;
+        known.destination.other_cluster = other_cluster;
         known.destination.abandoned_timeline = abandoned_timeline;
         if known.loss.is_none() {
             known.checked_at = at;
@@ -200,7 +204,8 @@ impl Progress {
 
     pub(super) fn backed_up(&self, point: Point) {
         let mut known = self.lock();
-        (known.backup, known.restorable_until) = (Some(point), point.at);
+        known.backup = Some(point);
+        known.restorable_until = point.at;
     }
 
     pub(super) fn proven_at(&self) -> Option<Timestamp> {
@@ -342,7 +347,9 @@ pub async fn follow(node: Archiving, metrics: Metrics) {
     let identifying = async {
         let mut described = None;
         loop {
-            let (service, status, newest) = (service.clone(), status.clone(), *newest_backup.borrow());
+            let service = service.clone();
+            let status = status.clone();
+            let newest = *newest_backup.borrow();
             let identify = move || {
                 let passphrase = service.passphrase_fingerprint();
                 status.lock().passphrase = passphrase;
@@ -372,7 +379,8 @@ pub async fn follow(node: Archiving, metrics: Metrics) {
             let own = replica.host.status();
             let reports = replica.peers.statuses(own.members.iter().map(|member| member.id)).await;
             let archives = reports.into_values().filter_map(|report| report.ok()?.condition.backup?.archive);
-            let (now, archive) = (status.clock.now(), archives.max_by_key(|archive| archive.archived_index));
+            let now = status.clock.now();
+            let archive = archives.max_by_key(|archive| archive.archived_index);
             unsaved_since =
                 archive.as_ref().map_or(unsaved_since.or(Some(now)), |archive| archive.unsaved_since);
             metrics.backup.unsaved(unsaved_since.map_or(0, |since| now.since(since)));
@@ -399,7 +407,8 @@ mod tests {
 
     #[test]
     fn only_a_later_success_clears_a_failed_test() {
-        let (progress, at) = (ArchiveStatus::new(SystemClock::start()).begin(), Timestamp::from_millis);
+        let progress = ArchiveStatus::new(SystemClock::start()).begin();
+        let at = Timestamp::from_millis;
         let fail = |millis| progress.fail_test(FailedTest { ended_at: at(millis), cause: "rot".to_owned() });
         fail(30);
         fail(10);

@@ -87,7 +87,8 @@ impl Orders {
 
     /// Orders a certificate and stores it. The log and a metric say how it ended.
     pub async fn order(self, context: WorkerContext, fence: Fence, replaced: Option<Certificate>) {
-        let (names, directory) = (self.names.join(", "), self.authority.directory());
+        let names = self.names.join(", ");
+        let directory = self.authority.directory();
         let done = timeout(ORDER_LIMIT, self.run(&context, &fence, replaced.as_ref())).await;
         match done.unwrap_or(Err(OrderError::Late)) {
             Ok(()) => {
@@ -182,7 +183,8 @@ impl Orders {
         context: &WorkerContext,
         account: &Account,
     ) -> Result<Option<(String, Vec<u8>)>, OrderError> {
-        let (directory, now) = (self.authority.directory(), context.now());
+        let directory = self.authority.directory();
+        let now = context.now();
         let request = context.read(|view| queries::requested(view)).await?.filter(|request| {
             let is_recent = now.since(request.sent_at) < REQUEST_MILLIS;
             is_recent && request.directory == directory && request.names == self.names
@@ -314,7 +316,8 @@ async fn fetch(account: &Account, order: String) -> Result<Option<String>, Error
 
 /// Returns why the authority does not trust the names. It says so at each challenge, and may say so at the order.
 async fn unproven(order: &mut Order, problem: Option<Error>) -> OrderError {
-    let (mut texts, mut kind) = (Vec::new(), None);
+    let mut texts = Vec::new();
+    let mut kind = None;
     let mut authorizations = order.authorizations();
     while let Some(Ok(mut authorization)) = authorizations.next().await {
         let Ok(state) = authorization.refresh().await else { continue };

@@ -74,7 +74,8 @@ fn leaf_of(certificate: &Certificate) -> Option<CertificateDer<'static>> {
 fn within(start_s: i64, end_s: i64, leaf: &[u8]) -> Timestamp {
     let hash = Sha256::digest(leaf);
     let part = u64::from(u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]]));
-    let (start, end) = (start_s.max(0) as u64, end_s.max(start_s).max(0) as u64);
+    let start = start_s.max(0) as u64;
+    let end = end_s.max(start_s).max(0) as u64;
     let offset = u128::from(end - start) * u128::from(part) / u128::from(u32::MAX);
     Timestamp::from_millis((start + offset as u64).saturating_mul(1_000))
 }
@@ -116,7 +117,8 @@ mod tests {
             assert_eq!(renew_at(certificate, suggested).to_string(), expect, "{suggested:?}");
         };
         // To the first of April there are 90 days.
-        let (long, short) = (certificate(90), certificate(6));
+        let long = certificate(90);
+        let short = certificate(6);
         check(&long, None, "2030-03-02T00:00:00.000Z");
         check(&short, None, "2030-01-04T00:00:00.000Z");
         check(&long, Some("2030-02-01T00:00:00Z"), "2030-02-01T00:00:00.000Z");

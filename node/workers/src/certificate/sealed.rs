@@ -59,7 +59,8 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let seal = SealKey::create(directory.path()).unwrap();
         let issue = || generate_simple_self_signed(["shop.example".to_owned()]).unwrap();
-        let (one, two) = (issue(), issue());
+        let one = issue();
+        let two = issue();
         let certificate = |place: &str, key: &[u8]| Certificate {
             directory: String::new(),
             names: Vec::new(),
@@ -67,7 +68,8 @@ mod tests {
             sealed_key: seal.seal(place, key).unwrap(),
             saved_at: Timestamp::from_millis(0),
         };
-        let (own, other) = (one.signing_key.serialize_der(), two.signing_key.serialize_der());
+        let own = one.signing_key.serialize_der();
+        let other = two.signing_key.serialize_der();
         let (opened, _) = open(&certificate(CERTIFICATE, &own), &seal).unwrap();
         assert_eq!(opened.cert[0], *one.cert.der());
         assert!(matches!(open(&certificate(CERTIFICATE, &other), &seal), Err(Unusable::Key(_))));

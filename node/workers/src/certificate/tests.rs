@@ -60,7 +60,8 @@ async fn the_wait_ends_although_the_log_is_ahead_of_the_clock() {
             services: ExternalServices { certificates: true, ..ExternalServices::default() },
             ..Condition::starting()
         });
-        let (right_clock, stop) = (SystemClock::start(), CancellationToken::new());
+        let right_clock = SystemClock::start();
+        let stop = CancellationToken::new();
         let context = WorkerContext::new(
             replica.clone(),
             right_clock,

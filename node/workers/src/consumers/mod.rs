@@ -37,7 +37,8 @@ pub struct Consumers(Arc<Mutex<Sessions>>);
 impl Consumers {
     /// Accepts heartbeats that other nodes forward.
     pub fn listen(&self, replica: &Replica) {
-        let (consumers, host) = (self.clone(), replica.host.clone());
+        let consumers = self.clone();
+        let host = replica.host.clone();
         replica.peers.on_heartbeat(move |group, member| {
             let leads = host.status().role == Role::Leader;
             if leads {

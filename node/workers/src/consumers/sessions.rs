@@ -80,7 +80,8 @@ mod tests {
 
     #[test]
     fn a_member_without_heartbeats_is_silent_after_a_session() {
-        let (mut sessions, begin) = (Sessions::default(), Instant::now());
+        let mut sessions = Sessions::default();
+        let begin = Instant::now();
         let members = [member("a"), member("b")];
         let session = SESSION.as_secs();
         assert!(check(&mut sessions, &members, begin, session - 1).is_empty());
@@ -94,7 +95,8 @@ mod tests {
 
     #[test]
     fn a_node_that_missed_heartbeats_calls_no_member_silent() {
-        let (mut sessions, begin) = (Sessions::default(), Instant::now());
+        let mut sessions = Sessions::default();
+        let begin = Instant::now();
         let members = [member("a")];
         let second = Duration::from_secs(1);
         check(&mut sessions, &members, begin, SESSION.as_secs());

@@ -55,7 +55,8 @@ struct SignedOut {
 
 /// Returns the emails that wait. Those with codes come last, because the last urgent job starts first.
 pub fn waiting(view: &View<'_>) -> Result<Vec<Waiting>, Fault> {
-    let (notices, sealed) = (misuse_notices(view, NOTICES_READ)?, account_mails(view, MAILS_READ)?);
+    let notices = misuse_notices(view, NOTICES_READ)?;
+    let sealed = account_mails(view, MAILS_READ)?;
     let waiting = |id, expires_at, source| Waiting { id, expires_at, source };
     let mut mails = Vec::new();
     for (id, notice) in notices {
@@ -89,7 +90,8 @@ pub async fn send(
     waiting: Waiting,
     history: History,
 ) -> Called<Tried> {
-    let (Sender { context, mail, .. }, Waiting { id, expires_at, source }) = (sender, waiting);
+    let Sender { context, mail, .. } = sender;
+    let Waiting { id, expires_at, source } = waiting;
     if context.now() >= expires_at {
         // The next pass gives it up.
         return Called::not(None);
@@ -143,7 +145,8 @@ fn render(
     letterhead: &Letterhead,
     id: AccountMailId,
 ) -> (Rendered, Highlights) {
-    let (shop, texts) = (&letterhead.shop, letterhead.texts());
+    let shop = &letterhead.shop;
+    let texts = letterhead.texts();
     let (content, code, link) = match &opened.message {
         Message::SignInCode(code) => {
             let page = format!("{public_base}/login/code");

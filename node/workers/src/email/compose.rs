@@ -274,9 +274,11 @@ impl Facts<'_> {
 
     /// Says a text with a `{deadline}`. Themes may still have `{day}, {time} UTC` instead, so those two stay in UTC.
     fn say_deadline(&self, name: &str, at: shop::Timestamp) -> String {
-        let (utc, texts) = (at.to_string(), &self.frame.texts);
+        let utc = at.to_string();
+        let texts = &self.frame.texts;
         let deadline = format::deadline(at, self.settings.time_zone.as_deref(), texts);
-        let (day, time) = (texts.date(&utc), utc.get(11..16).unwrap_or_default());
+        let day = texts.date(&utc);
+        let time = utc.get(11..16).unwrap_or_default();
         let amount = self.money(self.order.due());
         self.say(name, &[("deadline", &deadline), ("day", &day), ("time", time), ("amount", &amount)])
     }

@@ -52,9 +52,11 @@ impl Composer {
         let (sender, mut requests) = mpsc::channel::<Request>(MAX_REQUESTS);
         let sources = Arc::new((context.clone(), mail.clone()));
         tokio::spawn(async move {
-            let (mut batch, mut shared) = (Vec::new(), None);
+            let mut batch = Vec::new();
+            let mut shared = None;
             while requests.recv_many(&mut batch, MAX_REQUESTS).await > 0 {
-                let (batch, sources) = (std::mem::take(&mut batch), sources.clone());
+                let batch = std::mem::take(&mut batch);
+                let sources = sources.clone();
                 let composing = tokio::task::spawn_blocking(move || {
                     for (seq, reply) in batch {
                         // The job may have been aborted.

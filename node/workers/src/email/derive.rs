@@ -97,7 +97,9 @@ fn failed_refund(event: &Event) -> Option<FailedRefund> {
     if code == payment::REPLACED {
         return None;
     }
-    let (order, payment, refund) = (*order_id, *payment_id, *refund_id);
+    let order = *order_id;
+    let payment = *payment_id;
+    let refund = *refund_id;
     Some(FailedRefund { order, payment, refund, amount: *amount, code: code.clone() })
 }
 
@@ -146,7 +148,8 @@ fn is_said_elsewhere(view: &View<'_>, kind: Kind, id: OrderId) -> Result<bool, F
         let attempt = refund.and_then(|refund| payment::queries::attempt(&found, refund.payment));
         attempt.is_some_and(|attempt| attempt.provider != payment::Provider::Manual)
     };
-    let (is_refund, at) = (kind == Kind::Refunded(ordinal), ordinal.wrapping_sub(1));
+    let is_refund = kind == Kind::Refunded(ordinal);
+    let at = ordinal.wrapping_sub(1);
     // The refund that it replaces had succeeded, and a second email would read like a second refund.
     let was_told = |refund: &payment::Refund| {
         refund.origin == payment::RefundOrigin::Assigned && refund.updated_at == refund.created_at

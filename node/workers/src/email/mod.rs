@@ -116,8 +116,10 @@ impl Notifications {
         };
         self.fence = Some(fence.clone());
         self.report(context).await?;
-        let (find, seen, now, version) =
-            (self.find_mail.clone(), self.seen, context.now(), context.active_version());
+        let find = self.find_mail.clone();
+        let seen = self.seen;
+        let now = context.now();
+        let version = context.active_version();
         let agenda = context.read(move |view| Agenda::read(view, find(view)?, seen, now, version)).await?;
         self.connect(context, calls, agenda.mail);
         calls.renew();
@@ -146,7 +148,8 @@ impl Notifications {
             let delay = self.rush.delay_millis(context.metrics.http.in_flight.get());
             let due_by = context.now().minus_millis(delay);
             for seq in calls.due::<Notification>(context, due_by, Key::Notification).await? {
-                let (key, sender) = (Key::Notification(seq), sender.clone());
+                let key = Key::Notification(seq);
+                let sender = sender.clone();
                 let history = self.history(key);
                 calls.push(key, Urgency::Backlog, move || async move { sender.send(seq, history).await });
             }
@@ -155,8 +158,9 @@ impl Notifications {
             let has_room = agenda.notices.len() < notices::MAX_IN_PIPELINE;
             // Those in the pipeline are still due, so they count towards the few that were read.
             for id in agenda.notices.into_iter().take(calls.allowed(usize::MAX)) {
-                let (sender, keys, history) =
-                    (sender.clone(), self.keys.clone(), self.history(Key::Notice(id)));
+                let sender = sender.clone();
+                let keys = self.keys.clone();
+                let history = self.history(Key::Notice(id));
                 calls.push(Key::Notice(id), Urgency::Backlog, move || {
                     notices::send(sender, keys, id, history)
                 });
@@ -202,7 +206,8 @@ impl Notifications {
             (Key::Notice(id), delivery) => self.unreported_notices.push((id, Some(delivery))),
             (Key::Account(_), Delivery::Retry { at }) => {
                 let history = self.histories.entry(key).or_default();
-                (history.deferred, history.due_at) = (history.deferred + 1, Some(at));
+                history.deferred += 1;
+                history.due_at = Some(at);
             }
             (Key::Account(id), _) => self.unreported_accounts.push(id),
         }
@@ -250,7 +255,9 @@ impl Notifications {
         due.retain(|mail| self.history(Key::Account(mail.id)).due_at.is_none_or(|at| at <= now));
         let skipped = due.len().saturating_sub(calls.allowed(usize::MAX));
         for mail in due.into_iter().skip(skipped) {
-            let (key, sender, keys) = (Key::Account(mail.id), sender.clone(), self.keys.clone());
+            let key = Key::Account(mail.id);
+            let sender = sender.clone();
+            let keys = self.keys.clone();
             let history = self.history(key);
             let job = move || async move { Ok(account::send(&sender, &keys, mail, history).await) };
             calls.push(key, Urgency::Urgent, job);
@@ -266,7 +273,9 @@ impl Notifications {
 
     /// Derives notifications from new events. Returns whether more events may wait.
     async fn derive(&mut self, context: &WorkerContext, fence: &Fence) -> Result<bool, WorkerError> {
-        let (seen, now, version) = (self.seen, context.now(), context.active_version());
+        let seen = self.seen;
+        let now = context.now();
+        let version = context.active_version();
         let find = self.find_mail.clone();
         let news =
             context.read(move |view| agenda::news(view, find(view)?.as_ref(), seen, now, version)).await?;

@@ -36,7 +36,8 @@ impl Waitlist {
         if self.last_step.is_some_and(|at| at.elapsed() < PAUSE) {
             return Ok(());
         }
-        let (after, now) = (self.after, context.now());
+        let after = self.after;
+        let now = context.now();
         let found = context.read(move |view| queries::restocked(view, after, now)).await?;
         // The next step returns to these variants, because one command may not reach everybody.
         if found.items.is_empty() {
@@ -56,7 +57,9 @@ pub async fn send(
     id: NoticeId,
     history: History,
 ) -> Result<Called<Tried>, WorkerError> {
-    let (context, mail, now) = (&sender.context, sender.mail.clone(), sender.context.now());
+    let context = &sender.context;
+    let mail = sender.mail.clone();
+    let now = sender.context.now();
     let found = context.read(move |view| {
         let Some(notice) = view.get::<Notices>(&id)? else { return Ok(None) };
         let State::Pending { next_at, tries } = notice.state else { return Ok(None) };

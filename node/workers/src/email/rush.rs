@@ -68,7 +68,8 @@ mod tests {
     #[test]
     fn emails_wait_only_while_requests_need_all_cores() {
         // A window that starts in the future does not end by itself.
-        let (mut now, mut used) = (Instant::now() + Duration::from_secs(1_000), Duration::ZERO);
+        let mut now = Instant::now() + Duration::from_secs(1_000);
+        let mut used = Duration::ZERO;
         let mut rush = Rush { cores: 2, window: (now, Some(used)), ..Rush::new() };
         let mut second = |requests, cpu_millis| {
             rush.delay_millis(requests);

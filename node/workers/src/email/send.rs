@@ -83,7 +83,8 @@ impl Sender {
             info_span!("notification", kind, order = %notification.order, seq, index, trace_id = Empty);
         adopt(&span, trace.as_ref());
         let after_failure = |error: MailError| {
-            let (now, tries) = (self.context.now(), notification.tries + 1);
+            let now = self.context.now();
+            let tries = notification.tries + 1;
             let is_deferred = matches!(error, MailError::Temporary { .. }) && tries >= MIN_TRIES;
             let is_unanswered = matches!(error, MailError::Unanswered { .. });
             if matches!(error, MailError::Permanent { .. })

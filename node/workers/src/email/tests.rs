@@ -57,7 +57,8 @@ impl Harness {
         let server = Scripted::start(Protection::None, script).await;
         let directory = tempfile::tempdir().unwrap();
         let keys = AccountMailKeys::new(Arc::new(SealKey::create(directory.path()).unwrap())).unwrap();
-        let (cluster, metrics) = (Cluster::over_quic(1).await, Metrics::new().unwrap());
+        let cluster = Cluster::over_quic(1).await;
+        let metrics = Metrics::new().unwrap();
         let harness = Harness { cluster, server, metrics, keys };
         for to in 2..=3 {
             harness.run(RaiseActiveVersion { to, program: "x".into() }).await;
@@ -79,14 +80,16 @@ impl Harness {
 
     /// Reports what a webhook says.
     async fn hear(&self, report: Report) {
-        let (provider, source) = (Provider::Sandbox, Source::Webhook);
+        let provider = Provider::Sandbox;
+        let source = Source::Webhook;
         self.run(Observe { fence: None, provider, source, report }).await;
     }
 
     /// Places an order of 9.99 EUR that is paid by card.
     async fn paid_order(&self) -> PaymentId {
         let mut content = free_sample();
-        (content.title, content.slug) = ("Tea".into(), "tea".parse().unwrap());
+        content.title = "Tea".into();
+        content.slug = "tea".parse().unwrap();
         content.variants[0].sku = "TEA-1".parse().unwrap();
         content.variants[0].prices = vec![Money::new(999, Currency::EUR)];
         content.variants[0].backorder = Backorder::Allow;
@@ -114,7 +117,9 @@ impl Harness {
     /// A context with short pauses between tries.
     fn context(&self) -> WorkerContext {
         let mut settings = Config::default().workers;
-        (settings.interval_ms, settings.retry_min_ms, settings.retry_max_ms) = (50, 1, 2);
+        settings.interval_ms = 50;
+        settings.retry_min_ms = 1;
+        settings.retry_max_ms = 2;
         WorkerContext::new(
             self.cluster.replica(1).clone(),
             self.cluster.clock(1),
@@ -169,7 +174,9 @@ impl Harness {
         let message = Message::SignInCode("12345678".into());
         let mail =
             self.keys.seal(&AccountMail { to: to.into(), language: Language::GERMAN, message }).unwrap();
-        let (address, device, tag) = ([person; 32], [person; 16], [person; 32]);
+        let address = [person; 32];
+        let device = [person; 16];
+        let tag = [person; 32];
         self.run(RequestSignInCode { address, device, is_known: false, tag, mail }).await;
     }
 
@@ -406,7 +413,8 @@ async fn a_prepayment_brings_one_reminder_and_one_notice_for_each_address() {
         harness.run(RaiseActiveVersion { to, program: "x".into() }).await;
     }
     let mut content = free_sample();
-    (content.title, content.slug) = ("Tea".into(), "tea".parse().unwrap());
+    content.title = "Tea".into();
+    content.slug = "tea".parse().unwrap();
     content.variants[0].sku = "TEA-1".parse().unwrap();
     content.variants[0].prices = vec![Money::new(999, Currency::EUR)];
     content.variants[0].backorder = Backorder::Allow;
@@ -499,7 +507,8 @@ async fn a_code_goes_first_a_stop_reports_what_runs_and_throttling_costs_no_try(
     for _ in 0..20 {
         harness.run(order_of_sample(None)).await;
     }
-    let (tries, (log, _logged)) = (harness.tries(), Log::begin());
+    let tries = harness.tries();
+    let (log, _logged) = Log::begin();
     let worker = harness.work();
     until("emails are not sent side by side", || harness.heard(".") == 4 + 8).await;
     harness.request_code(2, "bob@example.com").await;

@@ -90,7 +90,8 @@ impl Job {
             Err(error) => Err(error.clone()),
         };
         if let (Ok(carrier), Ok(absent @ Report::Absent(_))) = (&carrier, result.clone()) {
-            let (asked_at, asked_at_us) = (host.time(), wall_us());
+            let asked_at = host.time();
+            let asked_at_us = wall_us();
             commit(purchases, absent).await?;
             purchases += 1;
             let next = host.job(self.id)?;

@@ -26,11 +26,13 @@ const ENDLESS: &[usize] = &[1_000_000];
 fn run(backlogs: &[usize], max_window: usize, seconds: u64, mut provider: impl Provider) -> Run {
     let zero = Instant::now();
     let mut paces: Vec<Pace> = backlogs.iter().map(|_| Pace::new(max_window, zero)).collect();
-    let (mut run, mut left) = (Run::default(), backlogs.to_vec());
+    let mut run = Run::default();
+    let mut left = backlogs.to_vec();
     // By time: the node, the start and the remaining calls of each job that continues then.
     let mut jobs = BTreeMap::<u64, Vec<(usize, u64, u8)>>::new();
     while run.took_ms < seconds * 1_000 && run.done < backlogs.iter().sum() {
-        let (ms, now) = (run.took_ms, zero + Duration::from_millis(run.took_ms));
+        let ms = run.took_ms;
+        let now = zero + Duration::from_millis(run.took_ms);
         run.took_ms += 1;
         let mut due = jobs.remove(&ms).unwrap_or_default();
         for (node, pace) in paces.iter_mut().enumerate() {
@@ -44,8 +46,10 @@ fn run(backlogs: &[usize], max_window: usize, seconds: u64, mut provider: impl P
         }
         for (node, began, calls) in due {
             if calls == 0 {
-                (run.done, left[node]) = (run.done + 1, left[node] - 1);
-                (run.last_ms, run.slowest_ms) = (ms - began, run.slowest_ms.max(ms - began));
+                run.done += 1;
+                left[node] -= 1;
+                run.last_ms = ms - began;
+                run.slowest_ms = run.slowest_ms.max(ms - began);
                 paces[node].finish(Load::Served(Duration::from_millis(ms - began)), now);
             } else if let Some(takes) = provider(ms) {
                 run.accepted += 1;
@@ -61,10 +65,12 @@ fn run(backlogs: &[usize], max_window: usize, seconds: u64, mut provider: impl P
 
 /// A token bucket of 100 calls a second, which take 400 ms and up to `jitter_ms` more.
 fn limited(burst: u64, jitter_ms: u64) -> impl Provider {
-    let (mut full_at, mut calls) = (0, 0);
+    let mut full_at = 0;
+    let mut calls = 0;
     move |ms: u64| {
         (full_at + 10 <= ms + burst * 10).then(|| {
-            (full_at, calls) = (full_at.max(ms) + 10, calls + 1);
+            full_at = full_at.max(ms) + 10;
+            calls += 1;
             400 + calls * 37 % (jitter_ms + 1)
         })
     }

@@ -102,7 +102,8 @@ pub fn since(view: &View<'_>, seen: u64) -> Result<Candidates, Fault> {
             break;
         }
         let (_, batch) = entry?;
-        (found.up_to, found.at) = (batch.counters.next_seq.saturating_sub(1), batch.at);
+        found.up_to = batch.counters.next_seq.saturating_sub(1);
+        found.at = batch.at;
         if is_certain_from_the_beginning(&batch) {
             continue;
         }

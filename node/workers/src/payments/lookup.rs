@@ -257,7 +257,8 @@ impl Work<'_> {
             && self.call_context.tried_ms < CONFIRMED_FOR_MS
         {
             let key = IdempotencyKey::of_confirmation(&call, self.call_context.tries.max(1));
-            let (provider_id, return_path) = (payment.provider_id.clone(), self.return_path());
+            let provider_id = payment.provider_id.clone();
+            let return_path = self.return_path();
             let traceparent = self.traceparent();
             let request = Confirm { key, provider_id, return_path, traceparent };
             let confirmed = cards(provider)?.confirm(&request).await;
@@ -278,7 +279,8 @@ impl Work<'_> {
         provider: Provider,
         refunds: &[ObservedRefund],
     ) -> Result<bool, WorkerError> {
-        let (mut taken, mut unplaced) = (false, Vec::new());
+        let mut taken = false;
+        let mut unplaced = Vec::new();
         for answer in self.unknown_among(refunds) {
             // The shop also accepts some reports by ignoring them, and those would be reported again without end.
             if self.observe(provider, &answer).await? && self.is_on_order(&answer)? {

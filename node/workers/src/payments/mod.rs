@@ -117,7 +117,8 @@ impl Payments {
 
     /// Finds the orders that new events name, and at each interval also all that may be due.
     async fn candidates(&mut self, context: &WorkerContext) -> Result<Vec<Candidates>, WorkerError> {
-        let (seen, now) = (self.seen, context.now());
+        let seen = self.seen;
+        let now = context.now();
         let mut found = Vec::new();
         // After a change of leases, the scan alone finds the work.
         if self.scanned_at.is_some() {
@@ -141,7 +142,8 @@ impl Payments {
     /// Adds a job for each due order among the candidates that this node serves.
     async fn add_jobs(&mut self, context: &WorkerContext, found: Candidates) -> Result<(), WorkerError> {
         let Some(performer) = &self.performer else { return Ok(()) };
-        let (mut orders, now) = (found.orders, context.now().max(found.at));
+        let mut orders = found.orders;
+        let now = context.now().max(found.at);
         orders.sort_unstable();
         orders.dedup();
         orders.retain(|order| {

@@ -70,7 +70,8 @@ impl Performer {
         lane: &Lane,
         due_at: Timestamp,
     ) -> (Result<(), WorkerError>, Load) {
-        let (began, calls) = (Instant::now(), Calls::default());
+        let began = Instant::now();
+        let calls = Calls::default();
         let result = self.steps(fence, order, lane, due_at, &calls).await;
         // The time includes the commits, so that fewer orders start at once when the cluster itself is slow.
         let served = calls.served.get().map(|()| Load::Served(began.elapsed()));
@@ -87,7 +88,8 @@ impl Performer {
     ) -> Result<(), WorkerError> {
         let context = &self.context;
         for _ in 0..MAX_STEPS {
-            let (now, version) = (context.now().max(due_at), context.active_version());
+            let now = context.now().max(due_at);
+            let version = context.active_version();
             let query = context.read_blocking(|view| {
                 let Some(record) = view.get::<Orders>(&order)? else { return Ok(None) };
                 let Some(step) = next_step_at(version, order, &record, now) else { return Ok(None) };
@@ -287,11 +289,13 @@ impl Work<'_> {
         }
         let key = IdempotencyKey::of(&call);
         let traceparent = self.traceparent();
-        let (attempt_id, order_id) = (call.payment.to_string(), self.order.to_string());
+        let attempt_id = call.payment.to_string();
+        let order_id = self.order.to_string();
         let (kind, answer) = match step {
             Step::Authorize { method, amount, capture, .. } => {
                 let capture = translate::capture_mode(*capture);
-                let (amount, method) = (*amount, method.clone());
+                let amount = *amount;
+                let method = method.clone();
                 let return_path = self.return_path();
                 let confirm_key =
                     self.pays_in_two_requests().then(|| IdempotencyKey::of_confirmation(&call, 0));
@@ -315,7 +319,8 @@ impl Work<'_> {
             }
             Step::Refund { refund, object, amount, .. } => {
                 let provider_id = self.object(provider, call, object).await?;
-                let (refund_id, amount) = (refund.to_string(), *amount);
+                let refund_id = refund.to_string();
+                let amount = *amount;
                 let key = IdempotencyKey::of_refund(&call, namesakes);
                 let request =
                     Refund { key, provider_id, refund_id, attempt_id, order_id, amount, traceparent };
@@ -453,7 +458,8 @@ impl Work<'_> {
     /// Reports one answer. Returns whether the shop accepted it. It quarantines payments that belong to no
     /// order.
     pub(super) async fn observe(&self, provider: Provider, answer: &Answer) -> Result<bool, WorkerError> {
-        let (fence, version) = (Some(self.fence.clone()), self.context.active_version());
+        let fence = Some(self.fence.clone());
+        let version = self.context.active_version();
         if let Some(signals) = &self.signals {
             signals.note_answer(self.order, answer);
         }

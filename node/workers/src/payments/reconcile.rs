@@ -184,7 +184,8 @@ impl Account {
 fn restored_payments(view: &View<'_>, now: Timestamp) -> Result<Vec<Hint>, Fault> {
     let mut hints = Vec::new();
     if let Some(restore) = view.get::<LastRestore>(&())?.filter(|restore| restore.is_recent(now)) {
-        let (status, until) = (Some(Status::Open), Some(restore.at));
+        let status = Some(Status::Open);
+        let until = Some(restore.at);
         let filter = Filter { status, until, newest_first: true, ..Filter::default() };
         for (id, order) in list(view, filter, None, MAX_RESTORED_ORDERS)?.items {
             let paid = order.attempts.iter().enumerate().filter(|(_, attempt)| attempt.captured > 0);

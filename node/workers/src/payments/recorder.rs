@@ -41,7 +41,8 @@ impl Recorder {
         }
         let trace = current_trace().or(trace);
         let tracestate = tracestate_for_command(trace.as_ref(), || self.context.active_version());
-        let (name, began) = (step.name(), Instant::now());
+        let name = step.name();
+        let began = Instant::now();
         let (reply, result) = oneshot::channel();
         let sent = self.steps.send((TracedStep { trace, tracestate, step }, reply)).await;
         sent.map_err(|_| WorkerError::Interrupted)?;

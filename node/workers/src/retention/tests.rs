@@ -110,7 +110,8 @@ async fn what_is_old_goes_and_what_is_not_stays() {
     let replica = cluster.replica(1).clone();
     run(&replica, TakeLease { queue: MAILS.to_owned(), holder: 1, after_epoch: 0 }).await;
     make_cart(&replica).await;
-    let (first, second) = (tell(&replica, "first").await, tell(&replica, "second").await);
+    let first = tell(&replica, "first").await;
+    let second = tell(&replica, "second").await;
     make_mails(&replica, &[first, second]).await;
     drop(replica);
 
@@ -120,7 +121,8 @@ async fn what_is_old_goes_and_what_is_not_stays() {
     replica.ready(LIMIT).await.unwrap();
     let before = kept(&replica);
     let cart = make_cart(&replica).await;
-    let (third, fourth) = (tell(&replica, "third").await, tell(&replica, "fourth").await);
+    let third = tell(&replica, "third").await;
+    let fourth = tell(&replica, "fourth").await;
     make_mails(&replica, &[third, fourth]).await;
     let filled = kept(&replica);
     assert!(filled.replies.len() > before.replies.len() && before.replies.len() > 3, "{filled:?}");

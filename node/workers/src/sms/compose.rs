@@ -29,7 +29,8 @@ pub fn text(view: &View<'_>, message: &Message) -> Result<Result<Text, Unsendabl
         Some(Phone::Local | Phone::Nobody) => return Ok(Err(Unsendable::NoNumber)),
         None => return Ok(Err(Unsendable::Gone)),
     };
-    let (shop, texts) = (settings(view)?.store_name, texts_of(view, &order)?);
+    let shop = settings(view)?.store_name;
+    let texts = texts_of(view, &order)?;
     Ok(body(&shop, &order, message.kind, &texts).map(|body| Text { to, body }).ok_or(Unsendable::Gone))
 }
 
@@ -52,7 +53,8 @@ fn body(shop: &str, order: &Order, kind: Kind, texts: &Texts) -> Option<String> 
     let Kind::Shipped(ordinal) = kind;
     let fulfilment =
         order.fulfilments.get(usize::from(ordinal).checked_sub(1)?).filter(|it| !it.is_canceled())?;
-    let (parcel, number) = (ordinal.to_string(), order.number.to_string());
+    let parcel = ordinal.to_string();
+    let number = order.number.to_string();
     let say = |name| texts.say("sms", name, &[("shop", shop), ("parcel", &parcel), ("number", &number)]);
     if order.pickup().is_some() {
         let is_whole =

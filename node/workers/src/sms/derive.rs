@@ -35,7 +35,8 @@ fn message(view: &View<'_>, seq: u64, event: &Event) -> Result<Option<Item>, Fau
     let Event::Order(order::Event::Shipped(shipped)) = event else { return Ok(None) };
     let order = view.get::<Orders>(&shipped.order_id)?;
     let Some(order) = order.filter(|order| compose::reachable(order).is_some()) else { return Ok(None) };
-    let (deliveries, ordinal) = (Deliveries::of(view, &order)?, shipped.fulfilment_id.ordinal());
+    let deliveries = Deliveries::of(view, &order)?;
+    let ordinal = shipped.fulfilment_id.ordinal();
     let fulfilment = order.fulfilments.get(usize::from(ordinal).saturating_sub(1));
     let has_goods = fulfilment.is_some_and(|found| deliveries.of_fulfilment(found) != Delivery::Nothing);
     Ok(has_goods.then_some(Item { seq, kind: Kind::Shipped(ordinal), order: shipped.order_id }))

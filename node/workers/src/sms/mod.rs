@@ -76,7 +76,8 @@ impl Sms {
 
     /// Derives text messages from new events. Returns whether more events may wait.
     async fn derive(&mut self, context: &WorkerContext, fence: &Fence) -> Result<bool, WorkerError> {
-        let (seen, now) = (self.seen, context.now());
+        let seen = self.seen;
+        let now = context.now();
         let found = match self.provider {
             Some(_) => context.read(move |view| derive::after(view, seen, now, BATCHES_PER_READ)).await?,
             None => context.read(derive::nothing).await?,
@@ -242,7 +243,8 @@ async fn send(
     if began.elapsed() >= SEND_WITHIN {
         return Ok(Called::not(Some(Finding::NotAccepted { at: context.now() })));
     }
-    let (span, asked) = (span(message, seq, trace), Instant::now());
+    let span = span(message, seq, trace);
+    let asked = Instant::now();
     let sent = provider.send(&text).instrument(span.clone()).await.inspect_err(|_| mark_failed(&span));
     context.metrics.shop.effect("sms", sent.as_ref().map_or_else(SmsError::code, |()| "ok"));
     let Err(error) = sent else {

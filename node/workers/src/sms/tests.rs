@@ -225,7 +225,8 @@ async fn an_account_problem_loses_no_text_sends_none_twice_and_is_logged_once() 
     }
     let (log, _logged) = Log::begin();
     let mut context = harness.context();
-    (context.settings.retry_min_ms, context.settings.retry_max_ms) = (1, 2);
+    context.settings.retry_min_ms = 1;
+    context.settings.retry_max_ms = 2;
     let worker = harness.work_at(context);
     until("not all texts are sent", || harness.count(Status::Sent) == 3).await;
     worker.stop().await;
@@ -244,7 +245,8 @@ async fn a_region_that_is_not_enabled_delays_no_other_text() {
     harness.catcher.next(Fault::Answer { status: 400, code: 21408 });
     harness.ship(Some(PHONE)).await;
     let mut context = harness.context();
-    (context.settings.retry_min_ms, context.settings.retry_max_ms) = (60_000, 60_000);
+    context.settings.retry_min_ms = 60_000;
+    context.settings.retry_max_ms = 60_000;
     let worker = harness.work_at(context);
     until("the first is not tried", || harness.messages().iter().any(|(_, message)| message.tries == 1))
         .await;
@@ -279,7 +281,8 @@ async fn a_worker_that_does_not_see_what_it_began_sends_nothing_again() {
     let fence = harness.lease().await;
     let pending = harness.pending(&fence).await;
     harness.catcher.next(Fault::DropAfter);
-    let (twilio, context) = (harness.twilio(), harness.context());
+    let twilio = harness.twilio();
+    let context = harness.context();
     for _ in 0..3 {
         handle(&twilio, &context, &fence, pending[0].0, &pending[0].1).await.unwrap();
     }
@@ -293,7 +296,9 @@ async fn a_worker_whose_lease_is_over_sends_nothing() {
     let fence = harness.lease().await;
     let pending = harness.pending(&fence).await;
     harness.run(TakeLease { queue: QUEUE.into(), holder: 2, after_epoch: 1 }).await;
-    let (twilio, context, (seq, message)) = (harness.twilio(), harness.context(), &pending[0]);
+    let twilio = harness.twilio();
+    let context = harness.context();
+    let (seq, message) = &pending[0];
     let sent = handle(&twilio, &context, &fence, *seq, message).await.err();
     assert!(matches!(sent, Some(WorkerError::LeaseOver)), "{sent:?}");
     assert_eq!((harness.catcher.texts().len(), harness.count(Status::Pending)), (0, 1));

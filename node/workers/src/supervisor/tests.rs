@@ -29,7 +29,8 @@ impl Supervisor {
         context: WorkerContext,
         stop: &CancellationToken,
     ) -> Self {
-        let (applied, present) = (replica.host.applied(), replica.peers.watch());
+        let applied = replica.host.applied();
+        let present = replica.peers.watch();
         Self { context, node, applied, present, stop: stop.clone() }
     }
 }
@@ -93,17 +94,21 @@ fn are_shared_among(replica: &Replica, nodes: &[u64]) -> bool {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn queues_are_shared_out_handed_over_and_taken_from_the_dead() {
     let mut cluster = Cluster::over_quic(3).await;
-    let (worked, stop) = (Worked::default(), CancellationToken::new());
+    let worked = Worked::default();
+    let stop = CancellationToken::new();
     // The node that drains; 0 for none.
     let draining = Arc::new(AtomicU64::new(0));
     // The node that is not ready, such as one that still receives its copy of the state; 0 for none.
-    let (late, unready) = (3, Arc::new(AtomicU64::new(3)));
+    let late = 3;
+    let unready = Arc::new(AtomicU64::new(3));
     // The node that has no mail server; 0 for none, 4 for all.
     let without_mail = Arc::new(AtomicU64::new(0));
     let mut supervisors = Vec::new();
     for node in cluster.ids() {
         let replica = cluster.replica(node).clone();
-        let (draining, unready, without_mail) = (draining.clone(), unready.clone(), without_mail.clone());
+        let draining = draining.clone();
+        let unready = unready.clone();
+        let without_mail = without_mail.clone();
         replica.peers.set_condition(move || Condition {
             works: true,
             draining: draining.load(Ordering::Relaxed) == node,
@@ -119,7 +124,8 @@ async fn queues_are_shared_out_handed_over_and_taken_from_the_dead() {
         });
         let mut settings = Config::default().workers;
         settings.interval_ms = 100;
-        let (clock, metrics) = (SystemClock::start(), Metrics::new().unwrap());
+        let clock = SystemClock::start();
+        let metrics = Metrics::new().unwrap();
         let context = WorkerContext::new(replica.clone(), clock, metrics, settings);
         let supervisor = Supervisor::for_test(node, &replica, context, &stop);
         let recorder = Recorder { node, worked: worked.clone() };
@@ -127,7 +133,8 @@ async fn queues_are_shared_out_handed_over_and_taken_from_the_dead() {
     }
     let leader = cluster.leader().await;
     let others: Vec<u64> = cluster.ids().filter(|id| *id != leader).collect();
-    let (stays, goes) = (others[0], others[1]);
+    let stays = others[0];
+    let goes = others[1];
     let replica = cluster.replica(stays).clone();
     until("queues wait for a node that joins", || are_shared_among(&replica, &[1, 2])).await;
     unready.store(0, Ordering::Relaxed);

@@ -46,7 +46,8 @@ impl Harness {
             unready: Vec::new(),
             ..Condition::starting()
         });
-        let (sandbox, mut config) = (TaxSandbox::start().await, Config::default());
+        let sandbox = TaxSandbox::start().await;
+        let mut config = Config::default();
         sandbox.configure(&mut config);
         let stripe = {
             let key = config.payments.stripe.key_file.as_ref().unwrap().read_line().unwrap();
@@ -157,7 +158,8 @@ impl Harness {
 #[tokio::test(flavor = "multi_thread")]
 async fn sales_are_recorded_once_they_are_paid_or_shipped() {
     let harness = Harness::new(false).await;
-    let (sale, reversal) = (json!([[2000, 200], [500, 50]]), json!([[-2000, -200], [-500, -50]]));
+    let sale = json!([[2000, 200], [500, 50]]);
+    let reversal = json!([[-2000, -200], [-500, -50]]);
     let order = harness.place(&["mug"], Provider::Manual).await;
     assert_eq!(harness.recorded(order).await, json!([]));
     harness.run(FulfilOrder { order, lines: Vec::new(), tracking: None }).await;

@@ -158,7 +158,9 @@ pub(super) fn seal(batch: &mut Vec<u8>, position: u64, offset: usize) {
 fn read_head(bytes: &[u8], position: u64) -> Option<(usize, usize)> {
     let head = bytes.get(..HEAD_BYTES)?;
     let mut fields = &head[4..];
-    let (at, records, empty) = (fields.get_u64(), fields.get_u32(), fields.get_u32());
+    let at = fields.get_u64();
+    let records = fields.get_u32();
+    let empty = fields.get_u32();
     let is_whole = head[..4] == MAGIC && fields.get_u32() == crc32fast::hash(&head[..HEAD_BYTES - 4]);
     (is_whole && at == position).then_some((records as usize, empty as usize))
 }
@@ -166,7 +168,8 @@ fn read_head(bytes: &[u8], position: u64) -> Option<(usize, usize)> {
 /// Returns the size of the record at the beginning of `bytes`, if the record is complete.
 fn record_bytes(bytes: &[u8]) -> Option<usize> {
     let (mut frame, rest) = bytes.split_at_checked(FRAME_BYTES)?;
-    let (length, crc) = (frame.get_u32() as usize, frame.get_u32());
+    let length = frame.get_u32() as usize;
+    let crc = frame.get_u32();
     let body = rest.get(..length).filter(|body| !body.is_empty())?;
     (crc32fast::hash(body) == crc).then_some(FRAME_BYTES + length)
 }
@@ -278,7 +281,8 @@ fn read_batch(bytes: &Bytes, position: u64) -> Batch {
         return Batch::Broken;
     }
     let mut rest = bytes.slice_ref(&whole[..length]);
-    let (mut records, mut is_known) = (Vec::new(), true);
+    let mut records = Vec::new();
+    let mut is_known = true;
     while !rest.is_empty() {
         let Some(length) = record_bytes(&rest) else { return Batch::Broken };
         match read_record(&rest) {

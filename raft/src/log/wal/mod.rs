@@ -143,13 +143,16 @@ impl WalLog {
 
 /// Reads the whole log in `dir`, or creates one. Returns its segments, and the bytes used in the last one.
 fn read_all(dir: &Path, state: &mut State) -> io::Result<(Vec<TrackedSegment>, u64)> {
-    let (mut read, mut used, mut end) = (Vec::new(), 0, 0);
+    let mut read = Vec::new();
+    let mut used = 0;
+    let mut end = 0;
     let mut segments = Segment::all(dir)?.into_iter().peekable();
     while let Some(mut segment) = segments.next() {
         // The log begins with the first segment, or anew behind a gap. Purged segments can reappear before a
         // gap, if a crash came before their removal was durable.
         let mut begins = read.is_empty() || segment.start != end;
-        let (content, mut largest) = (content(&segment.path)?, 0);
+        let content = content(&segment.path)?;
+        let mut largest = 0;
         let (bytes, ends) = format::read_segment(&content, segment.start, |at, bytes, record| {
             if let Record::Entry(id, _) = &record {
                 largest = largest.max(id.index);
@@ -194,7 +197,8 @@ fn read_all(dir: &Path, state: &mut State) -> io::Result<(Vec<TrackedSegment>, u
 fn content(path: &Path) -> io::Result<Bytes> {
     static PAGE: [u8; 4096] = [0; 4096];
     let file = File::open(path)?;
-    let (mut end, mut buffer) = (file.metadata()?.len() as usize, vec![0; 32 * PAGE.len()]);
+    let mut end = file.metadata()?.len() as usize;
+    let mut buffer = vec![0; 32 * PAGE.len()];
     // Most of a segment can be zeros. They are skipped piece by piece, so that they take no memory.
     while end > 0 {
         let start = end.saturating_sub(buffer.len());
@@ -285,7 +289,9 @@ impl RaftLogStorage<TypeConfig> for WalLog {
         I: IntoIterator<Item = RaftEntry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let (since, mut count, mut bytes) = (Instant::now(), 0, 0);
+        let since = Instant::now();
+        let mut count = 0;
+        let mut bytes = 0;
         let appended = self.0.shared.change_without_waking(|state| {
             for entry in entries {
                 count += 1;

@@ -296,7 +296,8 @@ impl State {
             Record::Entry(id, payload) => {
                 self.follows(&id).map_err(|_| "an entry does not follow the one before it")?;
                 self.push(CachedEntry { id, payload: Some(payload), at, bytes });
-                (self.first_pending, self.written) = (self.next, at + bytes as u64);
+                self.first_pending = self.next;
+                self.written = at + bytes as u64;
                 self.evict();
             }
             Record::Vote(vote) => self.bounds.vote = Some(vote),
@@ -329,7 +330,8 @@ impl State {
 
     /// Returns the entries of `from..to` that exist. If a payload is not in memory, its location is returned.
     pub(super) fn read(&self, from: u64, to: u64) -> Vec<Result<RaftEntry, RecordLocation>> {
-        let (first, count) = (self.first(), self.entries.len() as u64);
+        let first = self.first();
+        let count = self.entries.len() as u64;
         let from = from.saturating_sub(first).min(count) as usize;
         let to = to.saturating_sub(first).min(count) as usize;
         self.entries.range(from..to.max(from)).map(|cached| self.entry(cached)).collect()

@@ -96,7 +96,9 @@ fn a_log_keeps_all_changes_however_often_it_is_opened() {
         let dir = TempDir::new().unwrap();
         let mut log = open(dir.path()).unwrap();
         let mut state = seed;
-        let (mut entries, mut term, mut purged) = (BTreeMap::<u64, RaftEntry>::new(), 1, None::<LogId>);
+        let mut entries = BTreeMap::<u64, RaftEntry>::new();
+        let mut term = 1;
+        let mut purged = None::<LogId>;
         for _ in 0..120 {
             let next =
                 entries.last_key_value().map_or(purged.map_or(0, |id| id.index + 1), |(last, _)| last + 1);
@@ -145,7 +147,8 @@ fn a_log_keeps_all_changes_however_often_it_is_opened() {
             assert_eq!(state.last_log_id, now.last().map(|entry| entry.log_id).or(purged));
         }
         vote(&mut log, term);
-        let (held, largest) = (segments(dir.path()).len() as u64, 4 << 20);
+        let held = segments(dir.path()).len() as u64;
+        let largest = 4 << 20;
         let bytes: u64 = entries.values().map(|entry| codec::payload_size(&entry.payload) as u64).sum();
         assert!(
             held <= bytes / (SEGMENT_BYTES - largest) + 3,
@@ -177,7 +180,8 @@ fn a_torn_batch_is_dropped_completely_and_the_log_continues() {
         for _ in 0..40 {
             let dir = TempDir::new().unwrap();
             let ends = batches(dir.path(), &[300, 2_000, bytes]);
-            let (from, to) = (ends[1], ends[2]);
+            let from = ends[1];
+            let to = ends[2];
             let mut whole = true;
             rewrite(&segments(dir.path())[0], |file| {
                 // The test opens many logs. Most of the zeros may be missing, which saves time.

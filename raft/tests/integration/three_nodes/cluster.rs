@@ -194,7 +194,8 @@ impl Cluster {
     pub fn put_back(&mut self, id: NodeId, (log, state): (LogDisk, MemoryDisk)) {
         let machine = self.machines.get_mut(&id).unwrap();
         assert!(machine.host.is_none());
-        (machine.log, machine.state) = (log, state);
+        machine.log = log;
+        machine.state = state;
     }
 
     /// Sets whether the disks of all machines are full.

@@ -53,7 +53,8 @@ fn a_diverged_state_is_replaced_and_the_log_stays() {
         let host = cluster.host(follower).unwrap();
         host.read(Consistency::Local, Some(last), seconds(20)).await.unwrap();
         tokio::time::sleep(Duration::from_secs(1)).await;
-        let (own, theirs) = (host.digests(), cluster.host(leader).unwrap().digests());
+        let own = host.digests();
+        let theirs = cluster.host(leader).unwrap().digests();
         let same = own.iter().find_map(|(at, mine)| {
             let (_, other) = theirs.iter().find(|(index, _)| index == at)?;
             Some(mine.differing(other))
@@ -99,7 +100,8 @@ fn a_lost_state_is_fetched_and_acknowledged_entries_stay() {
                 let host = cluster.host(id).unwrap();
                 host.read(Consistency::Local, Some(last), seconds(20)).await.unwrap();
             }
-            let (one, other) = (cluster.host(follower).unwrap(), cluster.host(third).unwrap());
+            let one = cluster.host(follower).unwrap();
+            let other = cluster.host(third).unwrap();
             assert_eq!(lines(&one), lines(&other), "seed {seed}");
             cluster.shutdown().await;
         });

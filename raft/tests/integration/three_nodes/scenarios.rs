@@ -44,7 +44,8 @@ fn a_commit_index_travels_with_the_next_entries_unless_the_follower_forwards() {
             cluster.set_sync_time(id, Duration::ZERO);
         }
         let (leader, follower) = roles(&cluster).await;
-        let (host, behind) = (cluster.host(leader).unwrap(), cluster.host(follower).unwrap());
+        let host = cluster.host(leader).unwrap();
+        let behind = cluster.host(follower).unwrap();
         let messages = async || {
             let before = cluster.network.stats().delivered;
             for _ in 0..20 {
@@ -120,7 +121,8 @@ fn an_interrupted_snapshot_is_resumed() {
         let transfers = cluster.transfers.clone();
         let frames = || transfers.frames.load(Relaxed);
         let resumed_and_installed = || (transfers.resumed.load(Relaxed), cluster.installs.load(Relaxed));
-        let (deadline, (_, installed)) = (seconds(20), resumed_and_installed());
+        let deadline = seconds(20);
+        let (_, installed) = resumed_and_installed();
         while frames() < CUT_AFTER_FRAMES {
             assert!(tokio::time::Instant::now() < deadline, "no snapshot is on its way");
             tokio::time::sleep(Duration::from_millis(1)).await;
@@ -136,7 +138,8 @@ fn an_interrupted_snapshot_is_resumed() {
         host.read(Consistency::Local, Some(last), seconds(25)).await.unwrap();
         assert_eq!(resumed_and_installed(), (1, installed + 1));
         // The leader has not sent again what had arrived.
-        let (all, state) = (transfers.bytes.load(Relaxed), COMMANDS * COMMAND_BYTES);
+        let all = transfers.bytes.load(Relaxed);
+        let state = COMMANDS * COMMAND_BYTES;
         assert!(
             arrived > state / 8 && all < state + state / 16,
             "{arrived} and then {all} bytes for {state}"
@@ -162,7 +165,8 @@ fn a_leader_that_dies_while_it_sends_a_snapshot_does_not_hold_up_the_next() {
         tokio::time::sleep(Duration::from_secs(2)).await;
         cluster.network.set_delay(Duration::from_millis(20), Duration::from_millis(20));
         cluster.boot(follower).await;
-        let (deadline, arrived) = (seconds(20), cluster.transfers.frames.load(Relaxed));
+        let deadline = seconds(20);
+        let arrived = cluster.transfers.frames.load(Relaxed);
         while cluster.transfers.frames.load(Relaxed) < arrived + 20 {
             assert!(tokio::time::Instant::now() < deadline, "no snapshot is on its way");
             tokio::time::sleep(Duration::from_millis(1)).await;
@@ -266,7 +270,8 @@ fn concurrent_requests_share_syncs_and_round_trips() {
         let mut random = Random::new(29);
         let cluster = Cluster::start(&mut random).await;
         let (leader, follower) = roles(&cluster).await;
-        let (leader, follower) = (cluster.host(leader).unwrap(), cluster.host(follower).unwrap());
+        let leader = cluster.host(leader).unwrap();
+        let follower = cluster.host(follower).unwrap();
         for id in NODES {
             cluster.set_sync_time(id, Duration::from_millis(50));
         }
@@ -274,11 +279,13 @@ fn concurrent_requests_share_syncs_and_round_trips() {
         let read = async || {
             follower.read(Consistency::Linearizable, None, seconds(30)).await.unwrap();
         };
-        let (one, many) = (together(1, submit).await, together(64, submit).await);
+        let one = together(1, submit).await;
+        let many = together(64, submit).await;
         assert!(many < one * 5, "{one:?} for one command, {many:?} for 64");
         // The first read waits until the commands have arrived.
         read().await;
-        let (one, many) = (together(1, read).await, together(100, read).await);
+        let one = together(1, read).await;
+        let many = together(100, read).await;
         assert!(many < one * 5, "{one:?} for one read, {many:?} for 100");
         cluster.shutdown().await;
     });

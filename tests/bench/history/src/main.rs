@@ -132,7 +132,8 @@ fn purchase(random: &mut u64, skus: u64) -> Result<PlaceOrder> {
         Ok(LineRequest { sku, quantity: 1, recipient: None, fields: Default::default() })
     };
     let lines = (0..3).map(line).collect::<Result<_>>()?;
-    let (name, house) = (words(random, 2, 100_000), mixed(random) % 200);
+    let name = words(random, 2, 100_000);
+    let house = mixed(random) % 200;
     let email = format!("{}{house}@example.com", name.replace(' ', "."));
     let address = Address {
         name,

@@ -36,7 +36,8 @@ pub async fn serve(listener: TcpListener, latency: Duration) -> Result<()> {
 async fn session(stream: TcpStream, latency: Duration, accepted: Arc<Mutex<Accepted>>) -> Result<()> {
     stream.set_nodelay(true)?;
     let mut stream = BufReader::new(stream);
-    let (mut line, mut recipient) = (Vec::new(), None);
+    let mut line = Vec::new();
+    let mut recipient = None;
     stream.write_all(b"220 localhost\r\n").await?;
     loop {
         read_line(&mut stream, &mut line).await?;
@@ -83,7 +84,8 @@ async fn session(stream: TcpStream, latency: Duration, accepted: Arc<Mutex<Accep
 /// Reads a message to its end, and lets the latency pass. Returns whether it has a PDF.
 async fn receive(stream: &mut BufReader<TcpStream>, latency: Duration) -> Result<bool> {
     stream.write_all(b"354 Go ahead\r\n").await?;
-    let (mut line, mut has_pdf) = (Vec::new(), false);
+    let mut line = Vec::new();
+    let mut has_pdf = false;
     while line != b".\r\n" {
         read_line(stream, &mut line).await?;
         has_pdf |= line.starts_with(b"Content-Type: application/pdf");

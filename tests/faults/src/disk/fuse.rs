@@ -78,7 +78,8 @@ impl FileSystem {
         self.on(inode, |disk, id| {
             let found = find(disk, id)?;
             let file = disk.inode(found);
-            let (size, kind) = (file.content.len() as u64, kind(file.is_directory));
+            let size = file.content.len() as u64;
+            let kind = kind(file.is_directory);
             Ok(FileAttr {
                 ino: beside(inode, found),
                 size,
@@ -92,8 +93,12 @@ impl FileSystem {
 
     /// Returns the attributes of the mount point or the control file.
     fn special(&self, ino: INodeNo) -> FileAttr {
-        let (time, kind) = (self.state().created, kind(ino != CONTROL_INODE));
-        let (atime, mtime, ctime, crtime) = (time, time, time, time);
+        let time = self.state().created;
+        let kind = kind(ino != CONTROL_INODE);
+        let atime = time;
+        let mtime = time;
+        let ctime = time;
+        let crtime = time;
         FileAttr {
             ino,
             size: 0,
@@ -146,8 +151,8 @@ impl State {
 
     fn execute(&mut self, request: &[u8]) -> serde_json::Result<()> {
         let (machine, command): (usize, Command) = serde_json::from_slice(request)?;
-        let (Mount { disk, generation, sync_time }, mut effect) =
-            (&mut self.mounts[machine], Effect::default());
+        let Mount { disk, generation, sync_time } = &mut self.mounts[machine];
+        let mut effect = Effect::default();
         *generation +=
             u32::from(matches!(command, Command::Remount | Command::LosePower(_) | Command::Replace));
         match command {
@@ -161,7 +166,9 @@ impl State {
             Command::SetFree { bytes } => disk.free_bytes = bytes,
             Command::SetSyncTime(time) => *sync_time = time,
             Command::Repair => {
-                (disk.failing, disk.free_bytes, *sync_time) = (None, CAPACITY, Duration::ZERO);
+                disk.failing = None;
+                disk.free_bytes = CAPACITY;
+                *sync_time = Duration::ZERO;
                 effect.count = std::mem::take(&mut disk.refused);
             }
             Command::Replace => *disk = Disk::new(),

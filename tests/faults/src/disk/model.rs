@@ -136,7 +136,8 @@ impl Disk {
         is_directory: bool,
     ) -> Result<Id, Errno> {
         self.admit(directory, Failing::Writes, 1)?;
-        let (id, is_mapped) = (self.inodes.len(), name.as_encoded_bytes().ends_with(b"-shm"));
+        let id = self.inodes.len();
+        let is_mapped = name.as_encoded_bytes().ends_with(b"-shm");
         self.inodes.push(Inode { mode, is_directory, is_mapped, ..Inode::default() });
         self.change_names(vec![(directory, name.to_owned(), Some(id))]);
         Ok(id)
@@ -185,7 +186,8 @@ impl Disk {
         let inode = &mut self.inodes[id];
         inode.unsynced.drain(..).for_each(|change| change.apply(&mut inode.durable_content));
         // A move needs the earlier changes of its other directory too.
-        let (mut directories, mut due) = (BTreeSet::from([id]), Vec::new());
+        let mut directories = BTreeSet::from([id]);
+        let mut due = Vec::new();
         for position in (0..self.unsynced_names.len()).rev() {
             if self.unsynced_names[position].iter().any(|(directory, ..)| directories.contains(directory)) {
                 let renaming = self.unsynced_names.remove(position);
@@ -233,7 +235,8 @@ impl Disk {
         let sectors = inode.content.chunks(SECTOR).enumerate().filter(|(_, sector)| is_used(sector));
         let sectors: Vec<_> = sectors.map(|(number, sector)| (number * SECTOR, sector.len())).collect();
         let (start, length) = sectors[random.below(sectors.len() as u64) as usize];
-        let (at, bit) = (start + random.below(length as u64) as usize, random.below(8));
+        let at = start + random.below(length as u64) as usize;
+        let bit = random.below(8);
         for content in [&mut inode.content, &mut inode.durable_content] {
             content.get_mut(at).into_iter().for_each(|byte| *byte ^= 1 << bit);
         }
@@ -241,7 +244,8 @@ impl Disk {
     }
 
     fn walk(&self) -> Vec<(String, Id)> {
-        let (mut found, mut next) = (vec![(String::new(), ROOT)], 0);
+        let mut found = vec![(String::new(), ROOT)];
+        let mut next = 0;
         while let Some((path, id)) = found.get(next).cloned() {
             found.extend(
                 self.inodes[id].names.iter().map(|(name, id)| (format!("{path}/{}", name.display()), *id)),

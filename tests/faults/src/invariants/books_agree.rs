@@ -31,7 +31,9 @@ struct Records {
 
 pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
     let mut all = records(evidence);
-    let (mut sold, mut invoiced, mut real) = (Rates::default(), Rates::default(), Vec::new());
+    let mut sold = Rates::default();
+    let mut invoiced = Rates::default();
+    let mut real = Vec::new();
     for order in &evidence.orders {
         let records = all.remove(text(order, "id")).unwrap_or_default();
         let had_label = evidence
@@ -56,7 +58,8 @@ pub fn check_at_rest(evidence: &Evidence, history: &History) -> Result<()> {
 }
 
 fn check_order(order: &Value, records: &Records, had_label: bool) -> Result<()> {
-    let (funds, is_sale) = (Funds::of(order, None), matches!(text(order, "status"), "open" | "completed"));
+    let funds = Funds::of(order, None);
+    let is_sale = matches!(text(order, "status"), "open" | "completed");
     ensure!(records.money == funds.kept() + funds.owed, "there are {funds:?}, but {records:?} for {order}");
     let is_written_off = each(order, "adjustments").any(|adjustment| adjustment["reason"] == "write_off");
     let due = if is_written_off || !is_sale {
@@ -113,7 +116,10 @@ fn check_reports(evidence: &Evidence, sold: &Rates) -> Result<()> {
 }
 
 fn check_books(evidence: &Evidence, orders: &[&Value], invoiced: &Rates) -> Result<()> {
-    let (mut payments, mut refunds, mut lost, mut received) = (0, 0, 0, 0);
+    let mut payments = 0;
+    let mut refunds = 0;
+    let mut lost = 0;
+    let mut received = 0;
     for order in orders {
         let funds = Funds::of(order, None);
         payments += funds.captured;
@@ -126,7 +132,8 @@ fn check_books(evidence: &Evidence, orders: &[&Value], invoiced: &Rates) -> Resu
             received += transfers.captured - transfers.sent_back();
         }
     }
-    let (books, (net, tax)) = (&evidence.books["data"][0], invoiced.sum());
+    let books = &evidence.books["data"][0];
+    let (net, tax) = invoiced.sum();
     for (part, figure, expected) in [
         ("documents", "total", net + tax),
         ("documents", "tax", tax),

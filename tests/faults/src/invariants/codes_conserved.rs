@@ -7,7 +7,8 @@ use crate::trade::History;
 
 pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
     for view in &evidence.promotions {
-        let (promotion, uses) = (&view["promotion"], &view["uses"]);
+        let promotion = &view["promotion"];
+        let uses = &view["uses"];
         let priced = evidence
             .orders
             .iter()

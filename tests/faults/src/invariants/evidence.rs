@@ -58,10 +58,11 @@ impl Evidence {
     /// Reads the parts that show unfinished work.
     pub async fn begin(shop: &Api, providers: &Providers) -> Result<Evidence> {
         let mut evidence = Evidence { last_seq: last_seq(shop).await?, ..Evidence::default() };
-        (evidence.orders, evidence.emails) =
-            (list(shop, "orders").await?, list(shop, "notifications").await?);
+        evidence.orders = list(shop, "orders").await?;
+        evidence.emails = list(shop, "notifications").await?;
         evidence.jobs = list(shop, "jobs").await?;
-        let (mut after, mut orders) = (json!(0), BTreeMap::new());
+        let mut after = json!(0);
+        let mut orders = BTreeMap::new();
         while !after.is_null() {
             let mut page =
                 providers.cards.get(&format!("/sandbox/ledger?after={after}")).await?.expect(200)?;
@@ -78,7 +79,8 @@ impl Evidence {
         for entry in providers.services.ledger()? {
             evidence.ledger.entry(text(&entry["metadata"], "order").to_owned()).or_default().push(entry);
         }
-        (evidence.labels, evidence.sold_labels) = (list(shop, "labels").await?, providers.services.labels());
+        evidence.labels = list(shop, "labels").await?;
+        evidence.sold_labels = providers.services.labels();
         Ok(evidence)
     }
 
@@ -87,8 +89,10 @@ impl Evidence {
         let shop = nodes.first().context("a node")?;
         // Reading the rest would take minutes after a long run.
         self.check_unchanged(shop).await?;
-        (self.returns, self.invoices) = (list(shop, "returns").await?, list(shop, "invoices").await?);
-        (self.gift_cards, self.products) = (list(shop, "gift-cards").await?, list(shop, "products").await?);
+        self.returns = list(shop, "returns").await?;
+        self.invoices = list(shop, "invoices").await?;
+        self.gift_cards = list(shop, "gift-cards").await?;
+        self.products = list(shop, "products").await?;
         self.unmatched = list(shop, "payments/unmatched").await?;
         self.withdrawals = list(shop, "withdrawals").await?;
         for name in promotions {
@@ -175,7 +179,8 @@ async fn last_seq(shop: &Api) -> Result<u64> {
 async fn events(shop: &Api, last_seq: u64) -> Result<Vec<Value>> {
     let length = ROUNDS * PAGE;
     let parts = (0..last_seq).step_by(length).map(async |after| {
-        let (mut events, mut page) = (Vec::new(), json!({"more": true, "next_after": after}));
+        let mut events = Vec::new();
+        let mut page = json!({"more": true, "next_after": after});
         while page["more"] == true && events.len() < length {
             let path = format!("/admin/v1/events?after={}&limit={PAGE}", page["next_after"]);
             page = shop.get(&path).await?.expect(200)?;
@@ -188,7 +193,8 @@ async fn events(shop: &Api, last_seq: u64) -> Result<Vec<Value>> {
 }
 
 async fn list(shop: &Api, what: &str) -> Result<Vec<Value>> {
-    let (mut items, mut cursor) = (Vec::new(), String::new());
+    let mut items = Vec::new();
+    let mut cursor = String::new();
     loop {
         let page = shop.get(&format!("/admin/v1/{what}?limit={PAGE}{cursor}")).await?.expect(200)?;
         items.extend(each(&page, "data").cloned());

@@ -12,8 +12,9 @@ pub fn check_at_rest(evidence: &Evidence, _: &History) -> Result<()> {
     let mut sums = BTreeMap::<&str, [i64; 3]>::new();
     for order in &evidence.orders {
         let [count, numbers, totals] = sums.entry(text(order, "status")).or_default();
-        (*count, *numbers, *totals) =
-            (*count + 1, *numbers + number(order, "number"), *totals + number(order, "total"));
+        *count += 1;
+        *numbers += number(order, "number");
+        *totals += number(order, "total");
     }
     let rows: Value = sums
         .iter()

@@ -26,7 +26,8 @@ impl Usage {
 pub fn check(usage: &Usage) -> Result<()> {
     let series = [("MB of memory", &usage.memory_mb), ("descriptors", &usage.descriptors)];
     for (what, samples) in series {
-        let (ninths, thirds) = (medians::<9>(samples)?, medians::<3>(samples)?);
+        let ninths = medians::<9>(samples)?;
+        let thirds = medians::<3>(samples)?;
         println!("{what} in each ninth of the faults: {ninths:?}, and in each third: {thirds:?}");
     }
     for (what, samples) in series {
@@ -54,7 +55,8 @@ mod tests {
 
     #[test]
     fn a_leak_fails_and_a_cache_that_fills_does_not() {
-        let (leak, cache) = (Vec::from_iter(100..190), Vec::from_iter((100..190).map(|used| used.min(130))));
+        let leak = Vec::from_iter(100..190);
+        let cache = Vec::from_iter((100..190).map(|used| used.min(130)));
         for (memory, descriptors, passes) in
             [(&cache, &cache, true), (&leak, &cache, false), (&cache, &leak, false)]
         {

@@ -185,7 +185,9 @@ replace! {
         let libc::mmsghdr { msg_hdr: message, msg_len } = &mut *first;
         let length = datagram.bytes.len().min((*message.msg_iov).iov_len);
         (*message.msg_iov).iov_base.cast::<u8>().copy_from(datagram.bytes.as_ptr(), length);
-        (*msg_len, message.msg_controllen, message.msg_flags) = (length as c_uint, 0, 0);
+        *msg_len = length as c_uint;
+        message.msg_controllen = 0;
+        message.msg_flags = 0;
         tell(datagram.from, message.msg_name.cast(), &mut message.msg_namelen);
         Some(1)
     }
@@ -233,7 +235,8 @@ extern "C" fn begin(start: *mut c_void) -> *mut c_void {
 }
 
 unsafe fn futex(word: *mut u32, operation: c_int, value: u32, time: *const timespec) -> Option<c_long> {
-    let (event, operation) = (Event::Futex(word.addr()), operation & libc::FUTEX_CMD_MASK);
+    let event = Event::Futex(word.addr());
+    let operation = operation & libc::FUTEX_CMD_MASK;
     if operation == libc::FUTEX_WAKE {
         return threads::wake(word.addr(), value as usize).map(|woken| woken as c_long);
     }
@@ -272,8 +275,8 @@ unsafe fn port(address: *const sockaddr_in) -> u16 {
 
 /// Writes the loopback address with this port.
 unsafe fn tell(port: u16, address: *mut sockaddr_in, length: *mut socklen_t) -> c_int {
-    let (sin_family, sin_addr) =
-        (libc::AF_INET as u16, libc::in_addr { s_addr: libc::INADDR_LOOPBACK.to_be() });
+    let sin_family = libc::AF_INET as u16;
+    let sin_addr = libc::in_addr { s_addr: libc::INADDR_LOOPBACK.to_be() };
     // SAFETY: the caller's pointers are valid.
     unsafe {
         *address = sockaddr_in { sin_family, sin_port: port.to_be(), sin_addr, sin_zero: [0; 8] };

@@ -77,7 +77,8 @@ impl World {
     }
 
     pub(super) fn add_socket(&mut self, fd: c_int, is_tcp: bool) -> &mut Socket {
-        let ((inbox, backlog, newest), process) = (Default::default(), self.threads.running().process);
+        let (inbox, backlog, newest) = Default::default();
+        let process = self.threads.running().process;
         let socket = Socket { port: 0, peer: None, inbox, backlog, process, is_tcp, newest };
         self.network.sockets.entry(fd).insert_entry(socket).into_mut()
     }
@@ -100,17 +101,21 @@ impl World {
     pub(super) fn connect(&mut self, fd: c_int, to: u16) -> Result<(), c_int> {
         let socket = self.socket(fd).ok_or(libc::EBADF)?;
         socket.peer = Some(to);
-        let (port, is_tcp) = (socket.port, socket.is_tcp);
+        let port = socket.port;
+        let is_tcp = socket.is_tcp;
         let from = self.bind(fd, port)?;
         if !is_tcp {
             return Ok(());
         }
         let listening = *self.network.bound.get(&(true, to)).ok_or(libc::ECONNREFUSED)?;
-        let (listener, other_end) = (self.socket(listening).ok_or(libc::EBADF)?, calls::pair_with(fd)?);
+        let listener = self.socket(listening).ok_or(libc::EBADF)?;
+        let other_end = calls::pair_with(fd)?;
         listener.backlog.push_back(other_end);
         let process = listener.process;
         let accepted = self.add_socket(other_end, true);
-        (accepted.process, accepted.port, accepted.peer) = (process, to, Some(from));
+        accepted.process = process;
+        accepted.port = to;
+        accepted.peer = Some(from);
         calls::notify(listening);
         Ok(())
     }

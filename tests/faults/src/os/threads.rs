@@ -96,7 +96,8 @@ pub fn wait(event: Option<Event>, limit: Option<Duration>) -> Option<bool> {
         let until = limit.map(|limit| world.after(limit));
         let timer = until.map(|until| world.set_timer(until, Timer::Wake(thread)));
         let threads = &mut world.threads;
-        (threads.all[thread].waits_for, threads.all[thread].timer) = (event, timer);
+        threads.all[thread].waits_for = event;
+        threads.all[thread].timer = timer;
         if let Some(event) = event {
             threads.waiting.entry(event).or_default().push_back(thread);
         }

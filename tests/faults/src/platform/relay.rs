@@ -47,7 +47,8 @@ fn register(device: File) -> io::Result<Device> {
 }
 
 async fn send(source: Device, mut routes: Routes, mut random: Random) -> io::Result<()> {
-    let (began, mut buffer) = (Instant::now(), [0; MTU]);
+    let began = Instant::now();
+    let mut buffer = [0; MTU];
     loop {
         let length = source.async_io(Interest::READABLE, |mut file| file.read(&mut buffer)).await?;
         let packet = &buffer[..length];
@@ -84,7 +85,8 @@ mod tests {
                 let machines = [network.machine()?, network.machine()?];
                 start(&machines, Link::new(20, 20, loss_per_mille), Random::new(1))?;
                 let bind = || std::net::UdpSocket::bind("0.0.0.0:7080");
-                let (one, other) = (machines[0].enter(bind)?, machines[1].enter(bind)?);
+                let one = machines[0].enter(bind)?;
+                let other = machines[1].enter(bind)?;
                 other.set_read_timeout(Some(Duration::from_millis(patience_ms)))?;
                 one.send_to(b"x", (machines[1].address, 7080))?;
                 assert_eq!(other.recv(&mut [0]).is_ok(), arrives);

@@ -64,7 +64,8 @@ impl Simulated {
     ) -> Result<(ProcessId, oneshot::Receiver<Result<T>>)> {
         // The process before it still has its files open and locked.
         self.disks.command(machine, Command::Remount)?;
-        let ((sender, ended), data) = (oneshot::channel(), self.disks.data(machine));
+        let (sender, ended) = oneshot::channel();
+        let data = self.disks.data(machine);
         Ok((os::spawn(machine, move || _ = sender.send(main(data))), ended))
     }
 
@@ -112,7 +113,8 @@ impl Platform for Simulated {
     }
 
     async fn init(&mut self, machine: usize, active_version: u32) -> Result<String> {
-        let (store_name, owner) = ("Shop".to_owned(), None);
+        let store_name = "Shop".to_owned();
+        let owner = None;
         let founding = init::Founding {
             store_name,
             active_version,
@@ -130,7 +132,8 @@ impl Platform for Simulated {
     }
 
     async fn join(&mut self, machine: usize, peer: usize, token: &str) -> Result<()> {
-        let (peer, token) = (self.addresses(peer).1, token.to_owned());
+        let peer = self.addresses(peer).1;
+        let token = token.to_owned();
         let join = |data| {
             let https = Default::default();
             join::join(&JoinArguments {
@@ -152,7 +155,8 @@ impl Platform for Simulated {
     }
 
     async fn restore(&mut self, machine: usize, from: &Path, passphrase: &Path) -> Result<()> {
-        let (from, passphrase_file) = (from.display().to_string(), passphrase.to_owned());
+        let from = from.display().to_string();
+        let passphrase_file = passphrase.to_owned();
         let arguments = |data| RestoreArguments {
             from,
             passphrase_file,

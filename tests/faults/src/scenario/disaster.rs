@@ -71,10 +71,11 @@ impl<P: Platform> Scenario<P> {
         }
         self.trade.upload().await?;
         let mut orders = vec![self.buy("automatic").await?, self.buy("manual").await?];
-        let (reduced, retried) =
-            (self.buy("automatic").await?, self.place("card_declined", "automatic").await?);
+        let reduced = self.buy("automatic").await?;
+        let retried = self.place("card_declined", "automatic").await?;
         self.wait_for(&path_of(&retried), |order| order["payment_attempt"]["status"] == "declined").await?;
-        let (connected, label) = (self.buy_connected().await?, self.trade.label(500));
+        let connected = self.buy_connected().await?;
+        let label = self.trade.label(500);
         self.wait(CLAIM_AGE).await?;
         self.claim(|archive| archive["unsaved_since"].is_null()).await?;
         self.say(fault.name());
@@ -97,8 +98,8 @@ impl<P: Platform> Scenario<P> {
         self.say("the destination goes down, and money moves");
         self.disks.command(DESTINATION, Command::Fail(Failing::Writes))?;
         self.providers.control(json!({"webhooks": {"mode": "off"}})).await?;
-        let (cancel, one_unit) =
-            (format!("{}/cancel", path_of(&reduced)), json!({"lines": [{"line": 0, "quantity": 1}]}));
+        let cancel = format!("{}/cancel", path_of(&reduced));
+        let one_unit = json!({"lines": [{"line": 0, "quantity": 1}]});
         self.write(&cancel, one_unit.clone()).await?;
         let card = json!({"provider": "sandbox", "method": "card_ok", "capture": "automatic"});
         self.write(&format!("/store/v1/orders/{}/payment-attempts", text(&retried, "id")), card).await?;
@@ -120,7 +121,8 @@ impl<P: Platform> Scenario<P> {
         self.wait_between(0, 500).await?;
         self.write(&cancel, one_unit).await?;
         self.reduce_and_label(connected.as_ref(), &label).await?;
-        let (shop, mut accounted) = (self.trade.any_node()?, Ok(()));
+        let shop = self.trade.any_node()?;
+        let mut accounted = Ok(());
         for _ in 0..10 {
             self.wait(Duration::from_secs(1)).await?;
             let evidence = Evidence::begin(&shop, &self.providers).await?;
@@ -162,8 +164,8 @@ impl<P: Platform> Scenario<P> {
     }
 
     async fn disturb(&mut self, fault: DestinationFault, orders: &mut Vec<Value>) -> Result<()> {
-        let (directory, aside) =
-            (self.disks.data(DESTINATION), self.disks.data(DESTINATION).with_file_name("aside"));
+        let directory = self.disks.data(DESTINATION);
+        let aside = self.disks.data(DESTINATION).with_file_name("aside");
         let before = files_in(&directory)?;
         match fault {
             DestinationFault::Away => {

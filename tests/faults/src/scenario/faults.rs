@@ -196,8 +196,8 @@ impl<P: Platform> Scenario<P> {
             Fault::FlippedBit => return self.flip_bit(machine).await,
             Fault::Isolation if !others.is_empty() => self.cut(&[machine], &others, true)?,
             Fault::OneWayCut if !others.is_empty() => {
-                let (one, some) =
-                    ([machine], &others[..self.random.between(1, others.len() as u64) as usize]);
+                let one = [machine];
+                let some = &others[..self.random.between(1, others.len() as u64) as usize];
                 if self.random.chance(500) {
                     self.cut(&one, some, false)?
                 } else {
@@ -209,8 +209,8 @@ impl<P: Platform> Scenario<P> {
                 self.cut(&[&[machine], near].concat(), far, true)?;
             }
             Fault::NoisyNetwork if !others.is_empty() => {
-                let (loss_per_mille, duplicates_per_mille) =
-                    (self.random.between(10, 300), self.random.between(10, 300));
+                let loss_per_mille = self.random.between(10, 300);
+                let duplicates_per_mille = self.random.between(10, 300);
                 let max_delay = self.millis(2, 250);
                 self.platform.set_noise(Noise { loss_per_mille, duplicates_per_mille, max_delay })?;
             }
@@ -238,7 +238,8 @@ impl<P: Platform> Scenario<P> {
             }
             Fault::ProviderOutage => _ = self.providers.is_down.send_replace(true),
             Fault::OddWebhooks => {
-                let (mode, order) = (self.pick(&["deliver", "hold"]), self.pick(&["in_order", "reversed"]));
+                let mode = self.pick(&["deliver", "hold"]);
+                let order = self.pick(&["in_order", "reversed"]);
                 let webhooks =
                     json!({"mode": mode, "order": order, "copies": 2, "delay_ms": self.random.below(3_000)});
                 self.providers.control(json!({"webhooks": webhooks})).await?;

@@ -86,18 +86,17 @@ pub async fn run<P: Platform>(
     plan: Plan,
     mut next_fault: impl FnMut(&Counts) -> Option<Fault>,
 ) -> Result<Counts> {
-    let (mut random, mut providers) =
-        (Random::new(plan.seed), Providers::start(&platform, home, plan.seed).await?);
+    let mut random = Random::new(plan.seed);
+    let mut providers = Providers::start(&platform, home, plan.seed).await?;
     let passphrase = home.join("passphrase");
     if !plan.disasters.is_empty() {
         providers.configuration += &disaster::configure(&disks, &passphrase)?;
     }
-    let (trade, admin) = (
-        Trade::new(random.fork(), providers.cards.clone(), providers.services.clone()),
-        providers.cards.clone(),
-    );
+    let trade = Trade::new(random.fork(), providers.cards.clone(), providers.services.clone());
+    let admin = providers.cards.clone();
     let (slots, suspect, verified) = Default::default();
-    let (is_old, began) = (plan.is_old, Instant::now());
+    let is_old = plan.is_old;
+    let began = Instant::now();
     let mut scenario = Scenario {
         platform,
         disks,
@@ -114,7 +113,8 @@ pub async fn run<P: Platform>(
         began,
     };
     scenario.open(plan.nodes).await.context("while opening the shop")?;
-    let (trade, clients) = (scenario.trade.clone(), scenario.trade.begin());
+    let trade = scenario.trade.clone();
+    let clients = scenario.trade.begin();
     let spared = plan.spared.and_then(|machine| scenario.platform.process_id(machine));
     let mut usage = Usage::default();
 
@@ -249,8 +249,10 @@ impl<P: Platform> Scenario<P> {
     }
 
     async fn check(&mut self) -> Result<()> {
-        let (began, mut calm_order) = (Instant::now(), None);
-        let (mut unfinished, mut deadline) = (String::new(), began + SETTLE_WITHIN);
+        let began = Instant::now();
+        let mut calm_order = None;
+        let mut unfinished = String::new();
+        let mut deadline = began + SETTLE_WITHIN;
         let evidence = loop {
             self.recover().await?;
             let evidence = Evidence::begin(&self.trade.any_node()?, &self.providers).await;
@@ -319,10 +321,8 @@ impl<P: Platform> Scenario<P> {
     }
 
     async fn place_last_order(&self) -> Result<Option<Value>> {
-        let (lines, payment) = (
-            json!([{"sku": STOCK[0].0, "quantity": 1}]),
-            json!({"provider": "sandbox", "method": "card_ok"}),
-        );
+        let lines = json!([{"sku": STOCK[0].0, "quantity": 1}]);
+        let payment = json!({"provider": "sandbox", "method": "card_ok"});
         let order = trade::order(&self.trade.name("last"), lines, payment);
         let request = self.trade.request("order", Method::POST, "/store/v1/orders", order.clone());
         Ok(self.trade.write(request).await?.map(|_| order))

@@ -156,7 +156,8 @@ impl<P: Platform> Scenario<P> {
 
     async fn repair(&mut self, machine: usize, advice: &str) -> Result<()> {
         let slot = &mut self.slots[machine];
-        (slot.state, slot.exits) = (State::Down, slot.exits + 1);
+        slot.state = State::Down;
+        slot.exits += 1;
         // A node that has failed while it ran gives its advice at the next start.
         if slot.exits == 1 && !advice.contains("shopnode rejoin") {
             return Ok(());
@@ -176,7 +177,8 @@ impl<P: Platform> Scenario<P> {
 
     /// Sends an admin's request until it has an outcome.
     pub(super) async fn insist(&mut self, method: Method, path: &str, body: Value) -> Result<Answer> {
-        let (trade, request) = (self.trade.clone(), self.trade.request("", method, path, body));
+        let trade = self.trade.clone();
+        let request = self.trade.request("", method, path, body);
         let sent = tokio::task::spawn_local(async move { trade.insist(&request).await });
         self.until(path, RECOVER_WITHIN, async |_| Ok(sent.is_finished())).await?;
         sent.await?
@@ -207,7 +209,8 @@ impl<P: Platform> Scenario<P> {
     /// Gives a machine an empty disk with a configuration.
     pub(super) fn prepare(&mut self, machine: usize) -> Result<()> {
         self.disks.command(machine, Command::Replace)?;
-        let ((http, cluster), data) = (self.platform.addresses(machine), self.disks.data(machine));
+        let (http, cluster) = self.platform.addresses(machine);
+        let data = self.disks.data(machine);
         let configuration = format!(
             "node.name = 'machine-{machine}'\nhttp.listen = '{http}'\nhttp.stop_delay_ms = 0\ncluster.listen = '{cluster}'\n\
              rate_limit.enabled = false\noutbound.enabled = {}\nstorage.recent_mb = {}\n{}",

@@ -62,7 +62,8 @@ impl Trade {
         let action = self.pick(&weighted).unwrap_or_default();
 
         let recent = self.recent(8, Acknowledged::is_order).map(|order| order.response).unwrap_or_default();
-        let (id, one_unit) = (text(&recent, "id"), json!([{"line": 0, "quantity": 1}]));
+        let id = text(&recent, "id");
+        let one_unit = json!([{"line": 0, "quantity": 1}]);
         let (path, body) = match action {
             "order" => ("/store/v1/orders".to_owned(), self.order("buyer", self.card())),
             GUEST_ORDER => {

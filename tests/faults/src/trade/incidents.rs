@@ -46,7 +46,8 @@ impl Trade {
         let id = text(&placed.response, "id");
         let (verb, body) = match action {
             "price reduction" => {
-                let (amount, line) = (euros(self.between(1, 700)), self.chance(60).then_some(0));
+                let amount = euros(self.between(1, 700));
+                let line = self.chance(60).then_some(0);
                 ("adjustments", json!({"reason": "price_reduction", "amount": amount, "line": line}))
             }
             "tax correction" => ("adjustments", json!({"reason": "tax_correction", "proof": "certificate"})),
@@ -70,7 +71,8 @@ impl Trade {
         let Some(order) = self.post("order by invoice", "/store/v1/orders", order).await? else {
             return Ok(());
         };
-        let (id, part) = (text(&order, "id"), || json!({"amount": euros(self.between(1, 1_400))}));
+        let id = text(&order, "id");
+        let part = || json!({"amount": euros(self.between(1, 1_400))});
         self.change("part payment", id, "mark-paid", part()).await?;
         if writes_off {
             self.change("shipment", id, "fulfilments", json!({})).await?;

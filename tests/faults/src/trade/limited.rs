@@ -49,7 +49,8 @@ impl Trade {
         let placed =
             self.place_limited(&customer, LIMIT.unsigned_abs(), json!({"provider": "manual"})).await?;
         let Some(placed) = placed.filter(|order| self.reserve(text(order, "id"))) else { return Ok(()) };
-        let (id, one_unit) = (text(&placed, "id"), json!([{"line": 0, "quantity": 1}]));
+        let id = text(&placed, "id");
+        let one_unit = json!([{"line": 0, "quantity": 1}]);
         if action == "limited exchange" {
             self.change("shipment", id, "fulfilments", json!({})).await?;
         }

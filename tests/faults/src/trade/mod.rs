@@ -246,7 +246,8 @@ impl Trade {
         }
         no_write_lost::check_first(&request, has_doubt, &response)?;
         self.count(request.action, 1);
-        let (index, mut history) = (index_of(&response)?, self.history.borrow_mut());
+        let index = index_of(&response)?;
+        let mut history = self.history.borrow_mut();
         history.newest_index = history.newest_index.max(index);
         history.acknowledged.push(Acknowledged { request, response: response.json(), index });
         Ok(Some(response.json()))

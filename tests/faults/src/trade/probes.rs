@@ -34,7 +34,9 @@ impl Observation {
 
 impl Trade {
     pub async fn observe(&self, node: &Api, length: Duration) -> Observation {
-        let (began, mut sales, mut unready) = (Instant::now(), Vec::new(), Vec::new());
+        let began = Instant::now();
+        let mut sales = Vec::new();
+        let mut unready = Vec::new();
         let buyer = async {
             loop {
                 let is_sold = self.buy_at(node).await.is_ok();
@@ -58,7 +60,8 @@ impl Trade {
 
     /// Orders on invoice, which needs no provider.
     async fn buy_at(&self, node: &Api) -> Result<()> {
-        let (name, lines) = (self.name("probe"), json!([{"sku": STOCK[0].0, "quantity": 1}]));
+        let name = self.name("probe");
+        let lines = json!([{"sku": STOCK[0].0, "quantity": 1}]);
         let request = node.request(Method::POST, "/store/v1/orders").header("Idempotency-Key", &name);
         let request = request.json(&order(&name, lines, json!({"provider": "manual"})));
         let placed = answer(request.timeout(PATIENCE)).await?.expect(201)?;

@@ -50,7 +50,8 @@ impl Trade {
 
     pub async fn watch_cluster(&self) -> Result<()> {
         let Some(view) = self.try_get("/admin/v1/cluster", &[]).await? else { return Ok(()) };
-        let (view, mut history) = (view.expect(200)?, self.history.borrow_mut());
+        let view = view.expect(200)?;
+        let mut history = self.history.borrow_mut();
         one_leader::check(&mut history.leaders, &view)?;
         digests_agree::check(&mut history.digests, &view)
     }

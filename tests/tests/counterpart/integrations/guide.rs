@@ -38,7 +38,8 @@ fn placed(output: &str) -> usize {
 #[tokio::test]
 async fn the_examples_of_the_guide_work() -> Result<()> {
     turn::busy()?;
-    let (home, database) = (tempfile::tempdir()?, Postgres::start().await?);
+    let home = tempfile::tempdir()?;
+    let database = Postgres::start().await?;
     let dev = Dev::with_kafka(1, &[OUTBOUND, UNLIMITED, database.setting()]).await?;
     orders::sell(&dev.admin(), "TEA-01-1", 100).await?;
     buy(&dev.admin(), 3).await?;
@@ -47,7 +48,8 @@ async fn the_examples_of_the_guide_work() -> Result<()> {
         std::env::var("SHOPNODE_TEST_NODE_MODULES")?,
         home.path().join("node_modules"),
     )?;
-    let (python, shopctl) = (node::python()?, dev::binary("shopctl")?);
+    let python = node::python()?;
+    let shopctl = dev::binary("shopctl")?;
     let tools = [Path::new(&python), &shopctl].map(|tool| tool.with_file_name("").display().to_string());
     let mut shell = Program::start(
         Command::new("bash")

@@ -69,10 +69,8 @@ async fn each_client_reads_all_orders_alone_and_in_a_group_while_the_leader_dies
     turn::busy()?;
     let mut dev = Dev::with_kafka(3, &[UNLIMITED]).await?;
     orders::sell(&dev.admin(), "TEA-01-1", 1_000).await?;
-    let (key, address) = (
-        key_with(&dev.admin(), "events:read").await?,
-        Vec::from_iter(dev.file.nodes.iter().map(|node| &*node.kafka)).join(","),
-    );
+    let key = key_with(&dev.admin(), "events:read").await?;
+    let address = Vec::from_iter(dev.file.nodes.iter().map(|node| &*node.kafka)).join(",");
     buy(&dev.admin(), 20).await?;
     let mut readers = Vec::new();
     for client in CLIENTS {
@@ -100,7 +98,8 @@ async fn a_group_continues_from_its_offsets_and_the_port_refuses_the_rest() -> R
     let run = async |key: &str, arguments| {
         ended(Program::start(kcat(&dev.file.kafka, "SASL_PLAINTEXT", arguments).env("KEY", key))?).await
     };
-    let (key, in_group) = (&dev.file.admin_token, "-e -X auto.offset.reset=earliest -G erp orders");
+    let key = &dev.file.admin_token;
+    let in_group = "-e -X auto.offset.reset=earliest -G erp orders";
     for new_orders in [2, 0] {
         let (output, errors) = run(key, in_group).await?;
         ensure!(output.matches("order.placed").count() == new_orders, "{output}{errors}");

@@ -31,7 +31,8 @@ struct Program {
 
 impl Program {
     fn start(command: &mut Command) -> Result<Program> {
-        let (output, errors) = (NamedTempFile::new()?, NamedTempFile::new()?);
+        let output = NamedTempFile::new()?;
+        let errors = NamedTempFile::new()?;
         let command =
             command.stdin(Stdio::null()).stdout(output.reopen()?).stderr(errors.reopen()?).process_group(0);
         Ok(Program {
@@ -68,7 +69,8 @@ impl Drop for Program {
 
 /// Returns the ids of the events at a path of the feed.
 async fn feed(admin: &Api, path: &str) -> Result<Vec<String>> {
-    let (mut ids, mut after) = (Vec::new(), Value::from(0));
+    let mut ids = Vec::new();
+    let mut after = Value::from(0);
     loop {
         let mut page = admin.get(&format!("{path}?after={after}&limit=100")).await?.expect(200)?;
         ids.extend(

@@ -33,7 +33,9 @@ fn as_postgres(tool: &str) -> Result<Command> {
 
 impl Postgres {
     pub async fn start() -> Result<Postgres> {
-        let (home, port, mut url_file) = (tempfile::tempdir()?, ports::free_port()?, NamedTempFile::new()?);
+        let home = tempfile::tempdir()?;
+        let port = ports::free_port()?;
+        let mut url_file = NamedTempFile::new()?;
         ensure!(
             Command::new("chown").arg("postgres").arg(home.path()).status()?.success(),
             "cannot hand over a directory"
@@ -67,7 +69,8 @@ impl Postgres {
 
     /// Puts PgBouncer in front, with one connection for the transactions of all clients.
     async fn pool(&mut self) -> Result<Program> {
-        let (port, file) = (ports::free_port()?, self.home.path().join("pgbouncer.ini"));
+        let port = ports::free_port()?;
+        let file = self.home.path().join("pgbouncer.ini");
         let settings = format!(
             "[databases]\npostgres = host=127.0.0.1 port={} user=postgres\n\
              [pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n\
@@ -120,7 +123,8 @@ fn comparable(rows: &Value) -> Vec<String> {
 
 /// Compares every table with the node's own, and returns the number of rows.
 async fn compare(admin: &Api, database: &Postgres) -> Result<usize> {
-    let (schema, mut count) = (admin.get("/admin/v1/sql/schema").await?.expect(200)?, 0);
+    let schema = admin.get("/admin/v1/sql/schema").await?.expect(200)?;
+    let mut count = 0;
     for table in schema["tables"].as_array().context("tables")? {
         let name = table["name"].as_str().context("a name")?;
         let own = admin
@@ -130,8 +134,8 @@ async fn compare(admin: &Api, database: &Postgres) -> Result<usize> {
         let rows = format!(
             "SELECT coalesce(json_agg((SELECT json_agg(value) FROM json_each(row_to_json(t)))), '[]') FROM shop.{name} t"
         );
-        let (own, copied) =
-            (comparable(&own["rows"]), comparable(&serde_json::from_str(&database.sql(&rows)?)?));
+        let own = comparable(&own["rows"]);
+        let copied = comparable(&serde_json::from_str(&database.sql(&rows)?)?);
         ensure!(
             own == copied,
             "{name} differs: {:?}",

@@ -14,7 +14,8 @@ use super::{OUTBOUND, PATIENCE, Program, UNLIMITED, feed, guide, insist, kill_le
 /// Causes 1,000 events.
 async fn import(admin: &Api, round: usize) -> Result<()> {
     let rows = (0..1_000).map(|number| format!("p-{round}-{number},Product,1.00\n"));
-    let (file, key) = (format!("Handle,Title,Price\n{}", rows.collect::<String>()), fresh_key());
+    let file = format!("Handle,Title,Price\n{}", rows.collect::<String>());
+    let key = fresh_key();
     let job = wait::until("an import", PATIENCE, || async {
         let request = admin.request(Method::POST, "/admin/v1/imports").header("Idempotency-Key", &key);
         answer(request.header("Content-Type", "text/csv").body(file.clone())).await.ok()?.expect(202).ok()
@@ -29,8 +30,9 @@ async fn import(admin: &Api, round: usize) -> Result<()> {
 #[tokio::test]
 async fn every_event_arrives_although_leaders_die_and_the_endpoint_is_down() -> Result<()> {
     turn::busy()?;
-    let (mut dev, home, port) =
-        (Dev::cluster(3, &[OUTBOUND, UNLIMITED]).await?, tempfile::tempdir()?, ports::free_port()?);
+    let mut dev = Dev::cluster(3, &[OUTBOUND, UNLIMITED]).await?;
+    let home = tempfile::tempdir()?;
+    let port = ports::free_port()?;
     guide::write_examples(home.path())?;
     // It accepts connections, and never responds.
     let stalled = std::net::TcpListener::bind("127.0.0.1:0")?;
@@ -38,7 +40,8 @@ async fn every_event_arrives_although_leaders_die_and_the_endpoint_is_down() -> 
     insist(&dev.admin(), "/admin/v1/webhooks", &endpoint(stalled.local_addr()?.port())).await?;
     let created = insist(&dev.admin(), "/admin/v1/webhooks", &endpoint(port)).await?;
     let before = feed(&dev.admin(), "/admin/v1/events").await?.len();
-    let (secret, python) = (created["secret"].as_str().context("a secret")?, node::python()?);
+    let secret = created["secret"].as_str().context("a secret")?;
+    let python = node::python()?;
     let receive = || {
         Program::start(
             Command::new(&python)

@@ -81,8 +81,8 @@ impl Part {
                 rounded(all, end, self.quantity) - rounded(all, self.canceled_units, self.quantity)
             })
         };
-        let ([sold, sold_tax], [kept, kept_tax]) =
-            (up_to(self.quantity), up_to(self.canceled_units + self.units()));
+        let [sold, sold_tax] = up_to(self.quantity);
+        let [kept, kept_tax] = up_to(self.canceled_units + self.units());
         let total = (sold - self.refunded).max(0);
         let tax = if total == kept { kept_tax } else { rounded(sold_tax, total, sold) };
         vec![(self.rates[0].0.clone(), total - tax, tax)]
@@ -101,7 +101,10 @@ fn shares(rates: &[Rate], amount: i64) -> Vec<Rate> {
 fn plus(mut sums: Vec<Rate>, rates: &[Rate], sign: i64) -> Vec<Rate> {
     for (row, net, tax) in rates {
         match sums.iter_mut().find(|sum| sum.0 == *row) {
-            Some(sum) => (sum.1, sum.2) = (sum.1 + sign * net, sum.2 + sign * tax),
+            Some(sum) => {
+                sum.1 += sign * net;
+                sum.2 += sign * tax;
+            }
             None => sums.push((row.clone(), sign * net, sign * tax)),
         }
     }
@@ -123,16 +126,20 @@ fn placed(order: &Value, country: &str) -> Vec<Part> {
     let untaxed = format!("{country} 0 export");
     let mut parts = Vec::new();
     for (line, priced) in list(&order["lines"]).iter().zip(list(&pricing["lines"])) {
-        let (total, tax) = (number(&priced["total"]), number(&priced["tax"]));
+        let total = number(&priced["total"]);
+        let tax = number(&priced["tax"]);
         let row = priced["taxes"][0]["tax"].as_u64().map_or(untaxed.clone(), |at| {
             let (row, net, amount) = &mut rest[at as usize];
-            (*net, *amount) = (*net - (total - tax), *amount - tax);
+            *net -= total - tax;
+            *amount -= tax;
             row.clone()
         });
-        let (quantity, rates) = (number(&line["quantity"]), vec![(row, total - tax, tax)]);
+        let quantity = number(&line["quantity"]);
+        let rates = vec![(row, total - tax, tax)];
         parts.push(Part { quantity, total, tax, rates, ..Part::default() });
     }
-    let (total, tax) = (number(&pricing["shipping"]["total"]), number(&pricing["shipping"]["tax"]));
+    let total = number(&pricing["shipping"]["total"]);
+    let tax = number(&pricing["shipping"]["tax"]);
     let rates = if rest.is_empty() { vec![(untaxed, total, 0)] } else { rest };
     parts.push(Part { total, tax, rates, ..Part::default() });
     parts
@@ -153,7 +160,8 @@ fn take_back(order: &Value, parts: &mut [Part]) -> Vec<Rate> {
             number(&line["canceled"]) - sum(later.filter(|line| line["line"] == at), "quantity");
     }
     let sold = |parts: &[Part]| parts.iter().fold(Vec::new(), |sums, part| plus(sums, &part.left(), 1));
-    let (mut kept, mut goodwill) = (sum(list(&order["payment_attempts"]), "captured"), Vec::new());
+    let mut kept = sum(list(&order["payment_attempts"]), "captured");
+    let mut goodwill = Vec::new();
     for refund in refunds {
         for line in list(&refund["purpose"]["lines"]) {
             let part = &mut parts[number(&line["line"]) as usize];
@@ -217,7 +225,8 @@ pub fn of_orders(orders: &[Value], day: &str) -> BTreeMap<&'static str, Sums> {
         }
         for (line, part) in list(&order["lines"]).iter().zip(&parts) {
             let (own_net, own_tax) = net_and_tax(&part.left());
-            (net, tax) = (net - own_net, tax - own_tax);
+            net -= own_net;
+            tax -= own_tax;
             let units = part.units();
             let figures =
                 [("units", units), ("net", own_net), ("tax", own_tax), ("total", own_net + own_tax)];

@@ -339,7 +339,8 @@ fn an_upgrade_that_is_not_finished_is_found() {
 #[test]
 fn a_copy_that_fails_for_over_a_minute_is_reported() {
     let failing_for = |millis| {
-        let (failing_since, error) = (Some(NOW.minus_millis(millis)), Some("refused".to_owned()));
+        let failing_since = Some(NOW.minus_millis(millis));
+        let error = Some("refused".to_owned());
         let mirror = Some(MirrorCondition { log_index: None, failing_since, error });
         super::mirror_failing(&NodeView { mirror, ..node(2) }, NOW).map(|found| found.code)
     };

@@ -41,10 +41,12 @@ async fn list<T: Table<Key = Slug> + 'static>(
     app: &App,
     key: fn(Slug, T::Value) -> Key,
 ) -> Result<Vec<Key>, Problem> {
-    let (mut keys, mut after) = (Vec::new(), None::<Slug>);
+    let mut keys = Vec::new();
+    let mut after = None::<Slug>;
     loop {
         let read = app.read_local(move |view| {
-            let (mut found, mut last) = (Vec::new(), None);
+            let mut found = Vec::new();
+            let mut last = None;
             for record in
                 view.scan::<T>(after.map_or_else(Span::all, |after| Span::after(&after))).take(KEYS_PER_READ)
             {
@@ -75,7 +77,8 @@ impl Key {
                 })
             }),
             Self::Category(slug) => catalog::category(view, &slug)?.map(|category| {
-                let (if_revision, details) = (Some(category.revision), Some(category.details));
+                let if_revision = Some(category.revision);
+                let details = Some(category.details);
                 Record::Category(UpdateCategory { slug, if_revision, title: category.title, details })
             }),
             Self::Page(slug) => storefront::page(view, &slug)?.map(|page| {

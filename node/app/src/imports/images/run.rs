@@ -89,7 +89,8 @@ impl Run {
     /// that were finished need no work, and their errors are not counted twice.
     async fn all(&mut self, fence: Fence) -> Result<(), Problem> {
         let keys = keys(&self.job.app).await?;
-        let (mut done, mut reported) = (0, self.progress.done);
+        let mut done = 0;
+        let mut reported = self.progress.done;
         self.progress.total = keys.len() as u32;
         for batch in keys.chunks(RECORDS_PER_BATCH) {
             let before = self.progress;
@@ -102,7 +103,8 @@ impl Run {
                 || done - reported >= REPORT_EVERY
                 || done == self.progress.total
             {
-                (self.progress.done, reported) = (done, done);
+                self.progress.done = done;
+                reported = done;
                 self.job.report(self.progress, std::mem::take(&mut self.errors)).await?;
             }
         }
@@ -110,12 +112,14 @@ impl Run {
     }
 
     async fn batch(&mut self, keys: &[Key], fence: &Fence) -> Result<(), Problem> {
-        let (keys, fence) = (keys.to_vec(), fence.clone());
+        let keys = keys.to_vec();
+        let fence = fence.clone();
         let read = self.job.app.read_local(move |view| {
             if shop::lease::lease(view, &fence.queue)?.is_none_or(|lease| lease.epoch != fence.epoch) {
                 return Err(Problem::new(Code::StaleEpoch, "another node continues the job"));
             }
-            let (mut pending, mut urls) = (Vec::new(), BTreeSet::new());
+            let mut pending = Vec::new();
+            let mut urls = BTreeSet::new();
             for key in keys {
                 let foreign = key.read(view)?.map(|record| record.foreign_images()).unwrap_or_default();
                 pending.extend((!foreign.is_empty()).then_some(key));
@@ -155,7 +159,8 @@ impl Run {
             let Some(record) = self.job.app.read_local(move |view| Ok(key.read(view)?)).await?.value else {
                 break;
             };
-            let (name, urls) = (record.to_string(), record.foreign_images());
+            let name = record.to_string();
+            let urls = record.foreign_images();
             let copied = urls.iter().filter(|url| self.copies.contains_key(*url)).count() as u32;
             if copied > 0 {
                 let command = record.with_copies(&self.copies);

@@ -16,6 +16,8 @@ pub(super) fn routes() -> Router<Shared> {
 impl Fake {
     /// Sets the `data` of the response, and declares advice and rates in the manifest.
     pub fn set_advice(&mut self, advice: Value) {
-        (self.manifest.advice, self.manifest.shipping_rates, self.advice) = (true, true, advice);
+        self.manifest.advice = true;
+        self.manifest.shipping_rates = true;
+        self.advice = advice;
     }
 }

@@ -26,8 +26,10 @@ impl Fake {
         else {
             return false;
         };
-        (label.status, label.status_at) = (status, Some(now()));
-        let (url, key) = (request.callback_url.clone(), label.key.clone());
+        label.status = status;
+        label.status_at = Some(now());
+        let url = request.callback_url.clone();
+        let key = label.key.clone();
         self.call_back(url.as_deref(), &Callback::Label { key });
         true
     }

@@ -192,7 +192,8 @@ impl Fake {
     fn call_back(&self, url: Option<&str>, callback: &Callback) {
         let url = url.and_then(|url| reqwest::Url::parse(url).ok()).filter(|_| !self.shops.is_empty());
         let (Some(url), Some(key)) = (url, signature::key(&self.secret)) else { return };
-        let (shops, body) = (self.shops.clone(), json!(callback).to_string());
+        let shops = self.shops.clone();
+        let body = json!(callback).to_string();
         let headers = signature::headers(&[key], &format!("msg_{}", now().millis()), now(), body.as_bytes());
         tokio::spawn(async move {
             let client =

@@ -67,8 +67,9 @@ async fn show(State(fake): State<Shared>, Path(id): Path<String>) -> Result<Resp
     } else {
         "<p role=\"alert\">This payment is no longer open.</p>"
     };
-    let (title, amount, back) =
-        (escape(&record.request.description), record.request.amount, escape(&record.request.return_url));
+    let title = escape(&record.request.description);
+    let amount = record.request.amount;
+    let back = escape(&record.request.return_url);
     Ok(page(
         StatusCode::OK,
         &format!(

@@ -113,7 +113,8 @@ impl Fake {
     }
 
     fn refund(&mut self, payment: &str, key: Option<&str>, amount: Money) -> Answer {
-        let (at, id) = (self.position(payment).ok_or(MISSING)?, self.new_id("re_"));
+        let at = self.position(payment).ok_or(MISSING)?;
+        let id = self.new_id("re_");
         let payment = &mut self.payments[at].payment;
         if let Some(first) = key.and_then(|key| payment.refunds.get(*self.keys.get(key)?)) {
             return done(first);

@@ -45,7 +45,8 @@ impl Mailbox {
 
     /// Stores a mail and returns its number.
     pub(super) fn put(&self, from: String, to: Vec<String>, raw: Vec<u8>) -> u64 {
-        let (subject, message_id) = (header(&raw, "subject"), header(&raw, "message-id"));
+        let subject = header(&raw, "subject");
+        let message_id = header(&raw, "message-id");
         let mut kept = self.kept();
         kept.caught += 1;
         let number = kept.caught;
@@ -100,7 +101,9 @@ fn decode_words(text: &str) -> String {
 fn decode_word(word: &str) -> Option<String> {
     let inner = word.strip_circumfix("=?", "?=")?;
     let mut parts = inner.splitn(3, '?');
-    let (charset, encoding, text) = (parts.next()?, parts.next()?, parts.next()?);
+    let charset = parts.next()?;
+    let encoding = parts.next()?;
+    let text = parts.next()?;
     if !charset.eq_ignore_ascii_case("utf-8") {
         return None;
     }
@@ -119,8 +122,8 @@ pub(super) fn quoted(text: &str) -> Option<Vec<u8>> {
     while let Some(byte) = rest.next() {
         bytes.push(match byte {
             b'=' => {
-                let (high, low) =
-                    ((rest.next()? as char).to_digit(16)?, (rest.next()? as char).to_digit(16)?);
+                let high = (rest.next()? as char).to_digit(16)?;
+                let low = (rest.next()? as char).to_digit(16)?;
                 (high * 16 + low) as u8
             }
             other => other,

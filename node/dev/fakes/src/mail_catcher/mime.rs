@@ -36,7 +36,8 @@ fn collect(entity: &str, depth: usize, parts: &mut Vec<Part>) {
     let boundary =
         items.filter_map(|item| item.split_once('=')).find(|item| item.0.eq_ignore_ascii_case("boundary"));
     if let Some((_, boundary)) = boundary.filter(|_| depth > 0 && media_type.starts_with("multipart/")) {
-        let (body, delimiter) = (format!("\r\n{body}"), format!("\r\n--{}", boundary.trim_matches('"')));
+        let body = format!("\r\n{body}");
+        let delimiter = format!("\r\n--{}", boundary.trim_matches('"'));
         for piece in body.split(&delimiter).skip(1).take_while(|piece| !piece.starts_with("--")) {
             collect(piece.split_once("\r\n").unwrap_or_default().1, depth - 1, parts);
         }

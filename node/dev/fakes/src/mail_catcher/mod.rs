@@ -62,9 +62,11 @@ impl fmt::Debug for Handle {
 /// # Errors
 /// When a listener has no address.
 pub fn serve(smtp_listener: TcpListener, http_listener: TcpListener) -> io::Result<Handle> {
-    let (smtp, http) = (smtp_listener.local_addr()?, http_listener.local_addr()?);
+    let smtp = smtp_listener.local_addr()?;
+    let http = http_listener.local_addr()?;
     let mailbox = Arc::new(Mailbox::default());
-    let (tasks, stop) = (TaskTracker::new(), CancellationToken::new());
+    let tasks = TaskTracker::new();
+    let stop = CancellationToken::new();
     tasks.spawn(smtp::accept(smtp_listener, mailbox.clone(), stop.clone()));
     tasks.spawn(http::serve(http_listener, mailbox, stop.clone()));
     tasks.close();

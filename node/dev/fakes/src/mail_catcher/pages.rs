@@ -27,7 +27,9 @@ const STYLE: &str = ":root{color-scheme:light dark;font:16px/1.5 system-ui,sans-
 
 pub(super) fn inbox(mails: &[Arc<Mail>]) -> String {
     let row = |mail: &Arc<Mail>| {
-        let (number, subject, to) = (mail.number, escape(&mail.subject), escape(&mail.to.join(", ")));
+        let number = mail.number;
+        let subject = escape(&mail.subject);
+        let to = escape(&mail.to.join(", "));
         format!(
             "<li><a href=\"/mail/{number}/view\"><strong>{subject}</strong><small>To {to}</small></a></li>\n"
         )
@@ -41,8 +43,10 @@ pub(super) fn inbox(mails: &[Arc<Mail>]) -> String {
 
 /// Returns a page with an email's envelope, and its body in a frame.
 pub(super) fn view(mail: &Mail) -> String {
-    let (path, subject) = (format!("/mail/{}", mail.number), escape(&mail.subject));
-    let (from, to) = (escape(&mail.from), escape(&mail.to.join(", ")));
+    let path = format!("/mail/{}", mail.number);
+    let subject = escape(&mail.subject);
+    let from = escape(&mail.from);
+    let to = escape(&mail.to.join(", "));
     let link = |(position, part): (usize, &Part)| {
         let name = escape(part.file_name.as_ref()?);
         Some(format!("<p>Attached: <a href=\"{path}/parts/{position}\">{name}</a></p>"))

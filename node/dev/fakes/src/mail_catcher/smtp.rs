@@ -31,7 +31,8 @@ pub(super) async fn accept(listener: TcpListener, mailbox: Arc<Mailbox>, stop: C
             tokio::time::sleep(Duration::from_millis(100)).await;
             continue;
         };
-        let (mailbox, stop) = (mailbox.clone(), stop.clone());
+        let mailbox = mailbox.clone();
+        let stop = stop.clone();
         tokio::spawn(async move {
             tokio::select! {
                 () = stop.cancelled() => {}

@@ -208,7 +208,8 @@ impl Account {
         outcome: Option<&'static str>,
         event: &str,
     ) {
-        let (id, updated_s) = (format!("PP-D-{}", order.id), Timestamp::now().as_second());
+        let id = format!("PP-D-{}", order.id);
+        let updated_s = Timestamp::now().as_second();
         let (amount, created_s) =
             order.dispute.as_ref().map_or((order.rest(), updated_s), |it| (it.amount, it.created_s));
         order.dispute = Some(Dispute { id, stage, outcome, amount, created_s, updated_s });

@@ -28,7 +28,8 @@ pub(super) async fn respond(
     bytes: Bytes,
 ) -> (StatusCode, Json<Value>) {
     let header = |name: &str| headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let (mut account, body) = (lock(&account), serde_json::from_slice::<Value>(&bytes).unwrap_or_default());
+    let mut account = lock(&account);
+    let body = serde_json::from_slice::<Value>(&bytes).unwrap_or_default();
     let key = match header("paypal-request-id") {
         "" => account.new_id(),
         key => format!("{} {key}", uri.path()),
@@ -134,8 +135,8 @@ impl Account {
         if let Some(id) = self.order_keys.get(key) {
             return self.show_order(200, id);
         }
-        let (unit, context) =
-            (&request["purchase_units"][0], &request["payment_source"]["paypal"]["experience_context"]);
+        let unit = &request["purchase_units"][0];
+        let context = &request["payment_source"]["paypal"]["experience_context"];
         require(request["intent"] == "CAPTURE" && unit.is_object(), 400, "MISSING_REQUIRED_PARAMETER")?;
         for value in [&unit["invoice_id"], &unit["custom_id"], &unit["description"], &context["brand_name"]] {
             let fits = (1..=127).contains(&text(value).chars().count());
@@ -222,7 +223,8 @@ impl Account {
 
     fn list_disputes(&self, query: &BTreeMap<String, String>) -> Outcome {
         let number = |name: &str| query.get(name).and_then(|value| value.parse::<usize>().ok());
-        let (size, from) = (number("page_size").unwrap_or(10), number("next_page_token").unwrap_or(0));
+        let size = number("page_size").unwrap_or(10);
+        let from = number("next_page_token").unwrap_or(0);
         let oldest_s = Timestamp::now().as_second() - 180 * 24 * 3_600;
         let after = query.get("update_time_after");
         let after_s = after.map_or(oldest_s, |time| time.parse().map_or(0, Timestamp::as_second));

@@ -25,7 +25,8 @@ pub(super) fn read_money(money: &Value) -> Result<Money, &'static str> {
 }
 
 fn money(money: Money) -> Value {
-    let (text, code) = (money.to_string(), money.currency.as_str());
+    let text = money.to_string();
+    let code = money.currency.as_str();
     let ends = |it: char| it == ' ' || (it == '.' && WITHOUT_DECIMALS.contains(code));
     json!({"currency_code": code, "value": text.split(ends).next()})
 }
@@ -35,7 +36,8 @@ fn time(seconds: i64) -> String {
 }
 
 pub(super) fn order(order: &Order, base_url: &str) -> Value {
-    let (id, mut unit) = (&order.id, order.request["purchase_units"][0].clone());
+    let id = &order.id;
+    let mut unit = order.request["purchase_units"][0].clone();
     let mut links = vec![json!({"rel": "self", "href": format!("{base_url}/v2/checkout/orders/{id}")})];
     let status = if order.capture.is_some() {
         unit["payments"] = json!({"captures": [capture(order)]});

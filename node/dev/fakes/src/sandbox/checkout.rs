@@ -92,7 +92,8 @@ pub(super) fn create(
     let missing = |name: &str| Refusal::parameter(name, "parameter_missing");
     let invalid = |name: &str| Refusal::parameter(name, "parameter_invalid");
     let mut text = |name: &str| form.take(name).filter(|text| !text.is_empty()).ok_or_else(|| missing(name));
-    let (mode, success_url) = (text("mode")?, text("success_url")?);
+    let mode = text("mode")?;
+    let success_url = text("success_url")?;
     let title = text("line_items[0][price_data][product_data][name]")?;
     let currency = text("line_items[0][price_data][currency]")?;
     let mut number = |name: &str| form.take_i64(name)?.ok_or_else(|| missing(name));
@@ -188,7 +189,9 @@ pub(super) fn submit(
         Outcome::Pay => notices.extend(charge::pay(store, &intent, context).notices),
         Outcome::PayLater | Outcome::FailLater => {
             if let Some(intent) = store.intents.get_mut(&intent) {
-                (intent.status, intent.error, intent.charge) = (IntentStatus::Processing, None, None);
+                intent.status = IntentStatus::Processing;
+                intent.error = None;
+                intent.charge = None;
             }
             notices.push(charge::notice(store, &intent, "payment_intent.processing", context.base_url));
             session.clearing = Some(outcome);

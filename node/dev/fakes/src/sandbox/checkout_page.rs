@@ -64,15 +64,16 @@ fn respond(session: &Session, status: StatusCode, error: Option<&str>) -> Respon
         Status::Complete => return Redirect::to(&session.success_url).into_response(),
         Status::Expired => (StatusCode::GONE, alert("This payment page has expired. Nothing was charged.")),
         Status::Open => {
-            let (error, delayed) =
-                (error.map(alert).unwrap_or_default(), if session.manual_capture { "" } else { DELAYED });
+            let error = error.map(alert).unwrap_or_default();
+            let delayed = if session.manual_capture { "" } else { DELAYED };
             (status, format!("{error}<form method=\"post\">\n{IMMEDIATE}\n{delayed}\n</form>"))
         }
     };
     let [title, email] = [session.title.as_str(), session.email.as_deref().unwrap_or_default()].map(escape);
     let back =
         session.cancel_url.as_deref().map(|url| format!("<a href=\"{}\">Back to the shop</a>", escape(url)));
-    let (amount, back) = (amount(session), back.unwrap_or_default());
+    let amount = amount(session);
+    let back = back.unwrap_or_default();
     page(status, &format!("<h1>{title} <strong>{amount}</strong></h1>\n<p>{email}</p>\n{content}\n{back}"))
 }
 

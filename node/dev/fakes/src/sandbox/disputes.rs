@@ -58,7 +58,8 @@ pub(super) struct Change {
 
 /// Opens the dispute of a payment or changes its status, and sends the webhook.
 pub(super) fn change(app: &App, change: &Change) -> Result<(), &'static str> {
-    let (mut store, status) = (app.store(), change.status);
+    let mut store = app.store();
+    let status = change.status;
     let intent =
         store.intents.get_mut(&change.payment_intent).ok_or("dispute.payment_intent does not exist")?;
     let charge = intent.charge.as_mut().filter(|charge| charge.captured > 0);

@@ -32,7 +32,8 @@ pub(super) fn create(
     let manual_capture = manual_capture(&mut form, "capture_method")?;
     let confirm = form.take_bool("confirm")?.unwrap_or(false);
     let metadata = form.take_metadata()?;
-    let (return_url, library) = (form.take("return_url"), form.take_bool("use_stripe_sdk")?.unwrap_or(false));
+    let return_url = form.take("return_url");
+    let library = form.take_bool("use_stripe_sdk")?.unwrap_or(false);
     let cards_only = form.take_all("payment_method_types[]").iter().all(|kind| kind == "card");
     for name in TAKEN_AND_IGNORED {
         form.take(name);
@@ -88,7 +89,8 @@ pub(super) fn confirm(
     context: RequestContext<'_>,
 ) -> Result<Executed, Refusal> {
     let method = form.take("payment_method").map(|name| known_method(&name)).transpose()?;
-    let (return_url, library) = (form.take("return_url"), form.take_bool("use_stripe_sdk")?);
+    let return_url = form.take("return_url");
+    let library = form.take_bool("use_stripe_sdk")?;
     form.finish()?;
     let intent = store.intent(id)?;
     let possible = match intent.status {

@@ -103,7 +103,8 @@ impl fmt::Debug for Handle {
 pub fn serve(listener: TcpListener, options: Options) -> io::Result<Handle> {
     let address = listener.local_addr()?;
     let app = store::App::new(format!("http://{address}"), options)?;
-    let (tasks, stop) = (TaskTracker::new(), CancellationToken::new());
+    let tasks = TaskTracker::new();
+    let stop = CancellationToken::new();
     tasks.spawn(webhooks::deliver(app.clone(), stop.clone()));
     tasks.spawn(checkout::run_timers(app.clone(), stop.clone()));
     tasks.spawn(server::accept(listener, routes::router(app), stop.clone()));

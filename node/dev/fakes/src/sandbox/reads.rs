@@ -20,7 +20,8 @@ pub(super) async fn account(State(app): State<App>, headers: HeaderMap) -> Respo
     if let Err(refusal) = authentication::check(&headers, &app.api_key) {
         return refused(refusal);
     }
-    let (id, settings) = ("acct_sandbox", json!({"dashboard": {"display_name": "Sandbox"}}));
+    let id = "acct_sandbox";
+    let settings = json!({"dashboard": {"display_name": "Sandbox"}});
     Json(json!({"id": id, "object": "account", "charges_enabled": true, "settings": settings}))
         .into_response()
 }
@@ -65,7 +66,8 @@ pub(super) async fn intents(
         let expand = expands(&mut form);
         let from_s = form.take_i64("created[gte]")?.unwrap_or(i64::MIN);
         let to_s = form.take_i64("created[lte]")?.unwrap_or(i64::MAX);
-        let (limit, after) = (limit(&mut form)?, form.take("starting_after"));
+        let limit = limit(&mut form)?;
+        let after = form.take("starting_after");
         form.finish()?;
         // The list is newest first, so the page continues with the payments before the named one.
         let place = match after {
@@ -107,7 +109,8 @@ pub(super) async fn sessions(
     answer_read(&app, &disconnect, &headers, query, |store, mut form| {
         let from_s = form.take_i64("created[gte]")?.unwrap_or(i64::MIN);
         let to_s = form.take_i64("created[lte]")?.unwrap_or(i64::MAX);
-        let (limit, after) = (limit(&mut form)?, form.take("starting_after"));
+        let limit = limit(&mut form)?;
+        let after = form.take("starting_after");
         form.finish()?;
         let older = match after {
             Some(id) => {
@@ -177,7 +180,8 @@ pub(super) async fn refunds(
     answer_read(&app, &disconnect, &headers, query, |store, mut form| {
         let id = form.take("payment_intent");
         let from_s = form.take_i64("created[gte]")?.unwrap_or(i64::MIN);
-        let (limit, after) = (limit(&mut form)?, form.take("starting_after"));
+        let limit = limit(&mut form)?;
+        let after = form.take("starting_after");
         form.finish()?;
         let mut ids: Vec<&String> = match id {
             Some(id) => store.intent(&id)?.charge.iter().flat_map(|charge| &charge.refunds).collect(),
@@ -222,7 +226,8 @@ pub(super) async fn disputes(
 ) -> Response {
     answer_read(&app, &disconnect, &headers, query, |store, mut form| {
         let from_s = form.take_i64("created[gte]")?;
-        let (limit, after) = (limit(&mut form)?, form.take("starting_after"));
+        let limit = limit(&mut form)?;
+        let after = form.take("starting_after");
         form.finish()?;
         let mut found: Vec<Value> = store.intents.values().filter_map(disputes::object).collect();
         found.sort_by_cached_key(|dispute| (dispute["created"].as_i64(), dispute["id"].to_string()));

@@ -51,7 +51,8 @@ pub(super) fn create(
     if store.refunds.len() >= MAX_REFUNDS {
         return Err(Refusal::full());
     }
-    let (charge, currency) = (charge.id.clone(), intent.currency.clone());
+    let charge = charge.id.clone();
+    let currency = intent.currency.clone();
     let id = store.fresh_id("re");
     let refund = Refund {
         id: id.clone(),
@@ -143,7 +144,8 @@ fn settle(app: &App, id: &str, outcome: Outcome) {
 
 fn change(store: &mut Store, id: &str, outcome: Outcome, origin: Origin<'_>) {
     let Some(refund) = store.refunds.get_mut(id) else { return };
-    let (intent, amount) = (refund.intent.clone(), refund.amount);
+    let intent = refund.intent.clone();
+    let amount = refund.amount;
     match outcome {
         Outcome::Succeeded => refund.status = RefundStatus::Succeeded,
         Outcome::Failed => {

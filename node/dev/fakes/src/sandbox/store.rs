@@ -71,7 +71,8 @@ impl App {
 
     /// Queues webhooks in the order of their events.
     pub(super) fn announce(&self, notices: Vec<Notice>) {
-        let (settings, now_s) = (self.store().settings.webhooks.clone(), self.now_s());
+        let settings = self.store().settings.webhooks.clone();
+        let now_s = self.now_s();
         for notice in notices {
             if !is_subscribed(&self.store(), notice.kind) {
                 continue;

@@ -168,13 +168,15 @@ fn calculate(store: &mut Store, mut form: Form, now_s: i64) -> Result<Value, Ref
         json!({"amount": amount, "taxable_amount": taxable, "tax_rate_details": rate})
     };
     let taxed = || items.iter().chain(&shipping).filter(|item| item.amount_tax > 0);
-    let (tax, taxable) = (taxed().map(|item| item.amount_tax).sum(), taxed().map(|item| item.amount).sum());
+    let tax = taxed().map(|item| item.amount_tax).sum();
+    let taxable = taxed().map(|item| item.amount).sum();
     let mut breakdown = vec![entry(tax, taxable, "10.0", "sales_tax")];
     if let Some(shipping) = shipping.as_mut().filter(|_| country == "US" && state.as_deref() == Some("CO")) {
         shipping.amount_tax += DELIVERY_FEE;
         breakdown.push(entry(DELIVERY_FEE, 0, "0.0", "retail_delivery_fee"));
     }
-    let (id, expires_s) = (store.fresh_id("taxcalc"), now_s + CALCULATION_LIFETIME_S);
+    let id = store.fresh_id("taxcalc");
+    let expires_s = now_s + CALCULATION_LIFETIME_S;
     let body = json!({
         "id": id, "object": "tax.calculation", "expires_at": expires_s, "shipping_cost": shipping, "tax_breakdown": breakdown,
     });
@@ -214,8 +216,8 @@ fn is_zip_code(code: &str) -> bool {
 }
 
 fn commit(store: &mut Store, mut form: Form, now_s: i64) -> Result<Value, Refusal> {
-    let (calculation_id, reference) =
-        (required(&mut form, "calculation")?, required(&mut form, "reference")?);
+    let calculation_id = required(&mut form, "calculation")?;
+    let reference = required(&mut form, "reference")?;
     form.finish()?;
     let calculation = store.tax.calculations.get(&calculation_id);
     let calculation = calculation.ok_or_else(|| Refusal::missing("tax calculation", &calculation_id))?;
@@ -234,9 +236,10 @@ fn commit(store: &mut Store, mut form: Form, now_s: i64) -> Result<Value, Refusa
 }
 
 fn reverse(store: &mut Store, mut form: Form) -> Result<Value, Refusal> {
-    let (original_id, reference) =
-        (required(&mut form, "original_transaction")?, required(&mut form, "reference")?);
-    let (id, tax) = (store.fresh_id("tax"), &mut store.tax);
+    let original_id = required(&mut form, "original_transaction")?;
+    let reference = required(&mut form, "reference")?;
+    let id = store.fresh_id("tax");
+    let tax = &mut store.tax;
     let original = tax.transactions.get(&original_id);
     let original = original.ok_or_else(|| Refusal::missing("tax transaction", &original_id))?;
     if original.is_full_reversal || tax.reversals_of(&original_id).any(|reversal| reversal.is_full_reversal) {

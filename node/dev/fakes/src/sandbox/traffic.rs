@@ -49,7 +49,8 @@ mod tests {
 
     #[test]
     fn a_burst_gets_one_second_of_calls_and_refused_calls_take_nothing() {
-        let (mut traffic, start) = (Traffic::default(), Instant::now());
+        let mut traffic = Traffic::default();
+        let start = Instant::now();
         let mut admitted = |at_ms| {
             let now = start + Duration::from_millis(at_ms);
             (0..500).filter(|_| traffic.admit(100, now)).count()

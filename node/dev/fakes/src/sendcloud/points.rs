@@ -19,7 +19,8 @@ const CLOSED: &str = "Closed Corner Shop";
 
 pub(super) async fn search(uri: Uri) -> Result<Response, Refusal> {
     let required = |name| parameter(&uri, name).ok_or_else(|| Refusal::at(name, "This field is required."));
-    let (country, carrier) = (required("country_code")?, required("carrier_code")?);
+    let country = required("country_code")?;
+    let carrier = required("carrier_code")?;
     let postal_code = parameter(&uri, "address_postal_code").unwrap_or_default().replace([' ', '-'], "");
     let is_known = postal_code.contains(|digit| ('1'..='9').contains(&digit));
     let nearby = |(at, (_, _, meters)): (usize, &(&str, &str, u32))| {
@@ -55,7 +56,8 @@ pub(super) fn open(id: &str) -> Option<Value> {
 fn point(id: &str) -> Option<Value> {
     let id: u64 = id.parse().ok()?;
     let (name, street, _) = POINTS.get((id % 36) as usize)?;
-    let (mut place, mut rest) = (String::new(), id / 36);
+    let mut place = String::new();
+    let mut rest = id / 36;
     while rest > 0 {
         place.insert(0, char::from_digit((rest % 36) as u32, 36)?.to_ascii_uppercase());
         rest /= 36;

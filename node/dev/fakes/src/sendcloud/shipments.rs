@@ -49,7 +49,8 @@ pub(super) async fn announce(
     State(account): State<Shared>,
     Json(request): Json<Value>,
 ) -> Result<Response, Refusal> {
-    let (mut account, reference) = (lock(&account), text(&request, "/external_reference_id").to_owned());
+    let mut account = lock(&account);
+    let reference = text(&request, "/external_reference_id").to_owned();
     if let Some(first) =
         account.parcels.iter().find(|parcel| !reference.is_empty() && parcel.reference == reference)
     {
@@ -82,7 +83,8 @@ fn check(request: &Value) -> Result<(), Refusal> {
             require(&format!("/{party}/{field}"))?;
         }
     }
-    let (service, weight) = (text(request, SERVICE), "/parcels/0/weight/value");
+    let service = text(request, SERVICE);
+    let weight = "/parcels/0/weight/value";
     ensure(carrier(service).is_some(), SERVICE, "No shipping option has this code.")?;
     let factor = if text(request, "/parcels/0/weight/unit") == "g" { 1.0 } else { 1_000.0 };
     let grams = text(request, weight).parse::<f64>().unwrap_or_default() * factor;
@@ -116,7 +118,8 @@ fn check(request: &Value) -> Result<(), Refusal> {
 }
 
 pub(super) async fn list(State(account): State<Shared>, uri: Uri) -> Response {
-    let (account, reference) = (lock(&account), parameter(&uri, "external_reference_id"));
+    let account = lock(&account);
+    let reference = parameter(&uri, "external_reference_id");
     let size = parameter(&uri, "page_size").and_then(|size| size.parse().ok()).unwrap_or(40);
     let found =
         account.parcels.iter().filter(|parcel| reference.as_ref().is_none_or(|it| *it == parcel.reference));
@@ -182,7 +185,8 @@ impl Parcel {
     }
 
     fn shipment(&self) -> Value {
-        let (mut shipment, service) = (self.request.clone(), text(&self.request, SERVICE));
+        let mut shipment = self.request.clone();
+        let service = text(&self.request, SERVICE);
         shipment["id"] = json!(self.shipment_id());
         shipment["carrier"] = json!(carrier(service));
         let failure =

@@ -125,7 +125,8 @@ async fn messages(
     if !app.knows(&account, &headers) {
         return refuse(StatusCode::UNAUTHORIZED, 20003, "Authenticate");
     }
-    let (size, page) = (wanted.page_size.unwrap_or(50).clamp(1, MAX_PAGE_SIZE), wanted.page.unwrap_or(0));
+    let size = wanted.page_size.unwrap_or(50).clamp(1, MAX_PAGE_SIZE);
+    let page = wanted.page.unwrap_or(0);
     let mut texts = app.store.texts();
     texts.retain(|text| wanted.to.as_ref().is_none_or(|to| *to == text.to));
     let of_page: Vec<Value> =

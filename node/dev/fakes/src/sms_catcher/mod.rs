@@ -69,7 +69,8 @@ impl fmt::Debug for Handle {
 pub fn serve(listener: TcpListener, account: String, token: SecretString) -> io::Result<Handle> {
     let address = listener.local_addr()?;
     let store = Arc::new(Store::default());
-    let (tasks, stop) = (TaskTracker::new(), CancellationToken::new());
+    let tasks = TaskTracker::new();
+    let stop = CancellationToken::new();
     let router = http::router(App { store: store.clone(), account: account.into(), token: Arc::new(token) });
     tasks.spawn(crate::sandbox::server::accept(listener, router, stop.clone()));
     tasks.close();

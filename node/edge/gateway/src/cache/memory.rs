@@ -46,7 +46,8 @@ struct Shard {
 impl Shard {
     /// Returns the number of entries, and their bytes.
     fn size(&self) -> (usize, usize) {
-        let (recent, earlier) = (&self.recent, &self.earlier);
+        let recent = &self.recent;
+        let earlier = &self.earlier;
         (recent.entries.len() + earlier.entries.len(), recent.bytes + earlier.bytes)
     }
 
@@ -170,7 +171,9 @@ mod tests {
     #[test]
     fn only_the_same_entry_is_replaced() {
         let memory = Memory::new(LIMIT, Metrics::new().unwrap());
-        let (first, second, third) = (entry(1), entry(2), entry(3));
+        let first = entry(1);
+        let second = entry(2);
+        let third = entry(3);
         memory.keep("/", first.clone());
         memory.keep("/", second.clone());
         memory.replace("/", &first, third.clone());

@@ -115,7 +115,9 @@ impl Cache {
         self.metrics.cache.hits.inc();
         let Some(encoding) = entry.missing_encoding(request) else { return };
         let Ok(turn) = self.compressing.clone().try_acquire_owned() else { return };
-        let (memory, key, entry) = (self.memory.clone(), Box::<str>::from(key), entry.clone());
+        let memory = self.memory.clone();
+        let key = Box::<str>::from(key);
+        let entry = entry.clone();
         tokio::task::spawn_blocking(move || {
             let compressed = Arc::new(entry.compressed(encoding));
             memory.replace(&key, &entry, compressed);

@@ -73,7 +73,8 @@ mod tests {
 
     #[test]
     fn a_part_ends_with_its_time_with_the_state_or_to_make_room() {
-        let (parts, changes) = (Parts::new(2), Changes::default());
+        let parts = Parts::new(2);
+        let changes = Changes::default();
         let made_at = MadeAt { index: 1, states: 0, until: Some(ValidUntil(Timestamp::from_millis(10))) };
         for key in ["a", "b", "b", "c"] {
             parts.keep(key.to_owned(), Part { value: Box::new(1_u8), tags: Vec::new(), made_at });

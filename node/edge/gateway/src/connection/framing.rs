@@ -223,7 +223,9 @@ mod tests {
         let body = b"5;x=1\r\nhello\r\n0\r\nA: b\r\n\r\nGET /";
         // The end is the same, however the bytes are split.
         for step in [1, 3, body.len()] {
-            let (mut inbox, mut outbox, mut chunks) = (BytesMut::new(), BytesMut::new(), Chunks::default());
+            let mut inbox = BytesMut::new();
+            let mut outbox = BytesMut::new();
+            let mut chunks = Chunks::default();
             let mut ended = false;
             for piece in body.chunks(step) {
                 inbox.extend_from_slice(piece);
@@ -247,7 +249,8 @@ mod tests {
             "-1\r\n",
             "ffffffffffffffffff\r\n",
         ] {
-            let (mut inbox, mut outbox) = (BytesMut::from(body), BytesMut::new());
+            let mut inbox = BytesMut::from(body);
+            let mut outbox = BytesMut::new();
             assert_eq!(Chunks::default().follow(&mut inbox, &mut outbox), Err(()), "{body:?}");
         }
     }

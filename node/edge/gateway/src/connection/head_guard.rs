@@ -180,7 +180,8 @@ impl<T> HeadGuard<T> {
         if !waiting {
             return false;
         }
-        let (timeout, idle) = (self.limits.timeout, &self.idle);
+        let timeout = self.limits.timeout;
+        let idle = &self.idle;
         let timer = self.head_timer.get_or_insert_with(|| {
             // The idle timer must not close the connection before the late head is answered with an error.
             idle.allow(timeout + LINGER);

@@ -77,7 +77,8 @@ mod tests {
         bytes.extend(b"GET");
         assert_eq!(read(&bytes).await, Ok((Some("203.0.113.9:12345".into()), 3)));
         let mut ipv6 = [0; 36];
-        (ipv6[15], ipv6[33]) = (1, 7);
+        ipv6[15] = 1;
+        ipv6[33] = 7;
         assert_eq!(read(&header(0x21, 0x21, &ipv6)).await, Ok((Some("[::1]:7".into()), 0)));
         assert_eq!(read(&header(0x20, 0, &[])).await, Ok((None, 0)));
         assert_eq!(read(&header(0x21, 0, &[9; 4])).await, Ok((Some("0.0.0.0:0".into()), 0)));

@@ -78,7 +78,9 @@ mod tests {
 
     #[test]
     fn the_task_is_woken_only_from_outside_or_after_many_polls() {
-        let (own_wakes, polls, kept) = (Cell::new(1), Cell::new(0), RefCell::new(None));
+        let own_wakes = Cell::new(1);
+        let polls = Cell::new(0);
+        let kept = RefCell::new(None);
         let inner = pin!(poll_fn(|context| {
             polls.set(polls.get() + 1);
             kept.replace(Some(context.waker().clone()));
@@ -89,7 +91,8 @@ mod tests {
             Poll::<()>::Pending
         }));
         let wakes = Arc::new(Wakes::default());
-        let (waker, mut outer) = (Waker::from(Arc::clone(&wakes)), pin!(repoll(inner)));
+        let waker = Waker::from(Arc::clone(&wakes));
+        let mut outer = pin!(repoll(inner));
         let mut poll = || assert!(outer.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
         let counts = || (polls.get(), wakes.0.load(Ordering::Relaxed));
 

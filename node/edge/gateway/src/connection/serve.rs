@@ -77,7 +77,8 @@ async fn accept_and_drain(listener: Listener, app: App, mut shutdown: Boxed<'_>)
             accepted = accept(&socket, &slots) => accepted,
         };
         let Some((stream, peer, slot)) = accepted else { continue };
-        let (server, idle) = (Arc::clone(&server), IdleTimer::start(idle_limits));
+        let server = Arc::clone(&server);
+        let idle = IdleTimer::start(idle_limits);
         connections.spawn(async move {
             server.serve_connection(stream, peer, idle).await;
             drop(slot);
@@ -290,8 +291,10 @@ fn for_peer(
         let mut request = request.map(Body::new);
         request.extensions_mut().insert(Peer(peer));
         request.extensions_mut().insert(channel);
-        let (pipeline, idle) = (pipeline.clone(), Arc::clone(&idle));
-        let (keep_alive, version) = (Arc::clone(&keep_alive), request.version());
+        let pipeline = pipeline.clone();
+        let idle = Arc::clone(&idle);
+        let keep_alive = Arc::clone(&keep_alive);
+        let version = request.version();
         Box::pin(async move {
             let _serving = idle.serving();
             let mut response = pipeline.answer(request).await;

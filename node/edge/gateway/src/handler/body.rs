@@ -61,8 +61,8 @@ impl Expected {
             return Err(Problem::new(Code::Internal, "the route has no policy"));
         };
         let contract = call.policy();
-        let (media, limit) =
-            (contract.media, contract.body_bytes.unwrap_or(call.app.http.body_limit_bytes as usize));
+        let media = contract.media;
+        let limit = contract.body_bytes.unwrap_or(call.app.http.body_limit_bytes as usize);
         let deadline = call.deadline;
         check_media(&request, media)?;
         let declared =

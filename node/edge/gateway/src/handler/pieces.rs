@@ -41,7 +41,8 @@ pub fn read_pieces(
     let opened = stream::iter(pieces).then(move |(offset, hash)| {
         let blobs = blobs.clone();
         async move {
-            let (mut file, first) = (open(&*blobs, hash).await?, start.max(offset));
+            let mut file = open(&*blobs, hash).await?;
+            let first = start.max(offset);
             file.seek(SeekFrom::Start(first - offset)).await?;
             io::Result::Ok(ReaderStream::with_capacity(file.take(end - first), CHUNK_BYTES))
         }
@@ -64,7 +65,8 @@ async fn open(blobs: &dyn Images, hash: BlobHash) -> io::Result<tokio::fs::File>
 /// `range_not_satisfiable`; `rate_limited` or `overloaded` if too many downloads are running; `not_ready` if the first piece
 /// cannot be read.
 pub async fn send_private_file(call: &Call, file: PrivateFile) -> Result<Response, Problem> {
-    let (files, tag) = (&call.app.files, format!("\"{}\"", file_checksum(&file.pieces)));
+    let files = &call.app.files;
+    let tag = format!("\"{}\"", file_checksum(&file.pieces));
     let (mut response, range) = ranged(call, &tag, file.bytes)?;
     let headers = response.headers_mut();
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("private, no-store"));

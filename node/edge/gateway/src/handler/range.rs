@@ -19,7 +19,8 @@ use super::problem::Problem;
 pub fn ranged(call: &Call, tag: &str, length: u64) -> Result<(Response, Range<u64>), Problem> {
     // The field is for GET alone (section 14.2).
     let part = wanted_bytes(&call.headers, tag, length).filter(|_| call.method == Method::GET);
-    let (sent, mut response) = (part.clone().unwrap_or(0..length), Response::default());
+    let sent = part.clone().unwrap_or(0..length);
+    let mut response = Response::default();
     let headers = response.headers_mut();
     headers.insert(CONTENT_LENGTH, HeaderValue::from(sent.end - sent.start));
     headers.insert(ACCEPT_RANGES, HeaderValue::from_static("bytes"));

@@ -20,7 +20,8 @@ impl Call {
     /// # Errors
     /// As [`Call::read`]. `read_model_unavailable` during a rebuild.
     pub async fn snapshot(&self, lane: Lane) -> Result<Snapshot, Problem> {
-        let (core, model) = (&self.app.core, &self.app.read_model);
+        let core = &self.app.core;
+        let model = &self.app.read_model;
         core.barrier(self.consistency, self.min_index, self.read_deadline()).await?;
         let is_local = self.consistency == Consistency::Local;
         let index = if is_local { self.min_index.unwrap_or(0) } else { core.applied() };

@@ -242,7 +242,9 @@ impl App {
         command: impl Into<Command>,
         deadline: Instant,
     ) -> Result<Reply, Problem> {
-        let (trace, dedupe, command) = (current_trace(), Dedupe::Idempotent, command.into());
+        let trace = current_trace();
+        let dedupe = Dedupe::Idempotent;
+        let command = command.into();
         let tracestate = tracestate_for_command(trace.as_ref(), || self.health.active_version());
         let envelope = Envelope {
             store: STORE.0,

@@ -112,7 +112,8 @@ impl App {
     ) -> Option<T> {
         let cache = || cache.lock().unwrap_or_else(PoisonError::into_inner);
         let changes = self.core.changes();
-        let (states, changed_at) = (changes.states(), changes.last(Slot::of(tag)));
+        let states = changes.states();
+        let changed_at = changes.last(Slot::of(tag));
         if let Some(cached) =
             cache().as_ref().filter(|cached| cached.states == states && cached.index >= changed_at)
         {

@@ -66,7 +66,9 @@ pub async fn authenticate(app: &App, request: &mut Request) -> Result<Option<Lim
     let is_counted = request.extensions().get::<PassedOn>().is_some();
     let address = request.extensions().get::<ClientAddress>().filter(|_| !is_counted).copied();
     let charge = || address.map_or(Ok(()), |address| app.rate_limits.charge_failure(address));
-    let (method, uri, headers) = (request.method(), request.uri(), request.headers());
+    let method = request.method();
+    let uri = request.uri();
+    let headers = request.headers();
     let by_cookie = match staff_by_cookie(app, method, uri, headers).await? {
         None => customer_by_cookie(app, method, uri, headers).await?,
         member => member,

@@ -49,7 +49,8 @@ const PARTICULAR: [HeaderName; 6] = [
 
 /// Returns the cached response to a plain request, if it is good.
 pub fn find(app: &App, request: &Request) -> Option<Found> {
-    let (method, headers) = (request.method(), request.headers());
+    let method = request.method();
+    let headers = request.headers();
     let is_plain = (method == Method::GET || method == Method::HEAD)
         && request.body().is_end_stream()
         && !PARTICULAR.iter().any(|name| headers.contains_key(name))
@@ -91,7 +92,8 @@ pub async fn answer(app: &App, request: &mut Request, found: Found) -> Result<Re
     if let Ok(value) = HeaderValue::try_from(id.to_string()) {
         headers.insert(REQUEST_ID, value);
     }
-    let (route, status) = (&*found.entry.route.0, response.status());
+    let route = &*found.entry.route.0;
+    let status = response.status();
     app.metrics.http.answered(route, request.method(), status, since.elapsed());
     tracing::debug!(
         request_id = %id,
@@ -162,7 +164,8 @@ pub async fn serve(app: &App, asked: Asked, build: impl Future<Output = Response
         }
     };
     app.metrics.cache.misses.inc();
-    let (states, applied) = (app.core.changes().states(), app.core.applied());
+    let states = app.core.changes().states();
+    let applied = app.core.applied();
     let response = build.await;
     match made(&asked, response, MadeAt { index: applied, states, until: None }).await {
         Made::Entry(entry) => {

@@ -90,7 +90,8 @@ impl Guard {
             let known = before.rules.iter().find(|known| known.rule.differs_in_action_only(rule));
             Rule::new(rule, known)
         });
-        let (rules, waiting_room) = (rules.collect(), guard.waiting_room);
+        let rules = rules.collect();
+        let waiting_room = guard.waiting_room;
         self.rules.store(Arc::new(Rules { revision: guard.revision, rules, waiting_room }));
     }
 
@@ -209,7 +210,9 @@ pub fn admit(app: &App, request: &Request) -> Result<(), Problem> {
     if rules.rules.is_empty() {
         return Ok(());
     }
-    let (method, path, headers) = (request.method(), request.uri().path(), request.headers());
+    let method = request.method();
+    let path = request.uri().path();
+    let headers = request.headers();
     let country = guard.countries.find(address.0);
     let page = decoded(without_language(app, path).unwrap_or(path));
     let authority = request.uri().authority().map(|authority| authority.as_str());

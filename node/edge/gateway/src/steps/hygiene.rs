@@ -173,7 +173,8 @@ fn strip(headers: &mut HeaderMap) {
     let unwanted: Vec<HeaderName> = headers
         .keys()
         .filter(|name| {
-            let (is_for_one_hop, name) = (HOP_BY_HOP.contains(name), name.as_str());
+            let is_for_one_hop = HOP_BY_HOP.contains(name);
+            let name = name.as_str();
             is_for_one_hop
                 || name.starts_with("x-forwarded-")
                 || matches!(name, "forwarded" | "x-real-ip" | "x-original-url" | "x-rewrite-url")

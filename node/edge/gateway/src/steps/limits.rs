@@ -163,8 +163,8 @@ fn is_probe(uri: &Uri) -> bool {
 pub fn check_size(app: &App, request: &Request) -> Result<(), Problem> {
     let headers = request.headers();
     let bytes: usize = headers.iter().map(|(name, value)| name.as_str().len() + value.len() + 4).sum();
-    let (most_bytes, most_fields) =
-        (app.http.header_limit_bytes as usize, app.http.header_limit_count as usize);
+    let most_bytes = app.http.header_limit_bytes as usize;
+    let most_fields = app.http.header_limit_count as usize;
     // In HTTP/2 a browser sends each cookie in a field of its own (RFC 9113, section 8.2.3). Together they count as one.
     let fields = headers.len() - headers.get_all(COOKIE).iter().skip(1).count();
     if bytes > most_bytes || fields > most_fields {

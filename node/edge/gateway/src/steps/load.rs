@@ -70,7 +70,8 @@ pub enum Importance {
 impl Importance {
     /// Returns the importance by what is known before any other step.
     pub fn of(request: &Request) -> Self {
-        let (path, headers) = (request.uri().path(), request.headers());
+        let path = request.uri().path();
+        let headers = request.headers();
         let is_guest = !super::proxy_credentials::has_own(headers)
             && [cookies::SESSION, cookies::STAFF].iter().all(|name| cookie(headers, name).is_none());
         let is_at_checkout = ["/store/v1/carts", "/store/v1/orders", "/store/v1/quotes"]
@@ -151,7 +152,8 @@ impl Load {
             peak: 0,
             calm_us: VecDeque::new(),
         };
-        let (turns, paying) = (Semaphore::new(TURNS), Semaphore::new(MAX_CONCURRENT_REQUESTS));
+        let turns = Semaphore::new(TURNS);
+        let paying = Semaphore::new(MAX_CONCURRENT_REQUESTS);
         Self {
             limit: AtomicUsize::new(MAX_CONCURRENT_REQUESTS),
             turns,
@@ -213,7 +215,8 @@ impl Load {
         let Ok(mut measured) = self.measured.try_lock() else { return };
         if now.saturating_duration_since(measured.window_began) >= OLD {
             measured.reads_us.clear();
-            (measured.peak, measured.window_began) = (0, now);
+            measured.peak = 0;
+            measured.window_began = now;
             self.set_limit(MAX_CONCURRENT_REQUESTS);
         }
     }
@@ -249,9 +252,11 @@ impl Measured {
     fn end_window(&mut self, limit: usize, now: Instant) -> usize {
         let place = self.reads_us.len() * 9 / 10;
         let (_, slowest, _) = self.reads_us.select_nth_unstable(place);
-        let (slowest_us, peak) = (*slowest, self.peak);
+        let slowest_us = *slowest;
+        let peak = self.peak;
         self.reads_us.clear();
-        (self.peak, self.window_began) = (0, now);
+        self.peak = 0;
+        self.window_began = now;
         let is_calm = peak <= LEAST;
         if is_calm {
             if self.calm_us.len() == CALM_WINDOWS {

@@ -76,7 +76,8 @@ pub async fn observe(
     };
     let since = app.core.applied();
     request.extensions_mut().insert(arrival);
-    let (method, reader) = (request.method().clone(), Reader::of(&request));
+    let method = request.method().clone();
+    let reader = Reader::of(&request);
     let id = arrival.id.to_string();
     let span = tracing::info_span!(
         "http.request",
@@ -128,7 +129,8 @@ pub fn proxy_request_id<'a>(app: &App, request: &'a Request) -> Option<&'a str> 
 fn record(app: &App, span: &tracing::Span, method: &Method, answer: &Response, since: Instant) {
     let route = answer.extensions().get::<RouteName>().map_or("unmatched", |name| &*name.0);
     let code = answer.extensions().get::<Answered>().map(|answered| answered.0.as_str());
-    let (status, elapsed) = (answer.status().as_u16(), since.elapsed());
+    let status = answer.status().as_u16();
+    let elapsed = since.elapsed();
     app.metrics.http.answered(route, method, answer.status(), elapsed);
     tracing::record_all!(span, http.route = route, http.response.status_code = status, code = code);
     // Anybody can cause any number of refusals.

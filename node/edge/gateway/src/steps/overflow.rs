@@ -55,7 +55,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_buyer_does_not_wait_behind_a_guest() {
-        let (overflow, long) = (Overflow::default(), Duration::from_secs(600));
+        let overflow = Overflow::default();
+        let long = Duration::from_secs(600);
         let mut guest = Box::pin(overflow.wait(Importance::Browsing, long, || None));
         assert!(guest.as_mut().now_or_never().is_none());
         let enter = || Arc::new(Semaphore::new(1)).try_acquire_owned().ok();

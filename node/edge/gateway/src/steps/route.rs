@@ -143,7 +143,8 @@ fn admit_page(
 }
 
 async fn admit(contract: Arc<Contract>, mut request: Request, target: Target) -> Response {
-    let (name, since) = (contract.name.clone(), contract.app.core.applied());
+    let name = contract.name.clone();
+    let since = contract.app.core.applied();
     let conditions = match contract.policy.is_same_for_all {
         true => cache::take_conditions(&contract.app, &mut request),
         false => None,
@@ -151,7 +152,8 @@ async fn admit(contract: Arc<Contract>, mut request: Request, target: Target) ->
     let mut response = match (call(&contract, &request, &target), conditions) {
         (Ok(call), Some(conditions)) => {
             let key = cache::key(&request).unwrap_or_default().into_owned();
-            let (route, is_stateful) = (name.clone(), contract.policy.stateful);
+            let route = name.clone();
+            let is_stateful = contract.policy.stateful;
             let asked = cache::Asked { key, route, is_stateful, conditions };
             // Its future is large, and other routes need not carry it.
             Box::pin(cache::serve(&contract.app, asked, build(&contract, call, request, target))).await

@@ -236,7 +236,8 @@ pub async fn signing_keys(app: &App, wanted: Option<&str>) -> Result<Arc<Signing
 /// # Errors
 /// As [`signing_keys`].
 pub async fn reload(app: &App) -> Result<Arc<SigningKeys>, Problem> {
-    let (now, epoch) = (app.clock.now(), app.core.credentials().signing_epoch());
+    let now = app.clock.now();
+    let epoch = app.core.credentials().signing_epoch();
     let mut keys = app.read_local(|view| Ok(user::signing_keys(view)?)).await?.value;
     // The last token of a retired key expires one token lifetime after the retirement. After that the key must not
     // verify anything.

@@ -170,7 +170,8 @@ impl Queue {
 /// `rate_limited` when an address takes too many tickets: each takes time from other visitors. Before a draw, as
 /// [`Call::execute_further`].
 pub async fn place(call: &Call, cart: Option<CartId>) -> Result<Option<Place>, Problem> {
-    let (app, buyer) = (&call.app, Buyer { customer: call.principal.customer(), cart });
+    let app = &call.app;
+    let buyer = Buyer { customer: call.principal.customer(), cart };
     let Some(room) = Room::read(app)? else { return Ok(None) };
     if let Some(place) = room.shown(app, &call.headers)
         && (!room.one_buyer_per_ticket

@@ -27,11 +27,13 @@ async fn upstream_with(
     head: impl Fn(&Request<Incoming>) -> Builder + Clone + Send + 'static,
 ) -> (SocketAddr, Arc<AtomicUsize>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let (address, count) = (listener.local_addr().unwrap(), Arc::new(AtomicUsize::new(0)));
+    let address = listener.local_addr().unwrap();
+    let count = Arc::new(AtomicUsize::new(0));
     let counted = count.clone();
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
-            let (count, head) = (counted.clone(), head.clone());
+            let count = counted.clone();
+            let head = head.clone();
             let service = service_fn(move |request| {
                 let number = count.fetch_add(1, Ordering::Relaxed);
                 let body = Full::new(Bytes::from(number.to_string()));
@@ -145,9 +147,11 @@ async fn a_page_for_all_is_compressed() {
     let get = async |proxy: &Proxy, fields: &[(&str, &str)]| {
         exchange(proxy, Method::GET, fields, Bytes::new()).await.unwrap()
     };
-    let (gzip, shared) = (("accept-encoding", "gzip"), proxy(&[echo(200, &SHARED).await]));
+    let gzip = ("accept-encoding", "gzip");
+    let shared = proxy(&[echo(200, &SHARED).await]);
     for _miss_and_hit in 0..2 {
-        let (answer, mut page) = (get(&shared, &[gzip]).await, Vec::new());
+        let answer = get(&shared, &[gzip]).await;
+        let mut page = Vec::new();
         flate2::read::GzDecoder::new(&answer.body()[..]).read_to_end(&mut page).unwrap();
         assert_eq!(page, PAGE);
         let fields =

@@ -165,7 +165,8 @@ impl Quarter {
     }
 
     pub fn period(self, zone: &TimeZone) -> Result<Period, Rejection> {
-        let (year, month) = (self.year, self.number * 3);
+        let year = self.year;
+        let month = self.number * 3;
         let day = if matches!(month, 3 | 12) { 31 } else { 30 };
         between(&format!("{year}-{:02}-01", month - 2), &format!("{year}-{month:02}-{day}"), zone)
     }
@@ -196,8 +197,8 @@ mod tests {
     #[test]
     fn a_period_is_in_the_days_of_the_shop() {
         // In Berlin, the new year has begun.
-        let (zone, now) =
-            (crate::settings::time_zone(Some("Europe/Berlin")), "2026-12-31T23:30:00Z".parse().unwrap());
+        let zone = crate::settings::time_zone(Some("Europe/Berlin"));
+        let now = "2026-12-31T23:30:00Z".parse().unwrap();
         let days = |query: &str| {
             let period = serde_json::from_str::<BooksQuery>(query).unwrap().period(&zone, now);
             period.map(|period| format!("{} {}", period.from, period.to)).ok()

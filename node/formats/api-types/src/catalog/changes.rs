@@ -153,7 +153,9 @@ impl Sale {
 
     fn rule(&self, regular: Money) -> Option<PriceRule> {
         let price = self.price_of(regular)?;
-        let (list, from, until) = (self.list.clone(), self.from, self.until);
+        let list = self.list.clone();
+        let from = self.from;
+        let until = self.until;
         Some(PriceRule { price, list, from, until, min_quantity: None, group: None, areas: Vec::new() })
     }
 }
@@ -204,7 +206,8 @@ impl PriceChange {
     /// Returns the edit. `current` is the variant's price now, and `at` the position of this change.
     pub fn edit(self, current: Option<i64>, at: usize, checks: &mut Checks) -> PriceEdit {
         let pointer = item("/prices", at);
-        let (mut amount, mut if_amount) = (self.amount, self.if_amount);
+        let mut amount = self.amount;
+        let mut if_amount = self.if_amount;
         if [amount.is_some(), self.percent.is_some(), self.remove]
             .into_iter()
             .filter(|is_said| *is_said)

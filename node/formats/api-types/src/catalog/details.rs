@@ -31,7 +31,8 @@ pub fn read_product_details(mut details: ProductDetails, checks: &mut Checks) ->
     read_safety(checks, &mut details.safety);
     let owner = if details.is_gift_card { Owner::GiftCard } else { Owner::Product };
     read_definitions(checks, "/details/line_fields", &mut details.line_fields, owner);
-    let (translations, warnings) = (&mut details.translations, details.safety.warnings.as_deref());
+    let translations = &mut details.translations;
+    let warnings = details.safety.warnings.as_deref();
     read_translations(checks, "/details/translations", translations, warnings, |checks, at, typed| {
         let description = clean_description(typed);
         checks.prose(at, &description, MAX_DESCRIPTION_BYTES);

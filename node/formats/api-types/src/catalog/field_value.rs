@@ -25,7 +25,8 @@ const MAX_BYTES: usize = 96 << 10;
 
 /// Returns a value in the form of the field's type, or `None` if it is empty.
 pub fn read_field_value(field: &FieldDefinition, value: &FieldValue) -> Result<Option<FieldValue>, Detail> {
-    let (mut checks, mut seen) = (Checks::new(), BTreeSet::new());
+    let mut checks = Checks::new();
+    let mut seen = BTreeSet::new();
     let items = value.items().into_iter().map(str::trim);
     let items = Vec::from_iter(items.filter(|item| !item.is_empty() && seen.insert(*item)));
     let text = items.join(", ");
@@ -105,7 +106,8 @@ pub fn read_product_fields(
     details: &mut ProductDetails,
     stored: &ProductDetails,
 ) -> Result<Vec<(String, String)>, Halt> {
-    let (mut checks, mut videos) = (Checks::new(), Vec::new());
+    let mut checks = Checks::new();
+    let mut videos = Vec::new();
     let translated = details.field_translations.iter_mut().map(|(language, values)| {
         (member("/details/field_translations", language), values, stored.field_translations.get(language))
     });

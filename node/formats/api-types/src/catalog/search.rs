@@ -129,7 +129,8 @@ impl SearchQuery {
     /// Reads decoded parameters. Empty ones are ignored, because a form sends all its fields.
     pub fn parse(parameters: &[(String, String)]) -> Result<Self, Rejection> {
         let invalid = |detail: String| Rejection::new(Code::InvalidParameter, detail);
-        let (mut query, mut seen) = (Self::default(), BTreeSet::new());
+        let mut query = Self::default();
+        let mut seen = BTreeSet::new();
         for (name, value) in parameters.iter().filter(|(_, value)| !value.trim().is_empty()) {
             if !seen.insert(name) && !["category", "vendor", "option", "field"].contains(&name.as_str()) {
                 return Err(invalid(format!("{name}: this parameter can be used only once")));

@@ -38,7 +38,8 @@ impl ProductView {
 
     fn add_terms(&mut self, product: &Product, member: &Member) {
         for (shown, variant) in self.variants.iter_mut().zip(&product.variants) {
-            let (details, is_gift_card) = (&variant.details, product.details.is_gift_card);
+            let details = &variant.details;
+            let is_gift_card = product.details.is_gift_card;
             let goods = Goods { sku: &variant.sku, details, is_gift_card };
             shown.customer_prices =
                 variant.prices.iter().flat_map(|base| member.prices(goods, *base)).collect();

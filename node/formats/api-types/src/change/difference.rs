@@ -89,8 +89,8 @@ impl RecordChange {
     /// Describes a record that an import has written.
     pub fn of_written(read: &dyn ReadBytes, written: &Written) -> Result<Option<Self>, Fault> {
         let Some(subject) = Subject::of(written.table, &written.key)? else { return Ok(None) };
-        let (before, after) =
-            (subject.version(written.before.as_deref())?, subject.version(written.after.as_deref())?);
+        let before = subject.version(written.before.as_deref())?;
+        let after = subject.version(written.after.as_deref())?;
         Self::of(read, &subject, &before.document, &after.document).map(Some)
     }
 
@@ -107,7 +107,8 @@ impl RecordChange {
             (Some(subject), Kept::Record(bytes)) => Ok(subject.version(Some(bytes))?.document),
             _ => shown(change, if is_omitted { &Kept::Omitted } else { kept }),
         };
-        let (before, after): (Value, Value) = (document(&change.before)?, document(&change.after)?);
+        let before: Value = document(&change.before)?;
+        let after: Value = document(&change.after)?;
         let mut described = match &subject {
             Some(subject) => Self::of(read, subject, &before, &after)?,
             None => {
@@ -204,7 +205,8 @@ fn text(value: &Value) -> String {
 
 /// Returns a value, or of a long one the text around its first difference from `other`.
 fn brief(value: &Value, other: &Value) -> Value {
-    let (whole, other) = (text(value), text(other));
+    let whole = text(value);
+    let other = text(other);
     if whole.len() <= if value.is_string() { MAX_TEXT_CHARS } else { MAX_VALUE_BYTES } {
         return value.clone();
     }

@@ -27,7 +27,8 @@ pub fn preview(read: &dyn ReadBytes, command: &Command) -> Result<Vec<RecordChan
                 changes.extend(match catalog::product_id(read, &content.slug)? {
                     Some(id) => compare(Subject::Product(id), after)?,
                     None => {
-                        let (object, name) = (format!("products/{}", content.slug), content.title.clone());
+                        let object = format!("products/{}", content.slug);
+                        let name = content.title.clone();
                         Some(RecordChange::new("product", object, name, &Value::Null, &after))
                     }
                 });

@@ -31,7 +31,8 @@ fn a_long_text_is_cut_around_its_difference() {
 
 #[test]
 fn a_shorter_list_shows_only_the_removed_item() {
-    let (austria, belgium) = (json!({"area": "AT"}), json!({"area": "BE"}));
+    let austria = json!({"area": "AT"});
+    let belgium = json!({"area": "BE"});
     let found = fields(&json!({"rates": [austria, belgium]}), &json!({"rates": [belgium]}));
     assert_eq!(found, json!([{"path": ["rates"], "before": austria, "after": null}]));
 }

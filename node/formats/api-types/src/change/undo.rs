@@ -79,7 +79,9 @@ fn undo_change(read: &dyn ReadBytes, change: &Change) -> Result<Vec<Command>, Ha
             Err(conflict(detail!("this record is too large for the history to keep its old values")))
         }
     };
-    let (before, after, now) = (document(&change.before)?, document(&change.after)?, subject.current(read)?);
+    let before = document(&change.before)?;
+    let after = document(&change.after)?;
+    let now = subject.current(read)?;
     let is_possible = match subject {
         Subject::Product(_) | Subject::Promotion(_) => !before.is_null() && !after.is_null(),
         Subject::Category(_) | Subject::Page(_) | Subject::Tax => !before.is_null(),
@@ -137,8 +139,8 @@ fn revert(before: &Value, after: &Value, now: &Value, by_field: bool) -> Option<
 /// since then stay deducted.
 pub fn undo_written(read: &dyn ReadBytes, written: &Written) -> Result<Vec<Command>, Halt> {
     let subject = Subject::of(written.table, &written.key)?.ok_or_else(not_possible)?;
-    let (before, after) =
-        (subject.version(written.before.as_deref())?, subject.version(written.after.as_deref())?);
+    let before = subject.version(written.before.as_deref())?;
+    let after = subject.version(written.after.as_deref())?;
     let now = subject.current(read)?;
     if let Subject::Stock(sku, location) = subject {
         let by = on_hand(&before.document) - on_hand(&after.document);
@@ -169,7 +171,8 @@ fn differs_by_copies(subject: &Subject, after: &Version, now: &Version) -> Resul
         now.map_images(&mut |_| Some(String::new()));
         had_foreign_images && after == now
     }
-    let (after, now) = (&after.document, &now.document);
+    let after = &after.document;
+    let now = &now.document;
     Ok(match subject {
         _ if after.is_null() || now.is_null() => false,
         Subject::Product(_) => {
@@ -199,7 +202,8 @@ fn write(
     let command: Command = match subject.clone() {
         Subject::Product(id) if target.is_null() => return withdraw(read, id, now),
         Subject::Product(id) => {
-            let (content, mut checks) = (content(&target)?, Checks::new());
+            let content = content(&target)?;
+            let mut checks = Checks::new();
             check_content(&content, &mut checks);
             checks
                 .finish()
@@ -208,7 +212,8 @@ fn write(
         }
         Subject::Category(slug) if target.is_null() => DeleteCategory { slug, if_revision }.into(),
         Subject::Category(slug) => {
-            let (title, details) = (typed(&target["title"])?, typed(&target["details"])?);
+            let title = typed(&target["title"])?;
+            let details = typed(&target["details"])?;
             match now.document.is_null() {
                 true => CreateCategory { slug, title, details }.into(),
                 false => UpdateCategory { slug, if_revision, title, details: Some(details) }.into(),

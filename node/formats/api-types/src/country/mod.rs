@@ -45,8 +45,10 @@ impl Country {
 
     fn of_line(line: &'static str) -> Option<Self> {
         let mut words = line.split(' ');
-        let (code, currency, language, time_zone) =
-            (words.next()?, words.next()?, words.next()?, words.next()?);
+        let code = words.next()?;
+        let currency = words.next()?;
+        let language = words.next()?;
+        let time_zone = words.next()?;
         let has = |mark: &str| words.clone().any(|word| word == mark);
         Some(Self {
             code,
@@ -71,8 +73,8 @@ impl Country {
     /// Moves the shop to this country. A setting gets the country's default unless the merchant has changed it, so a wrong
     /// country can be corrected.
     pub fn apply(self, settings: &mut Settings, storefront: &mut StorefrontSettings) {
-        let (old, new) =
-            (Country::of(settings).map_or_else(Defaults::initial, Defaults::of), Defaults::of(self));
+        let old = Country::of(settings).map_or_else(Defaults::initial, Defaults::of);
+        let new = Defaults::of(self);
         if settings.country.replace(self.code.to_owned()).as_deref() == Some(self.code) {
             return;
         }
@@ -151,8 +153,10 @@ mod tests {
     fn moved(settings: &mut Settings, storefront: &mut StorefrontSettings, country: &str) -> String {
         Country::read(country).unwrap().apply(settings, storefront);
         let Settings { currency, time_zone, weight_unit, skipped_setup_steps, .. } = &*settings;
-        let (zone, unit) = (time_zone.as_deref().unwrap(), weight_unit.unwrap_or_default());
-        let (language, withdrawal) = (&storefront.languages[0], storefront.withdrawal_function);
+        let zone = time_zone.as_deref().unwrap();
+        let unit = weight_unit.unwrap_or_default();
+        let language = &storefront.languages[0];
+        let withdrawal = storefront.withdrawal_function;
         format!("{currency} {zone} {unit:?} {language} {withdrawal:?} {skipped_setup_steps:?}")
     }
 
@@ -178,7 +182,8 @@ mod tests {
 
     #[test]
     fn only_the_eu_has_the_guarantee_notice() {
-        let (mut settings, mut storefront) = (Settings::default(), StorefrontSettings::default());
+        let mut settings = Settings::default();
+        let mut storefront = StorefrontSettings::default();
         for (country, notice) in [("FR", "on"), ("NO", "off"), ("RE", "on"), ("GB", "off")] {
             moved(&mut settings, &mut storefront, country);
             assert_eq!(json!(storefront.guarantee_notice), notice, "{country}");
@@ -187,7 +192,8 @@ mod tests {
 
     #[test]
     fn another_country_keeps_what_the_merchant_has_changed() {
-        let (mut settings, mut storefront) = (Settings::default(), StorefrontSettings::default());
+        let mut settings = Settings::default();
+        let mut storefront = StorefrontSettings::default();
         moved(&mut settings, &mut storefront, "US");
         settings.time_zone = Some("America/Denver".into());
         assert_eq!(moved(&mut settings, &mut storefront, "FR"), "EUR America/Denver G fr On []");
@@ -197,7 +203,8 @@ mod tests {
     fn the_defaults_of_every_country_are_valid_settings() {
         assert_eq!(DEFAULTS.lines().count(), 250, "ISO 3166-1, and Kosovo");
         for line in DEFAULTS.lines() {
-            let (mut settings, mut storefront) = (Settings::default(), Storefront::default());
+            let mut settings = Settings::default();
+            let mut storefront = Storefront::default();
             Country::read(&line[..2]).expect(line).apply(&mut settings, &mut storefront.settings);
             assert_eq!(patch_settings(&settings, json!({})).expect(line).settings, settings);
             let read = patch_storefront(&storefront, json!({}), |_| [0; 32]).expect(line);

@@ -106,8 +106,8 @@ impl Declarations {
             if known.iter().any(|known| known.blocks == section.blocks) {
                 continue;
             }
-            let (pointer, blocks) =
-                (member(&pointer, "blocks"), Vec::from_iter(known.iter().flat_map(|known| &known.blocks)));
+            let pointer = member(&pointer, "blocks");
+            let blocks = Vec::from_iter(known.iter().flat_map(|known| &known.blocks));
             checks.length(&pointer, section.blocks.len(), 0..=kind.max_blocks(), detail!("entries"));
             for (at, block) in section.blocks.iter_mut().enumerate().take(kind.max_blocks()) {
                 read_values(checks, &item(&pointer, at), kind.block_settings(), block, &blocks);

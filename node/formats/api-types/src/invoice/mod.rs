@@ -61,7 +61,8 @@ impl InvoicesQuery {
         zone: &TimeZone,
         now: Timestamp,
     ) -> Result<(Option<Timestamp>, Option<Timestamp>), Rejection> {
-        let (from, to) = (self.from.as_deref(), self.to.as_deref());
+        let from = self.from.as_deref();
+        let to = self.to.as_deref();
         if self.month.is_some() {
             let period = Days::of(from, to, self.month.as_deref(), zone, now)?.period;
             return Ok((Some(period.starts_at), Some(period.ends_at)));

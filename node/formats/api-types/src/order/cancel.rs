@@ -43,8 +43,9 @@ impl CancelInput {
             }
         }
         checks.finish()?;
-        let (reason, notify, restock) =
-            (self.reason, self.notify != Some(false), self.restock != Some(false));
+        let reason = self.reason;
+        let notify = self.notify != Some(false);
+        let restock = self.restock != Some(false);
         if reason.is_some() || !notify || !restock {
             let lines = (self.rest || self.lines.is_some()).then(|| positions(self.lines));
             return Ok(LimitedCommand::CancelWithOptions(CancelWithOptions {

@@ -87,7 +87,8 @@ pub struct EditedUnits {
 
 impl EditPreview {
     pub fn of(before: &Order, plan: &EditPlan) -> Self {
-        let (after, money) = (&plan.order, |amount| Money::new(amount, before.currency));
+        let after = &plan.order;
+        let money = |amount| Money::new(amount, before.currency);
         let units = |line: &Line, quantity, discount: i64, total| EditedUnits {
             sku: line.sku.clone(),
             title: line.title.clone(),

@@ -24,7 +24,8 @@ pub struct NoteInput {
 
 impl NoteInput {
     pub fn command(self, order: OrderId) -> Result<AddNote, Rejection> {
-        let (mut checks, text) = (Checks::new(), self.text.reveal().trim());
+        let mut checks = Checks::new();
+        let text = self.text.reveal().trim();
         if text.is_empty() {
             checks.fail("/text", detail!("a note needs a text"));
         }
@@ -93,8 +94,8 @@ impl MarkPaidInput {
         now: Timestamp,
     ) -> Result<RecordPayment, Rejection> {
         let amount = crate::payment::minor("/amount", self.amount, currency)?;
-        let (mut checks, reference) =
-            (Checks::new(), input::line(self.reference.unwrap_or_default().reveal()));
+        let mut checks = Checks::new();
+        let reference = input::line(self.reference.unwrap_or_default().reveal());
         checks.line("/reference", &reference, 0..=200);
         // The latest date anywhere on earth.
         let latest = now.plus_millis(14 * 60 * 60 * 1_000).to_string();
@@ -140,7 +141,8 @@ mod tests {
 
     #[test]
     fn a_transfer_counts_on_the_day_it_was_received() {
-        let (zone, now) = (TimeZone::fixed(offset(13)), "2027-01-02T03:00:00.000Z");
+        let zone = TimeZone::fixed(offset(13));
+        let now = "2027-01-02T03:00:00.000Z";
         for (day, expected) in [("2026-12-30", "2026-12-30T10:59:59.999Z"), ("2027-01-02", now)] {
             let input = MarkPaidInput { received_on: Some(day.into()), ..MarkPaidInput::default() };
             let command =

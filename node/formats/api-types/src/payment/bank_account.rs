@@ -155,7 +155,8 @@ mod tests {
             ("NZ", "", "11-0000-0000000-010", "account_number 11-0000-0000000-010"),
             ("", "", "12345", "/country"),
         ] {
-            let (bank_code, account_number) = (Some(code.into()), Some(number.into()));
+            let bank_code = Some(code.into());
+            let account_number = Some(number.into());
             let mut account =
                 BankAccount { holder: "Tea".into(), bank_code, account_number, ..Default::default() };
             let mut checks = Checks::new();

@@ -180,8 +180,8 @@ pub struct GiftCardsQuery {
 impl GiftCardsQuery {
     /// With `ending`, a page may be empty and still have a next one.
     pub fn cards(&self, read: &dyn ReadBytes) -> Result<Page<GiftCardView>, Halt> {
-        let (after, is_reversed) =
-            (self.cursor.as_ref().map(Cursor::key).transpose()?, self.sort == Some(Sort::NewestFirst));
+        let after = self.cursor.as_ref().map(Cursor::key).transpose()?;
+        let is_reversed = self.sort == Some(Sort::NewestFirst);
         let Some(customer) = self.customer_id else {
             return self.page(read, read.scan::<GiftCards>(onward(Span::all(), after, is_reversed)));
         };
@@ -198,7 +198,8 @@ impl GiftCardsQuery {
         read: &dyn ReadBytes,
         cards: impl Iterator<Item = Result<(GiftCardId, GiftCard), Fault>>,
     ) -> Result<Page<GiftCardView>, Halt> {
-        let (mut data, mut last) = (Vec::new(), None);
+        let mut data = Vec::new();
+        let mut last = None;
         for (scanned, entry) in cards.enumerate() {
             if scanned == MAX_SCANNED || data.len() == self.limit.unwrap_or_default().get() {
                 return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });
@@ -236,7 +237,8 @@ pub fn code_of(secret: &[u8; 32], is_test: bool) -> Result<(Private<String>, Gif
 
 /// Returns the hash of a code as people type it: in any case, with or without dashes and spaces.
 pub fn hash_of(code: &str, pointer: &str) -> Result<String, Rejection> {
-    let (is_test, code) = (is_test_code(code), compact(code));
+    let is_test = is_test_code(code);
+    let code = compact(code);
     if (code.len() != CODE_CHARS && !is_test) || !code.bytes().all(|byte| ALPHABET.contains(&byte)) {
         let detail = "a gift card code has 16 letters and digits, and never contains 0, O, 1 or I";
         return Err(Rejection::at(Code::GiftCardNotUsable, pointer, detail));

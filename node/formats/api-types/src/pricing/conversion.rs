@@ -87,7 +87,9 @@ pub struct Conversion(ExchangeRate);
 
 impl ConversionInput {
     pub fn conversion(&self) -> Result<Conversion, Rejection> {
-        let (currency, tax_currency, rate) = (self.from, self.to, self.rate.trim().to_owned());
+        let currency = self.from;
+        let tax_currency = self.to;
+        let rate = self.rate.trim().to_owned();
         let rate = ExchangeRate { currency, tax_currency, rate, valid_from: String::new() };
         let mut checks = Checks::new();
         if self.from == self.to {

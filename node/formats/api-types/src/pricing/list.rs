@@ -69,7 +69,8 @@ impl PromotionsQuery {
         let owner = by_code(read, &words)?.map(|promotion| promotion.name);
         let after = self.cursor.as_ref().map(Cursor::key).transpose()?;
         let span = after.map_or_else(Span::all, |after| Span::after(&after));
-        let (mut data, mut last) = (Vec::new(), None);
+        let mut data = Vec::new();
+        let mut last = None;
         for (scanned, entry) in read.scan::<Promotions>(span).enumerate() {
             if scanned == MAX_SCANNED || data.len() == self.limit.unwrap_or_default().get() {
                 return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });

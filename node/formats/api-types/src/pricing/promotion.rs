@@ -48,7 +48,8 @@ impl PromotionView {
             () if promotion.from.is_some_and(|from| now < from) => PromotionState::Scheduled,
             () => PromotionState::Active,
         };
-        let (codes, revision) = (codes::count(read, &promotion.name)?, promotion.revision()?);
+        let codes = codes::count(read, &promotion.name)?;
+        let revision = promotion.revision()?;
         Ok(Self { promotion, uses, state, codes, revision })
     }
 }

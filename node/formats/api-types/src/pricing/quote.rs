@@ -207,8 +207,8 @@ impl PlaceInput {
                 input::refused(&self.country, "expected a country code, like DE"),
             );
         }
-        let (region, postal_code) =
-            (self.region.as_deref().map(input::line), self.postal_code.as_deref().map(input::code));
+        let region = self.region.as_deref().map(input::line);
+        let postal_code = self.postal_code.as_deref().map(input::code);
         checks.optional_line(&member(pointer, "region"), region.as_deref(), 0..=200);
         checks.optional_line(&member(pointer, "postal_code"), postal_code.as_deref(), 0..=32);
         // An order would be rejected for a longer part, but quotes have always ignored it.
@@ -216,7 +216,8 @@ impl PlaceInput {
             [self.name, self.company, self.city, self.line1, self.line2]
                 .map(|part| part.map(Private::into_inner).filter(|part| part.len() <= 1_000));
         let [name, company, city] = [name, company, city].map(|part| part.as_deref().map(input::line));
-        let (name, city) = (name.unwrap_or_default(), city.unwrap_or_default());
+        let name = name.unwrap_or_default();
+        let city = city.unwrap_or_default();
         let (line1, line2) = line1.map(|first| input::lines(&first, line2.as_deref())).unwrap_or_default();
         Address { name, company, line1, line2, city, country, region, postal_code, ..Address::default() }
     }
@@ -266,7 +267,8 @@ impl QuoteView {
     }
 
     pub fn of(priced: Priced, currency: Currency) -> Self {
-        let (totals, money) = (priced.totals, |amount| Money::new(amount, currency));
+        let totals = priced.totals;
+        let money = |amount| Money::new(amount, currency);
         let obstacle = |rejection: Rejection| Obstacle {
             code: rejection.code.as_str().to_owned(),
             detail: rejection.detail,

@@ -41,7 +41,8 @@ pub struct SimulationView {
 impl SimulationInput {
     /// Returns today's rules with the drafts in them.
     pub fn draft(self, today: &Rules, active_version: u32) -> Result<Rules, Rejection> {
-        let (mut checks, mut rules) = (Checks::new(), today.clone());
+        let mut checks = Checks::new();
+        let mut rules = today.clone();
         check_period(&mut checks, "", self.from, self.until);
         checks.length("/promotions", self.promotions.len(), 0..=50, "promotions");
         for (at, mut draft) in self.promotions.into_iter().enumerate().take(50) {

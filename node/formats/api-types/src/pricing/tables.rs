@@ -103,7 +103,8 @@ pub fn set_shipping(table: ShippingTable) -> Result<SetShipping, Rejection> {
 }
 
 pub(super) fn check_shipping_table(table: &ShippingTable, checks: &mut Checks, pointer: &str) {
-    let (methods, carriers) = (member(pointer, "methods"), member(pointer, "carriers"));
+    let methods = member(pointer, "methods");
+    let carriers = member(pointer, "carriers");
     checks.length(&methods, table.methods.len(), 0..=MAX_METHODS, "methods");
     for (at, method) in table.methods.iter().enumerate().take(MAX_METHODS) {
         check_shipping_method(method, checks, &item(&methods, at));

@@ -32,7 +32,8 @@ impl Period {
     /// Returns the first and the last day of the period before this one. It has as many months if this one consists of
     /// whole months, and otherwise as many days.
     pub fn previous(&self) -> Option<(Date, Date)> {
-        let (first, last) = (date(&self.from)?, date(&self.to)?);
+        let first = date(&self.from)?;
+        let last = date(&self.to)?;
         let length = if first.day() == 1 && last == last.last_of_month() {
             let months = |day: Date| i64::from(day.year()) * 12 + i64::from(day.month());
             Span::new().try_months(months(last) - months(first) + 1).ok()?

@@ -93,7 +93,9 @@ impl RedirectsPatch {
             let detail = format!("send at most {MAX_REDIRECTS_PER_COMMAND} redirects in one request");
             return Ok(Err(Rejection::new(Code::InvalidValue, detail)));
         }
-        let (mut checks, mut changes, mut places) = (Checks::new(), BTreeMap::new(), Vec::new());
+        let mut checks = Checks::new();
+        let mut changes = BTreeMap::new();
+        let mut places = Vec::new();
         for (from, to) in &self.0 {
             let at = member("", from);
             let (key, target) = match to {
@@ -185,7 +187,8 @@ impl RedirectsQuery {
         let path = redirect_key(path_of(&words));
         let after = self.cursor.as_ref().map(Cursor::key).transpose()?;
         let span = after.map_or_else(Span::all, |after| Span::after(&after));
-        let (mut data, mut last) = (Vec::new(), None);
+        let mut data = Vec::new();
+        let mut last = None;
         for (scanned, entry) in read.scan::<Redirects>(span).enumerate() {
             if scanned == MAX_SCANNED || data.len() == self.limit.unwrap_or_default().get() {
                 return Ok(Page { data, next_cursor: last.as_ref().map(Cursor::at) });

@@ -64,7 +64,8 @@ impl ServicesInput {
     /// # Errors
     /// `invalid_value` with each wrong field.
     pub fn read(&self) -> Result<Vec<Service>, Rejection> {
-        let (mut checks, mut list) = (Checks::new(), Vec::new());
+        let mut checks = Checks::new();
+        let mut list = Vec::new();
         for (at, input) in self.services.iter().take(MAX_SERVICES + 1).enumerate() {
             list.push(input.checked(&mut checks, &format!("/services/{at}"), &list));
         }

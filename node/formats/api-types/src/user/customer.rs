@@ -78,7 +78,8 @@ impl CustomerInput {
                 false => read_address(&mut checks, &item("/addresses", at), &typed),
             })
             .collect();
-        let (name, phone) = (self.name.map(Private::into_inner), self.phone.map(Private::into_inner));
+        let name = self.name.map(Private::into_inner);
+        let phone = self.phone.map(Private::into_inner);
         let is_kept = |typed: &Option<String>, stored: fn(&Personal) -> &Option<String>| {
             before.is_some_and(|before| stored(before) == typed)
         };

@@ -62,7 +62,8 @@ impl PostalCodeError {
         let typed = address.postal_code.as_deref().filter(|typed| !typed.trim().is_empty())?;
         let country = shop::input::country(&address.country)?;
         let format = FORMATS.get(country)?;
-        let (whole, area) = (compact(typed), Area::place(country, address.region.as_deref(), None));
+        let whole = compact(typed);
+        let area = Area::place(country, address.region.as_deref(), None);
         // People write the country or the state first: `LV-1073`, `CA 94103`.
         let code = ["", country, area.region()]
             .into_iter()
@@ -153,7 +154,8 @@ mod tests {
     fn check(place: &str) -> Option<PostalCodeError> {
         let (area, code) = place.split_once('/').unwrap();
         let (country, region) = area.split_once('-').unwrap_or((area, ""));
-        let (region, postal_code) = (Some(region.to_owned()), Some(code.to_owned()));
+        let region = Some(region.to_owned());
+        let postal_code = Some(code.to_owned());
         PostalCodeError::of(&Address {
             country: country.to_owned(),
             region,

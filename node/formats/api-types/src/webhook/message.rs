@@ -32,7 +32,8 @@ impl Message {
     /// Signs an event with each key. Receivers compare `now` with their own clock.
     pub fn of(event: &CloudEvent, keys: &[impl AsRef<[u8]>], now: Timestamp) -> Self {
         let body = serde_json::to_vec(&Body { event, timestamp: event.time }).unwrap_or_default();
-        let (id, seconds) = (event.id.to_string(), (now.millis() / 1_000).to_string());
+        let id = event.id.to_string();
+        let seconds = (now.millis() / 1_000).to_string();
         let sign = |key: &[u8]| {
             let mac = Hmac::<Sha256>::new_from_slice(key).ok()?;
             let mac = mac.chain_update(format!("{id}.{seconds}.")).chain_update(&body);

@@ -35,7 +35,8 @@ impl FieldColumns {
         if self.fields.is_empty() {
             return Vec::new();
         }
-        let (mut cells, mut new) = (Vec::new(), Vec::new());
+        let mut cells = Vec::new();
+        let mut new = Vec::new();
         for field in &self.fields {
             let value = details.and_then(|details| details.fields.get(&field.key));
             cells.push(text(value.map(field_text)));

@@ -13,7 +13,8 @@ pub const STOCK: Sheet<(Sku, LocationId)> = Sheet {
     name: "stock",
     header: LEVEL,
     rows: |view, key, _| {
-        let (stock, book) = (view.get::<Stock>(key)?.unwrap_or_default(), queries::locations(view)?);
+        let stock = view.get::<Stock>(key)?.unwrap_or_default();
+        let book = queries::locations(view)?;
         Ok(vec![row(&key.0, catalog::sku(view, &key.0)?.as_ref(), book.get(key.1), &stock)])
     },
 };

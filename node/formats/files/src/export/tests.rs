@@ -53,7 +53,8 @@ fn import(shop: &mut Harness, file: &str) -> Vec<(u32, String)> {
     let survey = Arc::new(Survey::of(Cursor::new(file), Hints::default(), FieldSupport::Shown).unwrap());
     assert_eq!(survey.errors, []);
     let mut parts = Products::of(file.as_bytes(), survey.clone(), Currency::EUR, Default::default()).unwrap();
-    let (mut notes, mut claimed) = (Notes::default(), BTreeSet::new());
+    let mut notes = Notes::default();
+    let mut claimed = BTreeSet::new();
     while let Some(part) = parts.next_part().unwrap() {
         notes.add(part.notes);
         let edits = survey.edits(&shop.view(), part.listed.as_slice()).unwrap();
@@ -200,7 +201,8 @@ fn importing_an_export_changes_nothing() {
     let variants: Vec<_> =
         (0..MAX_VARIANTS).map(|n| json!({"sku": format!("V{n}"), "options": {"n": n.to_string()}})).collect();
     create(&mut shop, json!({"title": "Large", "variants": variants}));
-    let (before, digest) = (products(&shop), shop.store.digest());
+    let before = products(&shop);
+    let digest = shop.store.digest();
     let for_readers = export(&shop, &PRODUCTS, &before.0, Scopes::of(&[Scope::CatalogRead]));
     assert!(!["4.50", "trade", "Qty"].iter().any(|secret| for_readers.contains(secret)), "{for_readers}");
     for file in [export_products(&shop), for_readers, export_stock(&shop)] {
@@ -212,7 +214,8 @@ fn importing_an_export_changes_nothing() {
 #[test]
 fn a_deleted_column_changes_nothing() {
     let mut shop = full_shop();
-    let (file, before) = (records(&export_products(&shop)), products(&shop));
+    let file = records(&export_products(&shop));
+    let before = products(&shop);
     for (at, name) in file[0].iter().enumerate() {
         // These identify products and variants.
         if !["Handle", "Title", "Variant SKU"].contains(&name.as_str()) && !name.starts_with("Option") {
@@ -225,7 +228,8 @@ fn a_deleted_column_changes_nothing() {
 
 #[test]
 fn exports_restore_an_empty_shop() {
-    let (shop, mut copy) = (full_shop(), empty_shop());
+    let shop = full_shop();
+    let mut copy = empty_shop();
     let files = [export_products(&shop), export_stock(&shop)];
     assert_eq!([import(&mut copy, &files[0]), import(&mut copy, &files[1])], [[], []]);
     assert_eq!(products(&copy).1, products(&shop).1);
@@ -258,7 +262,8 @@ fn an_edit_of_one_cell_changes_just_that() {
     ];
     for (row, column, text, change) in edits {
         let mut shop = full_shop();
-        let (file, mut expected) = (edit(&export_products(&shop), row, column, text), products(&shop).1);
+        let file = edit(&export_products(&shop), row, column, text);
+        let mut expected = products(&shop).1;
         change(&mut expected[0]);
         assert_eq!(import(&mut shop, &file), [], "{column}");
         assert_eq!(products(&shop).1, expected, "{column}");
@@ -271,7 +276,8 @@ fn an_edit_of_one_cell_changes_just_that() {
         ("Shopnode Manufacturer Contact", ""),
         ("Unit Price Total Measure Unit", "oz"),
     ] {
-        let (file, before) = (edit(&export_products(&shop), 1, column, text), products(&shop));
+        let file = edit(&export_products(&shop), 1, column, text);
+        let before = products(&shop);
         assert_eq!(import(&mut shop, &file), [(2, column.to_owned())]);
         assert_eq!(products(&shop), before, "{column}");
     }
@@ -285,7 +291,8 @@ fn shopify_columns_for_the_storefront_are_read_and_empty_cells_keep_them() {
     let mut shop = empty_shop();
     assert_eq!(import(&mut shop, &format!("{header}{rows}")), []);
     let before = products(&shop);
-    let (oil, details) = (&before.1[0], json!(before.1[0].details));
+    let oil = &before.1[0];
+    let details = json!(before.1[0].details);
     assert_eq!(oil.images, ["https://x.example/1.jpg", "https://x.example/2.jpg"]);
     assert_eq!(
         details["image_variants"],

@@ -132,7 +132,8 @@ pub fn field_number(
 impl Survey {
     /// Returns the fields that the file has values for and the shop lacks, as far as it has room for them.
     pub fn missing_fields(&self, read: &dyn ReadBytes) -> Result<Vec<FieldDefinition>, Fault> {
-        let (known, mut missing) = (catalog::fields(read)?, Vec::new());
+        let known = catalog::fields(read)?;
+        let mut missing = Vec::new();
         for inferred in self.fields.inferred.values() {
             let candidates = self.fields.stated.get(&inferred.key).into_iter().chain([inferred]);
             if known.iter().all(|known| known.key != inferred.key)
@@ -156,7 +157,8 @@ impl Survey {
         read: &dyn ReadBytes,
         notes: &mut Notes,
     ) -> Result<bool, Fault> {
-        let (values, errors) = (&mut found.content.details.fields, notes.error_count);
+        let values = &mut found.content.details.fields;
+        let errors = notes.error_count;
         *values = known.map(|known| known.details.fields.clone()).unwrap_or_default();
         for cell in &found.origin.fields {
             let key = &cell.key;

@@ -64,7 +64,9 @@ impl<'a> Cell<'a> {
             kept = cut(kept, kept.len().min(MAX_DESCRIPTION_BYTES) * 15 / 16);
         };
         if kept.len() < html.len() {
-            let (kept, all, most) = (kept.len(), html.len(), MAX_DESCRIPTION_BYTES / 1024);
+            let kept = kept.len();
+            let all = html.len();
+            let most = MAX_DESCRIPTION_BYTES / 1024;
             self.warn(detail!("the description exceeds {most} KiB or has too many HTML tags: {kept} of {all} bytes are imported", most, kept, all));
         }
         cleaned

@@ -249,7 +249,9 @@ impl Group {
         let rows = std::mem::take(&mut self.variants);
         let lines = rows.iter().map(|row| row.line).collect();
         let places = Places { line: self.line, variants: lines, columns: Arc::clone(&self.columns) };
-        let (mut variants, mut skus, mut stock) = (Vec::with_capacity(rows.len()), Vec::new(), Vec::new());
+        let mut variants = Vec::with_capacity(rows.len());
+        let mut skus = Vec::new();
+        let mut stock = Vec::new();
         let mut own = BTreeMap::new();
         for (number, row) in rows.iter().enumerate() {
             let Some(mut variant) = self.variant(row) else { continue };
@@ -331,7 +333,8 @@ impl Group {
     }
 
     fn variant(&mut self, row: &VariantRow) -> Option<VariantContent> {
-        let (before, numbers) = (self.notes.error_count, Numbers { currency: row.currency, ..self.numbers });
+        let before = self.notes.error_count;
+        let numbers = Numbers { currency: row.currency, ..self.numbers };
         let sku = self.sku(row);
         let values = row.values.iter().zip(OPTIONS);
         let options = values
@@ -441,7 +444,9 @@ impl Group {
     }
 
     fn content(&mut self, status: Status, variants: Vec<VariantContent>) -> Content {
-        let (notes, columns, line) = (&mut self.notes, &*self.columns, self.line);
+        let notes = &mut self.notes;
+        let columns = &*self.columns;
+        let line = self.line;
         let mut text =
             |column, text: &str, max_chars| Cell::at(notes, columns, line, column).line(text, max_chars);
         let title = text(Column::Title, &self.title, 255);

@@ -29,7 +29,8 @@ pub(super) type Clashes = BTreeMap<u64, bool>;
 impl Handle {
     /// Reads a handle; `None` if it is empty.
     pub(super) fn of(written: &str) -> Option<Self> {
-        let (text, plain) = (input::visible(written).to_lowercase(), Slug::derive(written));
+        let text = input::visible(written).to_lowercase();
+        let plain = Slug::derive(written);
         let is_kept = |c: char| c.is_ascii() || c.is_alphanumeric() || c.is_whitespace() || c == '\u{2019}';
         let fits = text.chars().count() <= MAX_SLUG_CHARS && text.chars().all(is_kept);
         let slug = plain.clone().filter(|_| fits).or_else(|| with_hash(&text))?;

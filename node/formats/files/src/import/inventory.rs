@@ -86,7 +86,8 @@ pub(super) fn read(row: &Row<'_>, decimal: Option<Decimal>, levels: &mut Vec<Lev
         if units < 0 {
             notes.warn(row.line, "", detail!("{units} is imported as 0: the variant was oversold", units));
         }
-        let (sku, options) = (sku.clone(), options.clone());
+        let sku = sku.clone();
+        let options = options.clone();
         levels.push(Level { line: row.line, sku, options, location: clip(location), units: units.max(0) });
     }
 }
@@ -114,7 +115,8 @@ impl Inventory {
         };
         let shop = queries::locations(read)?;
         let mut lines = vec![self.line; product.variants.len()];
-        let (mut sums, mut seen) = (BTreeMap::new(), BTreeSet::new());
+        let mut sums = BTreeMap::new();
+        let mut seen = BTreeSet::new();
         for level in &self.levels {
             let name = level.location.to_lowercase();
             let variant = match self.variant(&product, level) {

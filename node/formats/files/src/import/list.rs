@@ -93,7 +93,8 @@ fn is_available_edited(row: &Row<'_>, numbers: Numbers) -> Option<bool> {
 
 /// Reads a row. `repeated` has the [keys](key) that the file has more than once.
 pub(super) fn read(row: &Row<'_>, numbers: Numbers, repeated: &BTreeSet<u64>) -> Part {
-    let (columns, mut notes) = (row.columns, Notes::default());
+    let columns = row.columns;
+    let mut notes = Notes::default();
     let sku = match row.sku() {
         _ if row.is_too_long() => {
             Err("the row has more fields than the header: check for an unquoted comma".into())
@@ -143,7 +144,8 @@ impl Listed {
     /// As in a product file, an empty cell ends a compare-at price. It keeps a price and a cost.
     fn reprice(&self, variant: &mut VariantContent, columns: &Columns) {
         let details = &mut variant.details;
-        let (price, compare_at) = (self.price.as_slice(), self.compare_at.as_slice());
+        let price = self.price.as_slice();
+        let compare_at = self.compare_at.as_slice();
         let lacks_compare_at = !columns.has(compare_at_column(columns));
         variant.prices = merge_amounts(price, &variant.prices, |of| of != self.currency || price.is_empty());
         details.compare_at =
@@ -202,8 +204,10 @@ impl Listed {
 impl Survey {
     /// Compares rows of a list with the shop.
     pub fn edits(&self, read: &dyn ReadBytes, rows: &[Listed]) -> Result<Edits, Fault> {
-        let (columns, book) = (&self.columns, queries::locations(read)?);
-        let (mut edits, mut products) = (Edits::default(), BTreeMap::new());
+        let columns = &self.columns;
+        let book = queries::locations(read)?;
+        let mut edits = Edits::default();
+        let mut products = BTreeMap::new();
         for row in rows {
             let record = catalog::sku(read, &row.sku)?;
             // The stock of a variant that was removed can still be counted.

@@ -98,7 +98,8 @@ impl Found {
 
 /// Returns a weight with a unit as a cell of the column for grams.
 pub(super) fn grams(row: &Row<'_>, decimal: Option<Decimal>) -> Result<Option<String>, (Column, Detail)> {
-    let (weight, unit) = (row.text(Column::Weight), row.text(Column::WeightUnit));
+    let weight = row.text(Column::Weight);
+    let unit = row.text(Column::WeightUnit);
     if weight.is_empty() || !row.text(Column::Grams).is_empty() {
         return Ok(None);
     }

@@ -27,7 +27,8 @@ const UNITS: [(&str, &[(Unit, usize)]); 13] = [
 /// Returns a row's net content, or the column and the cause of its error. It is never rounded, because the unit price is
 /// a legal statement.
 pub(super) fn read(row: &Row<'_>, sign: Option<Decimal>) -> Result<Option<NetContent>, (Column, Detail)> {
-    let (measure, unit) = (code(row.text(Column::Measure)), row.text(Column::MeasureUnit));
+    let measure = code(row.text(Column::Measure));
+    let unit = row.text(Column::MeasureUnit);
     if measure.is_empty() {
         return Ok(None);
     }

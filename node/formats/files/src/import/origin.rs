@@ -137,8 +137,8 @@ impl Found {
     ) -> Result<(), Fault> {
         let Origin { handle, skus, .. } = &self.origin;
         let stored = known.map_or(&[][..], |known| &known.variants);
-        let (lacks_options, has_other_slug) =
-            (self.places.columns.lacks_options(), self.content.slug != handle.slug);
+        let lacks_options = self.places.columns.lacks_options();
+        let has_other_slug = self.content.slug != handle.slug;
         let earlier = |(variant, row): (&VariantContent, &RowSku)| {
             let mut alike = stored.iter().filter(|known| lacks_options || known.options == variant.options);
             let found =

@@ -263,7 +263,9 @@ pub(super) fn merge_product(columns: &Columns, said: &mut Content, known: &Conte
         said.iter().map(String::as_str).eq(firsts.map(|(_, url)| url.trim()))
     });
 
-    let (images, said, known) = (&said.images, &mut said.details, &known.details);
+    let images = &said.images;
+    let said = &mut said.details;
+    let known = &known.details;
     keep_of_product(said, known, lacks);
     if lacks(Column::Categories) {
         said.categories = details::joined(&known.categories, std::mem::take(&mut said.categories));

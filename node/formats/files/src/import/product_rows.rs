@@ -78,7 +78,8 @@ impl ProductRows {
             notes.fail(self.line, columns.name(Column::Title), detail);
             return Err(notes);
         };
-        let (line, record) = (main.line, product_cells(main, &rows, &mut notes));
+        let line = main.line;
+        let record = product_cells(main, &rows, &mut notes);
         let stated =
             stated_columns(&Row::of(columns, &record, line)).map_or_else(|| Arc::clone(columns), Arc::new);
         let head = Row::of(&stated, &record, line);

@@ -42,8 +42,8 @@ pub(super) enum Next<'a> {
 impl<R: Read> Rows<R> {
     /// Begins to read the rows below the header. The file is at its beginning.
     pub(super) fn of(file: R, survey: &Survey) -> io::Result<Self> {
-        let (converted, columns) =
-            (survey.converted.clone().map(|rows| (rows, 0)), Arc::clone(&survey.columns));
+        let converted = survey.converted.clone().map(|rows| (rows, 0));
+        let columns = Arc::clone(&survey.columns);
         Ok(Self {
             rows: survey.sheet.rows(file)?,
             converted,

@@ -70,9 +70,11 @@ pub(super) fn has_general_rule(row: &Row<'_>) -> bool {
 impl Found {
     /// Checks that the file's rules fit each other, and the values that were kept for its missing columns.
     pub fn check_sale_rules(&self) -> Result<(), Rejection> {
-        let (mut checks, product) = (Checks::new(), &self.content.details);
+        let mut checks = Checks::new();
+        let product = &self.content.details;
         if product.is_gift_card {
-            let (ships_from, line_fields) = (product.ships_from, product.line_fields.clone());
+            let ships_from = product.ships_from;
+            let line_fields = product.line_fields.clone();
             let details =
                 ProductDetails { is_gift_card: true, ships_from, line_fields, ..ProductDetails::default() };
             read_product_details(details, &mut checks);
@@ -91,7 +93,8 @@ impl Found {
 /// Keeps the values for which the file has no column.
 pub(super) fn merge_variant(columns: &Columns, said: &mut VariantDetails, known: &VariantDetails) {
     let lacks = |column| !columns.has(column);
-    let ((mut general, mut for_groups), stored) = (split(&said.quantity_rules), split(&known.quantity_rules));
+    let (mut general, mut for_groups) = split(&said.quantity_rules);
+    let stored = split(&known.quantity_rules);
     keep(&mut general.min_quantity, &stored.0.min_quantity, |_, _| lacks(Column::MinQuantity));
     keep(&mut general.max_quantity, &stored.0.max_quantity, |_, _| lacks(Column::MaxQuantity));
     keep(&mut general.step, &stored.0.step, |_, _| lacks(Column::QuantityStep));

@@ -67,7 +67,8 @@ impl Survey {
         let mut survey = Self { date_order: hints.date_order, ..Self::default() };
         if let Err(error) = survey.read(file, hints, support) {
             let Unreadable { row, detail } = error.downcast::<Unreadable>()?;
-            (survey.items, survey.errors) = (0, vec![JobError { row, column: String::new(), detail }]);
+            survey.items = 0;
+            survey.errors = vec![JobError { row, column: String::new(), detail }];
         }
         Ok(survey)
     }
@@ -98,7 +99,8 @@ impl Survey {
             let (converted, columns) =
                 layout.convert(self.sheet.rows(&mut file)?, hints.date_order, support)?;
             self.fields.inferred.extend(converted.fields.iter().cloned().enumerate());
-            (self.converted, self.columns) = (Some(Arc::new(converted)), Arc::new(columns));
+            self.converted = Some(Arc::new(converted));
+            self.columns = Arc::new(columns);
             file.rewind()?;
         }
         let mut rows = Rows::of(file, self)?;
@@ -112,7 +114,9 @@ impl Survey {
         if !self.errors.is_empty() {
             return Ok(());
         }
-        let (mut runs, mut skus, mut signs) = (Vec::new(), Vec::new(), [false; 2]);
+        let mut runs = Vec::new();
+        let mut skus = Vec::new();
+        let mut signs = [false; 2];
         let mut titled = Vec::new();
         let mut untitled = Vec::new();
         loop {

@@ -360,7 +360,10 @@ fn what_is_accepted_is_within_bounds() {
         (-?[0-9]{1,3}|12|12)?,(deny|continue)?,([0-9]{1,3}(\\.[0-9]{1,2})?|100000000000),(http://x)?,(active|draft)?";
     let rows = proptest::collection::vec(row, 0..12);
     let mut runner = proptest::test_runner::TestRunner::deterministic();
-    let (mut products, mut variants, mut priced, mut refused) = (0, 0, 0, 0);
+    let mut products = 0;
+    let mut variants = 0;
+    let mut priced = 0;
+    let mut refused = 0;
     for _ in 0..400 {
         let rows = rows.new_tree(&mut runner).unwrap().current().join("\n");
         let import = read(&rows);

@@ -11,7 +11,8 @@ impl Found {
     /// Copies from the shop's product what the file does not say, including prices in other currencies.
     pub fn keep_unsaid(&mut self, product: &Content) {
         self.keep_copies(product);
-        let (columns, content) = (&*self.places.columns, &mut self.content);
+        let columns = &*self.places.columns;
+        let content = &mut self.content;
         self.origin.commands.merge(content, product);
         if columns.of_variant().next().is_none() && columns.lacks_options() {
             content.variants.clear();
@@ -32,7 +33,8 @@ impl Found {
             content.vendor.clone_from(&product.vendor);
         }
         if lacks(Column::Type) {
-            (content.category, content.category_title) = (product.category.clone(), None);
+            content.category = product.category.clone();
+            content.category_title = None;
         }
         if lacks(Column::Tags) {
             content.tags.clone_from(&product.tags);

@@ -28,7 +28,8 @@ impl Found {
     /// Sets `image_variants` from the rows, once their SKUs are settled. `known` provides what the file does not say.
     pub(super) fn assign_images(&mut self, known: Option<&Content>) {
         let keeps_variants = self.keeps_variants();
-        let (columns, content) = (&self.places.columns, &mut self.content);
+        let columns = &self.places.columns;
+        let content = &mut self.content;
         let mut stored = known
             .map(|known| images_by_sku(&known.images, &known.details.image_variants))
             .unwrap_or_default();

@@ -108,7 +108,8 @@ pub fn read<T: Row>(bytes: &[u8], hints: Hints, stored: &[T]) -> Result<Sheet<T>
     let objects: Vec<_> = records.iter().map(|(_, record)| object(&columns, record, &mut dates)).collect();
 
     let stored = Stored::of(stored, &columns, objects.iter().flatten());
-    let (mut rows, mut errors) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut errors = Vec::new();
     for ((number, _), object) in records.iter().zip(objects) {
         match object.and_then(|object| record(stored.complete(object)?, &columns)) {
             Ok(row) => rows.push((*number, row)),
@@ -130,7 +131,8 @@ fn records<T: Row>(
 ) -> io::Result<(Spreadsheet, Vec<(u32, StringRecord)>)> {
     let rank = |header: &StringRecord| header.iter().filter_map(known::<T>).count();
     let file = Spreadsheet::open(&mut Cursor::new(bytes), encoding, None, rank)?;
-    let (mut rows, mut records) = (file.rows(bytes)?, Vec::new());
+    let mut rows = file.rows(bytes)?;
+    let mut records = Vec::new();
     while rows.advance()? {
         // Files that were joined repeat the header.
         if !rows.record.iter().map(known::<T>).eq(file.header.iter().map(known::<T>)) {
@@ -199,7 +201,8 @@ fn record<T: Row>(object: Value, columns: &[Option<&Column>]) -> Result<T, Strin
             }
         }
     };
-    let (mut row, mut checks): (T, _) = (from_value(object).map_err(place)?, Checks::new());
+    let mut row: T = from_value(object).map_err(place)?;
+    let mut checks = Checks::new();
     row.check(&mut checks);
     checks.finish().map(|()| row).map_err(place)
 }

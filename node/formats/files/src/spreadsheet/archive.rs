@@ -56,7 +56,8 @@ pub(super) fn unpack(file: &mut dyn Read) -> io::Result<Unpacked> {
     }
     let mut csv = Vec::new();
     for at in &tables {
-        let (part, start) = (archive.by_index(*at).map_err(damaged)?, csv.len());
+        let part = archive.by_index(*at).map_err(damaged)?;
+        let start = csv.len();
         let left = MAX_CSV_BYTES.saturating_sub(start) as u64;
         // The size that an archive states may be wrong.
         if part.size() > left || part.take(left + 1).read_to_end(&mut csv).map_err(damaged)? as u64 > left {
@@ -104,7 +105,8 @@ fn join(csv: &mut Vec<u8>, start: usize) -> io::Result<()> {
             detail!("the CSV files in the archive cannot be joined: unpack it, and import them one by one");
         return Err(unreadable(0, detail));
     }
-    let (end, line_break) = (start + again.len(), (!before.ends_with(b"\n")).then_some(b'\n'));
+    let end = start + again.len();
+    let line_break = (!before.ends_with(b"\n")).then_some(b'\n');
     csv.splice(start..end, line_break);
     Ok(())
 }

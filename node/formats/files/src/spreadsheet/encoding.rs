@@ -92,7 +92,8 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 }
 
 fn is_utf8(mut file: impl Read) -> io::Result<bool> {
-    let (mut piece, mut kept) = (vec![0; PIECE_BYTES], 0);
+    let mut piece = vec![0; PIECE_BYTES];
+    let mut kept = 0;
     loop {
         let read = file.read(&mut piece[kept..])?;
         let given = &piece[..kept + read];
@@ -114,8 +115,13 @@ fn is_utf8(mut file: impl Read) -> io::Result<bool> {
 /// Returns the first lines that are not UTF-8. It rejects a file with mixed encodings, because any one of them would
 /// garble a part.
 fn sample(file: impl Read) -> io::Result<Vec<u8>> {
-    let (mut file, mut line, mut sample) = (BufReader::new(file), Vec::new(), Vec::new());
-    let (mut number, mut first_other, mut utf8, mut other) = (0u32, None, 0u32, 0u32);
+    let mut file = BufReader::new(file);
+    let mut line = Vec::new();
+    let mut sample = Vec::new();
+    let mut number = 0u32;
+    let mut first_other = None;
+    let mut utf8 = 0u32;
+    let mut other = 0u32;
     while file.by_ref().take(MAX_ROW_BYTES).read_until(b'\n', &mut line)? > 0 {
         let ended = line.strip_suffix(b"\r\n").unwrap_or(&line);
         for line in ended.split(|byte| *byte == b'\r') {

@@ -75,8 +75,9 @@ impl Spreadsheet {
                 sheet.encoding = found;
                 notes.extend(note);
             }
-            (sheet.unpacked, sheet.is_workbook, sheet.read_as) =
-                (Some(csv.into()), is_workbook, Detail::list(notes));
+            sheet.unpacked = Some(csv.into());
+            sheet.is_workbook = is_workbook;
+            sheet.read_as = Detail::list(notes);
         } else {
             (sheet.encoding, sheet.read_as) = encoding_of(file, encoding, charset)?;
         }
@@ -90,7 +91,10 @@ impl Spreadsheet {
             for (above, record) in records.take(ROWS_ABOVE).enumerate() {
                 let rank = rank(&record);
                 if rank > best {
-                    (best, sheet.separator, sheet.above, sheet.header) = (rank, separator, above, record);
+                    best = rank;
+                    sheet.separator = separator;
+                    sheet.above = above;
+                    sheet.header = record;
                 }
             }
         }
@@ -201,7 +205,8 @@ mod tests {
         let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         let read = |bytes: &[u8]| -> io::Result<()> {
             let sheet = Spreadsheet::open(&mut Cursor::new(bytes), None, None, |header| header.len())?;
-            let (mut rows, mut last) = (sheet.rows(bytes)?, 0);
+            let mut rows = sheet.rows(bytes)?;
+            let mut last = 0;
             while rows.advance()? {
                 assert!(
                     rows.number > std::mem::replace(&mut last, rows.number),

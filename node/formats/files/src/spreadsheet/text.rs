@@ -40,7 +40,8 @@ impl<R: Read> Text<R> {
     fn fill(&mut self) -> io::Result<()> {
         let mut raw = vec![0; PIECE_BYTES];
         let read = self.file.read(&mut raw)?;
-        (self.given, self.is_over) = (0, read == 0);
+        self.given = 0;
+        self.is_over = read == 0;
         self.text.clear();
         self.text.reserve(self.decoder.max_utf8_buffer_length_without_replacement(read).unwrap_or_default());
         let (result, _) =
@@ -113,7 +114,10 @@ impl Lines {
         for byte in text {
             match byte {
                 b'\n' if self.is_after_cr => {}
-                b'\n' | b'\r' => (self.line, self.is_fresh) = (self.line.saturating_add(1), true),
+                b'\n' | b'\r' => {
+                    self.line = self.line.saturating_add(1);
+                    self.is_fresh = true;
+                }
                 _ if self.is_fresh => {
                     self.begun.push_back((self.byte, self.line));
                     self.is_fresh = false;
@@ -151,7 +155,8 @@ mod tests {
     fn every_form_is_the_same_text() {
         let text = "Handle\nGr\u{fc}n \u{20ac} \u{1f375}\r\n";
         let units = |unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect::<Vec<u8>>();
-        let (little, big) = (units(u16::to_le_bytes), units(u16::to_be_bytes));
+        let little = units(u16::to_le_bytes);
+        let big = units(u16::to_be_bytes);
         for bytes in [
             text.as_bytes().to_vec(),
             ["\u{feff}".as_bytes(), text.as_bytes()].concat(),

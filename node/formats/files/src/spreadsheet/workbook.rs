@@ -28,7 +28,8 @@ pub(super) fn to_csv(bytes: &[u8]) -> io::Result<(Vec<u8>, String)> {
 fn worksheet(workbook: &mut Xlsx<impl Read + Seek>, name: &str) -> io::Result<Vec<u8>> {
     let mut cells = workbook.worksheet_cells_reader(name).map_err(damaged)?;
     // Each row begins with an empty field, because the reader of CSV skips empty lines.
-    let (mut csv, mut at) = (b"\"\"".to_vec(), (0, 0));
+    let mut csv = b"\"\"".to_vec();
+    let mut at = (0, 0);
     let mut last = None;
     while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(damaged)? {
         let (row, column) = cell.get_position();

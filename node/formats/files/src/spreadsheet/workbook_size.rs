@@ -52,7 +52,8 @@ fn check_part(part: &mut dyn Read) -> io::Result<()> {
     let mut xml = Reader::from_reader(BufReader::new(part).take(0));
     xml.config_mut().check_end_names = false;
     xml.config_mut().expand_empty_elements = true;
-    let (mut buffer, mut counts) = (Vec::new(), Counts::default());
+    let mut buffer = Vec::new();
+    let mut counts = Counts::default();
     loop {
         buffer.clear();
         xml.get_mut().set_limit(MAX_TOKEN_BYTES);

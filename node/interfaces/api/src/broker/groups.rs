@@ -30,7 +30,8 @@ pub fn routes(api: &mut Api) {
     api.add(op::JoinGroup, |call, (group, body)| join(call, group, body));
     api.add(op::SendHeartbeat, async |call, (group, member, body)| {
         let topics = body.value.topics()?;
-        let (of, by) = (group.clone(), member.clone());
+        let of = group.clone();
+        let by = member.clone();
         let seen = call.read(move |view| assignment(view, &of, &by, &topics)).await?;
         alive(&call, &group, &member).await?;
         seen.answer()

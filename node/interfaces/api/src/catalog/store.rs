@@ -45,7 +45,8 @@ async fn list_products(call: Call, uri: Uri) -> Result<Response, Problem> {
     }
     let Query(query) = Query::<StoreProductsQuery>::of(&uri)?;
     let (filter, after, limit) = query.read()?;
-    let (now, prices) = (call.app.clock.now(), callers_prices(&call).await?);
+    let now = call.app.clock.now();
+    let prices = callers_prices(&call).await?;
     let seen = call.read(move |view| {
         let found = products(view, &filter, after, limit)?.try_map(|(id, product)| {
             ProductView::public(view, id, &product, now)

@@ -38,7 +38,8 @@ async fn tell(call: &Call, operation: Operation, node: Option<u64>) {
     let is_audited = call.app.health.active_version() >= AUDITED_SINCE
         && audit::is_recorded(call.principal.actor(), &command.into());
     if is_audited && let Err(problem) = call.execute_further(command).await {
-        let (operation, code) = (operation.name(), problem.code());
+        let operation = operation.name();
+        let code = problem.code();
         tracing::warn!(operation, node, %code, actor = %call.principal.actor(), "failed to record an operation in the audit trail");
     }
 }

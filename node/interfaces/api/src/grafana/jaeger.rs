@@ -40,7 +40,8 @@ async fn search(call: Call, asked: Parameters) -> TestResponse {
         return success(json!([]), []);
     }
     let tags = asked.read("tags", "a JSON object", |text| serde_json::from_str::<Map<_, _>>(text).ok())?;
-    let (mut nodes, mut conditions) = (members(&call.app, None)?, Vec::new());
+    let mut nodes = members(&call.app, None)?;
+    let mut conditions = Vec::new();
     for (name, value) in tags.into_iter().flatten() {
         let value = text_of(&value);
         match name.as_str() {
@@ -57,13 +58,14 @@ async fn search(call: Call, asked: Parameters) -> TestResponse {
         None if conditions.is_empty() => conditions.push(traces::root_spans()),
         None => {}
     }
-    let (least, most) = (asked.duration_us("minDuration")?, asked.duration_us("maxDuration")?);
+    let least = asked.duration_us("minDuration")?;
+    let most = asked.duration_us("maxDuration")?;
     conditions.push(Condition::of(
         "duration_us",
         Test::Between(least.unwrap_or(0) as f64, most.unwrap_or(u64::MAX) as f64),
     ));
-    let (since_us, until_us) =
-        (asked.time_us("start")?.unwrap_or(0), asked.time_us("end")?.unwrap_or(u64::MAX));
+    let since_us = asked.time_us("start")?.unwrap_or(0);
+    let until_us = asked.time_us("end")?.unwrap_or(u64::MAX);
     let limit = asked.limit(20, MAX_TRACES)?;
     let query =
         Query { since_us, until_us, conditions, ..Query::newest(Kind::Spans, limit * SPANS_PER_TRACE) };

@@ -143,7 +143,9 @@ impl<'a> Parser<'a> {
         let Some((_, aggregate)) = aggregates.into_iter().find(|(name, _)| self.keyword(name)) else {
             return self.selection().map(Expression::Selection);
         };
-        let (before, selection, after) = (self.by()?, self.within(["(", ")"], Self::selection)?, self.by()?);
+        let before = self.by()?;
+        let selection = self.within(["(", ")"], Self::selection)?;
+        let after = self.by()?;
         Some(Expression::Selection(Selection {
             aggregate: Some((aggregate, [before, after].concat())),
             ..selection

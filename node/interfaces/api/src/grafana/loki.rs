@@ -151,7 +151,8 @@ async fn count(app: &App, selection: &Selection, counted: Counted, steps: Steps)
             count.records;
     }
     let divisor = if counted.per_second { counted.range_us as f64 / 1e6 } else { 1.0 };
-    let (mut series, mut size) = (Series::new(), 0);
+    let mut series = Series::new();
+    let mut size = 0;
     for (labels, slices) in slices {
         let sums = window_sums(slices, counted.range_us / slice_us);
         let counts = steps.times().map(|time_us| (time_us, sums((time_us - steps.start_us) / slice_us)));

@@ -60,7 +60,8 @@ impl From<String> for Refusal {
 
 impl IntoResponse for Refusal {
     fn into_response(self) -> Response {
-        let (status, text) = (self.0.status(), self.0.body("", "").detail);
+        let status = self.0.status();
+        let text = self.0.body("", "").detail;
         let kind = if status.is_client_error() { "bad_data" } else { "internal" };
         let errors = [json!({"code": status.as_u16(), "msg": text})];
         let body =

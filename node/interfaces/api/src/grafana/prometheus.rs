@@ -24,7 +24,8 @@ pub fn routes(routes: Routes) -> Routes {
         async |call: Call, asked: Parameters| query(&call.app, &asked, Steps::instant(&asked)?).await;
     let range = async |call: Call, asked: Parameters| query(&call.app, &asked, Steps::range(&asked)?).await;
     let series = async |call: Call, asked: Parameters| success(matching(&call.app, &asked)?, []);
-    let (labels, none) = (async || success([NAME, "node"], []), async || success(json!([]), []));
+    let labels = async || success([NAME, "node"], []);
+    let none = async || success(json!([]), []);
     let all = [
         ("query", get(instant).post(instant)),
         ("query_range", get(range).post(range)),
@@ -50,10 +51,9 @@ fn selected(app: &App, conditions: &[Condition]) -> Result<Vec<Labels>, Refusal>
     let mut all: Vec<Labels> =
         nodes.flat_map(|node| samples::names().map(move |name| labels(name, node))).collect();
     for condition in conditions {
-        let (matcher, label) = (
-            condition.matcher()?,
-            condition.field.as_ref().ok_or("line filters are not supported for metrics".to_owned())?,
-        );
+        let matcher = condition.matcher()?;
+        let label =
+            condition.field.as_ref().ok_or("line filters are not supported for metrics".to_owned())?;
         all.retain(|labels| matcher.accepts(labels.get(label).map_or("", String::as_str)));
     }
     Ok(all)

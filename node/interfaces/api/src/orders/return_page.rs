@@ -117,7 +117,9 @@ impl PageStatus {
 }
 
 fn render(shop: &str, title: &str, text: &str, again: Option<&str>) -> String {
-    let (shop, title, text) = (escape(shop), escape(title), escape(text));
+    let shop = escape(shop);
+    let title = escape(title);
+    let text = escape(text);
     let again = again.map_or_else(String::new, |path| {
         format!("<meta http-equiv=\"refresh\" content=\"4;url={}\">\n", escape(path))
     });

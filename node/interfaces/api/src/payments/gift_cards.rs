@@ -42,7 +42,8 @@ pub fn routes(api: &mut Api) {
 }
 
 async fn balance(call: Call, body: Json<GiftCodeInput>) -> Result<Response, Problem> {
-    let (hash, now) = (hash_of(body.value.code.reveal(), "/code")?, call.app.clock.now());
+    let hash = hash_of(body.value.code.reveal(), "/code")?;
+    let now = call.app.clock.now();
     let of_test = test_obstacle(body.value.code.reveal(), call.app.providers());
     let seen = call.read_records(|view| {
         let (id, card) = gift_card::by_code(view, &hash, "/code")?;

@@ -12,7 +12,8 @@ use crate::adapter::Api;
 
 pub fn routes(api: &mut Api) {
     api.add(op::ListStaff, async |call, query| {
-        let (email, (after, limit)) = (query.email()?, query.read()?);
+        let email = query.email()?;
+        let (after, limit) = query.read()?;
         let seen = call.read(move |view| {
             let Some(email) = email else {
                 return Ok(Page::of(members(view, after, limit)?, |(id, member)| StaffView::of(id, &member)));

@@ -53,7 +53,8 @@ pub async fn show(page: Page, segments: Segments) -> Result<Screen, Problem> {
 }
 
 async fn screen(page: &Page, key: Option<ArticleKey>) -> Result<Screen, Problem> {
-    let (mut article, mut is_scheduled) = (Value::Null, false);
+    let mut article = Value::Null;
+    let mut is_scheduled = false;
     if let Some(key) = key {
         page.call.require(Scope::CatalogRead)?;
         let mut found = find_article(&page.call, key, Audience::Staff).await?.value;
@@ -64,7 +65,8 @@ async fn screen(page: &Page, key: Option<ArticleKey>) -> Result<Screen, Problem>
         is_scheduled = found.content.published_at > Some(found.updated_at.max(page.call.app.clock.now()));
         article = json!(found);
     }
-    let (languages, blogs) = (read_storefront(&page.call).await?.settings.languages, blogs(page).await?);
+    let languages = read_storefront(&page.call).await?.settings.languages;
+    let blogs = blogs(page).await?;
     let content =
         json!({"article": article, "is_scheduled": is_scheduled, "languages": languages, "blogs": blogs});
     let unlinked = unlinked_blogs(page).await?;

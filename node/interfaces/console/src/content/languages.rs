@@ -18,7 +18,8 @@ const LIST: &str = "/console/languages";
 const TEXTS_PER_PAGE: usize = 40;
 
 pub async fn list(page: Page) -> Result<Screen, Problem> {
-    let (all, storefront) = (languages::list(&page.call).await?.value, read_storefront(&page.call).await?);
+    let all = languages::list(&page.call).await?.value;
+    let storefront = read_storefront(&page.call).await?;
     let offered = offered(&storefront.settings);
     let record = json!({"default": offered[0], "offered": offered});
     let content = json!({"all": all, "record": record, "revision": storefront.revision});
@@ -86,7 +87,8 @@ async fn store(form: &Form, tag: &str) -> Result<String, Problem> {
 
 pub async fn download(call: Call, PathId(tag): PathId<String>) -> Result<File, Problem> {
     let found = languages::find(&call, &tag).await?;
-    let (name, bytes) = (format!("{}.toml", found.value.summary.tag), found.value.file.into_bytes());
+    let name = format!("{}.toml", found.value.summary.tag);
+    let bytes = found.value.file.into_bytes();
     Ok(File { content_type: "application/toml", name, bytes, index: found.index })
 }
 
@@ -112,7 +114,8 @@ pub async fn show(page: Page, PathId(tag): PathId<String>) -> Result<Screen, Pro
     });
     let mut from = all.range(page.parameter("cursor").unwrap_or_default().to_owned()..);
     let rows = from.by_ref().take(TEXTS_PER_PAGE).map(|(key, text)| {
-        let (is_own, is_missing) = (found.texts.contains_key(key), found.missing.contains(key));
+        let is_own = found.texts.contains_key(key);
+        let is_missing = found.missing.contains(key);
         json!({"key": key, "text": text, "english": original(key), "is_own": is_own, "is_missing": is_missing})
     });
     let list = json!({"data": Vec::from_iter(rows), "next_cursor": from.next().map(|(key, _)| key), "count": all.len(), "count_capped": false});

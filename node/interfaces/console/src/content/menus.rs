@@ -74,7 +74,8 @@ pub async fn targets(page: &Page) -> Result<Value, Problem> {
 }
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
-    let (storefront, targets) = (read_storefront(&page.call).await?, targets(&page).await?);
+    let storefront = read_storefront(&page.call).await?;
+    let targets = targets(&page).await?;
     let menus = shown(&page, &storefront.settings, None)?;
     let broken = broken_links(&page, &menus)?;
     let content =

@@ -27,7 +27,8 @@ pub async fn list(page: Page) -> Result<Screen, Problem> {
 
 pub async fn add(page: Page, form: Form) -> Response {
     let added = async {
-        let (from, to) = (form.text("from"), form.text("to"));
+        let from = form.text("from");
+        let to = form.text("to");
         let (key, target) = read_redirect(from, to)?;
         let stored = form.call.read_records(|view| Ok(redirect(view, &key)?)).await?.value;
         if stored.is_some_and(|stored| stored != target) {
@@ -48,7 +49,8 @@ pub async fn add(page: Page, form: Form) -> Response {
 /// A target's field is named after its old path, and the box that deletes it has `_` before that name.
 pub async fn save(page: Page, form: Form) -> Response {
     let saved = async {
-        let (mut patch, mut renamed) = (RedirectsPatch::default(), Vec::new());
+        let mut patch = RedirectsPatch::default();
+        let mut renamed = Vec::new();
         for change in form.changes()? {
             let name = change.name.trim_prefix('_');
             let path = name.replace("~1", "/").replace("~0", "~");

@@ -18,7 +18,8 @@ const ROWS: u16 = 50;
 pub async fn customers(page: Page) -> Result<Screen, Problem> {
     let content = async {
         let asked: CustomersQuery = page.query(&[])?;
-        let (words, is_first) = (asked.q.clone(), asked.cursor.is_none());
+        let words = asked.q.clone();
+        let is_first = asked.cursor.is_none();
         // A count needs the read model, which the plain list does without.
         let count = asked.needs_read_model().then_some(true);
         let query = CustomersQuery { limit: asked.limit.or(Limit::new(ROWS)), count, ..asked };
@@ -46,7 +47,8 @@ pub async fn guests(page: Page) -> Result<Screen, Problem> {
 
 pub async fn change_views(page: Page, form: Form) -> Response {
     let changed = async {
-        let (name, query) = (form.text("name"), form.text("query"));
+        let name = form.text("name");
+        let query = form.text("query");
         if form.text("_form") == "delete-view" {
             return delete_view(&form.call, "customers", name).await.map(|_| done(LIST, "deleted"));
         }

@@ -42,12 +42,14 @@ async fn found(page: &Page, email: String) -> Result<Value, Problem> {
         ..CustomersQuery::default()
     };
     let customers = list_customers(&page.call, query).await?.value.data;
-    let (mut guest, mut drafts) = (None, 0);
+    let mut guest = None;
+    let mut drafts = 0;
     let request = PrivacyRequest { email: Private(email.clone()) };
     let rest = overview(&page.call, request).await?;
     if sees_orders {
         guest = find_guest(page, &email).await?;
-        let (ids, email) = (Vec::from_iter(customers.iter().map(|customer| customer.id)), email.clone());
+        let ids = Vec::from_iter(customers.iter().map(|customer| customer.id));
+        let email = email.clone();
         let own = page.call.read(move |view| Ok(shop::order::drafts::of_person(view, &ids, Some(&email))?));
         drafts = own.await?.value.len();
     }

@@ -37,7 +37,9 @@ pub async fn create(page: Page, form: Form) -> Response {
 
 pub async fn show(page: Page, PathId(id): PathId<CustomerId>) -> Result<Screen, Problem> {
     let mut customer = find_customer(&page.call, id).await?.value;
-    let (mut orders, mut past, mut guest) = (Value::Null, None, None);
+    let mut orders = Value::Null;
+    let mut past = None;
+    let mut guest = None;
     if page.may(Scope::OrdersRead) {
         let query =
             OrdersQuery { customer_id: Some(id), limit: Limit::new(LATEST_ORDERS), ..OrdersQuery::default() };

@@ -132,7 +132,9 @@ impl Part {
     /// Returns `design` with what this part has changed since `base`, and whether that replaces a colleague's change. Sections
     /// have no identity, so those of a page count as one value.
     pub fn merged(&self, base: &Part, design: &Design, place: &Place) -> (Value, bool) {
-        let (theirs, mut merged, mut collides) = (Part::of(design, place), json!(design), false);
+        let theirs = Part::of(design, place);
+        let mut merged = json!(design);
+        let mut collides = false;
         for name in self.settings.keys().chain(base.settings.keys()) {
             let [mine, base, theirs] = [self, base, &theirs].map(|part| part.settings.get(name));
             if mine != base {

@@ -20,7 +20,8 @@ use crate::kit::{Form, Page, malformed};
 type Uploaded = BTreeMap<String, String>;
 
 pub async fn submit(page: Page, form: Form) -> Result<Response, Problem> {
-    let (base, mut uploaded) = (part(&form, "_base")?, Uploaded::new());
+    let base = part(&form, "_base")?;
+    let mut uploaded = Uploaded::new();
     let stored = Box::pin(upload(&form, &mut uploaded)).await;
     let saved = async {
         stored?;
@@ -106,7 +107,8 @@ async fn save(page: &Page, form: &Form, base: &Part, uploaded: &Uploaded) -> Res
         draft = saved?.1;
         form.mark_partly_saved();
     }
-    let (call, expected) = (form.step("action")?, Some(draft.revision));
+    let call = form.step("action")?;
+    let expected = Some(draft.revision);
     let next = match verb {
         "publish" | "discard" | "rollback" if !is_current => "stale=1",
         "publish" if !draft.has_draft => "done=published",

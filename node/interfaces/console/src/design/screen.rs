@@ -41,8 +41,11 @@ pub async fn screen(page: &Page, base: Option<Part>) -> Result<Screen, Problem> 
     if call.app.health.active_version() < DESIGN_SINCE {
         return Ok(page.show("design/unavailable.html", json!({"themes": themes})));
     }
-    let (draft, declared) = (design::draft(call).await?.value, design::declarations(call).await?.value);
-    let (place, targets, products) = (Place::of(page), targets(page).await?, newest_products(page).await?);
+    let draft = design::draft(call).await?.value;
+    let declared = design::declarations(call).await?.value;
+    let place = Place::of(page);
+    let targets = targets(page).await?;
+    let products = newest_products(page).await?;
     let products = Vec::from_iter(products.into_iter().map(|product| (product.slug, product.title)));
     let part = json!(base.unwrap_or_else(|| Part::of(&draft.design, &place)));
     let warnings =
@@ -56,7 +59,8 @@ pub async fn screen(page: &Page, base: Option<Part>) -> Result<Screen, Problem> 
 }
 
 fn preview(page: &Page) -> Option<String> {
-    let (app, url) = (&page.call.app, design::preview(&page.call, previewed_path(page)).ok()?.url);
+    let app = &page.call.app;
+    let url = design::preview(&page.call, previewed_path(page)).ok()?.url;
     // On a shared host only the same origin may frame it, and staff may have come by another name than the public one.
     let path = url
         .strip_prefix(app.public_base.trim_end_matches('/'))

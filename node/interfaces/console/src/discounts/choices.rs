@@ -101,7 +101,8 @@ async fn variants(
 ) -> Result<Value, Problem> {
     let may_see = page.may(Scope::CatalogRead);
     let words = form.map_or("", |form| form.text(&format!("_find_{selection}")));
-    let (mut skus, mut problem) = (Vec::new(), None);
+    let mut skus = Vec::new();
+    let mut problem = None;
     if may_see && !words.is_empty() {
         let query = ProductsQuery {
             q: Some(words.to_owned()),

@@ -54,7 +54,8 @@ pub async fn show(page: Page, PathId(name): PathId<Slug>) -> Result<Screen, Prob
 }
 
 async fn screen(page: &Page, name: Option<&Slug>, form: Option<&Form>) -> Result<Screen, Problem> {
-    let (mut discount, mut entries) = (None::<PromotionView>, Value::Null);
+    let mut discount = None::<PromotionView>;
+    let mut entries = Value::Null;
     if let Some(name) = name {
         discount = Some(find_promotion(&page.call, name).await?.value);
         entries = history::recent(page, &format!("promotions/{name}")).await?;
@@ -184,8 +185,8 @@ pub async fn create(page: Page, form: Form) -> Response {
 pub async fn save(page: Page, PathId(name): PathId<Slug>, form: Form) -> Response {
     let saved = async {
         let stored = find_promotion(&form.call, &name).await?.value.promotion;
-        let (promotion, expected) =
-            (read(&page, &form, Some(&stored))?, expected_revision(&form.call.headers)?);
+        let promotion = read(&page, &form, Some(&stored))?;
+        let expected = expected_revision(&form.call.headers)?;
         let index = store(&form, promotion, expected).await?;
         Ok(done(format!("{}?undo={index}", path(&name)), "saved"))
     };

@@ -113,7 +113,8 @@ pub async fn screen(page: &Page, card: &GiftCardView) -> Result<Screen, Problem>
         }
         Ok(orders)
     });
-    let (orders, entries) = (orders.await?.value, history::recent(page, &card.id.to_string()).await?);
+    let orders = orders.await?.value;
+    let entries = history::recent(page, &card.id.to_string()).await?;
     let bought_in = card.bought_in.filter(|_| count > 0);
     let bought_in = page
         .call

@@ -24,11 +24,12 @@ pub async fn renewal(page: Page, PathId(id): PathId<GiftCardId>) -> Result<Scree
 }
 
 async fn screen(page: &Page, id: Option<GiftCardId>, form: Option<&Form>) -> Result<Screen, Problem> {
-    let (mut card, mut customer) =
-        (None, page.parameter("customer").and_then(|id| id.parse::<CustomerId>().ok()));
+    let mut card = None;
+    let mut customer = page.parameter("customer").and_then(|id| id.parse::<CustomerId>().ok());
     if let Some(id) = id {
         let found = find_card(&page.call, id).await?.value;
-        (customer, card) = (found.customer_id, Some(found));
+        customer = found.customer_id;
+        card = Some(found);
     }
     let content = json!({
         "card": card, "customer": customers(page, customer)?.values().next(), "currencies": currencies(page)?,
@@ -40,7 +41,8 @@ async fn screen(page: &Page, id: Option<GiftCardId>, form: Option<&Form>) -> Res
 
 /// Returns the form as the API's body. A card is valid until the end of its last day.
 fn body(page: &Page, form: &Form) -> Result<Value, Problem> {
-    let (mut body, day) = (form.json()?, form.text("_last_day"));
+    let mut body = form.json()?;
+    let day = form.text("_last_day");
     if !day.is_empty() {
         let end =
             day.parse::<Date>().and_then(|day| day.tomorrow()?.to_zoned_datetime(page.zone.clone())).ok();

@@ -52,7 +52,8 @@ pub fn matching(view: &View<'_>, query: &PromotionsQuery, now: Timestamp) -> Res
         Some(words) => words.as_ref().is_some_and(|words| name.as_str().contains(words.as_str())),
         None => true,
     };
-    let (mut sales, mut is_partial) = (Sales::new(), false);
+    let mut sales = Sales::new();
+    let mut is_partial = false;
     for (scanned, entry) in view.scan::<Skus>(Span::all()).take_while(|_| query.cursor.is_none()).enumerate()
     {
         if scanned == MAX_VARIANTS || sales.len() >= MAX_SALES {

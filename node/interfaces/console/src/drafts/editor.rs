@@ -150,7 +150,9 @@ fn add(draft: &mut DraftInput, sku: Sku) {
 async fn address_to(page: &Page, draft: &mut DraftInput, id: CustomerId) -> Result<(), Problem> {
     page.call.require(Scope::CustomersRead)?;
     let CustomerView { email, phone, addresses, details, .. } = find_customer(&page.call, id).await?.value;
-    (draft.customer_id, draft.email, draft.phone) = (Some(id), email, phone.or(draft.phone.take()));
+    draft.customer_id = Some(id);
+    draft.email = email;
+    draft.phone = phone.or(draft.phone.take());
     if draft.shipping_address.is_none() {
         draft.shipping_address = addresses.into_inner().into_iter().next().map(Private);
     }
@@ -180,7 +182,8 @@ async fn stored(page: &Page, id: Option<DraftId>) -> Result<(DraftInput, Option<
         let order =
             page.call.read_records(|view| shop::order::queries::get(view, id)?.ok_or_else(order_not_found));
         if let Some(Private(buyer)) = order.await?.value.personal {
-            (draft.email, draft.phone) = (Some(Private(buyer.email)), buyer.phone.map(Private));
+            draft.email = Some(Private(buyer.email));
+            draft.phone = buyer.phone.map(Private);
             draft.shipping_address = buyer.shipping_address.map(Private);
             draft.billing_address = buyer.billing_address.map(Private);
             copy_details(&mut draft, buyer.details);
@@ -237,7 +240,8 @@ fn tax_categories(page: &Page) -> Result<BTreeSet<String>, Problem> {
 
 async fn prices(page: &Page, mut draft: DraftInput) -> Result<Value, Problem> {
     // The total stays while these are half typed.
-    (draft.email, draft.phone) = (draft.email.filter(|email| normalize_email(email.reveal()).is_ok()), None);
+    draft.email = draft.email.filter(|email| normalize_email(email.reveal()).is_ok());
+    draft.phone = None;
     let quote = quote_draft(&page.call, draft.clone()).await?.value;
     // With an own price of shipping, a quote has only the chosen method.
     let methods = match draft.shipping_price {

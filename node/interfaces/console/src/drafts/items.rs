@@ -62,7 +62,8 @@ pub async fn find(page: &Page, words: &str, currency: Currency) -> Result<Vec<It
 async fn search(page: &Page, words: &str) -> Result<Vec<Sku>, Problem> {
     let words = words.to_lowercase();
     let words = Vec::from_iter(words.split_whitespace());
-    let (mut named, mut others) = (Vec::new(), Vec::new());
+    let mut named = Vec::new();
+    let mut others = Vec::new();
     // The list finds whole products and knows no options, but the last words may name a variant: "linen shirt blue m".
     for length in (1..=words.len()).rev().take(1 + MAX_OPTION_WORDS) {
         let query = ProductsQuery {
@@ -108,7 +109,8 @@ fn item(view: &View<'_>, sku: Sku, currency: Currency, sees_stock: bool) -> Resu
     });
     let is_limited = record.details.tracks_stock && record.backorder == catalog::Backorder::Refuse;
     let stock = if sees_stock && is_limited { availability(view, &sku)? } else { None };
-    let (price, available) = (record.price_in(currency), stock.map(|stock| stock.units));
+    let price = record.price_in(currency);
+    let available = stock.map(|stock| stock.units);
     let line_fields = product.map(|product| product.details.line_fields).unwrap_or_default();
     Ok(Some(Item {
         sku,

@@ -52,7 +52,8 @@ pub async fn next(page: Page) -> Result<Response, Problem> {
 
 /// Returns something that can be ordered in the storefront now.
 pub async fn sample(page: &Page) -> Result<Option<Sample>, Problem> {
-    let (currency, is_built_in) = (page.settings.currency, page.call.app.storefront.is_none());
+    let currency = page.settings.currency;
+    let is_built_in = page.call.app.storefront.is_none();
     let read = page.call.app.read_local(move |view| {
         let is_on = is_built_in && storefront(view)?.settings.access != Access::Off;
         Ok(if is_on { setup::sample(view, currency)? } else { None })

@@ -49,7 +49,8 @@ async fn list(page: Page) -> Result<Screen, Problem> {
 }
 
 async fn show(page: Page, PathId(id): PathId<JobId>) -> Result<Screen, Problem> {
-    let (call, query) = (&page.call, paged(&page, "show")?);
+    let call = &page.call;
+    let query = paged(&page, "show")?;
     let import = find_import(call, id).await?.value;
     let skipping = import.undo.as_ref().filter(|undo| undo.progress.failed > 0).map(|undo| undo.id);
     let progress = import.job.progress;

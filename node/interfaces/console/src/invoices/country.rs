@@ -14,7 +14,8 @@ pub fn tax_rules(page: &Page, country: Option<&str>) -> Value {
     else {
         return Value::Null;
     };
-    let (system, texts) = (country.and_then(TaxSystem::of), Texts::built_in(page.call.staff_language()));
+    let system = country.and_then(TaxSystem::of);
+    let texts = Texts::built_in(page.call.staff_language());
     let field =
         |kind: TaxIdKind| json!({"label": texts.get("invoice", kind.label()), "example": kind.example()});
     let is_european = new.is_in_eu(&new.home, true) || country == Some("GB");

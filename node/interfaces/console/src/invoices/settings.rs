@@ -66,7 +66,8 @@ pub async fn save(page: Page, form: Form) -> Response {
         };
         // The seller must be complete after each step, so a tax number is stored before the VAT ID that it replaces is removed.
         let is_seller_last = identity == json!({"vat_id": null});
-        let (call, seller) = (form.step("seller")?, json!({"identity": identity}));
+        let call = form.step("seller")?;
+        let seller = json!({"identity": identity});
         if is_seller_last {
             update_invoice_settings(&form.call, patch, form.fingerprint).await?;
             form.mark_partly_saved();

@@ -46,7 +46,8 @@ impl Files {
     fn of(mut files: BTreeMap<String, String>) -> Files {
         let mut assets =
             BTreeMap::from([(STYLES.to_owned(), files.remove("assets/console.css").unwrap_or_default())]);
-        let (mut german, mut hash) = (German::default(), Sha256::new());
+        let mut german = German::default();
+        let mut hash = Sha256::new();
         for (path, text) in &files {
             if let Some(name) = path.strip_prefix("assets/") {
                 let name = if name.ends_with(".css") { STYLES } else { name };

@@ -231,7 +231,8 @@ fn date(state: &State, text: &str) -> Result<String, Error> {
 /// Writes a time in the shop's zone, as briefly as it is clear.
 fn time(state: &State, text: &str) -> Result<String, Error> {
     let reader = reader(state)?;
-    let (time, today) = (zoned(&reader, text)?, in_zone(&reader, reader.now).date());
+    let time = zoned(&reader, text)?;
+    let today = in_zone(&reader, reader.now).date();
     let patterns = match () {
         () if time.date() == today => ["Today, %H:%M", "Heute, %H:%M"],
         () if today.yesterday().is_ok_and(|day| day == time.date()) => ["Yesterday, %H:%M", "Gestern, %H:%M"],

@@ -61,7 +61,8 @@ impl FromRequestParts<App> for Page {
                     .or_insert_with(|| value.to_owned());
             }
         }
-        let (zone, language) = (time_zone(settings.time_zone.as_deref()), call.staff_language());
+        let zone = time_zone(settings.time_zone.as_deref());
+        let language = call.staff_language();
         Ok(Page { call, settings: Arc::new(settings), zone, language, query })
     }
 }
@@ -196,7 +197,8 @@ impl Screen {
 
     fn render(self) -> Result<Response, Problem> {
         let Screen { page, template, content, form, problem } = self;
-        let (app, files) = (&page.call.app, Files::get());
+        let app = &page.call.app;
+        let files = Files::get();
         let member = match page.call.principal.actor() {
             Actor::Staff(id) => app.read_now(|view| Ok(member(view, id)?))?.value,
             _ => None,

@@ -120,7 +120,8 @@ mod tests {
                 text.split('{').skip(1).map(|rest| rest.split(['}', ':']).next().unwrap().to_owned()),
             )
         };
-        let (mut german, mut faults) = (BTreeMap::new(), Vec::new());
+        let mut german = BTreeMap::new();
+        let mut faults = Vec::new();
         let used = BUILT_IN.iter().filter(|(path, _)| path.starts_with("templates/"));
         let mut used: BTreeSet<_> = used.flat_map(|(_, text)| marked(text)).map(str::to_owned).collect();
         find_labels(&serde_json::json!(shopnode_theme::Theme::built_in().declarations), &mut used);

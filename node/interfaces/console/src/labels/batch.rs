@@ -66,20 +66,24 @@ async fn inputs(form: &Form, ids: Vec<OrderId>) -> Result<Vec<OrderLabelInput>, 
     }
     let mut typed = form.json()?;
     let rows = typed.as_object_mut().and_then(|all| all.remove("rows")).unwrap_or_default();
-    let (shared, now) = (with_service(from_value(typed)?)?, form.call.app.clock.now());
+    let shared = with_service(from_value(typed)?)?;
+    let now = form.call.app.clock.now();
     let version = form.call.app.health.active_version();
     let checked = form.call.read(move |view| {
-        let (mut inputs, mut errors) = (Vec::new(), Vec::new());
+        let mut inputs = Vec::new();
+        let mut errors = Vec::new();
         for id in ids {
             let order = get(view, id)?;
-            let (number, known) = (order.number.to_string(), defaults(view, id, &order, version)?);
+            let number = order.number.to_string();
+            let known = defaults(view, id, &order, version)?;
             let mut label: LabelInput =
                 rows.get(&number).cloned().map(from_value).transpose()?.unwrap_or_default();
             label.allow_test_label = shared.allow_test_label;
             label.weight_grams =
                 label.weight_grams.or(shared.weight_grams.filter(|_| known.weight_grams.is_none()));
             if known.service.is_none() {
-                (label.connection, label.service) = (shared.connection.clone(), shared.service.clone());
+                label.connection = shared.connection.clone();
+                label.service = shared.service.clone();
             }
             // Other rejections are left to the request: a form that is sent again meets its own labels.
             let wrong = rejection(view, id, &order, label.clone(), now, version)?

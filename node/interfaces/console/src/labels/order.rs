@@ -91,7 +91,8 @@ pub async fn buy(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Respons
         // The page's street must not replace one that a colleague has corrected since.
         let is_typed = form.changes()?.iter().any(|it| matches!(it.name, "street" | "house_number"));
         if !is_typed && input.house_number.is_some() {
-            (input.street, input.house_number) = (None, None);
+            input.street = None;
+            input.house_number = None;
         }
         let requested = buy_label(&form.call, id, input, form.fingerprint).await;
         requested.map_err(|problem| at_typed_line(problem, &lines).renamed("/connection", "/service"))?;

@@ -72,12 +72,14 @@ async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen,
         "confirmed": form.and_then(|form| confirmed(form, &order)),
     });
     let planned = preview(page, id, &order, form).await;
-    let (reader, chosen) = (page.clone(), form.map(chosen).unwrap_or_default());
+    let reader = page.clone();
+    let chosen = form.map(chosen).unwrap_or_default();
     let catalogue = page.call.app.read_local(move |view| {
         let shelf = Shelf { page: &reader, view, currency: order.currency };
         let mut lines = Vec::new();
         for (position, line) in order.lines.iter().enumerate().filter(|(_, line)| line.outstanding() > 0) {
-            let (image, swaps) = (image(&reader, view, line)?, shelf.swaps(line)?);
+            let image = image(&reader, view, line)?;
+            let swaps = shelf.swaps(line)?;
             lines.push(
                 json!({"position": position, "units": line.outstanding(), "image": image, "swaps": swaps}),
             );
@@ -122,11 +124,13 @@ pub fn chosen(form: &Form) -> Vec<Sku> {
 }
 
 fn input(form: &Form, order: &Order) -> Result<EditInput, Problem> {
-    let (changes, mut input) = (form.changes()?, EditInput::default());
+    let changes = form.changes()?;
+    let mut input = EditInput::default();
     let changed = |name: &str| changes.iter().find(|change| change.name == name).map(|change| &change.after);
     let units = |name: String, first: u32| changed(&name).map_or(Ok(first), |units| quantity(&name, units));
     for (position, line) in (0..=u16::MAX).zip(&order.lines) {
-        let (had, wanted) = (line.outstanding(), units(format!("units/={position}"), line.outstanding())?);
+        let had = line.outstanding();
+        let wanted = units(format!("units/={position}"), line.outstanding())?;
         let swap = changed(&format!("swap/={position}")).and_then(|sku| sku.as_str()?.parse::<Sku>().ok());
         let kept = if swap.is_some() { 0 } else { had.min(wanted) };
         if had > kept {

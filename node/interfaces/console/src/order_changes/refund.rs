@@ -44,7 +44,8 @@ async fn screen(page: &Page, id: OrderId, form: Option<&Form>) -> Result<Screen,
     let order = read_order(page, id).await?;
     let first = if page.parameter("all").is_some() { everything(page, id, &order).await } else { json!({}) };
     let planned = preview(page, id, form.map_or_else(|| Ok(first.clone()), Form::json)).await;
-    let (reader, lines) = (page.clone(), order.lines.clone());
+    let reader = page.clone();
+    let lines = order.lines.clone();
     let images = page.call.app.read_local(move |view| {
         Ok(lines.iter().map(|line| image(&reader, view, line)).collect::<Result<Vec<_>, _>>()?)
     });
@@ -116,7 +117,8 @@ fn input(fields: &Value) -> Result<Option<OrderRefundInput>, Problem> {
         }
         Ok::<_, Problem>(Some(lines).filter(|lines| !lines.is_empty()))
     };
-    let (lines, unshipped) = (units("shipped")?, units("open")?);
+    let lines = units("shipped")?;
+    let unshipped = units("open")?;
     let has_units = lines.is_some() || unshipped.is_some();
     let others: OrderRefundInput = from_value(
         json!({"amount": fields["amount"], "shipping": fields["shipping"], "reason": fields["reason"]}),

@@ -27,7 +27,8 @@ pub async fn selected(page: &Page) -> Result<Vec<OrderId>, Problem> {
         return named(page, page.parameter("orders").unwrap_or_default()).await;
     }
     let query = list::query(page, &["all", "orders", "part", "now", "include"])?;
-    let (mut ids, mut cursor) = (Vec::new(), None);
+    let mut ids = Vec::new();
+    let mut cursor = None;
     for _ in 0..MAX_BATCH / usize::from(PER_PAGE) {
         let query = OrdersQuery { limit: Limit::new(PER_PAGE), cursor, ..query.clone() };
         let found = list_orders(&page.call, query).await?.value;
@@ -75,7 +76,8 @@ pub async fn review(page: Page) -> Result<Screen, Problem> {
 async fn screen(page: &Page, ids: Vec<OrderId>) -> Result<Screen, Problem> {
     page.call.require(Scope::OrdersRead)?;
     let content = page.call.read(move |view| {
-        let (mut orders, mut withdrawn) = (Vec::new(), Vec::new());
+        let mut orders = Vec::new();
+        let mut withdrawn = Vec::new();
         let left_out = doubts::left_out(view, &ids)?;
         for id in ids {
             let withdrawals = shop::withdrawal::queries::of_order(view, id)?;
@@ -100,7 +102,8 @@ pub async fn ship(page: Page, form: Form) -> Result<Response, Problem> {
             return Ok(screen.with_form(&form, Some(problem)).into_response());
         }
     };
-    let (mut failures, mut left) = (Vec::new(), Vec::new());
+    let mut failures = Vec::new();
+    let mut left = Vec::new();
     for (shipment, ShipmentResult { order, error }) in shipments.iter().zip(results) {
         if let Some(error) = error {
             // A number from a file may be no order's.
@@ -129,9 +132,10 @@ fn shipments(form: &Form) -> Result<Vec<ShipmentInput>, Problem> {
     }
     let mut shipments = Vec::new();
     for number in form.all("orders").filter_map(|number| number.parse::<u64>().ok()) {
-        let (field, own_carrier) = (format!("tracking/={number}"), form.text(&format!("carriers/={number}")));
-        let (typed, carrier) =
-            (form.text(&field), if own_carrier.is_empty() { form.text("carrier") } else { own_carrier });
+        let field = format!("tracking/={number}");
+        let own_carrier = form.text(&format!("carriers/={number}"));
+        let typed = form.text(&field);
+        let carrier = if own_carrier.is_empty() { form.text("carrier") } else { own_carrier };
         let from_file =
             rows.as_mut().and_then(|rows| Some(rows.remove(rows.iter().position(|row| row.0 == number)?).1));
         let tracking = match from_file {

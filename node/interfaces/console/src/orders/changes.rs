@@ -16,7 +16,8 @@ use crate::kit::{Form, Page};
 
 /// Reads the fields of `tracking`. The carrier may be filled in already, so it alone is no tracking.
 fn tracking(form: &Form, url: &str) -> Result<Option<Tracking>, Problem> {
-    let (carrier, number) = (form.text("tracking/carrier"), form.text("tracking/number"));
+    let carrier = form.text("tracking/carrier");
+    let number = form.text("tracking/number");
     let missing =
         |pointer: &str| Err(Problem::at(Code::InvalidValue, pointer, detail!("fill in this field")));
     match (carrier, number, url) {
@@ -78,7 +79,8 @@ pub async fn set_tracking(page: Page, PathId(id): PathId<OrderId>, form: Form) -
         let order = OrderView::of(id, &current(&form.call, id).await?);
         let old = order.fulfilments.into_iter().find(|found| found.id == parcel);
         let old = old.ok_or_else(|| Problem::new(Code::NotFound, "the order has no such shipment"))?.tracking;
-        let (number, url) = (form.text("tracking/number"), form.text("tracking/url"));
+        let number = form.text("tracking/number");
+        let url = form.text("tracking/url");
         let is_same = |old: &Tracking| old.number == number && old.carrier == form.text("tracking/carrier");
         // The old link would lead to another parcel.
         let is_outdated = old.as_ref().is_some_and(|old| !is_same(old) && old.url.as_deref() == Some(url));

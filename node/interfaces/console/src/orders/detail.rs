@@ -75,9 +75,11 @@ pub async fn show(page: Page, PathId(order): PathId<Reference<OrderId>>) -> Resu
 pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
     page.call.require(Scope::OrdersRead)?;
     let sees_images = page.may(Scope::CatalogRead);
-    let (sees_cards, sends_email) = (page.may(Scope::PaymentsRead), page.call.app.sends_email());
+    let sees_cards = page.may(Scope::PaymentsRead);
+    let sends_email = page.call.app.sends_email();
     let has_order_pages = has_order_pages(&page.call)?;
-    let (now, app) = (page.call.app.clock.now(), page.call.app.clone());
+    let now = page.call.app.clock.now();
+    let app = page.call.app.clone();
     let seen = page.call.read(move |view| {
         let order = get(view, id)?;
         let deliveries = Deliveries::of(view, &order)?;

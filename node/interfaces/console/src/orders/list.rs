@@ -70,7 +70,8 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
 /// Saves the list's filters as a view, or deletes one.
 pub async fn change_view(page: Page, form: Form) -> Response {
     let changed = async {
-        let (name, query) = (form.text("name"), form.text("query"));
+        let name = form.text("name");
+        let query = form.text("query");
         if form.text("_form") == "delete_view" {
             delete_view(&form.call, "orders", name).await?;
             return Ok(done("/console/orders", "deleted"));

@@ -61,7 +61,8 @@ async fn screen(page: Page, sale: Option<Sale>) -> Result<Screen, Problem> {
 
 /// Returns each price beside the one that it would have during the sale.
 fn preview(products: &[ProductView], sale: &Sale) -> Value {
-    let (mut rows, mut left_out) = (Vec::new(), 0_usize);
+    let mut rows = Vec::new();
+    let mut left_out = 0_usize;
     for product in products {
         for variant in &product.variants {
             if rows.len() >= MAX_PREVIEWED_PRICES {

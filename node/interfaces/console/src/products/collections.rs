@@ -67,7 +67,8 @@ async fn screen(
     form: Option<&Form>,
     uploaded: Vec<String>,
 ) -> Result<Screen, Problem> {
-    let (mut content, mut picked) = (json!({"collection": null, "record": null}), Vec::new());
+    let mut content = json!({"collection": null, "record": null});
+    let mut picked = Vec::new();
     if let Some(slug) = slug {
         let collection = find(page, slug).await?;
         picked.clone_from(&collection.details.products);
@@ -87,8 +88,10 @@ async fn screen(
         let assigned = page.call.app.read_now(|view| {
             Ok(view.scan(Span::<ProductsByCategory>::prefix(slug)).next().transpose()?.is_some())
         })?;
-        let (app, wanted) = (&page.call.app, slug.clone());
-        let (now, is_checked) = (app.clock.now(), app.health.active_version() >= WHOLE_COLLECTIONS_SINCE);
+        let app = &page.call.app;
+        let wanted = slug.clone();
+        let now = app.clock.now();
+        let is_checked = app.health.active_version() >= WHOLE_COLLECTIONS_SINCE;
         // If the search fails, the form must still open. The deletion then reports the failure.
         let excluded = app
             .read_local(move |view| Ok(is_checked && matches!(excluding(view, &wanted, now), Ok(Some(_)))))

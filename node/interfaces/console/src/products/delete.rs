@@ -27,7 +27,8 @@ pub async fn confirm(page: Page, form: Form) -> Response {
 }
 
 async fn delete(form: &Form) -> Result<String, Problem> {
-    let (mut count, mut active) = (0_usize, Vec::new());
+    let mut count = 0_usize;
+    let mut active = Vec::new();
     for id in list::selected(form.text("ids"))? {
         match form.step(id)?.execute(DeleteProduct { id, if_revision: None }, form.fingerprint).await {
             Ok(_) => {

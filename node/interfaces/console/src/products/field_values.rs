@@ -16,7 +16,8 @@ use crate::kit::{Form, Page};
 /// Returns what the inputs need, and brings the values into the form of their types. One that does not fit becomes a text.
 pub(super) async fn prepare(page: &Page, details: &mut ProductDetails) -> Result<Value, Problem> {
     let read = page.call.read(|view| {
-        let (all, mut pages) = (fields(view)?, Vec::new());
+        let all = fields(view)?;
+        let mut pages = Vec::new();
         if all.iter().any(|field| field.kind == FieldType::Page) {
             for found in view.scan(Span::<Pages>::all()).take(MAX_CHOICES) {
                 let (slug, page) = found?;
@@ -25,7 +26,8 @@ pub(super) async fn prepare(page: &Page, details: &mut ProductDetails) -> Result
         }
         Ok((all, pages))
     });
-    let ((all, pages), mut misfits) = (read.await?.value, Vec::new());
+    let (all, pages) = read.await?.value;
+    let mut misfits = Vec::new();
     for field in &all {
         let Some(value) = details.fields.get_mut(&field.key) else { continue };
         *value = read_field_value(field, value).ok().flatten().unwrap_or_else(|| {

@@ -42,7 +42,8 @@ async fn screen(page: &Page, id: Option<ProductId>, uploaded: Vec<String>) -> Re
     let mut product = shown_to(&page.call)(id, &find_product(&page.call, id).await?);
     let custom = field_values::prepare(page, &mut product.details).await?;
     let sales = crate::discounts::sales::of_product(&product, page.call.app.clock.now());
-    let (count, texts) = (product.variants.len(), texts(&product));
+    let count = product.variants.len();
+    let texts = texts(&product);
     let groups = groups::arrange(&mut product, page.settings.currency);
     let shown = window(page, count);
     product.variants = product.variants.drain(shown.clone()).collect();
@@ -62,7 +63,8 @@ pub async fn show_variant(
     let mut product = shown_to(&page.call)(id, &find_product(&page.call, id).await?);
     let at = position(&product, variant)?;
     let neighbour = |at: Option<usize>| Some(product.variants.get(at?)?.id);
-    let (previous, next) = (neighbour(at.checked_sub(1)), neighbour(Some(at + 1)));
+    let previous = neighbour(at.checked_sub(1));
+    let next = neighbour(Some(at + 1));
     product.variants.retain(|other| other.id == variant);
     let content =
         json!({"product": product, "record": document::record(&product), "previous": previous, "next": next});
@@ -96,7 +98,8 @@ async fn around(
         let tax_categories: BTreeSet<Slug> = rates.into_iter().filter_map(|rate| rate.category).collect();
         Ok(json!({"stock": stock, "tax_categories": tax_categories}))
     });
-    let (read, mut choices) = (read.await?.value, choices(page).await?);
+    let read = read.await?.value;
+    let mut choices = choices(page).await?;
     choices["private_files"] = json!(super::private_files::choices(page).await?);
     let app = &page.call.app;
     choices["theme_lacks_waiver"] =

@@ -96,9 +96,12 @@ type Cell = (String, Value);
 
 /// Returns the changed prices and the changed counts.
 fn cells(form: &Form) -> Result<(Vec<Cell>, Vec<Cell>), Problem> {
-    let (mut prices, mut counts) = (Vec::new(), Vec::new());
+    let mut prices = Vec::new();
+    let mut counts = Vec::new();
     for change in form.changes()? {
-        let (name, before, after) = (change.name.to_owned(), change.before, change.after);
+        let name = change.name.to_owned();
+        let before = change.before;
+        let after = change.after;
         match change.name.splitn(3, '/').collect::<Vec<_>>()[..] {
             ["count", ..] if after.is_null() => return Err(wrong(&name, detail!("enter a whole number"))),
             ["count", location, sku] => {
@@ -132,7 +135,8 @@ fn percent_change(form: &Form) -> Result<(PercentChange, Option<u8>), Problem> {
 fn by_percent(form: &Form) -> Result<Vec<Cell>, Problem> {
     let (_, ending) = percent_change(form)?;
     let change = |(amount, sku): (&str, &str)| {
-        let (currency, percent) = (form.text("currency"), form.text("percent"));
+        let currency = form.text("currency");
+        let percent = form.text("percent");
         let body = json!({"sku": sku, "currency": currency, "percent": percent, "ending": ending, "if_amount": amount.parse::<i64>().ok()});
         ("percent".to_owned(), body)
     };

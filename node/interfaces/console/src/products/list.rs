@@ -20,7 +20,8 @@ use crate::kit::{Form, Page, Screen, done};
 pub async fn show(page: Page) -> Result<Screen, Problem> {
     let rows = async {
         let CountedPage { data, next_cursor, count, count_capped } = products(&page, &[]).await?;
-        let (currency, sees_stock) = (page.settings.currency, page.may(Scope::StockRead));
+        let currency = page.settings.currency;
+        let sees_stock = page.may(Scope::StockRead);
         let rows = page.call.read(move |view| {
             data.iter().map(|product| row(view, product, currency, sees_stock)).collect::<Result<Vec<_>, _>>()
         });
@@ -68,7 +69,8 @@ fn row(
     let tracked = Vec::from_iter(product.variants.iter().filter(|variant| variant.details.tracks_stock));
     let mut stock = None;
     if sees_stock && tracked.len() <= MAX_SHOWN {
-        let (mut units, mut is_low) = (0, false);
+        let mut units = 0;
+        let mut is_low = false;
         for variant in &tracked {
             for level in stock_of(view, &variant.sku)? {
                 units += level.row.available();
@@ -87,7 +89,8 @@ fn row(
 /// Saves the list's query as a view, or deletes a view.
 pub(super) async fn change_view(page: Page, form: Form) -> Response {
     let changed = async {
-        let (name, query) = (form.text("name"), form.text("query").trim_start_matches('?'));
+        let name = form.text("name");
+        let query = form.text("query").trim_start_matches('?');
         if form.text("_form") == "delete-view" {
             delete_view(&form.call, "products", name).await?;
             return Ok(done("/console/products", "deleted"));

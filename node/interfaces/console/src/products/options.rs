@@ -38,7 +38,8 @@ pub(super) fn apply(options: &[Value], variants: &mut Vec<Value>) -> Result<Vec<
     }
     for (at, (option, name)) in options.iter().zip(&names).enumerate() {
         let mut known = BTreeSet::from_iter(variants.iter().map(|variant| variant["options"].to_string()));
-        let (more, mut added) = (strings(&option["more"]), Vec::new());
+        let more = strings(&option["more"]);
+        let mut added = Vec::new();
         for (source, value) in
             variants.iter().flat_map(|source| more.iter().map(move |value| (source, value)))
         {

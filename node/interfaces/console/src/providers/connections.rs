@@ -36,14 +36,17 @@ pub async fn show(page: Page, PathId(name): PathId<Slug>) -> Result<Screen, Prob
 }
 
 fn shown(page: &Page, connection: &ConnectionView) -> Value {
-    let (mut it, now) = (json!(connection), page.call.app.clock.now());
+    let mut it = json!(connection);
+    let now = page.call.app.clock.now();
     it["is_failing"] = connection.failures.values().any(|failure| failure.is_open(now)).into();
     it["on_failure"] = json!(connection.advice.map(|advice| advice.on_failure));
     it
 }
 
 pub async fn change(page: Page, PathId(slug): PathId<Slug>, form: Form) -> Result<Response, Problem> {
-    let (call, name, fingerprint) = (&form.call, slug.as_str(), form.fingerprint);
+    let call = &form.call;
+    let name = slug.as_str();
+    let fingerprint = form.fingerprint;
     if form.action() == "rotate" {
         let made = async {
             Ok(

@@ -24,7 +24,8 @@ pub async fn has_sender(call: &Call) -> Result<bool, Problem> {
 }
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
-    let (call, app) = (&page.call, &page.call.app);
+    let call = &page.call;
+    let app = &page.call.app;
     let content = json!({
         "email": find_email_settings(call).await?.value,
         "server": find_mail_server(call).await?.value,

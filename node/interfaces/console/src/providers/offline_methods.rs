@@ -34,7 +34,8 @@ fn new_kind(page: &Page) -> (OfflineKind, &'static str) {
 
 pub async fn show_new(page: Page) -> Result<Screen, Problem> {
     let settings = find_settings(&page.call).await?;
-    let (kind, texts) = (json!(new_kind(&page).0), page.shop_texts()?);
+    let kind = json!(new_kind(&page).0);
+    let texts = page.shop_texts()?;
     let title = texts.get("payment", kind.as_str().unwrap_or_default());
     let content = json!({"settings": settings, "kind": kind, "id": NEW, "usual_title": title});
     Ok(page.show(TEMPLATE, content).and(bank(&page, None)))

@@ -14,7 +14,8 @@ use crate::kit::{Form, Page, Screen, done};
 pub const PAGE: &str = "/console/settings/payments/paypal";
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
-    let (app, currency) = (&page.call.app, page.settings.currency);
+    let app = &page.call.app;
+    let currency = page.settings.currency;
     let stored = page.call.read_records(|view| Ok(connection(view, NAME)?)).await?.value;
     let rules = stored.as_ref().and_then(|stored| stored.payments.as_ref());
     let lacks_currency = rules.is_some_and(|rules| rules.currencies.iter().all(|it| it.currency != currency));

@@ -59,7 +59,8 @@ async fn sales(page: Page) -> Result<Screen, Problem> {
 async fn tax(page: Page) -> Result<Screen, Problem> {
     let content = async {
         let query = TaxReportQuery { limit: None, ..page.query(&[])? };
-        let (report, mut previous) = (reports::tax(&page.call, query).await?.value, None);
+        let report = reports::tax(&page.call, query).await?.value;
+        let mut previous = None;
         if let Some([from, to]) = days_before(&report.period) {
             let query = TaxReportQuery { from, to, limit: Some(1), ..Default::default() };
             previous = reports::tax(&page.call, query).await.ok().map(|read| read.value);

@@ -25,7 +25,8 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
 }
 
 pub async fn send(page: Page, form: Form) -> Result<Response, Problem> {
-    let (name, query) = (form.text("name"), form.text("query").to_owned());
+    let name = form.text("name");
+    let query = form.text("query").to_owned();
     if matches!(form.action(), "save" | "delete") {
         let saved = async {
             if form.action() == "delete" {

@@ -94,7 +94,8 @@ impl Subject {
     }
 
     async fn screen(&self, page: &Page, form: Option<&Form>) -> Result<Screen, Problem> {
-        let (first, order) = (self.first(page), self.order.clone());
+        let first = self.first(page);
+        let order = self.order.clone();
         let fields = form.map_or_else(|| Ok(first.clone()), Form::json);
         let words = form.map_or("", |form| form.text("_find")).to_owned();
         let products = search(page, &words).await;
@@ -112,7 +113,9 @@ impl Subject {
             "confirmed": form.map(|form| form.text("_confirmed")),
         });
         let planned = self.preview(page, fields, form).await;
-        let (reader, units, existing) = (page.clone(), self.units(), self.existing);
+        let reader = page.clone();
+        let units = self.units();
+        let existing = self.existing;
         let chosen = form.map(chosen).unwrap_or_default();
         let catalogue = page.call.app.read_local(move |view| {
             let shelf = Shelf { page: &reader, view, currency: order.currency };
@@ -151,7 +154,9 @@ impl Subject {
 
     /// Returns `None` while no item is chosen.
     fn step(&self, fields: &Value, form: Option<&Form>) -> Result<Option<ReturnStep>, Problem> {
-        let (mut wanted, mut received, mut swaps) = (Vec::new(), Vec::new(), Vec::new());
+        let mut wanted = Vec::new();
+        let mut received = Vec::new();
+        let mut swaps = Vec::new();
         for (line, units) in chosen_units(fields)? {
             let of = |list: &str| &fields[list][line.to_string()];
             let lost = if of("lost").is_null() {
@@ -177,7 +182,8 @@ impl Subject {
         if wanted.is_empty() {
             return Ok(None);
         }
-        let (refund, message) = (self.refund(fields, form, swaps)?, &fields["message"]);
+        let refund = self.refund(fields, form, swaps)?;
+        let message = &fields["message"];
         let mut receipt = json!({"lines": received, "location_id": fields["location_id"]});
         Ok(Some(match self.existing {
             None => {
@@ -191,7 +197,8 @@ impl Subject {
                 ReturnStep::Close(id, from_value(json!({"refund": refund, "message": message}))?)
             }
             Some((id, _)) => {
-                (receipt["refund"], receipt["message"]) = (refund, message.clone());
+                receipt["refund"] = refund;
+                receipt["message"] = message.clone();
                 ReturnStep::Receive(id, from_value(receipt)?)
             }
         }))

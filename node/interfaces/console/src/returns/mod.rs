@@ -101,7 +101,8 @@ async fn screen(page: &Page, id: ReturnId) -> Result<Screen, Problem> {
 
 async fn decide(page: Page, PathId(id): PathId<ReturnId>, form: Form) -> Response {
     let decided = async {
-        let (call, input): (_, ReturnMessageInput) = (&form.call, form.read()?);
+        let call = &form.call;
+        let input: ReturnMessageInput = form.read()?;
         let (_, it) = match call.path.rsplit('/').next() {
             Some("approve") => approve_return(call, id, input, form.fingerprint).await?,
             Some("reject") => reject_return(call, id, input, form.fingerprint).await?,

@@ -22,7 +22,9 @@ pub fn write(CarrierService { connection, code, needs_point }: &CarrierService) 
 
 pub fn read(value: &str) -> Value {
     let mut parts = value.splitn(3, ' ');
-    let (connection, way, code) = (parts.next(), parts.next(), parts.next());
+    let connection = parts.next();
+    let way = parts.next();
+    let code = parts.next();
     json!({"connection": connection, "code": code, "needs_point": way == Some("point")})
 }
 
@@ -31,7 +33,8 @@ pub async fn content(call: &Call, table: &ShippingTable) -> Result<Value, Proble
     let connected = Vec::from_iter(call.app.connected().iter().filter(|it| it.shipping.is_some()).cloned());
     let asked = Vec::from_iter(connected.iter().map(|connection| services(call, connection)));
     let listed = join_all(asked).await;
-    let (mut carriers, mut options) = (Vec::new(), Vec::new());
+    let mut carriers = Vec::new();
+    let mut options = Vec::new();
     for (Connection { name, title, is_offered, .. }, listed) in connected.iter().zip(listed) {
         let wrong = listed.as_ref().err().map(|problem| keyed(problem.detail()));
         carriers.push(json!({"name": name, "title": title, "offered": is_offered, "wrong": wrong}));

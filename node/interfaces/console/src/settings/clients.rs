@@ -14,7 +14,8 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
 }
 
 pub async fn change(page: Page, form: Form) -> Result<Response, Problem> {
-    let (call, fingerprint) = (&form.call, form.fingerprint);
+    let call = &form.call;
+    let fingerprint = form.fingerprint;
     if matches!(form.action(), "client" | "key") {
         let made = async {
             if form.action() == "client" {

@@ -95,7 +95,8 @@ pub async fn save(page: Page, form: Form) -> Response {
         }
         let own: Map<_, _> = OF_SETTINGS.iter().filter_map(|name| patch.remove_entry(*name)).collect();
         // The form's own fingerprint covers the password, and the log keeps it.
-        let (has_own, own) = (!own.is_empty(), Value::Object(own));
+        let has_own = !own.is_empty();
+        let own = Value::Object(own);
         let fingerprint = form.call.fingerprint(own.to_string().as_bytes());
         // Both patches are checked before either is stored.
         patch_settings(&records.settings, own.clone())?;
@@ -135,7 +136,8 @@ fn complete_address(form: &Form, patch: &mut Value) -> Result<(), Problem> {
     let country = typed("country");
     let Some(patch) = patch.as_object_mut().filter(|_| !country.is_empty()) else { return Ok(()) };
     patch.insert("country".to_owned(), json!(country));
-    let (region, postal_code) = (Some(typed("region")), Some(typed("postal_code")));
+    let region = Some(typed("region"));
+    let postal_code = Some(typed("postal_code"));
     let Some(part) = missing_part(&Address { country, region, postal_code, ..Address::default() }) else {
         return Ok(());
     };

@@ -79,7 +79,8 @@ fn currency(page: &Page) -> Currency {
 }
 
 pub async fn save(page: Page, form: Form) -> Response {
-    let (typing, path) = (Typing::of(&page), format!("{}?currency={}", form.call.path, currency(&page)));
+    let typing = Typing::of(&page);
+    let path = format!("{}?currency={}", form.call.path, currency(&page));
     let saved = async {
         if is_saved(&form).await? {
             return Ok(done(path, "saved"));
@@ -120,7 +121,8 @@ fn record(table: &ShippingTable, Typing { sign, unit }: Typing) -> Value {
 
 /// The reverse of [`record`]. A new method gets the name of another with its title, or else one made of the title.
 fn table(mut record: Value, typing: Typing) -> Result<ShippingTable, Problem> {
-    let (mut checks, mut carriers) = (Checks::new(), BTreeMap::new());
+    let mut checks = Checks::new();
+    let mut carriers = BTreeMap::new();
     let all = record["methods"].as_array().cloned().unwrap_or_default();
     let methods = record.get_mut("methods").and_then(Value::as_array_mut);
     for (at, method) in methods.into_iter().flatten().enumerate() {

@@ -28,7 +28,9 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
 }
 
 pub async fn change(page: Page, form: Form) -> Result<Response, Problem> {
-    let (call, fingerprint, by) = (&form.call, form.fingerprint, form.call.principal.scopes());
+    let call = &form.call;
+    let fingerprint = form.fingerprint;
+    let by = form.call.principal.scopes();
     if matches!(form.action(), "invite" | "reset") {
         let invited = async {
             let (_, invited) = match form.action() {
@@ -63,7 +65,8 @@ pub async fn show_roles(page: Page) -> Result<Screen, Problem> {
 
 pub async fn change_role(page: Page, form: Form) -> Response {
     let saved = async {
-        let (by, name) = (form.call.principal.scopes(), form.text("_name"));
+        let by = form.call.principal.scopes();
+        let name = form.text("_name");
         if form.action() == "delete" {
             form.call.execute(DeleteRole { by, name: name.to_owned() }, form.fingerprint).await?;
             return Ok(done(&form.call.path, "deleted"));

@@ -78,7 +78,8 @@ pub async fn save(page: Page, form: Form) -> Response {
 }
 
 fn home(form: &Form) -> Result<Area, Problem> {
-    let (country, region) = (form.parse::<Area>("_country")?, form.text("_region"));
+    let country = form.parse::<Area>("_country")?;
+    let region = form.text("_region");
     if !country.lacks_region() && region.is_empty() {
         return Ok(country);
     }
@@ -101,8 +102,10 @@ fn first(form: &Form) -> Result<TaxTable, Problem> {
     if form.text("_country").is_empty() {
         return Err(Problem::at(Code::InvalidValue, "/_country", detail!("fill in this field")));
     }
-    let (mut answers, area) = (form.json()?, home(form)?);
-    (answers["home"], answers["revision"]) = (json!(area), json!(0));
+    let mut answers = form.json()?;
+    let area = home(form)?;
+    answers["home"] = json!(area);
+    answers["revision"] = json!(0);
     let mut table: TaxTable = from_value(answers)?;
     table.correct();
     if let Some(system) = TaxSystem::of(area.country()) {

@@ -35,7 +35,8 @@ pub async fn show(page: Page, PathId(id): PathId<WebhookId>) -> Result<Screen, P
 }
 
 pub async fn change(page: Page, PathId(id): PathId<WebhookId>, form: Form) -> Result<Response, Problem> {
-    let (call, fingerprint) = (&form.call, form.fingerprint);
+    let call = &form.call;
+    let fingerprint = form.fingerprint;
     if form.action() == "rotate" {
         let made = async {
             Ok(json!({"rotated": rotate_webhook_secret(call, id, form.read()?, fingerprint).await?.1}))

@@ -24,8 +24,9 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     let locations = all_locations(&page).await?;
     let is_asked = |id| query.location_id == Some(Reference::Id(id));
     let location = locations.iter().find(|location| is_asked(location.id)).or(locations.first()).cloned();
-    let (sku, sees_products, sees_orders) =
-        (query.sku.clone(), page.may(Scope::CatalogRead), page.may(Scope::OrdersRead));
+    let sku = query.sku.clone();
+    let sees_products = page.may(Scope::CatalogRead);
+    let sees_orders = page.may(Scope::OrdersRead);
     let movements = list_movements(&page.call, query).await?.value;
     let read = page.call.read(move |view| {
         let rows = stock_of(view, &sku)?;

@@ -32,7 +32,8 @@ pub fn routes(routes: Routes) -> Routes {
 
 /// Returns how many rows `/console/stock?low=true` has, and whether there are more than that.
 pub async fn low_count(page: &Page) -> Result<(u64, bool), Problem> {
-    let (yes, limit) = (Some(true), Limit::new(1));
+    let yes = Some(true);
+    let limit = Limit::new(1);
     let query = StockQuery { low: yes, in_use: yes, count: yes, limit, ..StockQuery::default() };
     let found = list_stock(&page.call, query).await?.value;
     Ok((found.count.unwrap_or(0), found.count_capped == Some(true)))

@@ -56,7 +56,8 @@ fn chart(name: &'static str, series: &[&'static str], range: &MetricsRangeView) 
     let highest = |name| points(name).map(|(_, value)| value).reduce(f64::max);
     let top = round_above(series.iter().copied().filter_map(highest).fold(1.0, f64::max));
     let line = |name| {
-        let (mut path, mut before) = (String::new(), None);
+        let mut path = String::new();
+        let mut before = None;
         for (time, value) in points(name) {
             let x = SIZE * time.min(range.until).since(range.since) as f64
                 / range.until.since(range.since).max(1) as f64;

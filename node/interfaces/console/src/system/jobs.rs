@@ -16,7 +16,8 @@ use crate::kit::{Form, Page, Screen, done};
 const NEWEST: usize = 50;
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
-    let (sees_jobs, principal) = (page.may(Scope::CatalogRead), page.call.principal);
+    let sees_jobs = page.may(Scope::CatalogRead);
+    let principal = page.call.principal;
     let seen = page.call.read(move |view| {
         let mut jobs = sees_jobs.then(|| shop::job::jobs(view, None, NEWEST)).transpose()?;
         if let Some(jobs) = &mut jobs {

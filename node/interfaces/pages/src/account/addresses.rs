@@ -143,7 +143,8 @@ fn check(form: &Form) -> Result<(), Problem> {
 }
 
 fn typed(form: &Form) -> Address {
-    let (text, optional) = (|name| form.text(name).to_owned(), |name| form.optional(name).map(str::to_owned));
+    let text = |name| form.text(name).to_owned();
+    let optional = |name| form.optional(name).map(str::to_owned);
     Address {
         name: text("name"),
         line1: text("line1"),

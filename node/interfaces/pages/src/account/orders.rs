@@ -107,9 +107,11 @@ async fn list(call: &Call, texts: Arc<Texts>, cursor: Option<Cursor>, form: Form
     let unclaimed = unclaimed_orders(call, None, MAX_CLAIMED).await?.value.data;
     let ids = Vec::from_iter(found.data.iter().map(|order| order.id));
     let link = order_link(&call.app, texts.language)?;
-    let (now, app) = (call.app.clock.now(), call.app.clone());
+    let now = call.app.clock.now();
+    let app = call.app.clone();
     let seen = call.read(move |view| {
-        let (days, mut rows) = (shop::returns::settings(view)?.settings.window_days, Vec::new());
+        let days = shop::returns::settings(view)?.settings.window_days;
+        let mut rows = Vec::new();
         let settings = settings(view)?;
         for id in ids {
             let Some(order) = queries::get(view, id)? else { continue };

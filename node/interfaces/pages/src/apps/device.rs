@@ -115,7 +115,8 @@ async fn find(
     typed: &str,
 ) -> Result<Option<(UserCode, RegisteredApp, Scopes)>, Problem> {
     let Some(code) = UserCode::parse(typed) else { return Ok(None) };
-    let (tag, now) = (call.app.keys.grants.user_code_tag(&code), call.app.clock.now());
+    let tag = call.app.keys.grants.user_code_tag(&code);
+    let now = call.app.clock.now();
     let look = || {
         call.app.read_now(|view| {
             let Some((_, request)) = device_by_code(view, tag, now)? else { return Ok(None) };

@@ -234,7 +234,8 @@ mod tests {
 
     #[test]
     fn a_person_signs_in_again_once() {
-        let (old, new) = (Timestamp::from_millis(100_000), Timestamp::from_millis(200_000));
+        let old = Timestamp::from_millis(100_000);
+        let new = Timestamp::from_millis(200_000);
         let base = "response_type=code&scope=openid";
         let check = |query: &str, signed_in_at, now, expect| {
             let asked = read(&format!("{base}{query}"), false).unwrap();

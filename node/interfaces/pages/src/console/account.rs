@@ -29,7 +29,8 @@ const PAGES: &[(&str, &str)] =
     &[(LIST, "passkeys"), (PASSWORD, "password"), (APP, "app"), (CODES, "codes"), (SESSIONS, "sessions")];
 
 pub fn routes(routes: Routes) -> Routes {
-    let (seen, changed) = (Policy::member(), Policy::member().form().recent());
+    let seen = Policy::member();
+    let changed = Policy::member().form().recent();
     routes
         .page(ACCOUNT, &[], get(show), seen.takes_any_query())
         .page("/console/sign-out", &[], post(sign_out), Policy::open().form())

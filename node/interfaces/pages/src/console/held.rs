@@ -166,7 +166,8 @@ async fn admit(
         held
     } else {
         let media = call.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
-        let (media, since_ms) = (media.unwrap_or_default().to_owned(), call.app.clock.now_ms());
+        let media = media.unwrap_or_default().to_owned();
+        let since_ms = call.app.clock.now_ms();
         Held { target: reader.target, source: source(&call), email: String::new(), media, since_ms, body }
     };
     if let Some(allowed) = allowed {

@@ -58,7 +58,8 @@ struct Second {
 
 impl Second {
     fn of(call: &Call, found: &Invitation, form: Form) -> Result<Self, Problem> {
-        let (email, role) = (found.email().to_owned(), found.member.role.clone());
+        let email = found.email().to_owned();
+        let role = found.member.role.clone();
         let provider = provider_link(call, found.intent())?;
         Ok(Self {
             form,

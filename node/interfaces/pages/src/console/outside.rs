@@ -30,7 +30,8 @@ async fn leave(
     Extension(address): Extension<ClientAddress>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let (intent, next) = (parameter(&uri, "errand"), parameter(&uri, "next").unwrap_or_default());
+    let intent = parameter(&uri, "errand");
+    let next = parameter(&uri, "next").unwrap_or_default();
     match start_sign_in(&call, address, intent.as_deref(), &next).await {
         Ok((url, cookie)) => {
             let mut response = see_other(&url);

@@ -66,7 +66,9 @@ impl Card {
     fn read(offered: &Offered<'_>, query: &SearchQuery, shows: &mut Dependencies) -> Result<Card, Fault> {
         let variants = &offered.product.variants;
         let matching = Matching::of(offered, query)?;
-        let (mut offers, mut in_stock, mut swatches) = (Vec::new(), None, Vec::new());
+        let mut offers = Vec::new();
+        let mut in_stock = None;
+        let mut swatches = Vec::new();
         for variant in matching.variants {
             offers.extend(offered.offer(variant)?);
             if in_stock.is_none() && offered.is_in_stock(variant)? {

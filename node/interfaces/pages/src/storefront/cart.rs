@@ -196,8 +196,8 @@ async fn page(visit: &Visit, call: &Call, problem: Option<&'static str>) -> Resu
     let quote = cart.as_ref().and_then(|cart| cart.view.quote.as_ref());
     let bill = quote.map(QuoteView::bill);
     let shown = quote.zip(bill.as_ref()).map(|(quote, bill)| BillView::of(visit, bill, Some(&quote.pricing)));
-    let (reader, items) =
-        (visit.clone(), cart.as_ref().map(|cart| cart.view.items.clone()).unwrap_or_default());
+    let reader = visit.clone();
+    let items = cart.as_ref().map(|cart| cart.view.items.clone()).unwrap_or_default();
     // An empty cart's page lists products.
     let count = if items.is_empty() { usize::MAX } else { items.len() };
     let found = visit.app.read_lines(count, move |view| match items.is_empty() {

@@ -128,7 +128,8 @@ pub async fn not_found(visit: &Visit) -> Result<Response, Problem> {
             return Ok(Ok(Vec::new()));
         }
         let is_public = |target: &Target| !reader.hides_products() || !names_catalogue(&target.url);
-        let (frame, path) = (&reader.frame, &reader.path);
+        let frame = &reader.frame;
+        let path = &reader.path;
         if let Some(target) =
             redirect(view, &redirect_key(&format!("{}{path}", frame.root)))?.filter(is_public)
         {

@@ -38,7 +38,8 @@ pub async fn show(visit: Visit, call: Call, uri: Uri) -> Result<Response, Proble
 }
 
 pub async fn enter(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
-    let (keys, next) = (&call.app.keys.storefront, form.text("next"));
+    let keys = &call.app.keys.storefront;
+    let next = form.text("next");
     call.app.rate_limits.charge_failure(ClientAddress(call.address))?;
     let Some(hash) = visit.storefront.password.filter(|hash| keys.is_password(hash, form.text("password")))
     else {

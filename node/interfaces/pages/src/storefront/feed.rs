@@ -37,7 +37,8 @@ static FEEDS: Semaphore = Semaphore::const_new(4);
 pub async fn show(visit: Visit) -> Result<Response, Problem> {
     let busy = |_| Problem::new(Code::Overloaded, "too many feeds are being downloaded").retry_after(10);
     let permit = FEEDS.try_acquire().map_err(busy)?;
-    let (name, link) = (Xml(&visit.frame.name), visit.absolute(&visit.frame.link("/")));
+    let name = Xml(&visit.frame.name);
+    let link = visit.absolute(&visit.frame.link("/"));
     let start = format!(
         "{DECLARATION}<rss version=\"2.0\" xmlns:g=\"http://base.google.com/ns/1.0\"><channel>\n\
          <title>{name}</title><link>{}</link><description>{name}</description>\n",
@@ -63,7 +64,8 @@ fn items(
     view: &View<'_>,
     before: Option<ProductId>,
 ) -> Result<(String, Option<ProductId>), Fault> {
-    let (products, mut text) = (newest(view, None, before, STEP)?, String::new());
+    let products = newest(view, None, before, STEP)?;
+    let mut text = String::new();
     for (id, product) in &products {
         let offered = Offered::new(visit, view, *id, product);
         let description = html_text(&description_html(offered.description()));
@@ -110,7 +112,8 @@ fn attributes(
     offer: Offer,
     description: &str,
 ) -> Vec<(&'static str, String)> {
-    let (product, sku) = (offered.product, variant.sku.as_str());
+    let product = offered.product;
+    let sku = variant.sku.as_str();
     let start = |text: &str, chars: usize| text.trim().chars().take(chars).collect::<String>();
     let mut attributes = vec![
         ("id", if sku.chars().count() <= MAX_ID_CHARS { sku.to_owned() } else { variant.id.to_string() }),

@@ -78,7 +78,8 @@ impl ShownField {
         field: &FieldDefinition,
         value: FieldValue,
     ) -> Result<Option<Self>, Fault> {
-        let (visit, frame) = (offered.visit, &offered.visit.frame);
+        let visit = offered.visit;
+        let frame = &offered.visit.frame;
         let translated = frame.language.pick(&offered.product.details.field_translations);
         let value = translated
             .and_then(|values| read_field_value(field, values.get(&field.key)?).ok()?)

@@ -115,7 +115,8 @@ async fn contact(visit: Visit, call: Call, form: Form) -> Result<Response, Probl
 }
 
 async fn back_in_stock(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
-    let (reader, choice) = (visit.clone(), form.clone());
+    let reader = visit.clone();
+    let choice = form.clone();
     let found = call.app.read_local(move |view| {
         let Ok(id) = choice.text("product").parse() else { return Ok(None) };
         let Some(product) = published(view, id)? else { return Ok(None) };

@@ -17,7 +17,8 @@ pub async fn show(visit: Visit) -> Result<Response, Problem> {
         return not_found(&visit).await;
     }
     let body = visit.theme.render(PART, &visit.frame, &()).map_err(|error| failed(&error))?;
-    let (title, mut head) = (visit.text("guarantee", "link"), visit.head("/legal-guarantee"));
+    let title = visit.text("guarantee", "link");
+    let mut head = visit.head("/legal-guarantee");
     head.title = Some(title.clone());
     visit.public(
         "pages/page.html",

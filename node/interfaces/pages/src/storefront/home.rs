@@ -70,7 +70,8 @@ pub async fn collections(visit: Visit, call: Call) -> Result<Response, Problem> 
 
 /// Returns the subcategories of a category, or the top-level ones, in the merchant's order.
 pub fn children(view: &View<'_>, parent: Option<&Slug>) -> Result<Vec<(Slug, Category)>, Fault> {
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     for _ in 0..MAX_CATEGORIES / MAX_LIMIT {
         let page = categories(view, after, MAX_LIMIT)?;
         found.extend(

@@ -41,7 +41,8 @@ pub struct FieldInput {
 impl FieldInput {
     /// `refused` is the form that was sent.
     pub fn of_product(visit: &Visit, offered: &Offered<'_>, refused: Option<&Form>) -> Vec<Self> {
-        let (definitions, currency) = (&offered.product.details.line_fields, visit.frame.currency);
+        let definitions = &offered.product.details.line_fields;
+        let currency = visit.frame.currency;
         let filled =
             refused.map(|form| Filled::of(definitions, &values(form), Some(currency))).unwrap_or_default();
         Vec::from_iter(definitions.iter().map(|field| {

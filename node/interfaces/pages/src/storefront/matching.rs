@@ -28,11 +28,12 @@ impl<'a> Matching<'a> {
         if !selects_variants(query) {
             return Ok(whole);
         }
-        let (by_price, by_stock) =
-            (query.min_price.or(query.max_price).is_some(), query.in_stock == Some(true));
+        let by_price = query.min_price.or(query.max_price).is_some();
+        let by_stock = query.in_stock == Some(true);
         let wanted = Vec::from_iter(product.options.iter().map(|name| wanted_values(query, name)));
         let prices = query.min_price.unwrap_or(0)..=query.max_price.unwrap_or(i64::MAX);
-        let (mut found, mut price_decides) = (Vec::new(), false);
+        let mut found = Vec::new();
+        let mut price_decides = false;
         for variant in &product.variants {
             let mut options = wanted.iter().zip(&variant.options);
             if !options.all(|(values, value)| values.is_empty() || values.contains(&key(value))) {

@@ -98,7 +98,8 @@ impl<'a> Offered<'a> {
         if self.visit.hides_prices() {
             return Ok(None);
         }
-        let (currency, details) = (self.visit.frame.currency, &variant.details);
+        let currency = self.visit.frame.currency;
+        let details = &variant.details;
         let current = if details.price_rules.is_empty() && details.compare_at.is_empty() {
             let price = variant.prices.iter().find(|price| price.currency == currency);
             price.map(|price| CurrentPrice { price: *price, compare_at: None, lowest_30_days: None })
@@ -188,7 +189,8 @@ impl<'a> Offered<'a> {
 
     /// Returns the URL of a variant's first image. It may be on another host.
     pub fn image_of(&self, variant: &Variant) -> Option<&'a String> {
-        let (images, shown) = (&self.product.images, &self.product.details.image_variants);
+        let images = &self.product.images;
+        let shown = &self.product.details.image_variants;
         images
             .iter()
             .find(|url| shown.get(*url).is_some_and(|skus| skus.contains(&variant.sku)))

@@ -398,7 +398,9 @@ impl Opened {
 
     /// Returns the lines that have some of these units, with what the form has chosen of each.
     pub async fn choices(&self, form: &Form, units: Vec<u32>) -> Result<Vec<Choice>, Problem> {
-        let (visit, order, form) = (self.visit.clone(), self.order.clone(), form.clone());
+        let visit = self.visit.clone();
+        let order = self.order.clone();
+        let form = form.clone();
         let found = self.visit.app.read_local(move |view| {
             let mut choices = Vec::new();
             for ((position, line), quantity) in
@@ -440,12 +442,16 @@ impl Opened {
     }
 
     async fn page(self, problem: Option<&'static str>) -> Result<Response, Problem> {
-        let (visit, order) = (&self.visit, &self.order);
-        let (reader, shown, id) = (visit.clone(), order.clone(), self.id);
+        let visit = &self.visit;
+        let order = &self.order;
+        let reader = visit.clone();
+        let shown = order.clone();
+        let id = self.id;
         let found = visit.app.read_lines(order.lines.len(), move |view| {
             let bill = Bill::of_order(&shown);
             let line = |(position, line): (u16, &shop::order::Line)| {
-                let (title, options) = (line.title.clone(), line.options.clone());
+                let title = line.title.clone();
+                let options = line.options.clone();
                 let recipient = (line.is_gift_card() && !shown.is_recipient_erased(position))
                     .then(|| shop::Private(shown.recipient(position).cloned().unwrap_or_default()));
                 let sku = line.current_sku(view)?;

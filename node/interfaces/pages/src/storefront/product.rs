@@ -151,7 +151,8 @@ pub struct VariantState {
 pub async fn show(visit: Visit, call: Call, Path(slug): Path<String>, uri: Uri) -> Result<Response, Problem> {
     let Ok(wanted) = slug.to_lowercase().parse::<Slug>() else { return not_found(&visit).await };
     let query = uri.query().unwrap_or_default().to_owned();
-    let (reader, choice) = (visit.clone(), Form::of(form_pairs(&query)));
+    let reader = visit.clone();
+    let choice = Form::of(form_pairs(&query));
     let describe = move |view: &View<'_>, found: Option<(ProductId, Product)>| {
         let Some((id, product)) = found else { return Ok(None) };
         let offered = Offered::new(&reader, view, id, &product);
@@ -202,7 +203,8 @@ pub async fn filled(
     choice: Form,
     problem: Option<&'static str>,
 ) -> Result<Response, Problem> {
-    let (reader, typed) = (visit.clone(), recipient(&choice));
+    let reader = visit.clone();
+    let typed = recipient(&choice);
     let found = call.read(move |view| {
         let Some(product) = published(view, id)? else { return Ok(None) };
         let offered = Offered::new(&reader, view, id, &product);
@@ -263,7 +265,8 @@ impl ProductPage {
         offered: &Offered<'_>,
         choice: &Form,
     ) -> Result<(Self, Dependencies), Fault> {
-        let (product, mut shows) = (offered.product, Dependencies::default());
+        let product = offered.product;
+        let mut shows = Dependencies::default();
         offered.add_to(&mut shows, &product.variants);
         let urls: Vec<&String> = offered.images().collect();
         let table = Variants::read(offered, &urls)?;
@@ -291,7 +294,8 @@ impl ProductPage {
         }
         let collections = ancestors(visit, view, product.category.as_ref())?;
         let description = description_html(offered.description());
-        let (text, [seo_title, seo_description]) = (html_text(&description), offered.seo());
+        let text = html_text(&description);
+        let [seo_title, seo_description] = offered.seo();
         let stated = product.variants.iter().zip(&table.states);
         let stated = stated
             .filter_map(|(variant, state)| Some((variant, table.offers.get(state.offer?)?, state.in_stock)));
@@ -311,7 +315,8 @@ impl ProductPage {
         };
         let needs_shipping = product.variants.iter().any(|variant| variant.details.needs_shipping);
         let warnings = product.details.safety.warnings.as_deref().map(|text| offered.translate(text));
-        let (mut may_be_held, mut sold_out) = (false, Vec::new());
+        let mut may_be_held = false;
+        let mut sold_out = Vec::new();
         for (variant, state) in product.variants.iter().zip(&table.states) {
             may_be_held = may_be_held || (!state.in_stock && offered.is_held(variant)?);
             if visit.frame.forms.back_in_stock && !state.in_stock && state.offer.is_some() {

@@ -50,10 +50,10 @@ impl QuantityField {
 
     /// Returns `None` if any quantity can be ordered. The page may be shared, so earlier orders do not count here.
     pub fn of_variant(offered: &Offered<'_>, variant: &Variant) -> Option<Self> {
-        let (product, rule) =
-            (&offered.product.details, Quantities::of(&variant.details, offered.visit.group()));
-        let (limit, can_be_split) =
-            (product.max_per_customer, product.is_gift_card || !product.line_fields.is_empty());
+        let product = &offered.product.details;
+        let rule = Quantities::of(&variant.details, offered.visit.group());
+        let limit = product.max_per_customer;
+        let can_be_split = product.is_gift_card || !product.line_fields.is_empty();
         let choices = if can_be_split { Quantities::ANY.up_to(rule.max) } else { rule };
         (rule != Quantities::ANY || limit.is_some())
             .then(|| Self::new(offered.visit, choices.up_to(limit), rule, limit))
@@ -112,10 +112,12 @@ pub async fn to_add(
     let held: u32 = items.clone().filter(|item| item.sku == *added).map(|item| item.quantity).sum();
     let others =
         Vec::from_iter(items.filter(|item| item.sku != *added).map(|item| (item.quantity, item.sku.clone())));
-    let (id, customer) = (cart.map(|cart| cart.id), call.principal.customer());
+    let id = cart.map(|cart| cart.id);
+    let customer = call.principal.customer();
     let added = added.clone();
     let found = call.app.read_lines(others.len(), move |view| {
-        let (read, mut lines) = (without_holds(view, id)?, Vec::new());
+        let read = without_holds(view, id)?;
+        let mut lines = Vec::new();
         for (units, other) in &others {
             lines.extend(sku(view, other)?.map(|other| (*units, other)));
         }
@@ -139,8 +141,10 @@ pub async fn fit_all(call: &Call, cart: Option<CartId>, items: &mut [LineInput])
     let wanted = Vec::from_iter(items.iter().map(|item| (item.quantity, item.sku.clone())));
     let customer = call.principal.customer();
     let found = call.app.read_lines(items.len(), move |view| {
-        let (read, shopper) = (without_holds(view, cart)?, Shopper::of(view, None, customer)?);
-        let (mut earlier, mut changes) = (Vec::<(u32, SkuRecord)>::new(), Vec::new());
+        let read = without_holds(view, cart)?;
+        let shopper = Shopper::of(view, None, customer)?;
+        let mut earlier = Vec::<(u32, SkuRecord)>::new();
+        let mut changes = Vec::new();
         for (at, (units, name)) in wanted.into_iter().enumerate() {
             let Some(record) = sku(view, &name)?.filter(SkuRecord::has_quantity_rules) else { continue };
             let others = earlier.iter().map(|(units, other)| (*units, other));

@@ -35,13 +35,15 @@ pub struct Release {
 impl Release {
     /// Returns `None` for a product that is simply on sale.
     pub fn read(offered: &Offered<'_>, shows: &mut Dependencies) -> Result<Option<Release>, Fault> {
-        let (visit, details) = (offered.visit, &offered.product.details);
+        let visit = offered.visit;
+        let details = &offered.product.details;
         let mut release =
             Release { available_from: details.upcoming_release(visit.now), ..Release::default() };
         if let Some(date) = details.ships_from {
             let begins = UtcOffsets::read(offered.view)?.start_of(date);
             if release.available_from.unwrap_or(visit.now) < begins {
-                (release.ships_from, release.ships_at) = (Some(date), Some(begins));
+                release.ships_from = Some(date);
+                release.ships_at = Some(begins);
             }
         }
         let Some(changes_at) = release.available_from.or(release.ships_at) else { return Ok(None) };

@@ -70,7 +70,8 @@ pub(super) fn shown(
     order: &Order,
     lines: &[Line],
 ) -> Result<Vec<Shown>, Fault> {
-    let (settings, mut all) = (returns::settings(view)?.settings, Vec::new());
+    let settings = returns::settings(view)?.settings;
+    let mut all = Vec::new();
     for (id, one) in order.returns_with_ids(id) {
         // A download is not sent back, and does not arrive.
         let travels = |line: &&returns::Line| {
@@ -125,7 +126,8 @@ pub async fn request(visit: Visit, call: Call, link: Link, form: Form) -> Result
 async fn submit(opened: &Opened, form: &Form) -> Result<(), Problem> {
     let mut lines = Vec::new();
     for (line, _) in (0..).zip(&opened.order.lines) {
-        let (units, reason) = (format!("units-{line}"), form.text(&format!("reason-{line}")));
+        let units = format!("units-{line}");
+        let reason = form.text(&format!("reason-{line}"));
         let reason = Reason::ALL.into_iter().find(|known| known.as_str() == reason);
         let quantity = if form.optional(&units).is_some() { form.parse(&units)? } else { 0 };
         if quantity > 0 {

@@ -93,7 +93,8 @@ impl Sections {
             return Ok(());
         }
         let link = first.as_ref().map(|(slug, found)| visit.frame.collection_link(slug, found));
-        let (collection, limit) = (first.map(|(slug, _)| slug), Limit::new(PRODUCTS_OF_A_SECTION));
+        let collection = first.map(|(slug, _)| slug);
+        let limit = Limit::new(PRODUCTS_OF_A_SECTION);
         let query = SearchQuery { collection, limit, ..SearchQuery::default() };
         let cards = Listing::find(visit, call, query, &mut self.shows).await?.cards;
         if self.first_product_image.is_none() {

@@ -63,7 +63,8 @@ pub async fn robots(call: Call, uri: Uri, headers: HeaderMap) -> Result<Response
 }
 
 pub async fn index(visit: Visit, call: Call) -> Result<Response, Problem> {
-    let (mut files, mut from) = (vec!["/sitemap-pages.xml".to_owned()], Some(ProductId([0; 16])));
+    let mut files = vec!["/sitemap-pages.xml".to_owned()];
+    let mut from = Some(ProductId([0; 16]));
     while let Some(start) = from.filter(|_| files.len() < MAX_ENTRIES && !visit.hides_products()) {
         let ids = call.read(move |view| Ok(published_ids(view, start, FILE_PRODUCTS + 1)?)).await?.value;
         files.extend(ids.first().map(|first| format!("/sitemap-products.xml?from={first}")));
@@ -81,7 +82,8 @@ pub async fn index(visit: Visit, call: Call) -> Result<Response, Problem> {
 pub async fn pages(visit: Visit, call: Call) -> Result<Response, Problem> {
     let mut paths = Vec::from(["/", "/collections", "/collections/all"].map(|path| (path.to_owned(), None)));
     let limit = MAX_ENTRIES / visit.frame.languages.len() - MAX_LIMIT;
-    let (mut category, mut page) = (Some(None), Some(None));
+    let mut category = Some(None);
+    let mut page = Some(None);
     if visit.hides_products() {
         paths.truncate(1);
         category = None;

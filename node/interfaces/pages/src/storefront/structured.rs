@@ -58,7 +58,8 @@ pub fn variant_path(offered: &Offered<'_>, variant: &Variant) -> String {
 
 /// Returns the address that shows a variant at the price in the visitor's currency.
 pub fn variant_url(visit: &Visit, offered: &Offered<'_>, variant: &Variant) -> String {
-    let (url, currency) = (visit.absolute(&variant_path(offered, variant)), visit.frame.currency);
+    let url = visit.absolute(&variant_path(offered, variant));
+    let currency = visit.frame.currency;
     let separator = if offered.has_options() { '&' } else { '?' };
     if currency == visit.settings.currency { url } else { format!("{url}{separator}currency={currency}") }
 }
@@ -112,7 +113,8 @@ pub fn product<'a>(
     text: &str,
     variants: Vec<(&'a Variant, &Offer, bool)>,
 ) -> Option<String> {
-    let (product, title) = (offered.product, offered.title());
+    let product = offered.product;
+    let title = offered.title();
     product.images.first()?;
     let properties = Vec::from_iter(product.options.iter().map(|name| property(name)));
     let describe = |&(variant, offer, in_stock): &(&'a Variant, &Offer, bool)| {
@@ -167,7 +169,8 @@ pub fn breadcrumbs(visit: &Visit, links: &[MenuLink], current: &str) -> String {
 }
 
 pub fn shop(visit: &Visit) -> Vec<String> {
-    let (frame, url) = (&visit.frame, visit.absolute("/"));
+    let frame = &visit.frame;
+    let url = visit.absolute("/");
     let address = visit.storefront.settings.identity.address.as_ref();
     let mut organization = json!({
         "@context": CONTEXT,

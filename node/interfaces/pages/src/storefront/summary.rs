@@ -116,7 +116,8 @@ impl Line {
         let Some(variant) = found? else { return Ok(self) };
         // An order keeps the words with which it was placed.
         if self.title == record.title && self.options == record.options || self.id.is_some() {
-            (self.title, self.options) = (variant.title, variant.options);
+            self.title = variant.title;
+            self.options = variant.options;
         }
         if let Some(texts) = &variant.texts {
             for field in &mut self.fields {
@@ -190,8 +191,8 @@ pub fn method_title(visit: &Visit, title: Option<&str>, is_pickup: bool) -> Stri
 pub fn pickup_area(visit: &Visit, name: &Slug) -> Option<String> {
     let method = visit.rules.shipping.as_ref()?.methods.iter().find(|method| method.name == *name)?;
     let area = method.pickup_at.as_ref()?;
-    let (local, country) =
-        ([area.region(), area.postal_code()].join(" "), visit.frame.texts.country(area.country()));
+    let local = [area.region(), area.postal_code()].join(" ");
+    let country = visit.frame.texts.country(area.country());
     Some(if local.trim().is_empty() { country.to_owned() } else { format!("{}, {country}", local.trim()) })
 }
 

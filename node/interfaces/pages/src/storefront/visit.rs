@@ -149,7 +149,8 @@ impl FromRequestParts<App> for Visit {
     type Rejection = Response;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Response> {
-        let (uri, headers) = (&parts.uri, &parts.headers);
+        let uri = &parts.uri;
+        let headers = &parts.headers;
         // The editor may have saved the draft through another node.
         if let Some(call) = DraftPreview::of(app, uri, headers).and_then(|_| parts.extensions.get::<Call>()) {
             call.linearizable().catch_up().await.map_err(IntoResponse::into_response)?;
@@ -207,19 +208,22 @@ impl Visit {
         let previewed =
             cookie(headers, cookies::PREVIEW).and_then(|token| app.keys.storefront.previewed(token, now));
         let draft = DraftPreview::of(app, uri, headers);
-        let (reuse, index) = (Reuse::begin(app, now), app.read_now(|_| Ok(()))?.index);
+        let reuse = Reuse::begin(app, now);
+        let index = app.read_now(|_| Ok(()))?.index;
         // This may open a view. Inside another one, it would deadlock with a waiting commit.
         let has_accounts = app.customers_sign_in();
         let seen = app.read_now(|view| {
             // The editor's controls are those of the live theme.
             let previewed = previewed.filter(|_| draft.is_none());
             let preview = previewed.map(|number| preview(app, view, number)).transpose()?.flatten();
-            let (previews_theme, is_preview) = (preview.is_some(), preview.is_some() || draft.is_some());
+            let previews_theme = preview.is_some();
+            let is_preview = preview.is_some() || draft.is_some();
             let theme = preview.map_or_else(|| app.themes.live(view), Ok)?;
             let (reuse, hidden) = if is_preview { (reuse.never(), Hidden::Nothing) } else { (reuse, hidden) };
             let read = |shows: &mut Dependencies| -> Result<_, Fault> {
                 shows.add(CATEGORIES);
-                let (settings, mut storefront) = (settings(view)?, storefront(view)?);
+                let settings = settings(view)?;
+                let mut storefront = storefront(view)?;
                 let drafted = if draft.is_some() { design_state(view)?.draft } else { None };
                 let drafted = drafted.inspect(|design| design.write_to(&mut storefront.settings));
                 let design = drafted.map_or_else(|| live_design(view, &storefront.settings), Ok)?;
@@ -354,7 +358,8 @@ impl Visit {
             return make(shows);
         }
         // The revisions keep a visit that began before a change from rendering its old frame into a newer part.
-        let (Frame { texts, currency, hidden, .. }, revision) = (&*self.frame, self.storefront.revision);
+        let Frame { texts, currency, hidden, .. } = &*self.frame;
+        let revision = self.storefront.revision;
         let key = format!(
             "{name} {} {currency} {revision} {} {} {hidden:?}",
             texts.serial, self.settings.revision, self.theme.number
@@ -494,7 +499,8 @@ pub fn order_link(
     app: &App,
     language: Language,
 ) -> Result<impl Fn(OrderId, u32) -> Option<String> + use<>, Problem> {
-    let (frame, tokens) = (frame_of(app, language)?, app.keys.guests.clone());
+    let frame = frame_of(app, language)?;
+    let tokens = app.keys.guests.clone();
     Ok(move |order, generation| Some(frame.as_ref()?.order_path(order, &tokens.for_link(order, generation))))
 }
 
@@ -513,7 +519,8 @@ impl AccountFrame {
     pub fn read(app: &App, texts: &Arc<Texts>) -> Result<Option<AccountFrame>, Problem> {
         let Some(mut frame) = frame_of(app, texts.language)? else { return Ok(None) };
         // These pages follow the reader's language, and show no prices of the catalogue.
-        (frame.language, frame.texts) = (texts.language, texts.clone());
+        frame.language = texts.language;
+        frame.texts = texts.clone();
         frame.direction = texts.language.direction();
         frame.currencies.truncate(1);
         let page = serde_json::json!({"head": Head::default()});

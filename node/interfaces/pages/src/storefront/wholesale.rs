@@ -33,7 +33,8 @@ pub fn needed(path: &str) -> Option<Hidden> {
 
 /// Responds instead of a hidden page. It reads no product, so it is the same for one that does not exist.
 pub fn refusal(visit: &Visit, wanted: Option<&Uri>) -> Result<Response, Problem> {
-    let (title, mut head) = (visit.text("members", "title"), visit.head(wanted.map_or("/", |_| &visit.path)));
+    let title = visit.text("members", "title");
+    let mut head = visit.head(wanted.map_or("/", |_| &visit.path));
     head.title = Some(title.clone());
     let next = wanted.and_then(Uri::path_and_query).map_or(head.path.as_str(), |target| target.as_str());
     let body = prompt(visit, next)?;

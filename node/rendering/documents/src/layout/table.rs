@@ -35,7 +35,8 @@ impl Sheet<'_> {
         let rows = invoice.lines.iter().map(|line| self.figures(line)).collect::<Vec<_>>();
         let titles = ["quantity", "unit_price", "discount", "tax", "amount"];
         let mut titles = titles.map(|name| vec![fonts.fit(wording.get(name), DETAIL, MAX_FIGURE)]);
-        let (mut edges, mut edge) = ([0.0; 5], self.right);
+        let mut edges = [0.0; 5];
+        let mut edge = self.right;
         for (at, title) in titles.iter_mut().enumerate().rev() {
             edges[at] = edge;
             if rows.iter().all(|row| row[at].is_empty()) {

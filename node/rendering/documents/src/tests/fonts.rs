@@ -22,7 +22,8 @@ pub fn read(hash: BlobHash) -> io::Result<Vec<u8>> {
 }
 
 fn font(file: &[u8]) -> Font {
-    let (hash, bytes) = (BlobHash::of(file).0, file.len() as u64);
+    let hash = BlobHash::of(file).0;
+    let bytes = file.len() as u64;
     Font { hash, name: "Sans".into(), bytes, pieces: vec![hash], is_active: true, is_kept: false }
 }
 

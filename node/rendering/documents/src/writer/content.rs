@@ -12,7 +12,8 @@ use crate::font::Fonts;
 pub fn draw(fonts: &Fonts, subsets: &[&Subset], page_height: f32, marks: &[Mark]) -> Option<Vec<u8>> {
     let mut out = Vec::with_capacity(marks.len() * 80);
     // Both last from one mark to the next.
-    let (mut fill, mut font) = (None, None);
+    let mut fill = None;
+    let mut font = None;
     for mark in marks {
         let color = match mark {
             Mark::Text { run, .. } => run.style.color,
@@ -27,7 +28,8 @@ pub fn draw(fonts: &Fonts, subsets: &[&Subset], page_height: f32, marks: &[Mark]
             }
             Mark::Text { run, .. } if run.text.is_empty() => {}
             Mark::Text { x, y, run } => {
-                let (face, style) = (fonts.face(run.style), run.style);
+                let face = fonts.face(run.style);
+                let style = run.style;
                 out.extend(b"BT ");
                 operate(&mut out, &[*x, page_height - y], "Td");
                 for (at, glyph) in face.glyphs(&run.text).enumerate() {

@@ -29,7 +29,8 @@ impl Subset {
     /// Numbers its objects from `next` on.
     pub fn new(fonts: &Fonts, is_bold: bool, characters: &BTreeSet<char>, next: &mut Ref) -> Option<Self> {
         let face = &fonts.faces[usize::from(is_bold)];
-        let (mut glyphs, mut codes) = (GlyphRemapper::new(), Vec::new());
+        let mut glyphs = GlyphRemapper::new();
+        let mut codes = Vec::new();
         let mut unicode = UnicodeCmap::new(Name(b"Custom"), IDENTITY);
         for c in characters {
             let glyph = face.id(*c);
@@ -44,7 +45,8 @@ impl Subset {
         let (weight, stem) = if is_bold { ("SemiBold", 144.0) } else { ("Regular", 95.0) };
         let name = format!("{}+Inter-{weight}", tag(outlines));
         let metrics = FontRef::new(face.file).ok()?.metrics(Size::unscaled(), LocationRef::default());
-        let (bounds, scaled) = (metrics.bounds?, |length| face.thousandths(length));
+        let bounds = metrics.bounds?;
+        let scaled = |length| face.thousandths(length);
 
         let [id, descendant, descriptor, program, to_unicode] = [(); 5].map(|()| next.bump());
         let mut objects = Chunk::with_settings(COMPACT);

@@ -213,11 +213,14 @@ fn dot(values: &[f32; 8], weights: &[f32; 8]) -> f32 {
 }
 
 fn convert(planes: &[Plane], is_ycc: bool, y: usize, row: &mut [u8]) {
-    let (first, level) = (&planes[0].rows[y], |sample: f32| (sample + 128.5) as u8);
+    let first = &planes[0].rows[y];
+    let level = |sample: f32| (sample + 128.5) as u8;
     let [_, second, third, ..] = planes else {
         return row.iter_mut().zip(first).for_each(|(pixel, grey)| *pixel = level(*grey));
     };
-    let (second, third, pixels) = (&second.rows[y], &third.rows[y], row.as_chunks_mut::<3>().0);
+    let second = &second.rows[y];
+    let third = &third.rows[y];
+    let pixels = row.as_chunks_mut::<3>().0;
     for (x, pixel) in pixels.iter_mut().enumerate() {
         *pixel = match is_ycc {
             true => rgb(first[x] + 128.0, second[x], third[x]),

@@ -115,7 +115,8 @@ impl Band<'_> {
         let mut at = self.first.max(1);
         while at <= self.last && self.ended_blocks == 0 {
             let symbol = self.bits.symbol(&part.ac)?;
-            let (zeros, length) = (symbol >> 4, symbol & 15);
+            let zeros = symbol >> 4;
+            let length = symbol & 15;
             if length == 0 && zeros < 15 {
                 self.ended_blocks = (1 << zeros) + self.bits.take(zeros)?;
             } else {

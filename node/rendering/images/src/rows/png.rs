@@ -18,7 +18,8 @@ const ONE_PASS: &[[usize; 4]] = &[[0, 0, 1, 1]];
 pub(super) fn resized(file: &[u8], to: (u32, u32)) -> Result<DynamicImage, Unscaled> {
     let header = open(file, 0)?;
     let from = header.info().size();
-    let (width, height) = (from.0 as usize, from.1 as usize);
+    let width = from.0 as usize;
+    let height = from.1 as usize;
     let channels = header.output_color_type().0.samples();
     let mut readers = Vec::new();
     let mut earlier_rows = 0;

@@ -16,7 +16,8 @@ fn samples() -> Vec<(String, Vec<u8>)> {
 
 fn differences(found: &DynamicImage, expected: &DynamicImage) -> Vec<u32> {
     assert_eq!((found.width(), found.height()), (expected.width(), expected.height()));
-    let (found, expected) = (found.to_rgba8(), expected.to_rgba8());
+    let found = found.to_rgba8();
+    let expected = expected.to_rgba8();
     found.iter().zip(expected.iter()).map(|(found, expected)| found.abs_diff(*expected).into()).collect()
 }
 

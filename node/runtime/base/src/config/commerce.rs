@@ -81,7 +81,8 @@ impl Payments {
         problems.range("payments.timeout_ms", self.timeout_ms, 100..=120_000);
         check_url("payments.stripe.base_url", self.stripe.base_url.as_ref(), problems);
         check_url("payments.sandbox.base_url", self.sandbox.base_url.as_ref(), problems);
-        let (key, url) = ("payments.paypal.base_url", self.paypal.base_url.as_ref());
+        let key = "payments.paypal.base_url";
+        let url = self.paypal.base_url.as_ref();
         check_url(key, url, problems);
         if url.is_some_and(|url| url.scheme() != "https" && !is_loopback(url.authority())) {
             problems.value(key, "must be an https URL, or an address on this machine");

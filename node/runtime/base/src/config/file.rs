@@ -93,7 +93,8 @@ impl ConfigFile {
                 && !own.keys().any(|local| is_replaced(key, local))
                 && !local.cluster.ignore_config.iter().any(|section| is_below(key, section))
         };
-        let (mut merged, mut secrets) = (self.clone(), BTreeMap::new());
+        let mut merged = self.clone();
+        let mut secrets = BTreeMap::new();
         for (key, default) in known_keys()? {
             let wrong =
                 |cause: String| ConfigError::one(format!("the cluster's configuration: `{key}` {cause}"));

@@ -73,8 +73,8 @@ impl Config {
     /// # Errors
     /// When a value cannot be written as TOML.
     pub fn listing(&self, seal: &SealKey) -> Result<Listing, ConfigError> {
-        let (mut listing, signer) =
-            (Listing::new(), seal.derive(Purpose::Setting).map_err(ConfigError::one)?);
+        let mut listing = Listing::new();
+        let signer = seal.derive(Purpose::Setting).map_err(ConfigError::one)?;
         for (key, value) in self.values()? {
             if let Some(&source) = self.sources.keys.get(&key) {
                 listing.insert(key, Listed { text: text_of(&masked(value)), source });

@@ -23,7 +23,8 @@ impl Default for Marketing {
 
 impl Marketing {
     pub(super) fn check(&self, problems: &mut Problems<'_>) {
-        let (key, url) = ("marketing.meta_base_url", self.meta_base_url.as_ref());
+        let key = "marketing.meta_base_url";
+        let url = self.meta_base_url.as_ref();
         check_url(key, url, problems);
         if !url.is_some_and(|url| url.scheme() == "https" || is_loopback(url.authority())) {
             problems.value(key, "must be an https URL, or an address on this machine");

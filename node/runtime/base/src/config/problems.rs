@@ -51,7 +51,8 @@ impl<'a> Problems<'a> {
     /// Notes a value that is out of range.
     pub(super) fn range<N: PartialOrd + Display>(&mut self, key: &str, value: N, allowed: RangeInclusive<N>) {
         if !allowed.contains(&value) {
-            let (low, high) = (allowed.start(), allowed.end());
+            let low = allowed.start();
+            let high = allowed.end();
             self.value(key, format_args!("is {value}, but must be from {low} to {high}"));
         }
     }

@@ -18,7 +18,8 @@ pub fn text_with(text: &str, settings: &[(&str, toml::Value)]) -> Result<String,
 /// Replaces the line that sets `key`.
 fn set(text: &str, key: &str, value: &toml::Value) -> Option<String> {
     let (section, name) = key.rsplit_once('.')?;
-    let (heading, setting) = (format!("[{section}]"), format!("{name} = "));
+    let heading = format!("[{section}]");
+    let setting = format!("{name} = ");
     let at = text.lines().position(|line| line == heading)?;
     let below = text.lines().skip(at + 1).position(|line| line.starts_with(&setting))?;
     let in_section = text.lines().skip(at + 1).take(below).all(|line| !line.starts_with('['));

@@ -22,7 +22,8 @@ impl Default for Shipping {
 
 impl Shipping {
     pub(super) fn check(&self, problems: &mut Problems<'_>) {
-        let (key, url) = ("shipping.sendcloud_base_url", self.sendcloud_base_url.as_ref());
+        let key = "shipping.sendcloud_base_url";
+        let url = self.sendcloud_base_url.as_ref();
         check_url(key, url, problems);
         if url.is_some_and(|url| url.scheme() != "https" && !is_loopback(url.authority())) {
             problems.value(key, "must be an https URL, or an address on this machine");

@@ -52,7 +52,8 @@ impl Tls {
     }
 
     pub(super) fn check(&self, public_url: Option<&Url>, problems: &mut Problems<'_>) {
-        let (certificate, key) = ("http.tls.certificate_file", "http.tls.key_file");
+        let certificate = "http.tls.certificate_file";
+        let key = "http.tls.key_file";
         match (&self.certificate_file, &self.key_file) {
             (Some(_), None) => {
                 problems.value(certificate, format_args!("requires {key}: set both or neither"))

@@ -89,7 +89,8 @@ fn a_json_line_carries_request_and_trace() {
 fn a_panic_names_its_file_and_line() {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(super::log_panic));
-    let (line, lines) = (line!(), json("info", || drop(std::panic::catch_unwind(|| panic!("broken")))));
+    let line = line!() + 1;
+    let lines = json("info", || drop(std::panic::catch_unwind(|| panic!("broken"))));
     std::panic::set_hook(usual);
     assert_eq!(lines[0]["message"], "panic: broken");
     assert!(lines[0]["place"].as_str().unwrap().starts_with(&format!("{}:{line}:", file!())), "{lines:?}");
@@ -249,7 +250,8 @@ fn kept_spans(
 #[test]
 fn a_request_is_kept_whole_by_the_ratio_or_because_it_failed_or_was_slow() {
     let with = |keep_ratio, slow_ms| Telemetry { keep_ratio, slow_ms, ..Telemetry::default() };
-    let (whole, never) = (["first", "request", "second"], 3_600_000);
+    let whole = ["first", "request", "second"];
+    let never = 3_600_000;
     // The id of `PARENT` lies at 0.807 of all.
     assert_eq!(kept_spans(with(0.81, never), |_| {}, |_| {}), whole);
     assert_eq!(kept_spans(with(0.80, never), |_| {}, |_| {}), [""; 0]);

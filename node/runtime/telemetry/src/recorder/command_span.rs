@@ -36,7 +36,8 @@ impl CommandSpan {
     }
 
     fn record(&mut self, dispatch: &Dispatch) -> Option<()> {
-        let (recorder, mut traced) = (dispatch.downcast_ref::<Recorder>()?, self.traced.take()?);
+        let recorder = dispatch.downcast_ref::<Recorder>()?;
+        let mut traced = self.traced.take()?;
         let is_kept = is_among(traced.trace.trace_id, recorder.settings.keep_ratio);
         traced.is_kept = is_kept;
         let mut fields = Members::new();

@@ -37,7 +37,8 @@ mod tests {
 
     #[test]
     fn each_five_minutes_get_one_rollup_of_their_own_samples() {
-        let (kept, mut rollup) = (Kept::new(&Telemetry::default()), Rollup::default());
+        let kept = Kept::new(&Telemetry::default());
+        let mut rollup = Rollup::default();
         for number in 1..=61 {
             let mut sample = serde_json::to_value(Sample::default()).unwrap();
             sample["values"]["orders_per_minute"] = number.into();

@@ -63,7 +63,8 @@ pub fn records(mut rest: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
 
 pub fn encode(plain: &[u8]) -> Vec<u8> {
     let times = records(plain).map(|(time_us, _)| Times::at(time_us)).fold(Times::NONE, Times::with);
-    let (filter, compressed) = (filter(plain), lz4_flex::block::compress(plain));
+    let filter = filter(plain);
+    let compressed = lz4_flex::block::compress(plain);
     let mut block = vec![VERSION];
     block.put_u64_le(times.first_us);
     block.put_u64_le(times.last_us);
@@ -113,8 +114,11 @@ pub fn blocks(mut rest: &[u8]) -> impl Iterator<Item = Block<'_>> {
         rest.try_get_u8().ok().filter(|version| *version == VERSION)?;
         let times = Times { first_us: rest.try_get_u64_le().ok()?, last_us: rest.try_get_u64_le().ok()? };
         let mut length = || rest.try_get_u32_le().ok().map(|length| length as usize);
-        let (filter_bytes, compressed_bytes, plain_bytes) = (length()?, length()?, length()?);
-        let (filter, compressed) = (rest.split_off(..filter_bytes)?, rest.split_off(..compressed_bytes)?);
+        let filter_bytes = length()?;
+        let compressed_bytes = length()?;
+        let plain_bytes = length()?;
+        let filter = rest.split_off(..filter_bytes)?;
+        let compressed = rest.split_off(..compressed_bytes)?;
         let checksum = crc32fast::hash(&whole[..whole.len() - rest.len()]);
         (rest.try_get_u32_le().ok()? == checksum).then_some(Block { times, filter, compressed, plain_bytes })
     })

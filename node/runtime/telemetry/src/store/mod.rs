@@ -112,10 +112,14 @@ impl Store {
     /// # Errors
     /// When the thread does not start.
     pub fn start_writer(self: &Arc<Self>, root: &Path, storage: &Storage) -> io::Result<Writer> {
-        let ((stop, is_told), (tell, stopped)) = (mpsc::channel(), mpsc::channel());
-        let (store, root, storage) = (self.clone(), root.to_owned(), storage.clone());
+        let (stop, is_told) = mpsc::channel();
+        let (tell, stopped) = mpsc::channel();
+        let store = self.clone();
+        let root = root.to_owned();
+        let storage = storage.clone();
         let write = move || {
-            let (mut is_last, mut has_failed) = (false, false);
+            let mut is_last = false;
+            let mut has_failed = false;
             while !is_last {
                 std::thread::park_timeout(WRITE_EVERY);
                 is_last = is_told.try_recv().is_ok();

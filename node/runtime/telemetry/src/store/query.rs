@@ -100,7 +100,8 @@ impl Condition {
     /// # Errors
     /// What is wrong with its regular expression.
     pub fn matcher(&self) -> Result<Matcher<'_>, String> {
-        let (mut regex, mut needles) = (None, Vec::new());
+        let mut regex = None;
+        let mut needles = Vec::new();
         match &self.test {
             Test::Matches(pattern) => {
                 let built = RegexBuilder::new(pattern).size_limit(REGEX_BYTES).build();

@@ -27,7 +27,8 @@ impl Store {
     pub async fn search(self: &Arc<Self>, query: Query) -> Result<Found, String> {
         let deadline = Instant::now() + SEARCH_LIMIT;
         let turn = tokio::time::timeout(SEARCH_LIMIT / 2, self.searches.clone().acquire_owned()).await;
-        let (turn, store) = (turn.map_err(|_| "is busy with other searches")?, self.clone());
+        let turn = turn.map_err(|_| "is busy with other searches")?;
+        let store = self.clone();
         let search = tokio::task::spawn_blocking(move || {
             let _turn = turn;
             store.search_until(&query, deadline)
@@ -41,7 +42,8 @@ impl Store {
         let mut search = Search::new(query, deadline).map_err(io::Error::other)?;
         let mut listed = lock(segments).list()?;
         listed.sort_by_key(|segment| search.rank(segment.times));
-        let (mut bytes, mut plain) = (Vec::new(), Vec::new());
+        let mut bytes = Vec::new();
+        let mut plain = Vec::new();
         for segment in listed {
             if !search.wants(segment.times) || search.is_over() {
                 continue;

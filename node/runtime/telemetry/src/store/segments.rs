@@ -110,7 +110,9 @@ impl Segments {
         let entries = unless_gone(fs::read_dir(&self.directory))?.into_iter().flatten();
         let mut all = Vec::new();
         for entry in entries.collect::<io::Result<Vec<_>>>()? {
-            let (path, bytes, name) = (entry.path(), entry.metadata()?.len(), entry.file_name());
+            let path = entry.path();
+            let bytes = entry.metadata()?.len();
+            let name = entry.file_name();
             let Some((stem, extension)) = name.to_str().and_then(|name| name.split_once('.')) else {
                 continue;
             };
@@ -127,7 +129,8 @@ impl Segments {
             }
         }
         all.sort_by_key(|(segment, _)| segment.number);
-        (self.all, self.is_loaded) = (all, true);
+        self.all = all;
+        self.is_loaded = true;
         Ok(())
     }
 }

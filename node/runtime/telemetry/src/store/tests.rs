@@ -65,12 +65,14 @@ fn small() -> Telemetry {
 
 #[test]
 fn a_search_finds_what_reading_all_records_finds() {
-    let (kept, mut random) = (Kept::new(&small()), StdRng::seed_from_u64(18));
+    let kept = Kept::new(&small());
+    let mut random = StdRng::seed_from_u64(18);
     let mut all = Vec::new();
     for number in 0..5_000u64 {
         // As with spans, the order of writing is only roughly that of the times.
         let time_us = (number + random.random_range(0..300)) * 10_000 + number;
-        let (order, took) = (random.random_range(0..40), random.random_range(0..100));
+        let order = random.random_range(0..40);
+        let took = random.random_range(0..100);
         let record =
             json!({"order": format!("ord_{order}"), "took": took, "sku": format!("6\" Pan {took}.\tB")});
         kept.store.append_object(Kind::Spans, time_us, &record);
@@ -92,8 +94,8 @@ fn a_search_finds_what_reading_all_records_finds() {
         (Condition::of("took", Test::Between(5.0, 9.0)), |_, took| (5..=9).contains(&took)),
     ];
     for (condition, is_meant) in cases {
-        let (since_us, until_us) =
-            (all[random.random_range(0..1_000)].0, all[random.random_range(4_000..5_000)].0);
+        let since_us = all[random.random_range(0..1_000)].0;
+        let until_us = all[random.random_range(4_000..5_000)].0;
         let meant = all
             .iter()
             .filter(|(at, order, took)| (since_us..until_us).contains(at) && is_meant(*order, *took));
@@ -118,7 +120,8 @@ fn a_search_finds_what_reading_all_records_finds() {
 
 #[test]
 fn the_oldest_records_go_first_by_size_and_by_age() {
-    let (kept, mut random) = (Kept::new(&small()), StdRng::seed_from_u64(1));
+    let kept = Kept::new(&small());
+    let mut random = StdRng::seed_from_u64(1);
     for number in 1..=300 {
         let noise: String = (0..128).map(|_| format!("{:032x}", random.random::<u128>())).collect();
         kept.log(number, &noise);

@@ -121,7 +121,8 @@ impl Counters {
         for (source, counts) in days.flat_map(|(_, sums)| sums) {
             *all.entry(source).or_default() += *counts;
         }
-        let (mut ranked, mut sums) = (Vec::from_iter(all), Sums::new());
+        let mut ranked = Vec::from_iter(all);
+        let mut sums = Sums::new();
         ranked.sort_by_key(|(_, counts)| counts.rank());
         for (source, counts) in ranked {
             let source = if sums.len() < MAX_SUMS { source.clone() } else { Source::other() };

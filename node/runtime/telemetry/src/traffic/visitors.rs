@@ -25,7 +25,8 @@ impl Visitors {
     /// also comes with a redirect that has dropped the parameters, and with a return from another site.
     pub fn arrive(&mut self, visitor: u64, source: &Source, is_tagged: bool, now: Timestamp) -> bool {
         let current = self.within(visitor, VISIT_MILLIS, now).filter(|known| !is_tagged || *known == source);
-        let (is_new, source) = (current.is_none(), current.unwrap_or(source).clone());
+        let is_new = current.is_none();
+        let source = current.unwrap_or(source).clone();
         self.forget_old(now);
         self.newer.insert(visitor, (source, now));
         is_new
@@ -37,7 +38,8 @@ impl Visitors {
 
     pub fn forget_old(&mut self, now: Timestamp) {
         if self.newer.len() >= MAX_PER_GENERATION || now.since(self.rotated_at) >= KEPT_MILLIS {
-            (self.older, self.rotated_at) = (std::mem::take(&mut self.newer), now);
+            self.older = std::mem::take(&mut self.newer);
+            self.rotated_at = now;
         }
     }
 

@@ -44,8 +44,8 @@ fn parse(bytes: &[u8]) -> Option<ParsedPublicKey> {
     let kind = (number(TYPE)?, number(ALGORITHM)?);
     match kind {
         (TYPE_EC2, ES256) if number(CURVE_OR_MODULUS) == Some(CURVE_P256) => {
-            let (x, y): (&[u8; 32], &[u8; 32]) =
-                (bytes(X_OR_EXPONENT)?.try_into().ok()?, bytes(Y)?.try_into().ok()?);
+            let x: &[u8; 32] = bytes(X_OR_EXPONENT)?.try_into().ok()?;
+            let y: &[u8; 32] = bytes(Y)?.try_into().ok()?;
             // An uncompressed point (SEC 1, section 2.3.3).
             ParsedPublicKey::new(&ECDSA_P256_SHA256_ASN1, [&[4][..], x, y].concat()).ok()
         }

@@ -165,7 +165,8 @@ impl Authenticator {
     pub fn got(&self, answer: &Answer) -> serde_json::Value {
         let text = |bytes: Vec<u8>| URL_SAFE_NO_PAD.encode(bytes);
         let id = text(self.credential.clone());
-        let (client, data) = (answer.client_data(), answer.authenticator_data(&[]));
+        let client = answer.client_data();
+        let data = answer.authenticator_data(&[]);
         json!({"id": id, "rawId": id, "type": "public-key", "clientExtensionResults": {}, "response": {
             "signature": text(self.sign(&data, &client)),
             "clientDataJSON": text(client),

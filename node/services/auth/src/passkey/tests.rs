@@ -63,11 +63,15 @@ fn an_answer_with_one_thing_wrong_is_refused() {
         (Refusal::Malformed, |answer| answer.trailing = vec![0]),
         // Extensions that are missing, and ones that are no map.
         (Refusal::Malformed, |answer| answer.flags |= 0x80),
-        (Refusal::Malformed, |answer| (answer.flags, answer.trailing) = (answer.flags | 0x80, vec![0x01])),
+        (Refusal::Malformed, |answer| {
+            answer.flags |= 0x80;
+            answer.trailing = vec![0x01];
+        }),
     ];
     let authenticator = Authenticator::new(-7);
     for (number, (refusal, change)) in changes.into_iter().enumerate() {
-        let (mut create, mut get) = (Answer::to_create(CHALLENGE, ORIGIN), Answer::to_get(CHALLENGE, ORIGIN));
+        let mut create = Answer::to_create(CHALLENGE, ORIGIN);
+        let mut get = Answer::to_get(CHALLENGE, ORIGIN);
         change(&mut create);
         change(&mut get);
         assert_eq!(register(&authenticator, &create, true).unwrap_err(), refusal, "new passkey, {number}");
@@ -83,9 +87,11 @@ fn an_answer_with_one_thing_wrong_is_refused() {
 #[test]
 fn a_signature_is_one_of_this_key_over_these_bytes() {
     for algorithm in ALGORITHMS {
-        let (authenticator, other) = (Authenticator::new(algorithm), Authenticator::new(algorithm));
+        let authenticator = Authenticator::new(algorithm);
+        let other = Authenticator::new(algorithm);
         let answer = Answer::to_get(CHALLENGE, ORIGIN);
-        let (client, data) = (answer.client_data(), answer.authenticator_data(&[]));
+        let client = answer.client_data();
+        let data = answer.authenticator_data(&[]);
         let key = encode(&Value::Map(authenticator.public_key()));
         let check = |client: &[u8], data: &[u8], signature: &[u8]| {
             party().signed(&key, client, data, signature, false).map(drop)
@@ -222,10 +228,12 @@ fn fuzz_registrations() {
 
 #[test]
 fn fuzz_sign_ins() {
-    let (authenticator, answer) = (Authenticator::new(ALGORITHMS[0]), Answer::to_get(CHALLENGE, ORIGIN));
-    let (client, data) = (answer.client_data(), answer.authenticator_data(&[]));
-    let (key, signature) =
-        (encode(&Value::Map(authenticator.public_key())), authenticator.sign(&data, &client));
+    let authenticator = Authenticator::new(ALGORITHMS[0]);
+    let answer = Answer::to_get(CHALLENGE, ORIGIN);
+    let client = answer.client_data();
+    let data = answer.authenticator_data(&[]);
+    let key = encode(&Value::Map(authenticator.public_key()));
+    let signature = authenticator.sign(&data, &client);
     shopnode_fuzz::fuzz(&[&data], |bytes| {
         let is_accepted = party().signed(&key, &client, bytes, &signature, true).is_ok();
         assert_eq!(is_accepted, bytes == data);

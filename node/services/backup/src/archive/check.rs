@@ -51,7 +51,8 @@ impl Checker {
     /// # Errors
     /// [`BackupError::Piece`] for a file that is missing or damaged, or why the destination cannot be read.
     pub fn check(&mut self, writer: &ArchiveWriter, go_on: &dyn Fn() -> bool) -> Result<(), BackupError> {
-        let (turn, is_free) = (self.turn, !writer.timeline.store.is_bucket());
+        let turn = self.turn;
+        let is_free = !writer.timeline.store.is_bucket();
         self.turn += 1;
         if is_free || turn.is_multiple_of(2) {
             let same_shop = self.others.iter().filter(|(_, other)| other.is_same_shop);
@@ -72,8 +73,10 @@ impl Checker {
     }
 
     fn list_timelines(&mut self, writer: &ArchiveWriter) -> Result<(), BackupError> {
-        let (store, service) = (&writer.timeline.store, &writer.service);
-        let (listing, own) = (store.folder(ROOT)?, writer.timeline.configuration_path(service.node));
+        let store = &writer.timeline.store;
+        let service = &writer.service;
+        let listing = store.folder(ROOT)?;
+        let own = writer.timeline.configuration_path(service.node);
         if !listing.files.iter().any(|(name, _)| own == format!("{ROOT}/{name}")) && !store.has(&own)? {
             return Err(writer.lost(&own));
         }

@@ -40,7 +40,8 @@ impl Contents {
         if all.len() == 1 {
             return Ok(Contents { shops: vec![all], warnings });
         }
-        let (mut seals, mut owners) = (Vec::<SealKey>::new(), Vec::new());
+        let mut seals = Vec::<SealKey>::new();
+        let mut owners = Vec::new();
         for history in &all {
             let mut owner = history.owner(&seals)?;
             if owner.is_none()

@@ -91,8 +91,10 @@ pub struct Survey {
 impl ArchiveWriter {
     /// Finds out what can be restored, and makes its files the inventory. No other writer with that inventory may be running.
     pub fn survey(&self) -> Result<Survey, BackupError> {
-        let (timeline, inventory) = (&self.timeline, &self.inventory);
-        let (run, images) = (timeline.runs()?.pop(), self.images()?);
+        let timeline = &self.timeline;
+        let inventory = &self.inventory;
+        let run = timeline.runs()?.pop();
+        let images = self.images()?;
         let proven_at = timeline.proofs()?.into_iter().map(|proof| proof.at).max();
         let failed_test = self.failed_test()?;
         let mut survey = Survey { backup: None, reach: None, run, proven_at, failed_test, fault: None };
@@ -140,7 +142,8 @@ impl ArchiveWriter {
     /// # Errors
     /// [`BackupError::Piece`] for a file that is missing or damaged.
     pub(super) fn check_files(&self, from: &str, go_on: &dyn Fn() -> bool) -> Result<String, BackupError> {
-        let (store, inventory) = (&self.timeline.store, &self.inventory);
+        let store = &self.timeline.store;
+        let inventory = &self.inventory;
         // Taken before the listing, which then must have all of them.
         let expected: Vec<(String, Needed)> = {
             let needed = &inventory.lock().needed;

@@ -52,7 +52,8 @@ impl PieceKey {
                 known: VERSION.into(),
             });
         }
-        let ((key, nonce, bound_to), mut content) = (self.cipher(head, path)?, sealed.to_vec());
+        let (key, nonce, bound_to) = self.cipher(head, path)?;
+        let mut content = sealed.to_vec();
         let length = key.open_in_place(nonce, bound_to, &mut content).map_err(|_| damaged())?.len();
         content.truncate(length);
         Ok(content)

@@ -46,8 +46,8 @@ impl History {
     /// # Errors
     /// When the timeline is empty.
     pub fn plan(&self, until: Until) -> Result<Plan, BackupError> {
-        let (end, History { timeline, backups, .. }) =
-            (self.end().ok_or_else(|| self.has_no_backup())?, self.clone());
+        let end = self.end().ok_or_else(|| self.has_no_backup())?;
+        let History { timeline, backups, .. } = self.clone();
         Ok(Plan { timeline, end, others: Vec::new(), until, backups, warnings: Vec::new() })
     }
 }

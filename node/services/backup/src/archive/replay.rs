@@ -88,7 +88,8 @@ impl Plan {
         progress: Progress<'_>,
     ) -> Result<Restored, BackupError> {
         let mut restored = self.restore_state(passphrase, store.clone(), blobs, progress)?;
-        let (key, timeline) = (PieceKey::of(&restored.seal)?, &self.timeline);
+        let key = PieceKey::of(&restored.seal)?;
+        let timeline = &self.timeline;
         let images = &std::mem::take(&mut restored.images) | &timeline.images()?;
         let pieces = shop::catalog::file_pieces(&store.view().in_scope(STORE))?;
         let into = blobs.map(|blobs| &blobs.images);
@@ -126,7 +127,8 @@ impl Plan {
             return Err(BackupError::Incomplete { cause, last: replayer.at });
         }
         let digest = replayer.store.digest().overall();
-        let (point, verified) = (replayer.at, replayer.verified);
+        let point = replayer.at;
+        let verified = replayer.verified;
         let backed_up_by = job.filter(|_| point == backup);
         Ok(Restored {
             backup,
@@ -217,7 +219,8 @@ impl Plan {
         progress: Progress<'_>,
     ) -> Result<OpenBackup, BackupError> {
         let mut opened = OpenBackup::open(source, passphrase)?;
-        let (manifest, total) = (&opened.manifest, opened.manifest.records);
+        let manifest = &opened.manifest;
+        let total = opened.manifest.records;
         if manifest.index != point.index
             || !(manifest.cluster_id.is_empty() || self.timeline.is_of(&manifest.cluster_id))
         {
@@ -244,7 +247,8 @@ impl Plan {
     ) -> Result<Vec<(String, BackupError)>, BackupError> {
         expected.retain(|hash| !into.is_some_and(|images| images.contains(*hash)));
         let paths: Vec<String> = expected.iter().map(|hash| path(&self.timeline, *hash)).collect();
-        let (mut damaged, mut done) = (Vec::new(), 0);
+        let mut damaged = Vec::new();
+        let mut done = 0;
         for some in paths.chunks(MAX_IMAGES_IN_MEMORY) {
             for (path, image) in some.iter().zip(self.timeline.read_pieces(key, some)?) {
                 match (image, into) {
@@ -303,7 +307,8 @@ impl Replayer<'_> {
 
     /// Applies the log up to the point. If something prevents that, returns its description.
     fn run(&mut self, until: Until, progress: Progress<'_>) -> Result<Option<String>, BackupError> {
-        let (timeline, end) = (&self.plan.timeline, self.plan.end.index);
+        let timeline = &self.plan.timeline;
+        let end = self.plan.end.index;
         // A damaged segment matters only if no other one has its entries.
         let mut damage = None;
         for names in

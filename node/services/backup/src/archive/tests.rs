@@ -25,7 +25,8 @@ struct Cluster {
 
 impl Cluster {
     fn new(port: u16, id: &str, seal: u8) -> Cluster {
-        let (home, mut config) = (tempfile::tempdir().unwrap(), Config::default());
+        let home = tempfile::tempdir().unwrap();
+        let mut config = Config::default();
         let passphrase = home.path().join("passphrase");
         write_private(&passphrase, b"correct horse battery").unwrap();
         config.backup.passphrase_file = Some(SecretFile::new(passphrase.to_string_lossy()));
@@ -51,8 +52,8 @@ impl Cluster {
 
     fn add(&self, index: u64) {
         let blank = [&[0; 16][..], &index.to_be_bytes(), &[0, 0, 0, 2, 1, 0]].concat();
-        let (entries, position) =
-            (ArchivedEntry::decode_all(blank.into()).unwrap(), Position { index, now_ms: index, digest: 0 });
+        let entries = ArchivedEntry::decode_all(blank.into()).unwrap();
+        let position = Position { index, now_ms: index, digest: 0 };
         self.writer.add_segment(1, entries, position, &[]).unwrap();
     }
 

@@ -61,7 +61,8 @@ pub struct Span {
 
 /// Returns those of the sorted segments that continue from a backup without a gap.
 pub(super) fn chain(backup: Point, segments: &[SegmentName]) -> Vec<SegmentName> {
-    let (mut chain, mut reached) = (Vec::new(), backup.index);
+    let mut chain = Vec::new();
+    let mut reached = backup.index;
     for segment in segments {
         if (segment.first..=segment.end.index).contains(&(reached + 1)) {
             reached = segment.end.index;
@@ -170,7 +171,8 @@ impl Timeline {
     /// # Errors
     /// As [`Timeline::all`].
     pub fn spans(&self, mut max_requests: usize) -> Result<Vec<Span>, BackupError> {
-        let (mut segments, mut spans) = (Vec::<SegmentName>::new(), Vec::<Span>::new());
+        let mut segments = Vec::<SegmentName>::new();
+        let mut spans = Vec::<Span>::new();
         for run in self.runs()?.into_iter().rev() {
             let mut oldest = run.last;
             for folder in self.numbers(&format!("log/{:012}", run.name()))?.into_iter().rev() {
@@ -189,7 +191,8 @@ impl Timeline {
             let to = chain(backup, &segments).last().map_or(backup, |last| last.end);
             match spans.last_mut() {
                 Some(span) if backup.index <= span.to.index => {
-                    (span.to, span.backups) = (span.to.max(to), span.backups + 1);
+                    span.to = span.to.max(to);
+                    span.backups += 1;
                 }
                 _ => spans.push(Span { from: backup, to, backups: 1 }),
             }

@@ -43,7 +43,8 @@ impl BackupService {
         if let Some(url) = &self.settings.s3.url {
             return Ok(url.to_string());
         }
-        let (store, path) = (self.open_store()?, format!("{ROOT}/id"));
+        let store = self.open_store()?;
+        let path = format!("{ROOT}/id");
         if let Some(Some(id)) = store.read(std::slice::from_ref(&path), 64)?.pop() {
             return Ok(String::from_utf8_lossy(&id).into_owned());
         }
@@ -60,7 +61,8 @@ impl BackupService {
         let mut own = Timeline::all(&self.open_store()?)?;
         own.retain(|timeline| timeline.is_of(&self.cluster_id));
         let numbers = own.iter().filter_map(|timeline| timeline.name.split_once('-')?.1.parse::<u32>().ok());
-        let (id, newest) = (&self.cluster_id, numbers.max());
+        let id = &self.cluster_id;
+        let newest = numbers.max();
         let name = newest.map_or_else(|| id.clone(), |number| format!("{id}-{number}"));
         Ok((name, format!("{id}-{}", newest.unwrap_or(1).saturating_add(1))))
     }
@@ -146,10 +148,12 @@ impl ArchiveWriter {
         now: Timestamp,
         go_on: impl Fn() -> bool,
     ) -> Result<Point, BackupError> {
-        let (service, passphrase) = (&self.service, self.service.passphrase()?);
+        let service = &self.service;
+        let passphrase = self.service.passphrase()?;
         self.timeline.store.tidy(&self.timeline.path("backups"))?;
         let view = store.view();
-        let (mut point, version) = (Point::from(Position::of(&view)?), raft::active_version(&view)?);
+        let mut point = Point::from(Position::of(&view)?);
+        let version = raft::active_version(&view)?;
         let captured = CapturedState::of_view(&view, point.index)?.in_archive(images);
         let view = view.in_scope(STORE);
         let pieces = files.hold(shop::catalog::file_pieces(&view)?);

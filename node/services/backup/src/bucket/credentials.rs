@@ -26,7 +26,10 @@ impl Credentials {
     }
 
     fn parse(text: &str) -> Result<Credentials, &'static str> {
-        let (mut key_id, mut secret, mut session_token, mut profiles) = (None, None, None, 0);
+        let mut key_id = None;
+        let mut secret = None;
+        let mut session_token = None;
+        let mut profiles = 0;
         for line in text.lines().map(str::trim) {
             if line.is_empty() || line.starts_with(['#', ';']) {
                 continue;

@@ -46,7 +46,8 @@ impl Download {
             Ok((meta, found.bytes().await?))
         })?;
         if self.read == 0 {
-            (self.size, self.etag) = (meta.size, meta.e_tag);
+            self.size = meta.size;
+            self.etag = meta.e_tag;
         }
         if piece.len() as u64 != expected.min(self.size - self.read) || meta.size != self.size {
             return Err(BucketError::new("read", &self.object.url, Reason::Changed));

@@ -184,7 +184,8 @@ impl Causes {
 
     /// Returns the text of an element of the answer. The answer is XML and has each element once.
     fn element(&self, name: &str) -> Option<String> {
-        let (open, close) = (format!("<{name}>"), format!("</{name}>"));
+        let open = format!("<{name}>");
+        let close = format!("</{name}>");
         let inside = |text: &String| {
             let (_, rest) = text.split_once(&open)?;
             Some(rest.split_once(&close)?.0.trim().to_owned())

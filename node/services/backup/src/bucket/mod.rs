@@ -96,7 +96,8 @@ impl Bucket {
 
     /// Returns the object whose key is in the URL; `None` if the URL is a prefix. The call may block.
     pub fn object(&self) -> Option<Object> {
-        let (url, path) = (self.url.clone(), self.prefix()?);
+        let url = self.url.clone();
+        let path = self.prefix()?;
         let is_one =
             url.key.ends_with(".shopbackup") || self.wait("look up", &url, self.store.head(&path)).is_ok();
         is_one.then(|| Object { bucket: self.clone(), url, path })
@@ -153,13 +154,12 @@ impl Bucket {
     }
 
     pub(crate) fn page(&self, folder: &str, from: &str) -> Result<Page, BackupError> {
-        let (url, mut before) = (self.url.below(folder), self.url.below(from).key);
+        let url = self.url.below(folder);
+        let mut before = self.url.below(from).key;
         // The list begins after this key.
         before.pop();
-        let (prefix, options) = (
-            format!("{}/", url.key),
-            PaginatedListOptions { offset: Some(before), ..PaginatedListOptions::default() },
-        );
+        let prefix = format!("{}/", url.key);
+        let options = PaginatedListOptions { offset: Some(before), ..PaginatedListOptions::default() };
         let page = self.wait("list", &url, self.store.list_paginated(Some(&prefix), options))?;
         let files = page.result.objects.iter().filter_map(|object| {
             let rest = object.location.as_ref().strip_prefix(&prefix)?;
@@ -194,7 +194,8 @@ impl Bucket {
     pub(crate) fn list(&self, folder: &str) -> Result<Listing, BackupError> {
         let url = if folder.is_empty() { self.url.clone() } else { self.url.below(folder) };
         let prefix = (!url.key.is_empty()).then(|| format!("{}/", url.key));
-        let (mut listing, mut page_token) = (Listing::default(), None);
+        let mut listing = Listing::default();
+        let mut page_token = None;
         loop {
             let delimiter = Some("/".into());
             let options = PaginatedListOptions { delimiter, page_token, ..PaginatedListOptions::default() };

@@ -29,7 +29,8 @@ impl Upload {
     pub(super) fn begin(object: Object) -> Result<Upload, BucketError> {
         let bucket = &object.bucket;
         let upload = bucket.wait("write", &object.url, bucket.store.put_multipart(&object.path))?;
-        let (part, in_flight) = (Vec::with_capacity(PART_BYTES), JoinSet::new());
+        let part = Vec::with_capacity(PART_BYTES);
+        let in_flight = JoinSet::new();
         Ok(Upload { object, upload, part, sent_bytes: 0, sent_parts: 0, in_flight })
     }
 
@@ -39,7 +40,8 @@ impl Upload {
             self.send_part()?;
         }
         self.wait_for_fewer_than(1)?;
-        let (bucket, url) = (self.object.bucket.clone(), self.object.url.clone());
+        let bucket = self.object.bucket.clone();
+        let url = self.object.url.clone();
         let Err(error) = bucket.wait("complete", &url, self.upload.complete()) else { return Ok(()) };
         // After a lost answer, the repeated call finds no such upload, because the object is complete. The
         // object's size proves it.
@@ -52,7 +54,8 @@ impl Upload {
     /// Removes the parts already sent. The bucket's lifecycle rule removes those that this call cannot reach.
     pub(super) fn abort(&mut self) {
         self.in_flight.abort_all();
-        let (bucket, url) = (self.object.bucket.clone(), self.object.url.clone());
+        let bucket = self.object.bucket.clone();
+        let url = self.object.url.clone();
         let ended = bucket.wait("abort the upload of", &url, async {
             // A part that arrives after the abort would stay.
             while self.in_flight.join_next().await.is_some() {}

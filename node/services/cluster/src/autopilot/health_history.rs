@@ -48,7 +48,8 @@ mod tests {
 
     #[test]
     fn a_lapse_starts_the_count_anew() {
-        let (start, mut history) = (Instant::now(), HealthHistory::default());
+        let start = Instant::now();
+        let mut history = HealthHistory::default();
         let ms = Duration::from_millis;
         let mut note = |at, answers, caught_up| {
             let (well, silent) = history.note(2, answers, caught_up, start + ms(at));

@@ -153,7 +153,8 @@ mod tests {
 
     /// Returns the second of the first transfer, and its target.
     fn transfer(candidates_at: impl Fn(u64) -> Vec<Candidate>) -> Option<(u64, u64)> {
-        let (start, mut preference) = (Instant::now(), ZonePreference::default());
+        let start = Instant::now();
+        let mut preference = ZonePreference::default();
         (0..3_600).find_map(|second| {
             let now = start + Duration::from_secs(second);
             Some((second, preference.choose(&candidates_at(second), Duration::from_secs(5), now)?))

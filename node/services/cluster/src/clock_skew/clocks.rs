@@ -73,7 +73,8 @@ impl Clocks {
 async fn reading(replica: &Replica, clock: &SystemClock, node: NodeId) -> Option<Reading> {
     let asked = Instant::now();
     let told = replica.peers.clock(node, asked + ASK_LIMIT).await;
-    let (round_trip, now_ms) = (asked.elapsed(), clock.now_ms());
+    let round_trip = asked.elapsed();
+    let now_ms = clock.now_ms();
     match told {
         Ok(told_ms) => Some(Reading::new(node, told_ms, now_ms, round_trip.as_millis() as u64)),
         Err(error) => {

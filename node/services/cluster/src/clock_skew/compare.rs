@@ -59,7 +59,8 @@ pub fn compare(readings: &[Reading]) -> Option<Comparison> {
         return None;
     }
     offsets.sort_unstable();
-    let (low, high) = (offsets[(offsets.len() - 1) / 2], offsets[offsets.len() / 2]);
+    let low = offsets[(offsets.len() - 1) / 2];
+    let high = offsets[offsets.len() / 2];
     let median = low.midpoint(high);
     // The median is one reading or the middle of two, so its error is at most that of the worst reading.
     let error_ms = readings.iter().map(|reading| reading.error_ms).max().unwrap_or(0);
@@ -153,7 +154,8 @@ mod tests {
             found.sort_unstable();
             assert_eq!(found, expect, "{voters} voters, {ahead:?}");
         };
-        let (minute, year) = (60_000, 31_536_000_000);
+        let minute = 60_000;
+        let year = 31_536_000_000;
         check(3, &[Some(0), Some(minute)], &[1, 2, 3]);
         // One clock is far off: this node's, or another's.
         check(3, &[Some(-year), Some(-year + minute)], &[2, 3]);
@@ -195,7 +197,8 @@ mod tests {
                 let readings: Vec<Reading> = others
                     .map(|(node, offset)| {
                         // The way there and the way back each take a random time.
-                        let (there, back) = (random.random_range(0..400), random.random_range(0..400));
+                        let there = random.random_range(0..400);
+                        let back = random.random_range(0..400);
                         let told = now + there + offset;
                         let here = now + there + back + own_offset;
                         Reading::new(node, told as u64, here as u64, (there + back) as u64)

@@ -102,7 +102,8 @@ impl Credentials {
     /// # Errors
     /// When a file is missing or damaged, or belongs to another node or cluster.
     pub fn load(&self, cluster: ClusterId, node: u64) -> Result<Identity, CredentialsError> {
-        let (key_file, file) = (self.directory.join(KEY), self.directory.join(CERTIFICATE));
+        let key_file = self.directory.join(KEY);
+        let file = self.directory.join(CERTIFICATE);
         let key = pem::read_private_key(&read(&key_file)?).map_err(|error| damaged(&key_file, error))?;
         let authorities = certificates(&self.directory.join(AUTHORITIES))?;
         let certificate = certificates(&file)?.into_iter().next();

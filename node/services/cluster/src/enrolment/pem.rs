@@ -55,7 +55,8 @@ mod tests {
 
     #[test]
     fn what_is_written_is_read_back() {
-        let (one, two) = (vec![1; 48], vec![2; 49]);
+        let one = vec![1; 48];
+        let two = vec![2; 49];
         let text = certificates([one.as_slice(), two.as_slice()]);
         assert_eq!(text.lines().count(), 3 + 4);
         assert_eq!(read_certificates(text.as_bytes()).unwrap(), [one.clone(), two]);

@@ -105,7 +105,8 @@ impl FromStr for JoinTokenText {
         if body[0] != VERSION || found != check(&id, body) {
             return Err(malformed);
         }
-        let (mut secret, mut authority_sha256) = (Zeroizing::new([0; 32]), [0; 32]);
+        let mut secret = Zeroizing::new([0; 32]);
+        let mut authority_sha256 = [0; 32];
         let mut cluster = [0; 16];
         secret.copy_from_slice(&body[1..33]);
         authority_sha256.copy_from_slice(&body[33..65]);

@@ -215,7 +215,8 @@ mod tests {
         let settings = Floating { addresses: vec![[192, 0, 2, 1].into()], ..Floating::default() };
         let mut http = Http::default();
         assert!(listen_problem(&settings, &http).unwrap().contains("does not include"));
-        (http.listen, http.public_url) = (([0; 4], 443).into(), "https://shop.example".parse().ok());
+        http.listen = ([0; 4], 443).into();
+        http.public_url = "https://shop.example".parse().ok();
         assert!(listen_problem(&settings, &http).unwrap().contains("needs HTTPS"));
         http.tls.acme.enabled = true;
         assert_eq!(listen_problem(&settings, &http), None);

@@ -144,7 +144,8 @@ mod tests {
 
     #[test]
     fn an_unreachable_leader_stays_so_until_it_answers() {
-        let (mut samples, before) = ([Sample::default(); 2], Some(Stall::LeaderUnreachable(1)));
+        let mut samples = [Sample::default(); 2];
+        let before = Some(Stall::LeaderUnreachable(1));
         assert_eq!(judge(&samples, before), before);
         samples[1].probes.answered = 1;
         assert_eq!(judge(&samples, before), None);

@@ -64,7 +64,9 @@ impl GossipView {
 impl Membership {
     /// Keeps gossip informed about the cluster's nodes and this node's status.
     pub(super) async fn run_gossip(self, load: impl Fn() -> u16 + Send + Sync, stop: CancellationToken) {
-        let (mut ticks, mut count, mut forgotten) = (interval(PUBLISH_EVERY), 0u32, BTreeSet::new());
+        let mut ticks = interval(PUBLISH_EVERY);
+        let mut count = 0u32;
+        let mut forgotten = BTreeSet::new();
         loop {
             tokio::select! {
                 () = stop.cancelled() => return,

@@ -65,7 +65,8 @@ impl Membership {
         gossip: net::GossipConfig,
         load: impl Fn() -> u16 + Send + Sync + 'static,
     ) -> MembershipTasks {
-        let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
+        let stop = CancellationToken::new();
+        let tasks = TaskTracker::new();
         self.gossip.start(gossip, self.replica.peers.transport());
         tasks.spawn(Autopilot::new(self.replica.clone()).run(stop.clone()));
         tasks.spawn(self.clone().follow_own_standing(stop.clone()));
@@ -174,7 +175,8 @@ impl Membership {
     async fn follow_own_standing(self, stop: CancellationToken) {
         let mut applied = self.replica.host.applied();
         loop {
-            let (store, node) = (self.replica.store.clone(), self.node);
+            let store = self.replica.store.clone();
+            let node = self.node;
             let read =
                 tokio::task::spawn_blocking(move || cluster::node(&store.view().in_scope(STORE), node));
             match read.await {

@@ -361,7 +361,8 @@ mod tests {
 
     #[test]
     fn the_bytes_are_pinned() {
-        let (one, two) = (BlobHash([1; 32]), BlobHash([2; 32]));
+        let one = BlobHash([1; 32]);
+        let two = BlobHash([2; 32]);
         let bytes = hashes_after(&[one, two]);
         assert_eq!(bytes[..], [&[1][..], &[1; 32], &[2; 32]].concat());
         assert_eq!(hashes_in(&bytes), Some(vec![one, two]));

@@ -167,7 +167,8 @@ impl ForwardBatcher {
     }
 
     async fn send_frames(&mut self, mut sender: Box<dyn FrameSender>, sent: &Sent) -> String {
-        let (mut forwards, mut next) = (Vec::with_capacity(MAX_FORWARDS), 0u32);
+        let mut forwards = Vec::with_capacity(MAX_FORWARDS);
+        let mut next = 0u32;
         loop {
             match timeout(IDLE_LIMIT, self.waiting.recv_many(&mut forwards, MAX_FORWARDS)).await {
                 Ok(0) => return "this node is stopping".to_owned(),
@@ -270,7 +271,8 @@ pub(super) fn forwards(mut frame: Bytes) -> Option<Vec<(u32, Bytes)>> {
     }
     let mut forwards = Vec::new();
     while !frame.is_empty() {
-        let (number, length) = (frame.try_get_u32().ok()?, frame.try_get_u32().ok()? as usize);
+        let number = frame.try_get_u32().ok()?;
+        let length = frame.try_get_u32().ok()? as usize;
         if length > frame.len() {
             return None;
         }

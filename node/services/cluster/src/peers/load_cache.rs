@@ -36,7 +36,8 @@ impl LoadCache {
     /// Updates only the load of a peer that is known to serve.
     pub(super) fn note_load(&self, node: NodeId, load_per_mille: u32) {
         if let Some(load) = self.lock().get_mut(&node) {
-            (load.at, load.load_per_mille) = (Instant::now(), load_per_mille);
+            load.at = Instant::now();
+            load.load_per_mille = load_per_mille;
         }
     }
 

@@ -160,7 +160,9 @@ impl MembershipChange {
             return None;
         }
         let remaining = Duration::from_millis(body.try_get_u32().ok()?.into());
-        let (tag, node, lag) = (body.try_get_u8().ok()?, body.try_get_u64().ok()?, body.try_get_u64().ok()?);
+        let tag = body.try_get_u8().ok()?;
+        let node = body.try_get_u64().ok()?;
+        let lag = body.try_get_u64().ok()?;
         let order = match tag {
             1 => MembershipChange::Promote { node, max_lag: lag },
             2 => MembershipChange::Demote { node },

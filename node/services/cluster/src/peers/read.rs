@@ -181,7 +181,8 @@ impl ReadResponse {
         if body.try_get_u8().ok()? != VERSION {
             return None;
         }
-        let (load_per_mille, status) = (body.try_get_u16().ok()?, body.try_get_u16().ok()?);
+        let load_per_mille = body.try_get_u16().ok()?;
+        let status = body.try_get_u16().ok()?;
         let fields = take_fields(&mut body)?;
         Some(ReadResponse { load_per_mille, status, fields, body })
     }

@@ -172,7 +172,8 @@ impl NodeService {
 
 /// Answers that are ready at the same moment share one frame.
 async fn send_answers(mut sender: Box<dyn FrameSender>, mut answers: mpsc::Receiver<(u32, Bytes)>) {
-    let (mut taken, mut ready) = (Vec::new(), VecDeque::new());
+    let mut taken = Vec::new();
+    let mut ready = VecDeque::new();
     while answers.recv_many(&mut taken, MAX_FORWARDED_IN_FLIGHT).await > 0 {
         ready.extend(taken.drain(..));
         while !ready.is_empty() {
@@ -253,7 +254,8 @@ mod tests {
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_channel_for_commands_ends_when_its_node_leads_again() {
         let cluster = Cluster::over_quic(3).await;
-        let (first, deadline) = (cluster.leader().await, Instant::now() + LIMIT);
+        let first = cluster.leader().await;
+        let deadline = Instant::now() + LIMIT;
         let other = cluster.ids().find(|id| *id != first).unwrap();
         let route = Route { peer: first, group: GroupId::NODE, kind: kind::SUBMIT_MANY };
         let mut channel =

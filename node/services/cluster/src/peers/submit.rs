@@ -129,7 +129,8 @@ impl Answer {
     }
 
     fn decode(mut body: Bytes) -> Option<Answer> {
-        let (version, tag) = (body.try_get_u8().ok()?, body.try_get_u8().ok()?);
+        let version = body.try_get_u8().ok()?;
+        let tag = body.try_get_u8().ok()?;
         if version != VERSION {
             return None;
         }

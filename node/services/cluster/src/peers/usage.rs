@@ -20,7 +20,8 @@ impl Peers {
 
     /// Sends a message to every other member. It is not repeated for a member that misses it.
     pub async fn publish_usage(&self, message: Bytes) {
-        let (own, deadline) = (self.node(), Instant::now() + DEADLINE);
+        let own = self.node();
+        let deadline = Instant::now() + DEADLINE;
         let members = self.0.host.status().members;
         let told = members.iter().filter(|member| member.id != own).map(|member| {
             let message = message.clone();

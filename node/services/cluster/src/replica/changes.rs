@@ -218,7 +218,8 @@ mod tests {
 
     #[test]
     fn an_event_changes_its_thing_and_the_lists_that_show_it() {
-        let (changes, product) = (Changes::default(), ProductId([7; 16]));
+        let changes = Changes::default();
+        let product = ProductId([7; 16]);
         let last = |tag: &str| changes.last(Slot::of(tag));
         let batch = |event| Batch {
             index: 5,

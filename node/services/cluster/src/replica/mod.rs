@@ -143,7 +143,8 @@ impl Replica {
     /// # Errors
     /// Any fault of storage.
     pub async fn open_store(config: &Config, directory: &DataDir) -> Result<Arc<Store>, ReplicaError> {
-        let (state_directory, settings) = (directory.state(), config.storage.clone());
+        let state_directory = directory.state();
+        let settings = config.storage.clone();
         let store = tokio::task::spawn_blocking(move || open_state(&state_directory, &settings));
         Ok(Arc::new(store.await.map_err(|_| raft::Fault::Thread("opening"))??))
     }

@@ -70,7 +70,8 @@ fn every(settings: &Settings) -> Option<Duration> {
 
 /// Reads the whole state once. Returns `None` if the scrub did not finish.
 async fn scrub(resources: &Resources, stop: &CancellationToken) -> Result<Option<ScrubReport>, Fault> {
-    let (store, stop) = (resources.replica.store.clone(), stop.clone());
+    let store = resources.replica.store.clone();
+    let stop = stop.clone();
     let began = std::time::Instant::now();
     let report = match blocking(move || store.scrub_throttled(|took| rest(took, &stop))).await {
         Err(fault) if is_harmless(&fault) => {
@@ -81,7 +82,9 @@ async fn scrub(resources: &Resources, stop: &CancellationToken) -> Result<Option
     };
     let tables = report.damaged_tables();
     resources.metrics.storage.scrubbed(resources.clock.now_ms(), tables.len());
-    let (records, bytes, took_ms) = (report.records, report.bytes, began.elapsed().as_millis() as u64);
+    let records = report.records;
+    let bytes = report.bytes;
+    let took_ms = began.elapsed().as_millis() as u64;
     if report.is_clean() {
         tracing::info!(records, bytes, took_ms, "the state matches its digests");
     } else {

@@ -200,7 +200,8 @@ mod tests {
 
     #[test]
     fn a_long_unsubscribe_link_stays_on_one_line() {
-        let (mut mail, url) = (mail(), format!("https://shop.example/u?token={}", "a".repeat(90)));
+        let mut mail = mail();
+        let url = format!("https://shop.example/u?token={}", "a".repeat(90));
         mail.headers =
             super::Headers { reply_to: Some("bob@example.com".into()), unsubscribe_url: Some(url.clone()) };
         let expected = format!(

@@ -371,7 +371,8 @@ async fn hand_over(
 /// (section 3.1).
 fn parameters(envelope: &Envelope, server: &ServerInfo) -> Result<Vec<MailParameter>, MailError> {
     let is_ascii = |address: &lettre::Address| address.user().is_ascii();
-    let (sender, recipients) = (envelope.from().is_none_or(is_ascii), envelope.to().iter().all(is_ascii));
+    let sender = envelope.from().is_none_or(is_ascii);
+    let recipients = envelope.to().iter().all(is_ascii);
     match (sender, recipients) {
         (true, true) => Ok(Vec::new()),
         _ if server.supports_feature(Extension::SmtpUtfEight) => {

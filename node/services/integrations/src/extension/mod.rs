@@ -94,7 +94,8 @@ impl Extension {
         call: &C,
         traceparent: Option<&str>,
     ) -> Result<Response<C::Output>, ExtensionError> {
-        let (span, began) = (self.span(C::TYPE), Instant::now());
+        let span = self.span(C::TYPE);
+        let began = Instant::now();
         let body = encode(call, (C::TYPE != GetManifest::TYPE).then_some(&self.connection.account));
         let sent = self.send(C::TYPE, body, C::DEADLINE, C::MAX_RESPONSE_BYTES, traceparent);
         let sent = Box::pin(sent).instrument(span.clone()).await;
@@ -196,7 +197,8 @@ impl Extension {
 
 /// Returns the status and the body. It stops reading once the body is too long to be valid.
 async fn exchange(request: reqwest::RequestBuilder, max_bytes: usize) -> reqwest::Result<(u16, Vec<u8>)> {
-    let (mut response, mut body) = (request.send().await?, Vec::new());
+    let mut response = request.send().await?;
+    let mut body = Vec::new();
     while body.len() <= max_bytes
         && let Some(chunk) = response.chunk().await?
     {

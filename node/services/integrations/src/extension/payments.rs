@@ -52,7 +52,8 @@ impl HostedPayments for Extension {
 
     fn expire_session<'a>(&'a self, request: &'a Cancel) -> Call<'a, ObservedSession> {
         Box::pin(async move {
-            let (id, trace) = (request.provider_id.clone(), request.traceparent.as_deref());
+            let id = request.provider_id.clone();
+            let trace = request.traceparent.as_deref();
             // The attempt may have the rules of an older manifest.
             let response = if self.connection.payments.as_ref().is_some_and(|rules| rules.can_close) {
                 self.call(&wire::CancelPayment { id }, trace).await

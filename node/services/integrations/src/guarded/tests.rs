@@ -27,7 +27,8 @@ async fn a_download_stays_within_the_allowed_networks_and_its_limits() {
     let counted = Arc::clone(&requests);
     let count = move || std::future::ready(counted.fetch_add(1, Ordering::Relaxed).to_string());
     let inner = serve("127.0.0.2", Router::new().fallback(count)).await;
-    let (by_name, by_address) = (format!("http://inner.test:{}/", inner.port()), format!("http://{inner}/"));
+    let by_name = format!("http://inner.test:{}/", inner.port());
+    let by_address = format!("http://{inner}/");
     let to = |url: &str| {
         let redirect = Redirect::temporary(url);
         get(move || std::future::ready(redirect.clone()))
@@ -49,8 +50,8 @@ async fn a_download_stays_within_the_allowed_networks_and_its_limits() {
     ]);
     let settings = Outbound { enabled: true, allowed_networks: vec!["127.0.0.1".parse().unwrap()] };
     let client = GuardedClient::with_hosts(settings.clone(), hosts.clone());
-    let (at, limit) =
-        (|path: &str| format!("http://outer.test:{}{path}", outer.port()), Duration::from_secs(60));
+    let at = |path: &str| format!("http://outer.test:{}{path}", outer.port());
+    let limit = Duration::from_secs(60);
 
     for url in [at("/file"), at("/moved"), format!("http://{outer}/file")] {
         assert_eq!(client.download(&url, "*/*", 5, limit).await.unwrap(), "12345", "{url}");

@@ -144,8 +144,9 @@ impl PayPal {
 
 async fn exchange(request: RequestBuilder) -> Result<Value, CallError> {
     let mut response = request.send().await.map_err(|error| classify_failure(&error))?;
-    let (status, after, mut bytes) =
-        (response.status().as_u16(), retry_after(response.headers()), Vec::new());
+    let status = response.status().as_u16();
+    let after = retry_after(response.headers());
+    let mut bytes = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(|error| classify_failure(&error))? {
         if bytes.len() + chunk.len() > MAX_RESPONSE_BYTES {
             return Err(unknown(codes::MALFORMED_ANSWER, "the response is too large"));
@@ -156,7 +157,8 @@ async fn exchange(request: RequestBuilder) -> Result<Value, CallError> {
     if status == 204 || (matches!(status, 200 | 201) && body.is_object()) {
         return Ok(body);
     }
-    let (name, first) = (text(&body["name"]), &body["details"][0]);
+    let name = text(&body["name"]);
+    let first = &body["details"][0];
     let issue = first["issue"].as_str().unwrap_or(name);
     // `value` is left out, because it may be a part of the buyer's address.
     let description = first["description"].as_str().unwrap_or(text(&body["message"]));

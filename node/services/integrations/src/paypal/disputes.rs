@@ -42,7 +42,8 @@ impl PayPal {
 
     /// Returns each dispute in full, because the list shows neither its payment nor its outcome.
     async fn search(&self, filter: &str) -> Result<Vec<Value>, CallError> {
-        let (mut found, mut cursor) = (Vec::new(), String::new());
+        let mut found = Vec::new();
+        let mut cursor = String::new();
         for _ in 0..MAX_PAGES {
             let page = self.get(&format!("{DISPUTES}?{filter}&page_size=50{cursor}")).await?;
             for items in list(&page["items"]).chunks(CONCURRENT_REQUESTS) {
@@ -66,7 +67,8 @@ impl PayPal {
 }
 
 fn dispute(found: &Value, order: &Value) -> Result<Dispute, CallError> {
-    let (mut amount, outcome) = (read_money(&found["dispute_amount"])?, &found["dispute_outcome"]);
+    let mut amount = read_money(&found["dispute_amount"])?;
+    let outcome = &found["dispute_outcome"];
     let at_stage =
         |inquiry, claim| if found["dispute_life_cycle_stage"] == "INQUIRY" { inquiry } else { claim };
     let status = match (text(&found["status"]), text(&outcome["outcome_code"])) {

@@ -73,7 +73,8 @@ impl HostedPayments for PayPal {
             };
             // An earlier call may be the reason, so the order decides.
             let order = self.order(&request.provider_id).await?;
-            let (seen, code) = (payment(&order)?, refusal.code().to_owned());
+            let seen = payment(&order)?;
+            let code = refusal.code().to_owned();
             if capture_of(&order).is_object() {
                 Ok(seen)
             } else if code == "order_already_captured" {
@@ -93,7 +94,8 @@ impl HostedPayments for PayPal {
 
     fn refund<'a>(&'a self, request: &'a Refund) -> Call<'a, ObservedRefund> {
         self.within_deadline(async move {
-            let (order, id) = (self.order(&request.provider_id).await?, &request.refund_id);
+            let order = self.order(&request.provider_id).await?;
+            let id = &request.refund_id;
             let path = format!("/v2/payments/captures/{}/refund", path_id(text(&capture_of(&order)["id"]))?);
             // A refund that a restore has lost may have used this id.
             let invoice_id =

@@ -38,15 +38,18 @@ pub(super) fn write_money(Money { amount, currency }: Money) -> Result<Value, Ca
     if amount % step(currency) != 0 {
         return Err(not_done("decimals_not_supported", "PayPal takes only whole units of this currency"));
     }
-    let (width, unit) = (currency.exponent() as usize, 10_i64.pow(currency.exponent()));
-    let (whole, part) = (amount / unit, amount % unit);
+    let width = currency.exponent() as usize;
+    let unit = 10_i64.pow(currency.exponent());
+    let whole = amount / unit;
+    let part = amount % unit;
     let value = if step(currency) == unit { whole.to_string() } else { format!("{whole}.{part:0width$}") };
     Ok(json!({"currency_code": currency.as_str(), "value": value}))
 }
 
 pub(super) fn read_money(money: &Value) -> Result<Money, CallError> {
     let currency: Currency = text(&money["currency_code"]).parse().map_err(|_| malformed("currency"))?;
-    let (value, width) = (text(&money["value"]), currency.exponent() as usize);
+    let value = text(&money["value"]);
+    let width = currency.exponent() as usize;
     let (whole, part) = value.split_once('.').unwrap_or((value, ""));
     let part = part.trim_end_matches('0');
     match format!("{whole}{part:0<width$}").parse::<i64>() {
@@ -65,7 +68,8 @@ pub(super) fn capture_of(order: &Value) -> &Value {
 }
 
 pub(super) fn payment(order: &Value) -> Result<Observed, CallError> {
-    let (unit, capture) = (&order["purchase_units"][0], capture_of(order));
+    let unit = &order["purchase_units"][0];
+    let capture = capture_of(order);
     // An order is `COMPLETED` even if its capture is pending or was declined.
     let status = match (text(&capture["status"]), text(&order["status"])) {
         ("COMPLETED" | "PARTIALLY_REFUNDED" | "REFUNDED", _) => PaymentStatus::Captured,
@@ -83,7 +87,8 @@ pub(super) fn payment(order: &Value) -> Result<Observed, CallError> {
         _ => return Err(malformed("status")),
     };
     let field = |name: &str| capture.get(name).unwrap_or(&unit[name]);
-    let (id, attempt) = (path_id(text(&order["id"]))?, field("invoice_id").as_str());
+    let id = path_id(text(&order["id"]))?;
+    let attempt = field("invoice_id").as_str();
     let seen = Observed::new(id.to_owned(), attempt.map(str::to_owned), status, read_money(field("amount"))?);
     Ok(Observed { transaction: transaction(capture).map(Box::new), ..seen })
 }
@@ -119,7 +124,8 @@ pub(super) fn refund(refund: &Value) -> Result<ObservedRefund, CallError> {
     // A refund from PayPal's website has the payment's references, or whatever the merchant has typed.
     let references = [text(&refund["custom_id"]), text(&refund["invoice_id"])];
     let ours = references.into_iter().find(|id| id.parse::<RefundId>().is_ok()).map(str::to_owned);
-    let (id, amount) = (path_id(text(&refund["id"]))?.to_owned(), read_money(&refund["amount"])?);
+    let id = path_id(text(&refund["id"]))?.to_owned();
+    let amount = read_money(&refund["amount"])?;
     let created_s = seconds(&refund["create_time"]).unwrap_or(0);
     Ok(ObservedRefund { created_s, ..ObservedRefund::new(id, ours, status, amount) })
 }

@@ -104,7 +104,8 @@ impl Sendcloud {
         };
         let request = request.basic_auth(&self.keys.public_key, Some(&self.keys.secret_key));
         let mut response = request.send().await.map_err(failed)?;
-        let (status, mut body) = (response.status().as_u16(), Vec::new());
+        let status = response.status().as_u16();
+        let mut body = Vec::new();
         if status == 429 {
             let seconds =
                 response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());

@@ -10,8 +10,8 @@ use super::text;
 use crate::carrier::{Bought, Item, ParcelProblem, ParcelStatus, Party, Progress, Purchase, Shipment};
 
 pub(super) fn request(shipment: &Shipment) -> Value {
-    let (number, point) =
-        (shipment.order_number.to_string(), shipment.pickup_point.as_ref().map(Private::reveal));
+    let number = shipment.order_number.to_string();
+    let point = shipment.pickup_point.as_ref().map(Private::reveal);
     let mut to = address(shipment.to.reveal());
     to["po_box"] = json!(point.and_then(|point| point.post_number.as_ref()));
     let customs = json!({

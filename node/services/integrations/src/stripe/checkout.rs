@@ -71,7 +71,8 @@ async fn post(
 }
 
 pub(super) async fn expire(client: &Client, request: &Cancel) -> Result<ObservedSession, CallError> {
-    let (id, trace) = (path_id(&request.provider_id)?, request.traceparent.as_deref());
+    let id = path_id(&request.provider_id)?;
+    let trace = request.traceparent.as_deref();
     let path = format!("{SESSIONS}/{id}/expire");
     let form: Fields = vec![(EXPAND.0, EXPAND.1.to_owned())];
     let call = client.post(&path, &form, &request.key, trace);

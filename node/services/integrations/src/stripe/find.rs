@@ -117,7 +117,9 @@ async fn list(
 ) -> Result<(Vec<String>, bool), CallError> {
     let mut pages = Pages::new(client, path, trace(request));
     let mut window: Fields = vec![("created[gte]", from_s.to_string()), ("created[lte]", to_s.to_string())];
-    let (mut ids, mut after, mut looked_at) = (Vec::new(), None::<String>, 0);
+    let mut ids = Vec::new();
+    let mut after = None::<String>;
+    let mut looked_at = 0;
     while looked_at < MAX_LOOKED_AT {
         let mut answer = pages.next(&window, after.as_deref()).await?;
         if !window.is_empty() && is_refused(&answer) {

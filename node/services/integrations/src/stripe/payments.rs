@@ -168,7 +168,8 @@ pub(super) async fn retrieve(client: &Client, request: &Retrieve) -> Result<Obse
     if !observed.refunds_complete {
         let query: Fields = vec![("payment_intent", id.to_owned())];
         let mut pages = Pages::new(client, "/v1/refunds", trace);
-        let (mut refunds, mut after) = (Vec::new(), None);
+        let mut refunds = Vec::new();
+        let mut after = None;
         while !observed.refunds_complete && refunds.len() < MAX_REFUNDS {
             let answer = pages.next(&query, after.as_deref()).await?;
             let list = read_answer::<List<RefundObject>>(answer, &Source::Poll)?.or_not_done()?;

@@ -32,7 +32,9 @@ impl Stripe {
     pub async fn tax(&self, question: &TaxRequest) -> Result<ExternalTax, TaxError> {
         let unusable = |why: &str| TaxError::Unavailable(why.to_owned());
         if are_goods_free(question) && question.shipping.amount == 0 {
-            let (id, lines, taxes) = (String::new(), vec![0; question.lines.len()], Vec::new());
+            let id = String::new();
+            let lines = vec![0; question.lines.len()];
+            let taxes = Vec::new();
             return Ok(ExternalTax {
                 id,
                 question: question.hash(),

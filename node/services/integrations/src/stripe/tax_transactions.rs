@@ -62,7 +62,10 @@ fn reversed(shares: &[Share], currency: Currency, lines: &Value) -> Option<Vec<(
             false => Some(lines["data"].as_array()?.iter().find(has_it)?),
         };
         match sums.iter_mut().find(|(known, _)| *known == item) {
-            Some((_, sum)) => (sum.total, sum.tax) = (sum.total + share.total, sum.tax + share.tax),
+            Some((_, sum)) => {
+                sum.total += share.total;
+                sum.tax += share.tax;
+            }
             None => sums.push((item, *share)),
         }
     }

@@ -22,7 +22,8 @@ impl<K: Ord + Clone, V> Cache<K, V> {
 
     /// Adds an entry. A full cache drops the one that expires first.
     pub fn insert(&self, key: K, value: V, lifetime: Duration) {
-        let (mut entries, now) = (self.lock(), Instant::now());
+        let mut entries = self.lock();
+        let now = Instant::now();
         entries.retain(|_, (expires, _)| now < *expires);
         if entries.len() >= MAX_ENTRIES
             && let Some(first) =

@@ -248,7 +248,8 @@ fn a_storefront_is_closed_again_but_never_opened() {
         settings: Box::new(settings(access)),
         password,
     };
-    let (old, new) = (Some([1; 32]), Some([2; 32]));
+    let old = Some([1; 32]);
+    let new = Some([2; 32]);
     let closed = || update(Access::Password, new);
     state(Access::Open, None).check(closed(), Some(closed()));
     state(Access::Open, new).check(closed(), Some(closed()));

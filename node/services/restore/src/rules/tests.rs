@@ -25,14 +25,18 @@ use crate::narrow::tests::{ADA, AT, State, member};
 /// `check` gets the restored shop and the report.
 fn restore<T>(before: impl Fn(&mut Desk) -> T, after: impl Fn(&mut Desk, T), check: impl Fn(&Desk, T, &str)) {
     for has_log in [true, false] {
-        let (mut restored, mut old, mut later) = (Desk::new(), Desk::new(), Later::default());
+        let mut restored = Desk::new();
+        let mut old = Desk::new();
+        let mut later = Later::default();
         restored.harness.active_version = shop::VERSIONS.most;
         old.harness.active_version = shop::VERSIONS.most;
-        let (made, same) = (before(&mut restored), before(&mut old));
+        let made = before(&mut restored);
+        let same = before(&mut old);
         after(&mut old, same);
         let store = Arc::clone(&restored.harness.store);
         {
-            let (then, end) = (restored.harness.view(), old.harness.view());
+            let then = restored.harness.view();
+            let end = old.harness.view();
             if has_log {
                 for (_, bytes) in &old.harness.log[restored.harness.log.len()..] {
                     later.keep(&Envelope::decode(bytes).unwrap().command, AT);
@@ -216,7 +220,9 @@ fn a_lost_correction_of_a_shipping_address_is_reported() {
         order.personal.as_mut().unwrap().0.shipping_address = from_value(address).unwrap();
         desk.write::<Orders>(&id, &order);
     };
-    let (mut then, mut end, mut later) = (Desk::new(), Desk::new(), Later::default());
+    let mut then = Desk::new();
+    let mut end = Desk::new();
+    let mut later = Later::default();
     for (desk, street) in [(&mut then, "1 Wrong St"), (&mut end, "2 Right St")] {
         let id = desk.place(lines(&[("TEA-1", 1)]));
         ship_to(desk, id, street);
@@ -237,7 +243,8 @@ fn a_used_invitation_and_a_used_code_do_not_work_again() {
         .with::<staff::Invitations>([7; 32], ADA)
         .with::<user::SignInCodes>(id, code);
     let end = State::empty().with::<staff::Members>(ADA, member("packer"));
-    let (view, mut later) = (|| then.0.view().in_scope(STORE), Later::default());
+    let view = || then.0.view().in_scope(STORE);
+    let mut later = Later::default();
     later.compare(&view(), &end.0.view().in_scope(STORE), Lineage::Same).unwrap();
     change(&then.0, |tx| later.carry_over(tx, AT)).unwrap();
     assert!(!view().contains::<staff::Invitations>(&[7; 32]).unwrap());
@@ -287,7 +294,8 @@ fn a_promotion_for_fewer_people_is_paused() {
         from_value(json!({"name": "sale", "kind": "order_percentage", "percent": "10", field: value}))
             .unwrap()
     };
-    let (open, paused) = (with("paused", json!(false)), with("paused", json!(true)));
+    let open = with("paused", json!(false));
+    let paused = with("paused", json!(true));
     for later in [
         with("groups", json!(["trade"])),
         with("guests", json!("refused")),

@@ -45,7 +45,8 @@ pub(super) fn liabilities(
     books: &mut Books,
     totals: &mut Totals,
 ) -> Result<(), Error> {
-    let (db, period) = (orders.db, &books.report.period);
+    let db = orders.db;
+    let period = &books.report.period;
     let mut history = db.prepare(UNTIL)?;
     let mut refunded_by = db.prepare(
         "SELECT order_id FROM refunds WHERE gift_card_id = ? AND destination = 'gift_card' LIMIT 1",
@@ -55,7 +56,8 @@ pub(super) fn liabilities(
     )?;
     let mut rows = select.query([period.ends_at.to_string()])?;
     while let Some(row) = rows.next()? {
-        let (id, issued): (GiftCardId, i64) = (get(row, 0)?, row.get(3)?);
+        let id: GiftCardId = get(row, 0)?;
+        let issued: i64 = row.get(3)?;
         let bought_by: Option<String> = row.get(4)?;
         let refunded_by: Option<String> =
             refunded_by.query_one([id.to_string()], |row| row.get(0)).optional()?;
@@ -69,11 +71,14 @@ pub(super) fn liabilities(
                 return Ok(Until::default());
             }
             history.query_one(params![id.to_string(), at.to_string(), now.to_string()], |row| {
-                let (redeemed, restored, revoked) = (row.get(0)?, row.get(1)?, row.get(2)?);
+                let redeemed = row.get(0)?;
+                let restored = row.get(1)?;
+                let revoked = row.get(2)?;
                 Ok(Until { issued, redeemed, restored, revoked, is_lapsed: row.get(3)? })
             })
         };
-        let (start, end) = (until(period.starts_at)?, until(period.ends_at)?);
+        let start = until(period.starts_at)?;
+        let end = until(period.ends_at)?;
         let mut figures = GiftCardFigures {
             opening: start.balance() - start.lapsed(),
             refunded_onto: end.restored - start.restored,

@@ -44,7 +44,8 @@ pub fn books(db: &Connection, period: Period, invoicing: &Invoicing, now: Timest
         BooksReport { period, is_over, orders_without_invoice: 0, test_records: 0, data: Vec::new() };
     let mut books =
         Books { report, documents: Vec::new(), tax_dates, movements: Vec::new(), gift_cards: Vec::new() };
-    let (orders, mut totals) = (OrderFacts { db, invoicing }, Totals::default());
+    let orders = OrderFacts { db, invoicing };
+    let mut totals = Totals::default();
     money::reconcile(&orders, &mut books, &mut totals)?;
     gift_cards::liabilities(&orders, now, &mut books, &mut totals)?;
     books.report.data = totals.0.into_values().collect();

@@ -29,7 +29,8 @@ pub(super) fn reconcile(
     books: &mut Books,
     totals: &mut Totals,
 ) -> Result<(), Error> {
-    let (db, period) = (orders.db, books.report.period.clone());
+    let db = orders.db;
+    let period = books.report.period.clone();
     let times = [period.starts_at, period.ends_at].map(|at| at.to_string());
     let mut changes = BTreeMap::<OrderId, Change>::new();
     let mut note = |order: OrderId, currency: Currency, amount: i64, is_credit_note: bool| {
@@ -47,8 +48,9 @@ pub(super) fn reconcile(
             books.report.test_records += 1;
             continue;
         }
-        let (currency, is_credit_note, total): (Currency, bool, i64) =
-            (get(row, 2)?, row.get(4)?, row.get(5)?);
+        let currency: Currency = get(row, 2)?;
+        let is_credit_note: bool = row.get(4)?;
+        let total: i64 = row.get(5)?;
         let sums = &mut totals.of(currency).documents;
         add(if is_credit_note { &mut sums.credit_notes } else { &mut sums.invoices }, total)?;
         add(&mut sums.total, total)?;
@@ -60,7 +62,9 @@ pub(super) fn reconcile(
     let mut select = db.prepare(&format!("SELECT * FROM ({MOVEMENTS}) WHERE at >= ? AND at < ?"))?;
     let mut rows = select.query(params![times[0], times[1]])?;
     while let Some(row) = rows.next()? {
-        let (order, currency, amount): (OrderId, Currency, i64) = (get(row, 0)?, get(row, 4)?, row.get(5)?);
+        let order: OrderId = get(row, 0)?;
+        let currency: Currency = get(row, 4)?;
+        let amount: i64 = row.get(5)?;
         if orders.is_test(order)? {
             books.report.test_records += 1;
             continue;
@@ -106,7 +110,8 @@ pub(super) fn reconcile(
 /// Divides an order's change between what the buyer owes, and what the shop holds without a document.
 fn explain(sums: &mut DifferenceFigures, before: i64, change: &Change) -> Result<(), Error> {
     let after = before + change.amount;
-    let (owed, held) = (after.max(0) - before.max(0), after.min(0) - before.min(0));
+    let owed = after.max(0) - before.max(0);
+    let held = after.min(0) - before.min(0);
     add(if owed > 0 { &mut sums.invoiced_not_paid } else { &mut sums.earlier_invoices_settled }, owed)?;
     let sum = match (held > 0, change.has_credit_note) {
         (true, _) => &mut sums.earlier_payments_settled,

@@ -63,7 +63,8 @@ pub fn one_stop_shop(
         totals: Vec::new(),
     };
     let Some((table, home)) = table.zip(home) else { return Ok(report) };
-    let (places, mut sums) = (Places { db, table, home }, Sums::new());
+    let places = Places { db, table, home };
+    let mut sums = Sums::new();
     let orders = OrderFacts { db, invoicing };
     let mut count = |key: (Currency, Quarter, String), percent: Percent, amounts: [i64; 4]| {
         let sum =
@@ -75,11 +76,15 @@ pub fn one_stop_shop(
     let mut select = db.prepare(TAXES)?;
     let mut rows = select.query(params![report.period.from, report.period.to, home])?;
     while let Some(row) = rows.next()? {
-        let (order, area, country): (OrderId, String, String) = (get(row, 0)?, row.get(1)?, row.get(2)?);
+        let order: OrderId = get(row, 0)?;
+        let area: String = row.get(1)?;
+        let country: String = row.get(2)?;
         if let Some(state) = places.member_state(&area, &country, order)?
             && counts_by_documents(&orders, order)?
         {
-            let (own, sale, date): (InvoiceId, InvoiceId, String) = (get(row, 7)?, get(row, 8)?, row.get(9)?);
+            let own: InvoiceId = get(row, 7)?;
+            let sale: InvoiceId = get(row, 8)?;
+            let date: String = row.get(9)?;
             let date = tax_dates.get(&own).or(tax_dates.get(&sale)).unwrap_or(&date);
             let key = (get(row, 4)?, Quarter::of(parse(date)?).min(quarter), state);
             count(
@@ -92,7 +97,8 @@ pub fn one_stop_shop(
 
     let mut derived = BTreeSet::new();
     entries::each(db, &report.period, Sold::Here, invoicing, "taxes, services", |entry| {
-        let (mut items, mut services) = (entry.items, entry.further_items()?);
+        let mut items = entry.items;
+        let mut services = entry.further_items()?;
         while !items.is_empty() || !services.is_empty() {
             let (key, amounts) = if items.is_empty() {
                 let (key, [net, tax]) = packed::take(&mut services).ok_or_else(damaged)?;
@@ -143,8 +149,10 @@ fn list(sums: Sums, table: &TaxTable, report: &mut OneStopShopReport) -> Result<
         if [goods, services] == [OneStopShopAmounts::default(); 2] {
             continue;
         }
-        let (taxable, tax) = (goods.taxable + services.taxable, goods.tax + services.tax);
-        let (quarter, rate_type) = (quarter.to_string(), rate_type(table, &member_state, percent));
+        let taxable = goods.taxable + services.taxable;
+        let tax = goods.tax + services.tax;
+        let quarter = quarter.to_string();
+        let rate_type = rate_type(table, &member_state, percent);
         let is_correction = quarter != report.quarter;
         add(
             &mut balances.entry((currency, member_state.clone())).or_default()[usize::from(is_correction)],

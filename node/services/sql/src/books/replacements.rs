@@ -26,7 +26,8 @@ pub(super) fn tax_dates(db: &Connection, period: &Period) -> Result<BTreeMap<Inv
     let mut select = db.prepare(REPLACEMENTS)?;
     let mut rows = select.query([&period.from, &period.to])?;
     while let Some(row) = rows.next()? {
-        let (canceled, date): (InvoiceId, String) = (get(row, 2)?, row.get(3)?);
+        let canceled: InvoiceId = get(row, 2)?;
+        let date: String = row.get(3)?;
         let date = dates.get(&canceled).cloned().unwrap_or(date);
         dates.insert(get(row, 0)?, date.clone());
         dates.insert(get(row, 1)?, date);

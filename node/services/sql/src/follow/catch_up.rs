@@ -13,7 +13,8 @@ impl Follower {
     /// Goes on after the watch has lost keys.
     pub(super) fn close_gap(&mut self) -> Result<Writer, Exit> {
         let too_far = || Exit::Rebuild("the state was replaced, or changed too quickly".into());
-        let (status, store) = (self.shared.status.borrow().clone(), self.shared.replica.store.clone());
+        let status = self.shared.status.borrow().clone();
+        let store = self.shared.replica.store.clone();
         if status.phase != Phase::Ready || !self.shared.file().exists() {
             return Err(too_far());
         }
@@ -32,7 +33,8 @@ impl Follower {
 
     /// Updates rows that reflect every change up to `index`, and none after `newest`.
     pub(super) fn catch_up(&mut self, writer: &mut Writer, index: u64, newest: u64) -> Result<(), Exit> {
-        let (began, store) = (Instant::now(), self.shared.replica.store.clone());
+        let began = Instant::now();
+        let store = self.shared.replica.store.clone();
         tracing::info!(index, "the read model is catching up");
         self.mark(&store.view())?;
         self.shared.status.send_modify(|status| status.is_catching_up = true);
@@ -40,9 +42,12 @@ impl Follower {
         self.await_replay(newest)?;
 
         // Small tables come first, so that the catalogue does not wait for the orders.
-        let (mut sources, digests) = (Vec::from_iter(SOURCES), store.digest());
+        let mut sources = Vec::from_iter(SOURCES);
+        let digests = store.digest();
         sources.sort_by_key(|source| digests.table(source.id.prefix).count);
-        let (mut batch, mut bytes, mut written) = (Batch::new(), 0, 0);
+        let mut batch = Batch::new();
+        let mut bytes = 0;
+        let mut written = 0;
         for source in sources {
             let mut after: Option<Vec<u8>> = None;
             loop {
@@ -55,7 +60,8 @@ impl Follower {
                     self.write(writer, &batch, &Position { index, newest, digest: None })?;
                     writer.purge()?;
                     written += batch.len();
-                    (batch, bytes) = (Batch::new(), 0);
+                    batch = Batch::new();
+                    bytes = 0;
                 }
                 self.check_wishes(true)?;
                 let Some(last) = last else { break };

@@ -176,9 +176,11 @@ impl Follower {
 
     fn follow(&mut self, mut writer: Writer) -> Result<std::convert::Infallible, Exit> {
         self.shared.remove_catalog()?;
-        let (mut changed_at, mut freed_at) = (Some(Instant::now()), Instant::now());
+        let mut changed_at = Some(Instant::now());
+        let mut freed_at = Instant::now();
         loop {
-            let (began, taken) = (Instant::now(), self.watch.position().taken);
+            let began = Instant::now();
+            let taken = self.watch.position().taken;
             // Read before the batch, so that the batch has everything that was committed before the stop.
             let is_last = self.shared.wishes().stop_by.is_some();
             let (batch, position) = self.read_batch()?;
@@ -212,10 +214,12 @@ impl Follower {
 
     /// Reads the records of the oldest changed keys, and returns what the rows will reflect with them.
     fn read_batch(&mut self) -> Result<(Batch, Position), Exit> {
-        let (store, mut batch) = (self.shared.replica.store.clone(), Batch::new());
+        let store = self.shared.replica.store.clone();
+        let mut batch = Batch::new();
         let keys =
             if self.pace.allows_large_batch() || self.is_awaited() { BATCH_KEYS } else { RUSH_BATCH_KEYS };
-        let (first, mut bytes) = (self.watch.position(), 0);
+        let first = self.watch.position();
+        let mut bytes = 0;
         loop {
             let view = store.view();
             let newest = self.mark(&view)?;
@@ -244,7 +248,8 @@ impl Follower {
 
     /// Notes the moment of a view, and returns its index.
     fn mark(&mut self, view: &View<'_>) -> Result<u64, Exit> {
-        let (index, now) = ((self.shared.replica.index_of)(view)?, self.watch.position());
+        let index = (self.shared.replica.index_of)(view)?;
+        let now = self.watch.position();
         if now.has_gap {
             return Err(Exit::Gap);
         }
@@ -257,7 +262,8 @@ impl Follower {
 
     /// Returns what the rows reflect once all keys that were taken are written. `newest` is the index of the view.
     fn position(&mut self, newest: u64, view: &View<'_>) -> Position {
-        let (taken, mut index) = (self.watch.position().taken, self.shared.status.borrow().index);
+        let taken = self.watch.position().taken;
+        let mut index = self.shared.status.borrow().index;
         while let Some(mark) = self.marks.pop_front_if(|mark| mark.noted <= taken) {
             index = mark.index;
         }
@@ -296,7 +302,9 @@ impl Follower {
 
     fn publish(&self, index: u64) {
         self.shared.status.send_modify(|status| {
-            (status.phase, status.index, status.catalog_index) = (Phase::Ready, index, None);
+            status.phase = Phase::Ready;
+            status.index = index;
+            status.catalog_index = None;
             status.behind_since = self.marks.front().map(|mark| mark.at);
         });
     }
@@ -316,11 +324,13 @@ impl Follower {
         wishes.stop_by.is_some() || wishes.index > self.shared.status.borrow().index && !self.marks.is_empty()
     }
 
-    /// Leaves the CPU to a rush of orders, after work on `keys` keys that `took` so long.
+    /// Leaves the CPU to a rush of orders, after work on `keys` keys that lasted `took`.
     fn rest(&mut self, took: Duration, keys: u64) -> Result<(), Exit> {
-        let (began, store) = (Instant::now(), self.shared.replica.store.clone());
+        let began = Instant::now();
+        let store = self.shared.replica.store.clone();
         loop {
-            let (now, lag) = (self.watch.position(), self.marks.front().map(|mark| mark.at.elapsed()));
+            let now = self.watch.position();
+            let lag = self.marks.front().map(|mark| mark.at.elapsed());
             let left =
                 self.pace.pause(now, lag.unwrap_or_default(), took, keys).saturating_sub(began.elapsed());
             if left.is_zero() {

@@ -6,7 +6,7 @@ use storage::WatchPosition;
 
 /// A rush is a rate of changes for which the follower would need more than this part of the machine's CPU time.
 const SHARE: f64 = 0.025;
-/// In a rush, the follower pauses so many times longer than its share demands. Its writes also delay those of the log.
+/// In a rush, the follower pauses this many times as long as its share demands. Its writes also delay those of the log.
 const RESTRAINT: f64 = 3.0;
 /// The follower does not pause when it is further behind. A rush that lasts longer must pay for it.
 const MAX_LAG: Duration = Duration::from_secs(60);
@@ -49,7 +49,7 @@ impl Pace {
         self.backlog_since.is_some_and(|since| since.elapsed() >= WINDOW)
     }
 
-    /// Returns the pause after work on `keys` keys that `took` so long.
+    /// Returns the pause after work on `keys` keys that lasted `took`.
     pub fn pause(&mut self, now: WatchPosition, lag: Duration, took: Duration, keys: u64) -> Duration {
         let (since, noted) = self.window;
         if since.elapsed() >= WINDOW {

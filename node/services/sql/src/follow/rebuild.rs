@@ -22,7 +22,8 @@ impl Follower {
         if self.shared.wishes().stop_by.is_some() {
             return Err(Exit::Stopped);
         }
-        let (began, store) = (Instant::now(), self.shared.replica.store.clone());
+        let began = Instant::now();
+        let store = self.shared.replica.store.clone();
         self.marks.clear();
         let (index, digests) = {
             let view = store.view();
@@ -44,7 +45,8 @@ impl Follower {
         }
         drop(old);
         self.check_room()?;
-        let (mut done, mut flushed) = (0, 0);
+        let mut done = 0;
+        let mut flushed = 0;
         for source in SOURCES {
             let mut after: Option<Raw> = None;
             loop {
@@ -106,8 +108,10 @@ impl Follower {
         let mut idle = self.shared.readers.idle();
         idle.clear();
         self.shared.status.send_modify(|status| {
-            (status.phase, status.rebuilds) = (phase, status.rebuilds + 1);
-            (status.is_catching_up, status.catalog_index) = (false, None);
+            status.phase = phase;
+            status.rebuilds += 1;
+            status.is_catching_up = false;
+            status.catalog_index = None;
             status.behind_since.get_or_insert_with(Instant::now);
         });
         drop(idle);

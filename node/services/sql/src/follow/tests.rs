@@ -62,7 +62,8 @@ impl Node {
             Ok(())
         };
         self.store.install(incoming.finish().unwrap(), position).unwrap();
-        (self.shop, self.applied) = (Shop::default(), other.applied);
+        self.shop = Shop::default();
+        self.applied = other.applied;
     }
 
     fn start(&self, directory: &Path) -> ReadModel {
@@ -108,9 +109,11 @@ fn delete_product(desk: &mut Desk, name: &str) {
 fn history(random: &mut StdRng, steps: usize) -> Vec<(EntryInfo, Vec<u8>)> {
     let mut desk = Desk::new();
     let mut customers = vec![create_customer(&mut desk.harness, None, "first@example.com")];
-    let (mut orders, mut skus) = (vec![desk.place(lines(&[("CUP-1", 1)]))], vec!["TEA-1".to_owned()]);
+    let mut orders = vec![desk.place(lines(&[("CUP-1", 1)]))];
+    let mut skus = vec!["TEA-1".to_owned()];
     for step in 0..steps {
-        let (customer, order) = (*customers.choose(random).unwrap(), *orders.choose(random).unwrap());
+        let customer = *customers.choose(random).unwrap();
+        let order = *orders.choose(random).unwrap();
         let name = skus.choose(random).unwrap().clone();
         match random.random_range(0..10) {
             0 => {
@@ -141,12 +144,14 @@ fn history(random: &mut StdRng, steps: usize) -> Vec<(EntryInfo, Vec<u8>)> {
 #[tokio::test]
 async fn every_row_equals_its_record_after_crashes_and_snapshots() {
     for seed in 0..6 {
-        let (mut random, directory) = (StdRng::seed_from_u64(seed), tempfile::tempdir().unwrap());
+        let mut random = StdRng::seed_from_u64(seed);
+        let directory = tempfile::tempdir().unwrap();
         let log = history(&mut random, 100);
         let mut node = Node::at(&log, 0);
         let mut model = node.start(directory.path());
         while node.applied < log.len() {
-            let (before, next) = (node.applied, log.len().min(node.applied + random.random_range(1..30)));
+            let before = node.applied;
+            let next = log.len().min(node.applied + random.random_range(1..30));
             match random.random_range(0..5) {
                 0 => node.install(&Node::at(&log, next)),
                 // The state on disk may be older or newer than the rows.
@@ -168,7 +173,8 @@ async fn every_row_equals_its_record_after_crashes_and_snapshots() {
 
 #[tokio::test]
 async fn a_restart_rebuilds_only_an_unusable_file() {
-    let (log, directory) = (history(&mut StdRng::seed_from_u64(1), 60), tempfile::tempdir().unwrap());
+    let log = history(&mut StdRng::seed_from_u64(1), 60);
+    let directory = tempfile::tempdir().unwrap();
     let rebuilds = async |from, until| {
         let mut node = Node::at(&log, from);
         let model = node.start(directory.path());
@@ -204,7 +210,8 @@ async fn missed_changes_deletions_and_erasures_are_caught_up_on() {
     desk.place(lines(&[("TEA-1", 2)]));
     let log = desk.harness.log;
     for is_crash in [true, false] {
-        let (mut node, later) = (Node::at(&log, before), Node::at(&log, log.len()));
+        let mut node = Node::at(&log, before);
+        let later = Node::at(&log, log.len());
         let directory = tempfile::tempdir().unwrap();
         let mut model = node.start(directory.path());
         assert_eq!(assert_matches(&model).await, 1);
@@ -225,7 +232,8 @@ async fn missed_changes_deletions_and_erasures_are_caught_up_on() {
 
 #[tokio::test]
 async fn rows_that_are_behind_are_served_but_never_as_current() {
-    let (log, directory) = (history(&mut StdRng::seed_from_u64(1), 60), tempfile::tempdir().unwrap());
+    let log = history(&mut StdRng::seed_from_u64(1), 60);
+    let directory = tempfile::tempdir().unwrap();
     assert_matches(&Node::at(&log, 40).start(directory.path())).await;
     let in_a_rush = "UPDATE position SET newest = 70, digest = NULL";
     crate::testing::connect(&directory.path().join("sql/shop.db")).execute_batch(in_a_rush).unwrap();
@@ -241,7 +249,8 @@ async fn rows_that_are_behind_are_served_but_never_as_current() {
 
 #[tokio::test]
 async fn rows_that_are_ahead_of_the_state_do_not_go_back() {
-    let (log, directory) = (history(&mut StdRng::seed_from_u64(2), 60), tempfile::tempdir().unwrap());
+    let log = history(&mut StdRng::seed_from_u64(2), 60);
+    let directory = tempfile::tempdir().unwrap();
     let rows = async |model: &ReadModel| {
         let select = "SELECT sum(held + committed) || ' ' || (SELECT count(*) FROM orders) FROM stock";
         let read = |db: &mut Connection| Ok(db.query_one(select, [], |row| row.get::<_, String>(0))?);
@@ -318,8 +327,9 @@ async fn an_erased_customer_is_in_no_byte_of_any_file() {
 
 #[tokio::test]
 async fn a_full_disk_fails_requests_until_there_is_room() {
-    let (desk, directory, has_room) =
-        (Desk::new(), tempfile::tempdir().unwrap(), Arc::new(AtomicBool::new(false)));
+    let desk = Desk::new();
+    let directory = tempfile::tempdir().unwrap();
+    let has_room = Arc::new(AtomicBool::new(false));
     let room = has_room.clone();
     let replica =
         Replica { has_room: Arc::new(move || room.load(Ordering::Relaxed)), ..replica(&desk.harness.store) };
@@ -368,7 +378,8 @@ async fn a_rebuild_shows_its_progress_before_its_first_flush() {
 
 #[tokio::test]
 async fn the_catalogue_can_be_searched_before_the_orders_are_rebuilt() {
-    let (mut desk, directory) = (Desk::new(), tempfile::tempdir().unwrap());
+    let mut desk = Desk::new();
+    let directory = tempfile::tempdir().unwrap();
     for _ in 0..8 {
         desk.place(lines(&[("CUP-1", 1)]));
     }

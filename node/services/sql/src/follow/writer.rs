@@ -207,7 +207,8 @@ impl Writer {
 
     fn write_full_text(&self, full_text: FullText) -> Result<(), Error> {
         for ((table, rowid), (rows, age)) in full_text {
-            let (statements, owner) = (&self.statements[table], [Value::Integer(rowid)]);
+            let statements = &self.statements[table];
+            let owner = [Value::Integer(rowid)];
             let stored = if age == Age::New { Vec::new() } else { statements.stored(&self.db, &owner)? };
             replace(&self.db, statements, &owner, &stored, &rows)?;
         }
@@ -222,10 +223,12 @@ impl Writer {
         full_text: &mut FullText,
         changes: &mut Option<Changes>,
     ) -> Result<Age, Error> {
-        let (db, tables) = (&self.db, record.source.tables);
+        let db = &self.db;
+        let tables = record.source.tables;
         let mut rowid = None;
         for (position, table) in tables.iter().enumerate() {
-            let (statements, rows) = (&self.statements[table.name], record.take(table));
+            let statements = &self.statements[table.name];
+            let rows = record.take(table);
             if table.is_full_text() {
                 // SQLite reuses the `rowid` of a deleted row, also within a batch.
                 if let Some(rowid) = rowid {
@@ -283,8 +286,8 @@ fn replace(
     if !stored.is_empty() {
         db.prepare_cached(&statements.delete)?.execute(params_from_iter(owner))?;
     }
-    let (mut insert, rowid) =
-        (db.prepare_cached(&statements.insert)?, if table.is_full_text() { owner } else { &[] });
+    let mut insert = db.prepare_cached(&statements.insert)?;
+    let rowid = if table.is_full_text() { owner } else { &[] };
     rows.iter().try_for_each(|row| insert.execute(params_from_iter(rowid.iter().chain(row))).map(drop))
 }
 

@@ -58,7 +58,8 @@ impl<'a> Ledger<'a> {
         {
             return None;
         }
-        let (mut groups, mut entries) = (Groups::of(order), Vec::new());
+        let mut groups = Groups::of(order);
+        let mut entries = Vec::new();
         for (position, entry) in recorded.iter().enumerate().filter(|(_, entry)| !entry.postings.is_empty()) {
             let goods = |end: usize| ledger::without_gift_cards(order, ledger::balance(&recorded[..end]));
             let postings = match order.has_gift_cards() {
@@ -99,7 +100,8 @@ impl<'a> Entry<'a> {
         let mut discounts = Discounts::of(order);
         let on_shipping = if kind == Kind::Sale { discounts.add_shipping() } else { 0 };
         let mut other = Amounts { discounts: on_shipping, ..Amounts::default() };
-        let (mut products, mut taxes) = (Vec::<(ProductId, Amounts)>::new(), Vec::<(i64, i64)>::new());
+        let mut products = Vec::<(ProductId, Amounts)>::new();
+        let mut taxes = Vec::<(i64, i64)>::new();
         for posting in postings {
             let mut amounts =
                 Amounts { units: posting.units, discounts: 0, net: posting.net, tax: posting.tax() };
@@ -217,7 +219,8 @@ impl Amounts {
 
     /// `shipping` is the part of a sale's net amount that is not for products.
     fn figures(self, kind: Kind, shipping: i64) -> SalesFigures {
-        let (Amounts { units, discounts, net, tax }, none) = (self, SalesFigures::default());
+        let Amounts { units, discounts, net, tax } = self;
+        let none = SalesFigures::default();
         let figures = match kind {
             Kind::Sale | Kind::Addition => SalesFigures {
                 orders: (kind == Kind::Sale).into(),

@@ -14,7 +14,8 @@ impl<'a> Ledger<'a> {
         if !order.is_sale() {
             return None;
         }
-        let (total, tax) = (order.total.amount, order.tax.amount);
+        let total = order.total.amount;
+        let tax = order.tax.amount;
         let net_of = |gross: i64| half_up(gross.min(total), total - tax, total);
         let goods =
             if order.prices_include_tax { net_of(order.subtotal.amount) } else { order.subtotal.amount };
@@ -54,9 +55,11 @@ fn share(order: &PastOrder, sale: Amounts, goods: i64) -> (Vec<(ProductId, Amoun
     let value = |line: &PastLine| line.unit_price.amount.saturating_mul(line.quantity.into());
     // The limit keeps the sum of 500 lines in range.
     let values: Vec<i64> = order.lines.iter().map(|line| value(line).min(i64::MAX >> 10)).collect();
-    let (nets, discounts) = (spread(goods, &values), spread(sale.discounts, &values));
+    let nets = spread(goods, &values);
+    let discounts = spread(sale.discounts, &values);
     let taxes = spread(sale.tax, &[&nets[..], &[sale.net - goods]].concat());
-    let (mut products, mut other) = (Vec::<(ProductId, Amounts)>::new(), sale);
+    let mut products = Vec::<(ProductId, Amounts)>::new();
+    let mut other = sale;
     for (at, line) in order.lines.iter().enumerate() {
         let Some(product) = line.product_id else { continue };
         let amounts =

@@ -46,10 +46,8 @@ pub fn place(desk: &mut Desk, random: &mut StdRng) -> OrderId {
 pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
     let units = vec![(random.random_range(0..order.lines.len()) as u16, random.random_range(1..=2))];
     let position = random.random_range(0..order.attempts.len().max(1));
-    let (payment, amount) = (
-        PaymentId::of(id, position as u8 + 1),
-        order.attempts.get(position).map_or(0, |attempt| attempt.amount),
-    );
+    let payment = PaymentId::of(id, position as u8 + 1);
+    let amount = order.attempts.get(position).map_or(0, |attempt| attempt.amount);
     let refund = |amount, items| RefundOrder { order: id, amount, items }.into();
     // Staff often enter what they have just refunded in the dashboard.
     if let Some(last) =

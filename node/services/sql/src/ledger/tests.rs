@@ -193,12 +193,17 @@ async fn money_documents_reports_and_books_agree_in_any_history() {
     let mut seen = BTreeMap::<String, u32>::new();
     let first: u64 = std::env::var("SHOP_FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
     for seed in first..first + 8 {
-        let (mut bench, mut random) = (Bench::new(), StdRng::seed_from_u64(seed));
-        let (desk, separates_tests) = (&mut bench.desk, seed & 4 != 0);
+        let mut bench = Bench::new();
+        let mut random = StdRng::seed_from_u64(seed);
+        let desk = &mut bench.desk;
+        let separates_tests = seed & 4 != 0;
         open_shop(desk, seed & 1 != 0);
         let issue_on = if seed & 2 == 0 { IssueOn::Payment } else { IssueOn::Shipment };
         desk.issue_invoices(issue_on);
-        desk.harness.ok(settings(|it| (it.issue_on, it.separate_test_orders) = (issue_on, separates_tests)));
+        desk.harness.ok(settings(|it| {
+            it.issue_on = issue_on;
+            it.separate_test_orders = separates_tests;
+        }));
         let mut money = 0;
         for upgrade in [0, 0, 30].repeat(15) {
             for (id, order) in play(desk, &mut random, seed, upgrade) {
@@ -206,7 +211,8 @@ async fn money_documents_reports_and_books_agree_in_any_history() {
                 _ = (order.status == Status::Open)
                     .then(|| desk.harness.run(IssueInvoice { order: id, replace: false }));
                 desk.harness.ok(EraseOrders { orders: vec![id] });
-                let (order, documents) = (desk.order(id), desk.documents(id));
+                let order = desk.order(id);
+                let documents = desk.documents(id);
                 let _witness = Witness(seed, &order);
                 check_documents(&order, &documents);
                 let is_test =
@@ -233,7 +239,8 @@ async fn money_documents_reports_and_books_agree_in_any_history() {
                     .for_each(|name| *seen.entry(name).or_default() += 1);
             }
         }
-        let (invoicing, now) = (invoicing(&desk.harness.view()).unwrap(), desk.harness.now());
+        let invoicing = invoicing(&desk.harness.view()).unwrap();
+        let now = desk.harness.now();
         let period = days(Some("2026-01-01"), Some("2026-12-31"), None).unwrap().period;
         let figures = bench.read(move |db| {
             let report = crate::reports::tax(db, &invoicing, period.clone(), 100)?.totals[0].figures;
@@ -257,11 +264,13 @@ async fn money_documents_reports_and_books_agree_in_any_history() {
 #[test]
 fn the_buyer_pays_the_same_in_any_order_of_steps() {
     for is_gross in [false, true] {
-        let (mut desk, mut random) = (Desk::new(), StdRng::seed_from_u64(is_gross.into()));
+        let mut desk = Desk::new();
+        let mut random = StdRng::seed_from_u64(is_gross.into());
         open_shop(&mut desk, is_gross);
         for case in 0..24 {
             // An amount that staff name includes tax only until the tax is corrected, so a case has one or the other.
-            let (is_by_card, corrects_tax) = (case & 1 == 0, case % 6 < 2);
+            let is_by_card = case & 1 == 0;
+            let corrects_tax = case % 6 < 2;
             let mut chosen =
                 Vec::from_iter((0..if corrects_tax { 7 } else { 11 }).filter(|_| random.random_ratio(3, 4)));
             let amount = random.random_range(1..700);

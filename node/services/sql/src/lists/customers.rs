@@ -58,8 +58,8 @@ fn list(db: &Connection, query: &CustomersQuery) -> Result<List, Error> {
         let test = format!("country = {}", list.bind(country(typed)?));
         list.filter_by(BY_COUNTRY, test, JOINED, by_id);
     }
-    let (from, until) =
-        (query.created_from.map(CustomerId::least_at), query.created_before.map(CustomerId::least_at));
+    let from = query.created_from.map(CustomerId::least_at);
+    let until = query.created_before.map(CustomerId::least_at);
     let period = list.compare([("id >=", from), ("id <", until)]);
     if !period.is_empty() {
         list.filter_by(BY_ID, all_of(&period), JOINED, by_id);

@@ -107,7 +107,8 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
         list.filter_by(BY_TOTAL, all_of(&totals), SCATTERED, by_total);
     }
     let first_at = |time: Option<Timestamp>| time.map(|time| first_number(db, time)).transpose();
-    let (from, until) = (first_at(query.from)?, first_at(query.until)?);
+    let from = first_at(query.from)?;
+    let until = first_at(query.until)?;
     list.bounds = list.compare([("at >=", from), ("at <", until)]);
     let period = all_of(&list.bounds);
     if !list.bounds.is_empty() {
@@ -149,7 +150,8 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
 /// their index can be used for any of them.
 fn state(list: &mut List, query: &OrdersQuery) -> Option<String> {
     let status = query.status.map(|status| AnyOf(vec![status]));
-    let (payment, fulfilment) = (query.payment_status.as_ref(), query.fulfilment_status.as_ref());
+    let payment = query.payment_status.as_ref();
+    let fulfilment = query.fulfilment_status.as_ref();
     let view = query.view.filter(|view| *view != OrdersView::PaymentProblems);
     if query.currency.is_none()
         && status.is_none()

@@ -75,8 +75,8 @@ fn list(db: &Connection, query: &ProductsQuery) -> Result<List, Error> {
         let test = format!("status = {}", list.bind(status.as_str()));
         list.filter_by(BY_STATUS, test, JOINED, by_id);
     }
-    let (from, until) =
-        (query.created_from.map(ProductId::least_at), query.created_before.map(ProductId::least_at));
+    let from = query.created_from.map(ProductId::least_at);
+    let until = query.created_before.map(ProductId::least_at);
     let period = list.compare([("id >=", from), ("id <", until)]);
     if !period.is_empty() {
         list.filter_by(BY_ID, all_of(&period), JOINED, by_id);

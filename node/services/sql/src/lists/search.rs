@@ -93,8 +93,10 @@ impl Index {
     /// Adds the filter. `is_sorted` says whether the list is in the order of `rowid`.
     pub fn search(&self, db: &Connection, list: &mut List, text: &str, is_sorted: bool) -> Result<(), Error> {
         let typed: Vec<&str> = text.split_whitespace().collect();
-        let (words, readings) = (self.words, readings(&typed));
-        let (mut test, mut selects) = (self.test(list, &readings), Vec::new());
+        let words = self.words;
+        let readings = readings(&typed);
+        let mut test = self.test(list, &readings);
+        let mut selects = Vec::new();
         let named = self.named(db, &typed, &readings)?;
         if !named.is_empty() {
             let named = list.bind(serde_json::Value::from(named.clone()).to_string());
@@ -194,7 +196,8 @@ impl Index {
         let length = PREFIX_LENGTHS.into_iter().find(|length| *length >= prefix.chars().count());
         let mut next =
             db.prepare_cached(&format!("SELECT term FROM {} WHERE term >= ? LIMIT 1", self.terms))?;
-        let (mut branches, mut from) = (Vec::new(), prefix.to_owned());
+        let mut branches = Vec::new();
+        let mut from = prefix.to_owned();
         while branches.len() <= MAX_BRANCHES {
             let term: Option<String> = next.query_one([&from], |row| row.get(0)).optional()?;
             let Some(term) = term.filter(|term| term.starts_with(prefix)) else { return Ok(branches) };
@@ -226,7 +229,8 @@ impl Index {
         token: &str,
         others: &[String],
     ) -> Result<Option<Vec<String>>, Error> {
-        let (words, [.., longest]) = (self.words, PREFIX_LENGTHS);
+        let words = self.words;
+        let [.., longest] = PREFIX_LENGTHS;
         let start: String = token.chars().take(longest).collect();
         let mut all = others.to_vec();
         all.push(format!("\"{start}\"*"));

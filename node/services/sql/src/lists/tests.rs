@@ -44,7 +44,8 @@ fn column<T: rusqlite::types::FromSql>(db: &Connection, select: &str, key: impl 
 /// Returns the numbers of the orders, after checking that the pages, the count and the stream agree.
 fn numbers(db: &Connection, parameters: &Value) -> Vec<u64> {
     let mut query = OrdersQuery { limit: Limit::new(2), count: Some(true), ..query(parameters) };
-    let (mut streamed, mut paged) = (Vec::new(), Vec::new());
+    let mut streamed = Vec::new();
+    let mut paged = Vec::new();
     each_order(db, &query, |id| {
         streamed.push(id);
         Ok(())
@@ -79,8 +80,9 @@ fn address(name: &str, postal_code: &str, country: &str) -> Address {
 fn place(bench: &mut Bench, sku: &str, email: &str, shipping: Address, billing: Option<Address>) -> OrderId {
     let mut command = lines(&[(sku, 1)]);
     let personal = &mut command.personal.0;
-    (personal.email, personal.shipping_address, personal.billing_address) =
-        (email.into(), Some(shipping), billing);
+    personal.email = email.into();
+    personal.shipping_address = Some(shipping);
+    personal.billing_address = billing;
     bench.desk.place(command)
 }
 
@@ -216,7 +218,8 @@ fn busy_shop(random: &mut StdRng) -> (Bench, Vec<Order>) {
 async fn any_mix_of_filters_gives_the_orders_that_match() {
     let mut random = StdRng::seed_from_u64(1);
     let (bench, all) = busy_shop(&mut random);
-    let (from, until) = (all[10].created_at, all[50].created_at);
+    let from = all[10].created_at;
+    let until = all[50].created_at;
     let compared = bench.read(move |db| {
         let shipped_to =
             |order: &Order| order.personal.as_ref().unwrap().reveal().shipping_address.clone().unwrap();
@@ -238,7 +241,8 @@ async fn any_mix_of_filters_gives_the_orders_that_match() {
         ];
         for round in 0..120 {
             let sort = ["created_at", "-created_at", "-number", "total", "-total"][round % 5];
-            let (mut parameters, mut expected) = (json!({"sort": sort}), all.iter().collect::<Vec<_>>());
+            let mut parameters = json!({"sort": sort});
+            let mut expected = all.iter().collect::<Vec<_>>();
             for (filter, accepts) in filters.sample(&mut random, round % 4) {
                 if filter.get("q").is_none() || parameters.get("q").is_none() {
                     parameters.as_object_mut().unwrap().extend(filter.as_object().unwrap().clone());
@@ -370,7 +374,9 @@ async fn a_query_that_makes_no_sense_is_refused() {
 /// Returns the items of a list, after checking that pages of one item, the count and the stream agree.
 macro_rules! items {
     ($page:ident, $each:ident, $db:expr, $parameters:expr) => {{
-        let (mut parameters, mut streamed, mut paged) = ($parameters, Vec::new(), Vec::new());
+        let mut parameters = $parameters;
+        let mut streamed = Vec::new();
+        let mut paged = Vec::new();
         $each($db, &query(&parameters), |item| {
             streamed.push(item);
             Ok(())
@@ -394,16 +400,19 @@ async fn customers_products_and_stock_are_searched_and_filtered() {
     bench.desk.harness.pass_millis(1_000);
     let later = bench.desk.harness.now();
     let mut content = tea("eclair", "ECL-7-XL");
-    (content.title, content.vendor, content.status) =
-        ("an Éclair".into(), Some("Acme".into()), catalog::Status::Draft);
-    (content.category, content.category_title) = (Some("cakes".parse().unwrap()), Some("Cakes".into()));
+    content.title = "an Éclair".into();
+    content.vendor = Some("Acme".into());
+    content.status = catalog::Status::Draft;
+    content.category = Some("cakes".parse().unwrap());
+    content.category_title = Some("Cakes".into());
     content.variants[0].details.barcode = Some("4006381333931".into());
     bench.desk.harness.ok(CreateProduct { content });
     for (email, name, country) in
         [("a@example.com", "Zoë Ångström", "SE"), ("b@example.com", "Zoe Smith", "GB")]
     {
         let mut personal = personal(email);
-        (personal.0.name, personal.0.addresses) = (Some(name.into()), vec![address("Home", "1", country)]);
+        personal.0.name = Some(name.into());
+        personal.0.addresses = vec![address("Home", "1", country)];
         bench.desk.harness.pass_millis(1_000);
         bench.desk.harness.ok(CreateCustomer { owner: None, personal });
     }

@@ -51,7 +51,9 @@ impl Tokens {
     }
 
     fn parts(&mut self, code: &str) {
-        let (mut joined, mut starts, mut is_in_part) = (String::new(), Vec::new(), false);
+        let mut joined = String::new();
+        let mut starts = Vec::new();
+        let mut is_in_part = false;
         for letter in fold(code).chars() {
             if letter.is_alphanumeric() {
                 if !is_in_part || is_unspaced(letter) {

@@ -73,7 +73,8 @@ impl Changes {
     ) -> Result<(Vec<Key>, Option<Key>), Fault> {
         let mut sources = Vec::from_iter(SOURCES.iter().filter(|source| after < source.end().as_slice()));
         sources.sort_by_key(|source| source.id);
-        let (mut own, mut bytes) = (BTreeMap::<Key, i64>::new(), 0);
+        let mut own = BTreeMap::<Key, i64>::new();
+        let mut bytes = 0;
         let mut is_full = false;
         for source in sources {
             let mut last = Some(after.to_vec()).filter(|after| after.starts_with(&source.head()));
@@ -104,7 +105,8 @@ impl Changes {
             let view = self.replica.store.view();
             ((self.replica.index_of)(&view)?, self.watch.position())
         };
-        let (mut values, mut bytes) = (BTreeMap::new(), 0);
+        let mut values = BTreeMap::new();
+        let mut bytes = 0;
         self.read_values(stale.into_iter().collect(), &mut values)?;
         let mut left = (start.noted - start.taken).min(BATCH_KEYS) as usize;
         while left > 0 && bytes < BATCH_BYTES {
@@ -129,7 +131,8 @@ impl Changes {
     ) -> Result<usize, Fault> {
         let mut bytes = 0;
         while !keys.is_empty() {
-            let (view, until) = (self.replica.store.view(), bytes + VIEW_BYTES);
+            let view = self.replica.store.view();
+            let until = bytes + VIEW_BYTES;
             for key in std::iter::from_fn(|| keys.pop_first()).take(VIEW_KEYS) {
                 let value = view.get_bytes(&key)?;
                 bytes += value.as_ref().map_or(0, |value| value.len());
@@ -152,7 +155,8 @@ impl Changes {
                 .for_each(|row| copy_row(&mut text, table, row, self.with_personal_data));
             text
         });
-        let (rows, hash) = (rows.collect(), value.map(|value| self.hash(value)));
+        let rows = rows.collect();
+        let hash = value.map(|value| self.hash(value));
         Ok(Some(Copied { key, hash, source: record.source, owner: record.owner, rows }))
     }
 }

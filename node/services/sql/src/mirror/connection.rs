@@ -68,7 +68,8 @@ fn parse(url: &str) -> Result<Config> {
 }
 
 fn roots(file: &SecretFile) -> Result<RootCertStore> {
-    let (text, mut roots) = (pem::tidy(&std::fs::read(file.path()?)?), RootCertStore::empty());
+    let text = pem::tidy(&std::fs::read(file.path()?)?);
+    let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&text).flatten());
     ensure!(!roots.is_empty(), "the file contains no PEM certificate");
     Ok(roots)

@@ -90,19 +90,23 @@ impl Mirror {
         let changes = Arc::new(Changes::begin(replica, self.settings.personal));
         // The last key that was compared, until all are.
         let mut compared = Some(Vec::new());
-        let (mut index, mut written_at) = (None, None::<Instant>);
+        let mut index = None;
+        let mut written_at = None::<Instant>;
         loop {
             if changes.take_gap() {
-                (compared, index) = (Some(Vec::new()), None);
+                compared = Some(Vec::new());
+                index = None;
             }
             let mut stale = Vec::new();
             if let Some(after) = compared.take() {
-                let (copied, changes) = (in_time(database.hashes(&after, PAGE)).await?, changes.clone());
+                let copied = in_time(database.hashes(&after, PAGE)).await?;
+                let changes = changes.clone();
                 (stale, compared) = spawn_blocking(move || changes.compare(&after, copied, PAGE)).await??;
             }
             let reading = changes.clone();
             let batch = spawn_blocking(move || reading.read(stale)).await??;
-            let (before, reached) = (index, batch.index.filter(|_| compared.is_none()));
+            let before = index;
+            let reached = batch.index.filter(|_| compared.is_none());
             index = reached.or(index);
             if !batch.records.is_empty()
                 || index != before

@@ -47,7 +47,8 @@ pub(super) fn additions(existing: &BTreeSet<(String, String)>) -> String {
     }
     for table in schema::documented() {
         // In a schema that is not the copy's yet, a table with this name is somebody else's. Creating it then fails.
-        let (name, is_missing) = (table.name, is_new || !has_table(table.name));
+        let name = table.name;
+        let is_missing = is_new || !has_table(table.name);
         let comment = |doc: &str| doc.replace('\'', "''");
         if is_missing {
             let _ =
@@ -55,7 +56,9 @@ pub(super) fn additions(existing: &BTreeSet<(String, String)>) -> String {
         }
         let is_there = |column: &Column| existing.contains(&(name.to_owned(), column.name.to_owned()));
         for column in table.columns.iter().filter(|column| is_missing || !is_there(column)) {
-            let (column, kind, doc) = (column.name, type_of(column), comment(column.doc));
+            let kind = type_of(column);
+            let doc = comment(column.doc);
+            let column = column.name;
             let _ = write!(
                 sql,
                 "ALTER TABLE {name} ADD \"{column}\" {kind}; COMMENT ON COLUMN {name}.\"{column}\" IS '{doc}';"
@@ -65,7 +68,8 @@ pub(super) fn additions(existing: &BTreeSet<(String, String)>) -> String {
             let _ = write!(sql, "ALTER TABLE {name} ADD PRIMARY KEY ({});", quoted(table.key));
         } else if is_missing {
             // After a restore, an old row may have the number of a new one until the comparison reaches it.
-            let (owner, key) = (quoted(table.owner), quoted(table.key));
+            let owner = quoted(table.owner);
+            let key = quoted(table.key);
             let _ =
                 write!(sql, "ALTER TABLE {name} ADD PRIMARY KEY ({owner}); CREATE INDEX ON {name} ({key});");
         }

@@ -104,7 +104,8 @@ impl Access {
     /// Checks each table that the statement opens, and the columns of that table that a `USING` clause names.
     pub fn check_plan(&self, db: &Connection, sql: &str, text: &Text<'_>) -> Result<(), Error> {
         let mut plan = db.prepare(&format!("EXPLAIN {sql}"))?;
-        let (mut steps, mut roots) = (plan.raw_query(), Vec::<i64>::new());
+        let mut steps = plan.raw_query();
+        let mut roots = Vec::<i64>::new();
         while let Some(step) = steps.next()? {
             if matches!(step.get_ref("opcode")?.as_str(), Ok("OpenRead" | "ReopenIdx")) {
                 roots.push(step.get("p2")?);

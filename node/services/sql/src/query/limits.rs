@@ -150,10 +150,13 @@ impl Watch {
         ] {
             db.set_limit(limit, value)?;
         }
-        let (watch, memory_before) = (self.clone(), memory_used());
-        let (mut calls, mut files_due) = (0u32, Instant::now() + FILES_INTERVAL);
+        let watch = self.clone();
+        let memory_before = memory_used();
+        let mut calls = 0u32;
+        let mut files_due = Instant::now() + FILES_INTERVAL;
         let mut measure = {
-            let (limits, deadline) = (self.limits, self.deadline);
+            let limits = self.limits;
+            let deadline = self.deadline;
             move || {
                 let now = Instant::now();
                 if now > deadline {

@@ -49,7 +49,9 @@ These are the tables that you can [query with SQL](sql.md). `shopctl sql .schema
                 Kind::Staff(scope) => (scope, ", for staff only"),
                 Kind::Internal | Kind::FullText(_) => continue,
             };
-            let (name, doc, key) = (table.name, table.doc, table.key.join("`, `"));
+            let name = table.name;
+            let doc = table.doc;
+            let key = table.key.join("`, `");
             writeln!(page, "\n## {name}\n\n{doc}\n\nScope: `{scope}`{readers}. Key: `{key}`.\n").unwrap();
             page.push_str("| Column | Type | Scope | Description |\n| --- | --- | --- | --- |\n");
             for column in table.columns {

@@ -50,11 +50,13 @@ impl Query {
 
     async fn run_within(self, limits: Limits, turn: Turn, snapshot: Snapshot) -> Result<SqlResult, Error> {
         let watch = Watch::start(limits);
-        let (deadline, _stop) = (watch.deadline, watch.stop_on_drop());
+        let deadline = watch.deadline;
+        let _stop = watch.stop_on_drop();
         let result = snapshot.run(deadline, move |db| {
             // The thread holds the turn, because it can outlast the request.
             let _turn = turn;
-            let (started, text) = (Instant::now(), Text::new(&self.input.query));
+            let started = Instant::now();
+            let text = Text::new(&self.input.query);
             let result = self.execute(db, &text, &watch);
             self.log(&text, started, &result);
             result
@@ -123,7 +125,8 @@ fn explain(error: rusqlite::Error, text: &Text<'_>) -> Error {
 
 fn add_local_functions(db: &Connection, zone: &TimeZone) -> rusqlite::Result<()> {
     for (name, format) in LOCAL_FUNCTIONS {
-        let (zone, flags) = (zone.clone(), FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC);
+        let zone = zone.clone();
+        let flags = FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC;
         db.create_scalar_function(name, 1, flags, move |arguments| {
             let invalid = || {
                 let detail = format!("{name}() takes an RFC 3339 time, such as '2026-01-31T12:00:00Z'");

@@ -261,7 +261,9 @@ async fn the_examples_of_the_manual_run() {
 async fn a_query_ends_at_each_limit() {
     const LENGTH: &str = "query_limit_exceeded: a string, blob or row exceeds the length limit of 256 KiB";
     let mut caller = Caller::with("*").await;
-    (caller.limits.rows, caller.limits.result_bytes, caller.limits.file_bytes) = (1_000, 1 << 20, 16 << 20);
+    caller.limits.rows = 1_000;
+    caller.limits.result_bytes = 1 << 20;
+    caller.limits.file_bytes = 16 << 20;
     let wide = |count: usize| {
         (0..count).map(|at| format!("randomblob(250000 + {at})")).collect::<Vec<_>>().join(", ")
     };

@@ -57,7 +57,8 @@ pub(super) struct Text<'a> {
 
 impl<'a> Text<'a> {
     pub fn new(query: &'a str) -> Self {
-        let (mut tokens, mut offset) = (Vec::new(), 0);
+        let mut tokens = Vec::new();
+        let mut offset = 0;
         while offset < query.len().min(MAX_QUERY_BYTES) {
             let rest = &query[offset..];
             let (kind, length) = next_token(rest);
@@ -143,7 +144,8 @@ impl<'a> Text<'a> {
         let columns = documented().flat_map(|table| table.columns).map(|column| column.name);
         let known: Vec<_> =
             documented().map(|table| table.name).chain(columns).chain(COMMON_WORDS.split(' ')).collect();
-        let (mut redacted, mut end) = (String::new(), 0);
+        let mut redacted = String::new();
+        let mut end = 0;
         for token in &self.tokens {
             if redacted.len() > MAX_LOGGED_BYTES {
                 break;

@@ -95,7 +95,9 @@ fn invalid(pointer: impl Into<String>, detail: impl Into<Detail>) -> Rejection {
 /// Runs the statement, and returns all its rows or an error.
 pub(super) fn collect(statement: &mut Statement<'_>, limits: Limits) -> Result<SqlResult, Error> {
     let columns: Vec<String> = statement.column_names().map(str::to_owned).collect();
-    let (mut found, mut rows, mut bytes) = (statement.raw_query(), Vec::new(), 0);
+    let mut found = statement.raw_query();
+    let mut rows = Vec::new();
+    let mut bytes = 0;
     while let Some(row) = found.next()? {
         if rows.len() == limits.rows {
             return Err(limits.error(Exceeded::Rows));

@@ -176,7 +176,8 @@ fn scan(db: &Connection, mut take: impl FnMut(&mut Changes) -> Result<(), Error>
 
 /// Returns whether the sums are those of the ledger. Weighted by the hashes of their keys, both must have the same total.
 pub(crate) fn are_right(db: &Connection) -> Result<bool, Error> {
-    let (mut total, weight) = (Stored::default(), |key: &[u8]| xxh3_64(key).cast_signed() | 1);
+    let mut total = Stored::default();
+    let weight = |key: &[u8]| xxh3_64(key).cast_signed() | 1;
     scan(db, |changes| {
         changes.sums.drain().for_each(|(key, (sums, _))| add_times(&mut total, sums, weight(&key)));
         Ok(())

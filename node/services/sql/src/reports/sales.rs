@@ -54,8 +54,8 @@ pub fn sales(
         rows.sort_unstable();
         report.has_more |= rows.len() > limit;
         for (_, _, key) in rows.into_iter().take(limit) {
-            let (figures, order) =
-                (SalesFigures::of(sums[key].figures), String::from_utf8_lossy(&sums[key].order_id));
+            let figures = SalesFigures::of(sums[key].figures);
+            let order = String::from_utf8_lossy(&sums[key].order_id);
             let (key, title) = if key.is_empty() {
                 (None, None)
             } else if by == SalesGrouping::Product {

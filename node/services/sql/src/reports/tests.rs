@@ -28,7 +28,8 @@ pub(crate) fn open_shop(desk: &mut Desk, prices_include_tax: bool) {
     desk.harness.active_version = VERSIONS.most;
     desk.mix_test_money();
     desk.settings(|settings| {
-        (settings.manual_payments, settings.time_zone) = (true, Some("Europe/Berlin".into()))
+        settings.manual_payments = true;
+        settings.time_zone = Some("Europe/Berlin".into());
     });
     let goods = [
         ("TEA", 999, None),

@@ -267,24 +267,30 @@ impl Card {
         }
         self.offers.clear();
         for flag in in_stock {
-            let (mut options, option_count) = ([0; MAX_OPTIONS], u8::from_le_bytes(take(&mut rest)?));
+            let mut options = [0; MAX_OPTIONS];
+            let option_count = u8::from_le_bytes(take(&mut rest)?);
             for option in options.get_mut(..usize::from(option_count))? {
                 *option = u16::from_le_bytes(take(&mut rest)?);
                 self.choices.get(usize::from(*option))?;
             }
-            let (mut own_price, mut public_price, mut is_on_sale) = (None, None, false);
+            let mut own_price = None;
+            let mut public_price = None;
+            let mut is_on_sale = false;
             let length = u32::from_le_bytes(take(&mut rest)?) as usize;
             let mut prices = rest.split_off(..length)?;
             while !prices.is_empty() {
-                let (currency, from, amount) =
-                    (take::<3>(&mut prices)?, take(&mut prices)?, take(&mut prices)?);
-                let ([kind], amount) = (take(&mut prices)?, Some(i64::from_le_bytes(amount)));
+                let currency = take::<3>(&mut prices)?;
+                let from = take(&mut prices)?;
+                let amount = take(&mut prices)?;
+                let [kind] = take(&mut prices)?;
+                let amount = Some(i64::from_le_bytes(amount));
                 let applies = self.currency == currency && u64::from_le_bytes(from) <= self.now.millis();
                 if kind == OF_GROUP {
                     let is_own = Some(take(&mut prices)?) == self.group;
                     own_price = if applies && is_own { amount } else { own_price };
                 } else if applies {
-                    (public_price, is_on_sale) = (amount, kind == 1);
+                    public_price = amount;
+                    is_on_sale = kind == 1;
                 }
             }
             let price = own_price.or(public_price).filter(|_| !self.hides_prices);

@@ -94,7 +94,8 @@ fn summed_sales(db: &Connection) -> rusqlite::Result<ByNumber<i64>> {
         "SELECT product_id, quantity - canceled FROM order_lines
          WHERE order_id NOT IN (SELECT id FROM orders WHERE status NOT IN (?, ?))",
     )?;
-    let (mut rows, mut sales) = (select.query(SOLD)?, ByNumber::<i64>::default());
+    let mut rows = select.query(SOLD)?;
+    let mut sales = ByNumber::<i64>::default();
     while let Some(row) = rows.next()? {
         let key = sales_key(row.get_ref(0)?.as_str()?).cast_unsigned();
         *sales.entry(key).or_default() += row.get::<_, i64>(1)?;

@@ -29,7 +29,8 @@ const MAX_OPTION_FACETS: usize = 20;
 
 /// Where the price ranges start: 0, 100, 200, 500, 1000 and so on, to beyond the highest price.
 const PRICE_STEPS: [i64; 37] = {
-    let (mut steps, mut at) = ([0; 37], 1);
+    let mut steps = [0; 37];
+    let mut at = 1;
     while at < steps.len() {
         steps[at] = [1, 2, 5][(at - 1) % 3] * 10_i64.pow(2 + (at as u32 - 1) / 3);
         at += 1;
@@ -90,7 +91,8 @@ impl Sieve {
         let options = query.option.iter().map(|text| (Choice::option(text), text.as_str()));
         let options = options.chain(query.field.iter().map(|text| (Choice::field(text), text.as_str())));
         let fields = query.filters().map(|field| Choice::field(field.key.as_str()).facet).collect();
-        let (mut filtered, mut chosen) = (Vec::new(), Vec::new());
+        let mut filtered = Vec::new();
+        let mut chosen = Vec::new();
         let mut counts = Counts { fields, by_price: vec![0; PRICE_STEPS.len()], ..Counts::default() };
         for (Choice { facet, key }, text) in categories.chain(vendors).chain(options).take(MAX_CHOICES) {
             if !filtered.contains(&facet) {
@@ -130,8 +132,10 @@ impl Sieve {
         }
 
         // `only_missing` has each bit that is the only one that some variant misses.
-        let (mut passed, mut only_missing) = (None::<Passed>, 0);
-        let (mut price_ranges, mut counts_as_in_stock) = (0_u64, false);
+        let mut passed = None::<Passed>;
+        let mut only_missing = 0;
+        let mut price_ranges = 0_u64;
+        let mut counts_as_in_stock = false;
         for offer in &card.offers {
             let met = offer.options().fold(met_by_product, |met, at| met | self.marks[at].met)
                 | bit(PRICE, offer.price.is_some_and(|price| self.prices.contains(&price)))
@@ -196,7 +200,8 @@ impl Sieve {
         let price = counts.price_facet(currency);
         let mut by_facet = BTreeMap::<u32, Vec<FacetValue>>::new();
         for (key, Tally { facet, text, count }) in counts.choices {
-            let (value, selected) = (String::from_utf8_lossy(&text).into_owned(), self.chosen.contains(&key));
+            let value = String::from_utf8_lossy(&text).into_owned();
+            let selected = self.chosen.contains(&key);
             by_facet.entry(facet).or_default().push(FacetValue {
                 label: value.clone(),
                 value,

@@ -19,10 +19,12 @@ pub(super) fn mark(key: &Slug) -> String {
 }
 
 pub(crate) fn indexed(product: &Product) -> String {
-    let (details, mut terms) = (&product.details, BTreeSet::new());
+    let details = &product.details;
+    let mut terms = BTreeSet::new();
     let values = details.field_translations.values().flatten().chain(&details.fields);
     for (key, value) in values.filter(|(_, value)| !matches!(value, FieldValue::Boolean(_))) {
-        let (words, mark) = (text::indexed(value.items().into_iter().map(text::plain)), mark(key));
+        let words = text::indexed(value.items().into_iter().map(text::plain));
+        let mark = mark(key);
         terms.extend(words.split_ascii_whitespace().map(|word| format!("{word}{mark} ")));
     }
     String::from_iter(terms)

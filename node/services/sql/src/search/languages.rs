@@ -180,7 +180,8 @@ mod tests {
             "sv klänning klänningar",
         ] {
             let (tag, words) = case.split_once(' ').unwrap();
-            let (languages, words) = ([Language::of(tag).unwrap()], fold(words));
+            let languages = [Language::of(tag).unwrap()];
+            let words = fold(words);
             let (one, other) = words.split_once(' ').unwrap();
             assert!(Stems::new(one, &languages).has_form(other), "{case}");
             assert!(Stems::new(other, &languages).has_form(one), "{case}");

@@ -109,9 +109,11 @@ impl Block {
             "SELECT product, card, in_stock FROM catalog_listings WHERE product >= ? AND product < ?";
         let mut select = db.prepare_cached(select)?;
         let mut rows = select.query([number * BLOCK, (number + 1) * BLOCK])?;
-        let (mut places, mut bytes) = ([[0; 3]; BLOCK as usize], Vec::<u8>::new());
+        let mut places = [[0; 3]; BLOCK as usize];
+        let mut bytes = Vec::<u8>::new();
         while let Some(row) = rows.next()? {
-            let (product, card) = (row.get::<_, u64>(0)?, bytes.len());
+            let product = row.get::<_, u64>(0)?;
+            let card = bytes.len();
             bytes.extend_from_slice(row.get_ref(1)?.as_bytes()?);
             let stock = bytes.len();
             bytes.extend_from_slice(row.get_ref(2)?.as_bytes()?);
@@ -132,7 +134,8 @@ mod tests {
 
     #[test]
     fn every_change_of_a_row_is_seen_in_every_block() {
-        let (db, listings) = (Connection::open_in_memory().unwrap(), Listings::default());
+        let db = Connection::open_in_memory().unwrap();
+        let listings = Listings::default();
         db.execute_batch("CREATE TABLE catalog_listings (product INTEGER PRIMARY KEY, card, in_stock)")
             .unwrap();
         db.execute_batch(CREATE).unwrap();

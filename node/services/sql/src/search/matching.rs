@@ -70,7 +70,8 @@ pub(super) fn hits(
     let mut split = text::split(query);
     split.truncate(MAX_QUERY_WORDS);
     let words = Vec::from_iter(split.iter().map(|word| word.text.clone()));
-    let (indexes, languages) = (memos.indexes(db)?, Language::all(db, languages)?);
+    let indexes = memos.indexes(db)?;
+    let languages = Language::all(db, languages)?;
     let function_words = function_words(&split, &languages);
     let compounds = Compounds::read(indexes, &languages)?;
 
@@ -95,7 +96,8 @@ pub(super) fn hits(
             matcher.add_splits(at, compounds)?;
         }
     }
-    let (codes, mut scores) = (by_code(db, query)?, matcher.scores(0));
+    let codes = by_code(db, query)?;
+    let mut scores = matcher.scores(0);
 
     if scores.is_empty() && codes.is_empty() && !function_words.is_empty() {
         matcher.optional = &function_words;
@@ -259,7 +261,8 @@ impl<'a> Matcher<'a> {
     /// Adds the words with the same stem.
     fn add_forms(&mut self, at: usize, languages: &[Language]) -> rusqlite::Result<()> {
         let words = self.words;
-        let (stems, plurals) = (Stems::new(&words[at], languages), other_forms(&words[at]));
+        let stems = Stems::new(&words[at], languages);
+        let plurals = other_forms(&words[at]);
         let is_new = |form: &&str| *form != stems.word && !plurals.iter().any(|plural| plural == form);
         for start in stems.starts() {
             for &field in FIELDS {
@@ -349,7 +352,8 @@ impl<'a> Matcher<'a> {
     }
 
     fn add_typos(&mut self, at: usize) -> rusqlite::Result<()> {
-        let (word, mut found) = (&self.words[at], [Vec::new(), Vec::new()]);
+        let word = &self.words[at];
+        let mut found = [Vec::new(), Vec::new()];
         for field in FIELDS {
             // Listing the words of a field reads all their occurrences, and descriptions have most of them.
             if SHORT_FIELDS.contains(field) || found.iter().all(Vec::is_empty) {

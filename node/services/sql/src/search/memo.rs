@@ -108,7 +108,8 @@ impl<T> Memo<T> {
         }
         drop(kept);
         let (size, value) = read()?;
-        let (bytes, value) = (size + key.capacity() + ENTRY_BYTES, Arc::new(value));
+        let bytes = size + key.capacity() + ENTRY_BYTES;
+        let value = Arc::new(value);
         if size > 0 && bytes <= MAX_BYTES {
             let mut kept = self.kept();
             if kept.version != version || kept.bytes + bytes > MAX_BYTES {

@@ -81,16 +81,18 @@ pub fn search(
         })
         .transpose()?;
 
-    let (currency, limit) =
-        (query.currency.unwrap_or(settings.currency), query.limit.unwrap_or_default().get());
-    let (mut card, mut sieve) = (Card::new(currency, now).for_caller(query), Sieve::new(query));
+    let currency = query.currency.unwrap_or(settings.currency);
+    let limit = query.limit.unwrap_or_default().get();
+    let mut card = Card::new(currency, now).for_caller(query);
+    let mut sieve = Sieve::new(query);
     let further = collection.iter().flat_map(|collection| &collection.currencies);
     let mut others: Vec<_> =
         further.filter(|other| **other != currency).map(|other| Card::new(*other, now)).collect();
     let skipped = limit.saturating_mul(query.page.unwrap_or(1).saturating_sub(1) as usize);
     let end = skipped.saturating_add(limit);
     let tags = Vec::from_iter(query.tags.iter().map(|tag| handle_keys(tag)));
-    let (mut count, mut best) = (0, BinaryHeap::new());
+    let mut count = 0;
+    let mut best = BinaryHeap::new();
     listings.each(db, hits.as_ref().map(|hits| hits.scores.as_slice()), |bytes, in_stock, score| {
         for card in others.iter_mut().chain([&mut card]) {
             card.read(bytes, in_stock).ok_or_else(|| io::Error::other("a card of the search is damaged"))?;

@@ -22,7 +22,8 @@ pub(super) fn quantities(words: &[Word]) -> impl Iterator<Item = (Range<usize>, 
 
 fn ending_at(words: &[Word], at: usize) -> Option<(Range<usize>, String)> {
     let number = |word: &Word| word.text.parse::<u32>().ok().map(u64::from);
-    let (last, unit) = (&words[at - 1], &words[at]);
+    let last = &words[at - 1];
+    let unit = &words[at];
     let digits = number(last)?;
     let (_, size, base) =
         UNITS.into_iter().find(|(names, ..)| names.split(' ').any(|name| name == unit.text))?;

@@ -58,7 +58,8 @@ fn set_status(bench: &mut Bench, slug: &str, status: Status) {
 async fn try_find(bench: &Bench, query: &str) -> Result<Found, Error> {
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     let pairs: Vec<_> = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-    let (query, now) = (SearchQuery::parse(&pairs).unwrap(), bench.desk.harness.now());
+    let query = SearchQuery::parse(&pairs).unwrap();
+    let now = bench.desk.harness.now();
     let settings = settings(&bench.desk.harness.view()).unwrap();
     let collection = query
         .collection
@@ -428,8 +429,8 @@ async fn sales_and_stock_follow_orders_and_survive_a_rebuild() {
         shop(json!(["A", "B", "C"].map(|name| json!({"title": name, "variants": [{"sku": name}]}))));
     let best = async |bench: &Bench, expected| check(bench, &[("sort=best_selling", expected)]).await;
     best(&bench, "A, B, C").await;
-    let (first, second) =
-        (bench.desk.place(lines(&[("C", 5), ("B", 2)])), bench.desk.place(lines(&[("A", 1)])));
+    let first = bench.desk.place(lines(&[("C", 5), ("B", 2)]));
+    let second = bench.desk.place(lines(&[("A", 1)]));
     best(&bench, "A, B, C").await;
     bench.desk.pay(first);
     bench.desk.pay(second);
@@ -499,7 +500,8 @@ async fn pages_fit_although_rowids_differ() {
     for sort in ["relevance", "price", "-price", "created_at", "-created_at", "best_selling", "manual"] {
         let query = format!("q=t&sort={sort}&facets=true");
         let whole = try_find(&bench, &query).await.unwrap();
-        let (mut seen, mut cursor) = (Vec::new(), String::new());
+        let mut seen = Vec::new();
+        let mut cursor = String::new();
         for number in 1..=4 {
             let page = try_find(&bench, &format!("{query}&limit=3&cursor={cursor}")).await.unwrap();
             assert_eq!((page.count, &page.facets), (11, &whole.facets));

@@ -33,7 +33,8 @@ pub(super) fn words(text: &str) -> Vec<String> {
 pub(super) fn split(text: &str) -> Vec<Word> {
     // Folding would append `™` to its word as `tm`.
     let folded = fold(&text.replace('™', " ").replace('\u{ad}', ""));
-    let (mut words, mut last) = (Vec::<Word>::new(), Class::Gap);
+    let mut words = Vec::<Word>::new();
+    let mut last = Class::Gap;
     for (at, letter) in folded.char_indices() {
         let is_possessive = || {
             let rest = folded[at + letter.len_utf8()..].strip_prefix('s');
@@ -160,10 +161,12 @@ pub(crate) fn code(text: &str) -> String {
 
 /// Returns the text of HTML, as far as its words matter.
 pub(crate) fn plain(html: &str) -> String {
-    let (mut text, mut rest) = (String::with_capacity(html.len()), html);
+    let mut text = String::with_capacity(html.len());
+    let mut rest = html;
     while let Some(at) = rest.find(['<', '&']) {
         text.push_str(&rest[..at]);
-        let (is_tag, after) = (rest[at..].starts_with('<'), &rest[at + 1..]);
+        let is_tag = rest[at..].starts_with('<');
+        let after = &rest[at + 1..];
         rest = if is_tag { after_tag(after, &mut text) } else { after_entity(after, &mut text) };
     }
     text + rest

@@ -24,7 +24,8 @@ pub(super) fn corrections(
     table: &str,
     word: &str,
 ) -> rusqlite::Result<[Vec<String>; 2]> {
-    let (most, length) = (allowed(word), word.chars().count());
+    let most = allowed(word);
+    let length = word.chars().count();
     let Some(first) = word.chars().next() else { return Ok(Default::default()) };
     let mut found = BTreeSet::new();
     let terms = indexes.longer_words(table, &word[..first.len_utf8()], u32::MAX)?;

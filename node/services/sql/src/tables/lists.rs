@@ -113,8 +113,8 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
         marks.extend(attempt.disputes.iter().map(|dispute| provider_mark(&dispute.object)));
     }
     marks.extend(order.refunds.iter().filter_map(|refund| refund.object.as_deref()).map(provider_mark));
-    let (failed, to_send) =
-        (has_failed_refund(order), order.refunds.iter().any(|refund| is_to_send(order, refund)));
+    let failed = has_failed_refund(order);
+    let to_send = order.refunds.iter().any(|refund| is_to_send(order, refund));
     let is_problem = |warning: &Warning| match warning {
         Warning::Disputed { dispute, .. } => dispute.status.is_open(),
         Warning::AuthorizationEnded { .. } => true,

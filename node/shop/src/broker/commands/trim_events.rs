@@ -36,7 +36,8 @@ impl Execute for TrimEvents {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
         self.fence.check(&*ctx.tx)?;
         let retention = Retention::read(ctx)?;
-        let (mut removed, mut more) = (0, false);
+        let mut removed = 0;
+        let mut more = false;
         let mut oldest = next_batch(ctx, 0)?;
         while let Some((first, batch)) = oldest {
             let Some(following) = next_batch(ctx, first + 1)? else { break };
@@ -119,7 +120,9 @@ mod tests {
     }
 
     fn publish(harness: &mut Harness) {
-        let (topic, kind, key) = ("acme".to_owned(), "acme.seen.v1".to_owned(), "k".to_owned());
+        let topic = "acme".to_owned();
+        let kind = "acme.seen.v1".to_owned();
+        let key = "k".to_owned();
         harness.ok(PublishEvent { topic, kind, key, data: "1".into() });
     }
 

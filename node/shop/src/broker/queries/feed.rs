@@ -111,12 +111,17 @@ pub fn event_at(read: &dyn ReadBytes, seq: u64) -> Result<Option<Recorded>, Faul
 
 /// Returns the sequence number and the time of the first retained event that is not older than `time`.
 pub fn first_since(read: &dyn ReadBytes, time: Timestamp) -> Result<Option<(u64, Timestamp)>, Fault> {
-    let (mut low, mut high, mut found) = (0, last_seq(read)? + 1, None);
+    let mut low = 0;
+    let mut high = last_seq(read)? + 1;
+    let mut found = None;
     while low < high {
         let middle = low + (high - low) / 2;
         match read.scan::<Events>(Span::from(&middle)).next().transpose()? {
             Some((first, batch)) if batch.at < time => low = first + 1,
-            later => (high, found) = (middle, later.map(|(first, batch)| (first, batch.at))),
+            later => {
+                high = middle;
+                found = later.map(|(first, batch)| (first, batch.at));
+            }
         }
     }
     Ok(found)
@@ -176,14 +181,16 @@ mod tests {
                 })
                 .collect();
             harness.ok(UpsertProducts { products });
-            let (topic, kind) = ("acme".to_owned(), "acme.seen.v1".to_owned());
+            let topic = "acme".to_owned();
+            let kind = "acme.seen.v1".to_owned();
             harness.ok(PublishEvent { topic, kind, key: format!("k{number}"), data: "1".into() });
         }
         harness
     }
 
     fn in_pages(harness: &Harness, filter: &FeedFilter, limit: usize) -> Vec<u64> {
-        let (mut seqs, mut after) = (Vec::new(), 0);
+        let mut seqs = Vec::new();
+        let mut after = 0;
         loop {
             let page = feed(&harness.view(), filter, after, limit).unwrap();
             seqs.extend(page.events.iter().map(|event| event.seq));

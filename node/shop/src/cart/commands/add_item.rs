@@ -25,7 +25,8 @@ pub struct AddItem {
 impl Execute for AddItem {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut cart = load(ctx, self.cart, self.caller, self.revision)?;
-        let (sku, quantity) = (&self.item.sku, self.item.quantity);
+        let sku = &self.item.sku;
+        let quantity = self.item.quantity;
         let record = check_item(ctx, &self.item, "")?;
         let mut inputs = ItemInputs::of(&*ctx.tx, self.cart)?;
         let known = cart.items.iter().position(|item| inputs.is_same(item, &self.item));

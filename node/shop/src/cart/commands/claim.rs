@@ -56,7 +56,8 @@ impl ClaimCart {
             checkout.sealed_codes = kept.sealed_codes;
         }
         checkout.earlier_order = checkout.earlier_order.or(kept.earlier_order);
-        let (mut inputs, theirs) = (ItemInputs::of(&*ctx.tx, self.cart)?, ItemInputs::of(&*ctx.tx, id)?);
+        let mut inputs = ItemInputs::of(&*ctx.tx, self.cart)?;
+        let theirs = ItemInputs::of(&*ctx.tx, id)?;
         for item in previous.items {
             let line = theirs.line(&item);
             let same = cart.items.iter().position(|own| inputs.is_same(own, &line));

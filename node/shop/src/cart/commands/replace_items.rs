@@ -42,7 +42,8 @@ pub(super) fn items(
         let detail = format!("a cart can have at most {} items", max_lines(ctx.active_version));
         return Err(Rejection::at(Code::InvalidValue, "/items", detail).into());
     }
-    let (known, mut inputs) = (ItemInputs::of(&*ctx.tx, cart)?, ItemInputs::default());
+    let known = ItemInputs::of(&*ctx.tx, cart)?;
+    let mut inputs = ItemInputs::default();
     let mut items: Vec<Item> = Vec::with_capacity(wanted.len());
     let mut definitions = LineFields::default();
     for (position, line) in wanted.iter().enumerate() {

@@ -32,7 +32,8 @@ pub struct PriceEdit {
 
 impl Execute for EditVariants {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let (mut changed, mut refusals) = (BTreeMap::new(), Refusals::default());
+        let mut changed = BTreeMap::new();
+        let mut refusals = Refusals::default();
         for (at, edit) in self.prices.iter().enumerate() {
             refusals.note("/prices", at, edit.apply(ctx, &mut changed))?;
         }

@@ -44,7 +44,9 @@ pub fn create(harness: &mut Harness, content: Content) -> (ProductId, Product) {
 
 /// The commands that add the private file `KEY.pdf`. No node has its bytes.
 pub fn upload_file(key: &str) -> Vec<super::Command> {
-    let (id, name, hash) = (UploadId([1; 16]), format!("{key}.pdf"), [7; 32]);
+    let id = UploadId([1; 16]);
+    let name = format!("{key}.pdf");
+    let hash = [7; 32];
     vec![
         super::Command::BeginUpload(BeginUpload {
             id,

@@ -16,7 +16,8 @@ pub struct PutField {
 
 impl Execute for PutField {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<crate::Outcome, Halt> {
-        let (key, all) = (&self.definition.key, fields(ctx.tx)?);
+        let key = &self.definition.key;
+        let all = fields(ctx.tx)?;
         let revision = ctx.tx.get::<Fields>(key)?.map_or(0, |field| field.revision);
         if self.replaces.is_none() && revision > 0 {
             let detail = detail!("another custom field has the key {key}: choose a different one", key);

@@ -94,7 +94,8 @@ fn a_closed_location_takes_no_stock() {
     harness.ok(CreateLocation { name: "Shed".into() });
     create(&mut harness, tea("a", "A"));
     let book = locations(&harness.view()).unwrap();
-    let (main, shed) = (book.locations[0].id, book.locations[1].id);
+    let main = book.locations[0].id;
+    let shed = book.locations[1].id;
     let update = |id, if_revision, name: &str, is_closed| UpdateLocation {
         id,
         if_revision,

@@ -38,7 +38,8 @@ impl Execute for UpdateCategory {
             category.revision += 1;
             category.updated_at = ctx.now;
             ctx.tx.put::<Categories>(&self.slug, &category)?;
-            let (slug, revision) = (self.slug.clone(), category.revision);
+            let slug = self.slug.clone();
+            let revision = category.revision;
             ctx.emit(crate::Event::Catalog(Event::CategoryUpdated { category: slug, revision }));
         }
         Ok(Outcome::Category { slug: self.slug.clone(), category }.into())

@@ -26,7 +26,8 @@ impl Execute for UpdateProduct {
             return Err(Rejection::new(Code::NotFound, format!("there is no product {}", self.id)).into());
         };
         if before.revision != self.if_revision {
-            let (now, wanted) = (before.revision, self.if_revision);
+            let now = before.revision;
+            let wanted = self.if_revision;
             let detail = format!("product {} is at revision {now}, not {wanted}", self.id);
             return Err(Rejection::new(Code::PreconditionFailed, detail).into());
         }

@@ -30,17 +30,21 @@ impl UpsertProducts {
     /// `command_too_large`, when its products lose very many SKUs. Then send its [`UpsertProducts::halves`].
     pub fn chunks(products: Vec<Content>) -> Vec<Self> {
         let mut chunks: Vec<Self> = Vec::new();
-        let (mut keys, mut bytes) = (usize::MAX, usize::MAX);
+        let mut keys = usize::MAX;
+        let mut bytes = usize::MAX;
         for product in products {
-            let (more_keys, more_bytes) = (6 + product.variants.len(), size(&product));
+            let more_keys = 6 + product.variants.len();
+            let more_bytes = size(&product);
             let full = chunks.last().is_none_or(|chunk| chunk.products.len() >= MAX_PRODUCTS);
             let too_much =
                 keys.saturating_add(more_keys) > MAX_NEW_KEYS || bytes.saturating_add(more_bytes) > MAX_BYTES;
             if full || too_much {
                 chunks.push(Self { products: Vec::new() });
-                (keys, bytes) = (0, 0);
+                keys = 0;
+                bytes = 0;
             }
-            (keys, bytes) = (keys + more_keys, bytes + more_bytes);
+            keys += more_keys;
+            bytes += more_bytes;
             if let Some(chunk) = chunks.last_mut() {
                 chunk.products.push(product);
             }

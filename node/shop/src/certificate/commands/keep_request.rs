@@ -44,7 +44,8 @@ mod tests {
     #[test]
     fn a_request_is_kept_for_the_next_order_until_its_certificate_is_stored() {
         let mut harness = harness();
-        let (directory, names) = ("https://a.example/dir".to_owned(), vec!["shop.example".to_owned()]);
+        let directory = "https://a.example/dir".to_owned();
+        let names = vec!["shop.example".to_owned()];
         harness.ok(begin());
         harness.ok(KeepRequest {
             fence: fence(),

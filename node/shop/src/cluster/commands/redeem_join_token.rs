@@ -95,7 +95,8 @@ mod tests {
     fn ids_are_never_given_again() {
         let mut harness = Harness::new();
         first(&mut harness);
-        let (second, third) = (token(&mut harness, 60_000), token(&mut harness, 60_000));
+        let second = token(&mut harness, 60_000);
+        let third = token(&mut harness, 60_000);
         harness.ok(redeem(second, 2));
         harness.ok(SetNodeStanding { id: 2, standing: Standing::Removed });
         assert_eq!(harness.refused(redeem(second, 2)).code.as_str(), "node_removed");

@@ -43,7 +43,8 @@ mod tests {
     fn a_revoked_token_opens_nothing() {
         let mut harness = Harness::new();
         first(&mut harness);
-        let (revoked, used) = (token(&mut harness, 60_000), token(&mut harness, 60_000));
+        let revoked = token(&mut harness, 60_000);
+        let used = token(&mut harness, 60_000);
         for _ in 0..2 {
             harness.ok(RevokeJoinToken { id: revoked });
         }

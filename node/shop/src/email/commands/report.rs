@@ -50,7 +50,8 @@ impl Execute for Report {
 
 /// Returns the state after a try, and emits the event if the notification has ended.
 fn next_state(ctx: &mut Ctx<'_, '_>, seq: u64, notification: &Notification, result: &Delivery) -> State {
-    let (order, kind) = (notification.order, notification.kind);
+    let order = notification.order;
+    let kind = notification.kind;
     match result {
         Delivery::Sent => {
             ctx.emit(ShopEvent::Notification(Event::Sent { order, kind, seq }));

@@ -17,7 +17,8 @@ impl Execute for UpdateEmailSettings {
         let before = email_settings(&*ctx.tx)?;
         check_revision(Some(self.if_revision), before.revision, "the record of email settings")?;
         if before.settings != self.settings {
-            let (settings, revision) = (self.settings.clone(), before.revision + 1);
+            let settings = self.settings.clone();
+            let revision = before.revision + 1;
             let after = EmailSettingsRecord { settings, updated_at: ctx.now, revision };
             ctx.tx.put::<EmailSettingsTable>(&(), &after)?;
         }

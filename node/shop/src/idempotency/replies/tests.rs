@@ -263,7 +263,8 @@ fn what_is_over_is_found_piece_by_piece_up_to_the_first_epoch_that_is_not() {
 
     let pieces = |harness: &Harness, after: u64| {
         let now = harness.now().plus_millis(after);
-        let (mut next, mut pieces) = (None, Vec::new());
+        let mut next = None;
+        let mut pieces = Vec::new();
         loop {
             let (keys, last) =
                 crate::idempotency::expired_replies_by_epoch(&harness.view(), now, next).unwrap();

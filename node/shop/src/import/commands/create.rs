@@ -28,7 +28,8 @@ impl Execute for CreateImport {
         }
         let expires_at =
             ctx.now.plus_millis(if self.job.dry_run { PREVIEW_KEPT_MILLIS } else { IMPORT_KEPT_MILLIS });
-        let (name, options) = (self.name.clone(), self.options.clone());
+        let name = self.name.clone();
+        let options = self.options.clone();
         let import = Import { actor: ctx.actor, name, options, expires_at, next: None, written: 0, left: 0 };
         ctx.tx.insert::<Imports>(&id, &import)?;
         ctx.tx.insert::<ImportsByExpiry>(&(expires_at.millis(), id), &Present)?;

@@ -22,7 +22,8 @@ pub enum StockEdit {
 
 impl Execute for ChangeStock {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let (mut rows, mut refusals) = (Vec::new(), Refusals::default());
+        let mut rows = Vec::new();
+        let mut refusals = Refusals::default();
         for (at, change) in self.changes.iter().enumerate() {
             let result = match change {
                 StockEdit::Set(command) => command.execute(ctx),

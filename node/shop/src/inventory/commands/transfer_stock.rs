@@ -60,7 +60,8 @@ mod tests {
         desk.harness.ok(CreateLocation { name: "Second".into() });
         assert_eq!(desk.harness.refused(CreateLocation { name: "Second".into() }).code, Code::AlreadyExists);
         let book = queries::locations(&desk.harness.view()).unwrap();
-        let (from, to) = (book.locations[0].id, book.locations[1].id);
+        let from = book.locations[0].id;
+        let to = book.locations[1].id;
         desk.place(lines(&[("TEA-1", 4)]));
         let transfer = |from, to, quantity| TransferStock { sku: sku("TEA-1"), from, to, quantity };
         assert_eq!(desk.harness.refused(transfer(from, to, 7)).code, Code::StockNegative);

@@ -23,9 +23,12 @@ pub struct AddFont {
 impl Execute for AddFont {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let upload = file_upload(&*ctx.tx, self.upload)?;
-        let (pieces, mut fonts) = (upload.all_pieces()?, Fonts::read(&*ctx.tx)?);
+        let pieces = upload.all_pieces()?;
+        let mut fonts = Fonts::read(&*ctx.tx)?;
         if !fonts.hashes().contains(&self.hash) {
-            let (hash, name, is_kept) = (self.hash, self.name.clone(), fonts.get(&self.hash).is_some());
+            let hash = self.hash;
+            let name = self.name.clone();
+            let is_kept = fonts.get(&self.hash).is_some();
             fonts.0.retain(|font| font.hash != hash);
             fonts.0.push(Font { hash, name, bytes: upload.bytes, pieces, is_active: true, is_kept });
             check_limits(&fonts)?;

@@ -30,7 +30,8 @@ impl Execute for IssueInvoice {
         let mut draft = Draft::load(ctx, self.order)?;
         // A dispute that was lost before active version 10 gets its entry now.
         ledger::record(ctx, &mut draft.order, 0);
-        let (order, settings) = (&draft.order, invoicing(&*ctx.tx)?.settings);
+        let order = &draft.order;
+        let settings = invoicing(&*ctx.tx)?.settings;
         let conflict = |detail: &str| Err(Rejection::new(Code::Conflict, detail).into());
         if settings.issue_on == IssueOn::Never {
             return conflict(detail!("invoices are off: switch them on in the invoice settings"));

@@ -17,7 +17,8 @@ pub struct CancelLabel {
 impl Execute for CancelLabel {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut record = Record::load(ctx, self.label)?;
-        let (label, order) = (record.label(), &record.draft.order);
+        let label = record.label();
+        let order = &record.draft.order;
         if matches!(
             (label.state, self.force),
             (State::Failed | State::Canceled, _) | (State::Canceling, false)

@@ -22,7 +22,8 @@ impl Execute for RefreshLabel {
             return Ok(Outcome::Done);
         };
         let calls = &mut record.label_mut().calls;
-        (calls.due_at, calls.refreshed_at) = (Some(at), Some(at));
+        calls.due_at = Some(at);
+        calls.refreshed_at = Some(at);
         record.save(ctx)
     }
 }

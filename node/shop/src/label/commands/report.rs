@@ -58,7 +58,8 @@ impl Execute for ReportLabel {
         if label.calls.purchases != self.purchases {
             return Err(Rejection::new(Code::Conflict, "the report is older than the latest purchase").into());
         }
-        let (is_bought, is_waiting) = (label.carrier_id.is_some(), !label.is_settled());
+        let is_bought = label.carrier_id.is_some();
+        let is_waiting = !label.is_settled();
         match self.report.clone() {
             Report::Found(Purchase::Bought(bought)) | Report::Answered(Purchase::Bought(bought))
                 if !is_bought =>
@@ -77,7 +78,10 @@ impl Execute for ReportLabel {
             Report::Disconnected if is_waiting => {
                 label.retry(ctx.now, Some("the account is not connected".into()))
             }
-            Report::Disconnected => (label.calls.due_at, label.calls.error) = (None, None),
+            Report::Disconnected => {
+                label.calls.due_at = None;
+                label.calls.error = None;
+            }
             _ if is_bought || !is_waiting => {}
             Report::Absent(at) => record.absent(ctx, at, self.fence.epoch)?,
             Report::Spent => record.end(ctx, Reason::Spent),
@@ -104,7 +108,8 @@ impl Execute for ReportLabel {
 impl Record {
     /// Decides whether the label may be bought now.
     fn absent(&mut self, ctx: &mut Ctx<'_, '_>, at: Timestamp, epoch: u64) -> Result<(), Halt> {
-        let (read, label) = (&*ctx.tx, self.label());
+        let read = &*ctx.tx;
+        let label = self.label();
         let in_flight = label.calls.unanswered_at.filter(|sent| at.since(*sent) < IN_FLIGHT_MILLIS);
         // The reference must outlast both calls, whichever of them the carrier executes first.
         let can_repeat = queries::connection_of(read, label)?
@@ -122,7 +127,8 @@ impl Record {
             label.calls.purchases += 1;
             label.calls.purchase_epoch = epoch;
             label.calls.due_at = Some(ctx.now.plus_millis(RESULT_MILLIS));
-            (label.calls.earlier_at, label.calls.unanswered_at) = (in_flight, Some(ctx.now));
+            label.calls.earlier_at = in_flight;
+            label.calls.unanswered_at = Some(ctx.now);
         } else if let Some(sent) = in_flight {
             label.retry(ctx.now, label.calls.error.clone());
             label.calls.due_at = label.calls.due_at.min(Some(sent.plus_millis(IN_FLIGHT_MILLIS)));
@@ -153,9 +159,12 @@ impl Record {
         }
         let can_ship = self.can_ship(&*ctx.tx)?;
         let label = self.label_mut();
-        let (is_wanted, is_adopted) = (label.state == State::Requested, label.calls.purchases == 0);
-        (label.carrier_id, label.tracking) = (Some(bought.id), bought.tracking);
-        (label.parcel, label.reason) = (Some(ParcelStatus::Announced), None);
+        let is_wanted = label.state == State::Requested;
+        let is_adopted = label.calls.purchases == 0;
+        label.carrier_id = Some(bought.id);
+        label.tracking = bought.tracking;
+        label.parcel = Some(ParcelStatus::Announced);
+        label.reason = None;
         self.change(ctx, Change::Bought);
         if is_wanted && can_ship {
             if is_adopted {

@@ -63,7 +63,8 @@ mod tests {
     use crate::oauth::{RetireIdTokenKey, id_token_keys};
 
     fn add(number: usize) -> AddIdTokenKey {
-        let (modulus, exponent) = (vec![1; 256], vec![1, 0, 1]);
+        let modulus = vec![1; 256];
+        let exponent = vec![1, 0, 1];
         AddIdTokenKey { key_id: format!("k{number:02}"), modulus, exponent, sealed_private_key: vec![2; 60] }
     }
 

@@ -35,7 +35,8 @@ mod tests {
     #[test]
     fn an_app_ends_its_own_grants_and_a_person_all_of_an_app() {
         let mut harness = grant_bench();
-        let (client, other) = (create_app(&mut harness, web_app()), create_app(&mut harness, web_app()));
+        let client = create_app(&mut harness, web_app());
+        let other = create_app(&mut harness, web_app());
         let person = Person::Customer(create_customer(&mut harness, None, "ada@example.com"));
         let ids = [1, 2, 3].map(|number| granted(harness.ok(code(&harness, number, client, person))).0);
         let (kept, _) = granted(harness.ok(code(&harness, 4, other, person)));

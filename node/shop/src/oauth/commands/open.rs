@@ -52,7 +52,8 @@ impl Execute for OpenGrant {
 /// Ends a grant whose code or token was copied.
 pub(super) fn misused(ctx: &mut Ctx<'_, '_>, id: GrantId, grant: Grant) -> Result<(), Halt> {
     if grant.is_open(ctx.now) {
-        let (client, person) = (grant.client, grant.person);
+        let client = grant.client;
+        let person = grant.person;
         end(ctx.tx, id, grant, ctx.now)?;
         ctx.emit(crate::Event::Grant(Event::GrantMisused { grant: id, client, person }));
     }

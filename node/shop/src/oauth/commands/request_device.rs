@@ -69,7 +69,8 @@ mod tests {
     #[test]
     fn a_device_gets_what_the_person_has_allowed() {
         let mut harness = grant_bench();
-        let (client, other) = (create_app(&mut harness, web_app()), create_app(&mut harness, web_app()));
+        let client = create_app(&mut harness, web_app());
+        let other = create_app(&mut harness, web_app());
         let person = Person::Customer(create_customer(&mut harness, None, "ada@example.com"));
         let id = request(&mut harness, client, 7);
         let scopes = Scopes::default();
@@ -111,7 +112,8 @@ mod tests {
         let client = create_app(&mut harness, web_app());
         let customer = create_customer(&mut harness, None, "ada@example.com");
         let id = request(&mut harness, client, 7);
-        let (person, signed_in_at) = (Person::Customer(customer), harness.now());
+        let person = Person::Customer(customer);
+        let signed_in_at = harness.now();
         harness.ok(AnswerDevice { code: [7; 32], answer: DeviceAnswer::Allowed { person, signed_in_at } });
         let personal = personal("other@example.com");
         harness.ok(UpdateCustomer { id: customer, client: None, if_revision: 1, personal });

@@ -90,7 +90,8 @@ impl Execute for AdjustOrder {
         let mut draft = Draft::load(ctx, self.order)?;
         order::check_revision(&draft.order, self.if_revision)?;
         let plan = self.plan(&*ctx.tx, &draft.order, ctx.active_version)?;
-        let (reason, amount) = (self.kind.reason(), Money::new(plan.amount, draft.order.currency));
+        let reason = self.kind.reason();
+        let amount = Money::new(plan.amount, draft.order.currency);
         if let Some(expected) = self.expected.filter(|expected| *expected != plan.amount) {
             let detail = detail!(
                 "the amount is {amount}, not {expected}",
@@ -125,7 +126,8 @@ impl Execute for AdjustOrder {
         // A write-off credits nothing: the buyer still owes the money, and may pay it.
         let credited = if reason == Reason::WriteOff { 0 } else { plan.credit };
         let credit = Purpose { goodwill: credited - plan.named.total(), ..plan.named };
-        let (refunds, exemptions) = (first..draft.order.refunds.len() as u8, plan.exemptions);
+        let refunds = first..draft.order.refunds.len() as u8;
+        let exemptions = plan.exemptions;
         draft.order.adjustments.push(Adjustment {
             at: ctx.now,
             reason,
@@ -200,7 +202,8 @@ impl AdjustOrder {
         if let AdjustmentKind::TaxCorrection(ExemptionProof::VatId { id, check }) = &self.kind
             && let Some((Private(personal), pricing)) = order.personal.as_mut().zip(order.pricing.as_mut())
         {
-            (personal.details.vat_id, pricing.vat_check) = (Some(id.reveal().clone()), Some(check.clone()));
+            personal.details.vat_id = Some(id.reveal().clone());
+            pricing.vat_check = Some(check.clone());
         }
         match &self.note {
             Some(_) if order.personal.is_none() => Err(erased(order).into()),
@@ -306,7 +309,8 @@ fn tax_correction(
         (is_plain && amount == tax_without_it && (1..=goodwill(sold)).contains(&amount)).then_some(amount)
     });
     if let Some(amount) = refunded {
-        (plan.amount, plan.refunded_before) = (amount, amount);
+        plan.amount = amount;
+        plan.refunded_before = amount;
     }
     if active_version >= PAYMENT_CORRECTIONS_SINCE
         && payment::tax_correction::depends_on_items(order, sold, plan.refunded_before)

@@ -143,7 +143,8 @@ impl Order {
 /// Removes units from the order's lines and totals. Returns the released units of each stock row, and their
 /// value. Units go back first to the location that was allocated last.
 pub(crate) fn take_out(order: &mut Order, lines: &[(u16, u32)]) -> Result<(Outstanding, Purpose), Rejection> {
-    let (mut rows, mut value) = (Outstanding::new(), Purpose::default());
+    let mut rows = Outstanding::new();
+    let mut value = Purpose::default();
     for (position, (index, units)) in lines.iter().enumerate() {
         let placed =
             order.pricing.as_ref().and_then(|pricing| pricing.lines.get(usize::from(*index))).cloned();
@@ -303,7 +304,8 @@ mod tests {
         desk.settings(|settings| settings.manual_payments = true);
         let mut command: PlaceOrder = lines(&[("TEA-1", 3)]);
         let mut choice = card(CaptureMode::Manual);
-        (choice.provider, choice.method) = (Provider::Manual, String::new());
+        choice.provider = Provider::Manual;
+        choice.method = String::new();
         command.payment = Some(choice);
         let order = desk.place(command);
         desk.harness.ok(ship(order, &[(0, 2)]));

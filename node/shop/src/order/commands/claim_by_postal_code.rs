@@ -84,7 +84,8 @@ mod tests {
     fn address_and_postal_code_have_to_be_right_together() {
         let mut desk = Desk::new();
         desk.harness.active_version = 8;
-        let (first, elsewhere) = (desk.place(to("SW1A 1AA")), desk.place(to("E1 6AN")));
+        let first = desk.place(to("SW1A 1AA"));
+        let elsewhere = desk.place(to("E1 6AN"));
         let without = desk.place(lines(&[("TEA-1", 1)]));
         let ada = create_customer(&mut desk.harness, None, "ada@example.com");
         let eve = create_customer(&mut desk.harness, None, "eve@example.com");

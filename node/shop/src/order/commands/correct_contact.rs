@@ -80,8 +80,10 @@ impl Execute for CorrectContact {
         let fields = fields.into_iter().filter(|(_, is_changed)| *is_changed);
         let fields: Vec<String> = fields.map(|(name, _)| name.to_owned()).collect();
         if !fields.is_empty() {
-            (personal.email, personal.phone) = (email, phone);
-            (personal.shipping_address, personal.billing_address) = (shipping_address, billing_address);
+            personal.email = email;
+            personal.phone = phone;
+            personal.shipping_address = shipping_address;
+            personal.billing_address = billing_address;
             draft.order.personal = Some(Private(personal));
             let corrected = Corrected { order_id: self.order, number: draft.order.number, fields };
             ctx.emit(Event::Order(order::Event::Corrected(corrected)));
@@ -103,7 +105,8 @@ fn end_link(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, email: &str) -> Result<(),
         && order.is_claimed
         && !has_email(&*ctx.tx, customer, email)?
     {
-        (order.customer, order.is_claimed) = (None, false);
+        order.customer = None;
+        order.is_claimed = false;
     }
     Ok(())
 }
@@ -152,7 +155,8 @@ fn check_amounts(
         };
         price(&basket, &rules, &[])
     };
-    let (old, new) = (price_for(before)?, price_for(after)?);
+    let old = price_for(before)?;
+    let new = price_for(after)?;
     let is_incomplete =
         |found: &&Rejection| found.code == Code::InvalidValue && !old.obstacles.contains(found);
     if let Some(incomplete) = new.obstacles.iter().find(is_incomplete) {
@@ -198,7 +202,8 @@ fn is_taxed_alike(old: &Priced, new: &Priced) -> bool {
     }
     // Only the provider knows its local rates. Within a state, staff decide, so that they can correct a postal code.
     if let (Some(before), Some(after)) = (&old.tax_question, &new.tax_question) {
-        let (before, after) = (&before.place, &after.place);
+        let before = &before.place;
+        let after = &after.place;
         let taxes_by_state = matches!(before.country(), "US" | "CA");
         return before.country() == after.country() && (!taxes_by_state || before.region() == after.region());
     }

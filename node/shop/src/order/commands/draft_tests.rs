@@ -144,7 +144,8 @@ fn a_draft_that_cannot_be_placed_stays() {
     assert_eq!(refused(|content| content.agreement.discount = None, Settlement::Paid), Code::TotalChanged);
     let sold_out = |content: &mut DraftContent| {
         let tea = &mut content.agreement.lines[0];
-        (tea.quantity, tea.unit_price) = (16, euros(100));
+        tea.quantity = 16;
+        tea.unit_price = euros(100);
     };
     assert_eq!(refused(sold_out, Settlement::Paid), Code::OutOfStock);
     assert_eq!(refused(|_| {}, Settlement::Link { days: 0, send_email: false }), Code::InvalidValue);

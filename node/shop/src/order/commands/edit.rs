@@ -143,7 +143,8 @@ impl EditOrder {
             )
             .into());
         }
-        let (mut added, replaced) = (self.add.clone(), self.replaced(before, occasion.active_version));
+        let mut added = self.add.clone();
+        let replaced = self.replaced(before, occasion.active_version);
         let Occasion { now, active_version, .. } = occasion;
         let change = Change { order: before, rules, now, active_version, is_exchange: false };
         let kept = KeptPrice::find(read, change, replaced, &mut added, |line| {
@@ -289,7 +290,8 @@ impl EditOrder {
 
 /// Makes the open payment cover the new total. The customer cannot start another while it is open.
 fn ask_for_due(order: &mut Order) -> Result<(), Rejection> {
-    let (due, currency) = (order.due().max(0), order.currency);
+    let due = order.due().max(0);
+    let currency = order.currency;
     match order.attempts.iter_mut().find(|attempt| !attempt.state.is_final()) {
         Some(attempt) if attempt.state == State::Created => attempt.amount = due,
         Some(attempt) if due > attempt.authorized + attempt.waived => {

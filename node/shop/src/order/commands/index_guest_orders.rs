@@ -52,7 +52,8 @@ mod tests {
     #[test]
     fn guests_orders_are_found_by_their_address_also_those_from_before_the_index() {
         let mut desk = Desk::new();
-        let (old, erased) = (desk.place(lines(&[("TEA-1", 1)])), desk.place(lines(&[("TEA-1", 1)])));
+        let old = desk.place(lines(&[("TEA-1", 1)]));
+        let erased = desk.place(lines(&[("TEA-1", 1)]));
         let ada = create_customer(&mut desk.harness, None, "ada@example.com");
         desk.place(PlaceOrder { customer: Some(ada), ..lines(&[("TEA-1", 1)]) });
         assert_eq!(desk.harness.view().scan::<GuestOrders>(Span::all()).count(), 0);

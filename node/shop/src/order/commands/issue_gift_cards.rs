@@ -40,10 +40,14 @@ impl Execute for IssueGiftCards {
             let detail = format!("order {} needs {units} codes", self.order);
             return Err(Rejection::at(Code::InvalidValue, "/cards", detail).into());
         }
-        let (currency, is_test) = (draft.order.currency, draft.order.is_test());
-        let (mut codes, mut gift_card_ids, mut sum) = (self.cards.iter(), Vec::new(), 0);
+        let currency = draft.order.currency;
+        let is_test = draft.order.is_test();
+        let mut codes = self.cards.iter();
+        let mut gift_card_ids = Vec::new();
+        let mut sum = 0;
         for (position, line) in (0..=u16::MAX).zip(&mut draft.order.lines) {
-            let (units, amount) = (line.outstanding() as usize, Money::new(line.unit_price, currency));
+            let units = line.outstanding() as usize;
+            let amount = Money::new(line.unit_price, currency);
             let Some(issued) = &mut line.gift_cards else { continue };
             for SealedCode { code, mail } in codes.by_ref().take(units) {
                 let id = GiftCardId::fresh(&mut ctx.ids);
@@ -58,7 +62,8 @@ impl Execute for IssueGiftCards {
             }
             line.allocations.iter_mut().for_each(|allocation| allocation.shipped = allocation.quantity);
         }
-        let (number, amount) = (draft.order.number, Money::new(sum, currency));
+        let number = draft.order.number;
+        let amount = Money::new(sum, currency);
         let changed = GiftCardsChanged { order_id: self.order, number, gift_card_ids, amount };
         ctx.emit(Event::Order(order::Event::GiftCardsIssued(changed)));
         complete_if_done(ctx, &mut draft);

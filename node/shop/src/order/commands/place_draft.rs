@@ -82,7 +82,8 @@ impl Settlement {
             }
             // Staff may give credit even in a shop whose checkout does not.
             Self::Later { method: None } => {
-                let (mut draft, settings) = (Draft::load(ctx, order)?, settings(&*ctx.tx)?);
+                let mut draft = Draft::load(ctx, order)?;
+                let settings = settings(&*ctx.tx)?;
                 payment::open(ctx, &settings, &mut draft.order, &by_hand(String::new()), "")?;
                 lifecycle::confirm(ctx, &mut draft)?;
                 Ok(order::Outcome::of(draft.save(ctx)?))

@@ -34,7 +34,8 @@ impl Execute for ResendEmail {
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
         let resent = EmailResent { order_id: self.order, number, original_seq };
-        let (seq, now) = (ctx.emit(Event::Order(order::Event::EmailResent(resent))), ctx.now);
+        let seq = ctx.emit(Event::Order(order::Event::EmailResent(resent)));
+        let now = ctx.now;
         let state = State::Pending { next_at: now };
         outbox::store(ctx, seq, &Notification { kind, order: self.order, created_at: now, tries: 0, state })?;
         Ok(order::Outcome::of(draft.save(ctx)?))

@@ -19,14 +19,16 @@ impl Execute for ResendInvoice {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let missing = || Rejection::new(Code::NotFound, format!("there is no invoice {}", self.invoice));
         let invoice = queries::invoice(&*ctx.tx, self.invoice)?.ok_or_else(missing)?;
-        let (order, draft) = (invoice.order, Draft::load(ctx, invoice.order)?);
+        let order = invoice.order;
+        let draft = Draft::load(ctx, invoice.order)?;
         if draft.order.personal.is_none() {
             return Err(erased(&draft.order).into());
         }
         let ledger = ctx.tx.get::<Ledgers>(&order)?.ok_or_else(missing)?;
         let kind = Kind::of_document(&ledger, self.invoice, invoice.kind).ok_or_else(missing)?;
         let resent = EmailResent { order_id: order, number: draft.order.number, original_seq: None };
-        let (seq, now) = (ctx.emit(Event::Order(order::Event::EmailResent(resent))), ctx.now);
+        let seq = ctx.emit(Event::Order(order::Event::EmailResent(resent)));
+        let now = ctx.now;
         let state = State::Pending { next_at: now };
         outbox::store(ctx, seq, &Notification { kind, order, created_at: now, tries: 0, state })?;
         draft.save(ctx)?;

@@ -18,7 +18,8 @@ pub struct SetTracking {
 
 impl Execute for SetTracking {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let (order_id, fulfilment_id) = (self.fulfilment.order(), self.fulfilment);
+        let order_id = self.fulfilment.order();
+        let fulfilment_id = self.fulfilment;
         let mut draft = Draft::load(ctx, order_id)?;
         let fulfilment = draft.order.shipment_mut(fulfilment_id)?;
         let tracking = with_url(ctx, self.tracking.clone())?;

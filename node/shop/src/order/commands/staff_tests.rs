@@ -35,7 +35,8 @@ fn notes_leave_the_order_alone_and_are_erased_with_it() {
     let mut place = lines(&[("TEA-1", 1)]);
     place.payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
     let order = desk.place(place);
-    let (before, note) = (desk.order(order), || AddNote { order, text: Private("Call first".into()) });
+    let before = desk.order(order);
+    let note = || AddNote { order, text: Private("Call first".into()) };
     desk.harness.ok(note());
     desk.harness.ok(DeleteNote { order, note: 1 });
     desk.harness.ok(note());
@@ -124,7 +125,8 @@ fn keeping_the_amounts_does_not_move_an_order_to_another_tax() {
         postal_code: Some(postal_code.into()),
         ..Address::default()
     };
-    let (zurich, berlin) = (("CH", None, "8001"), ("DE", None, "10115"));
+    let zurich = ("CH", None, "8001");
+    let berlin = ("DE", None, "10115");
     let austin = ("US", Some("TX"), "78701");
     for (version, provider, from, to, is_accepted) in [
         (9, "own", zurich, berlin, true),
@@ -182,7 +184,8 @@ fn a_repeated_correction_of_tracking_changes_nothing() {
 #[test]
 fn only_an_order_s_own_emails_are_sent_again() {
     let mut desk = desk();
-    let (order, unpaid) = (paid(&mut desk, &[("TEA-1", 1)]), desk.place(lines(&[("TEA-1", 1)])));
+    let order = paid(&mut desk, &[("TEA-1", 1)]);
+    let unpaid = desk.place(lines(&[("TEA-1", 1)]));
     desk.harness.ok(ResendEmail { order, notification: None });
     let seq = *desk.order(order).history.last().unwrap();
     assert_eq!(desk.harness.view().get::<Notifications>(&seq).unwrap().unwrap().kind, Kind::Confirmed);

@@ -33,7 +33,8 @@ impl Execute for UpdateDetails {
         let Some(Private(personal)) = &mut draft.order.personal else {
             return Err(Rejection::new(Code::Conflict, format!("order {} is erased", self.order)).into());
         };
-        let (before, after) = (&mut personal.details, self.details.reveal());
+        let before = &mut personal.details;
+        let after = self.details.reveal();
         if before.vat_id != after.vat_id
             && draft.order.pricing.as_ref().is_some_and(|pricing| pricing.vat_check.is_some())
         {

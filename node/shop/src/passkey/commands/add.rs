@@ -117,7 +117,8 @@ mod tests {
     #[test]
     fn none_outlives_the_account_or_its_address() {
         let mut harness = sign_in_bench();
-        let (ada, eve) = (signed_in(&mut harness, 1).0, signed_in(&mut harness, 2).0);
+        let ada = signed_in(&mut harness, 1).0;
+        let eve = signed_in(&mut harness, 2).0;
         for (number, customer) in [(1, ada), (2, eve)] {
             added(&mut harness, Owner::Customer(customer), number);
         }

@@ -25,7 +25,8 @@ impl Execute for PutPastOrders {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         for (order, buyer) in &self.orders {
             let found = buyer.as_ref().map(|buyer| customer(ctx, buyer.reveal())).transpose()?;
-            let (id, customer_id) = (order.id, found.or(order.customer_id));
+            let id = order.id;
+            let customer_id = found.or(order.customer_id);
             remove(ctx, id)?;
             ctx.tx.put::<PastOrders>(&id, &PastOrder { customer_id, ..order.clone() })?;
             ctx.tx.put::<PastOrdersByNumber>(&(number_key(&order.number), id), &Present)?;
@@ -41,8 +42,8 @@ fn customer(ctx: &mut Ctx<'_, '_>, buyer: &Buyer) -> Result<CustomerId, Halt> {
     if let Some(id) = user::holder_of(&*ctx.tx, &buyer.email, None, ctx.active_version)? {
         return Ok(id);
     }
-    let (Buyer { email, name }, (phone, addresses, details, terms, internal)) =
-        (buyer.clone(), Default::default());
+    let Buyer { email, name } = buyer.clone();
+    let (phone, addresses, details, terms, internal) = Default::default();
     user::commands::add_customer(
         ctx,
         None,

@@ -28,7 +28,9 @@ impl Execute for CancelAttempt {
         let Some((position, attempt)) = draft.order.open_attempt() else {
             return Ok(order::Outcome::of(draft.unchanged()));
         };
-        let (order_id, payment_id, now) = (self.order, payment_id(self.order, position), ctx.now);
+        let order_id = self.order;
+        let payment_id = payment_id(self.order, position);
+        let now = ctx.now;
         if attempt.in_session().is_none() || attempt.is_clearing() {
             return Err(in_progress(payment_id, attempt.state).into());
         }

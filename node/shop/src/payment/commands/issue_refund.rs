@@ -107,7 +107,8 @@ impl IssueRefund {
         Purpose::of_items(order, items)?;
         let mut payments = Refundable::of(order, active_version);
         let most = payments.left();
-        let (mut plan, mut after) = (RefundPlan::default(), order.clone());
+        let mut plan = RefundPlan::default();
+        let mut after = order.clone();
         if !self.unshipped.is_empty() {
             let owed = match self.plan_cancellation(order, &mut after, active_version, &mut plan)? {
                 Some(units) => {
@@ -126,9 +127,11 @@ impl IssueRefund {
         let mut priced = items.shipping;
         for (position, units) in &items.lines {
             let value = value_of(&after, *position, *units);
-            (plan.items, priced) = (plan.items.plus(value).unwrap_or(plan.items), priced + value.total);
+            plan.items = plan.items.plus(value).unwrap_or(plan.items);
+            priced += value.total;
         }
-        let (for_unshipped, has_items) = (payments.total(), items != RefundItems::default());
+        let for_unshipped = payments.total();
+        let has_items = items != RefundItems::default();
         plan.requested = match amount {
             Some(amount) => amount - for_unshipped,
             None if plan.cancels_order => 0,
@@ -203,7 +206,8 @@ impl IssueRefund {
 
     /// Returns the shipped units that go back into stock, by line and by stock row. Those of a failed refund are there already.
     fn returned(&self, order: &Order, active_version: u32) -> (Vec<(u16, u32)>, Outstanding) {
-        let (mut lines, mut rows) = (Vec::new(), Outstanding::new());
+        let mut lines = Vec::new();
+        let mut rows = Outstanding::new();
         for &(position, units) in &self.refund.items.lines {
             let earlier = order.restocked_units(position);
             let units = (order.refunded_units(position) + units).saturating_sub(earlier).min(units);

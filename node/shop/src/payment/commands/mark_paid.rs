@@ -85,7 +85,8 @@ impl MarkPaid {
         attempt.authorized = gained;
         attempt.captured = gained;
         attempt.updated_at = ctx.now;
-        let (order_id, payment_id) = (self.order, payment_id(self.order, position));
+        let order_id = self.order;
+        let payment_id = payment_id(self.order, position);
         let amount = Money::new(gained, currency);
         ctx.emit(Event::Payment(payment::Event::Captured { order_id, payment_id, amount }));
         // Like any order that is paid later, it keeps its stock.

@@ -24,7 +24,8 @@ pub struct MarkRefundSent {
 
 impl Execute for MarkRefundSent {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let (order_id, refund_id) = (self.refund.order(), self.refund);
+        let order_id = self.refund.order();
+        let refund_id = self.refund;
         let mut draft = Draft::load(ctx, order_id)?;
         let Some(refund) = queries::refund(&draft.order, refund_id) else {
             return Err(Rejection::new(Code::NotFound, format!("there is no refund {refund_id}")).into());
@@ -40,9 +41,11 @@ impl Execute for MarkRefundSent {
         if refund.state != RefundState::Pending {
             return Ok(Outcome::Payment(payment::Outcome::Refund(refund_id, draft.unchanged().1)));
         }
-        let (payment_id, amount) = (refund.payment, Money::new(refund.amount, draft.order.currency));
+        let payment_id = refund.payment;
+        let amount = Money::new(refund.amount, draft.order.currency);
         let refund = &mut draft.order.refunds[usize::from(refund_id.ordinal()) - 1];
-        (refund.state, refund.updated_at) = (RefundState::Succeeded, ctx.now);
+        refund.state = RefundState::Succeeded;
+        refund.updated_at = ctx.now;
         ctx.emit(Event::Payment(payment::Event::RefundSucceeded { order_id, payment_id, refund_id, amount }));
         Ok(Outcome::Payment(payment::Outcome::Refund(refund_id, draft.save(ctx)?.1)))
     }
@@ -52,9 +55,11 @@ impl Execute for MarkRefundSent {
 fn record_transfer(ctx: &mut Ctx<'_, '_>, mut draft: Draft, failed: RefundId) -> Result<Outcome, Halt> {
     let at = failed.ordinal() - 1;
     let refund = &draft.order.refunds[usize::from(at)];
-    let (own_payment, has_purpose) = (payment_of(refund), refund.purpose.is_some());
+    let own_payment = payment_of(refund);
+    let has_purpose = refund.purpose.is_some();
     let mut debt = still_owed(&draft.order).swap_remove(usize::from(at));
-    let (mut owed, first) = (debt.total(), draft.order.refunds.len());
+    let mut owed = debt.total();
+    let first = draft.order.refunds.len();
     for position in std::iter::once(own_payment).chain(refund_sequence(&draft.order)) {
         let amount = owed.min(refundable(&draft, position));
         let opened = open_refund(

@@ -522,7 +522,8 @@ fn emit_refund_change(
     report: &RefundReport,
     state: RefundState,
 ) {
-    let (order_id, amount) = (refund_id.order(), report.amount);
+    let order_id = refund_id.order();
+    let amount = report.amount;
     let event = match state {
         RefundState::Succeeded => payment::Event::RefundSucceeded { order_id, payment_id, refund_id, amount },
         RefundState::Failed => {

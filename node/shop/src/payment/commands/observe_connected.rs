@@ -51,8 +51,9 @@ impl Execute for ObserveConnected {
             (Report::Refund(report), _) => observer.observe_refund(ctx, report),
             (Report::Payment(report), None) => self.observe_payment(ctx, &observer, report),
             (Report::Payment(report), Some(dispute)) => {
-                let (provider, payment, payment_object) =
-                    (account.provider, report.payment, report.object.clone());
+                let provider = account.provider;
+                let payment = report.payment;
+                let payment_object = report.object.clone();
                 ObserveDispute { provider, payment, payment_object, dispute }.record(ctx, account)
             }
         }
@@ -68,7 +69,8 @@ impl ObserveConnected {
         report: &PaymentReport,
     ) -> Result<Outcome, Halt> {
         let PaymentReport { payment, amount, status, .. } = *report;
-        let (account, is_paid) = (observer.account, status == PaymentStatus::Captured);
+        let account = observer.account;
+        let is_paid = status == PaymentStatus::Captured;
         let stranger = Stranger { account, object: &report.object, payment, status: status.as_str(), amount };
         // A page that nobody has paid needs no attention. The worker has to learn of a mismatch, though.
         let unplaced = |ctx: &mut Ctx<'_, '_>, why| {
@@ -128,8 +130,10 @@ impl ObserveConnected {
         payment: PaymentId,
         report: &PaymentReport,
     ) -> Result<Outcome, Halt> {
-        let (position, currency) = (usize::from(payment.ordinal()) - 1, draft.order.currency);
-        let (wanted, is_idle) = (is_wanted(&draft.order), draft.order.open_attempt().is_none());
+        let position = usize::from(payment.ordinal()) - 1;
+        let currency = draft.order.currency;
+        let wanted = is_wanted(&draft.order);
+        let is_idle = draft.order.open_attempt().is_none();
         let attempt = &mut draft.order.attempts[position];
         let status = match report.status {
             // This provider goes on to take the money by itself.

@@ -52,7 +52,8 @@ impl ObserveDispute {
         let Some(payment_id) = self.payment else {
             return quarantine(ctx, Mismatch::Unclaimed, &stranger);
         };
-        let (order_id, position) = (payment_id.order(), usize::from(payment_id.ordinal()).wrapping_sub(1));
+        let order_id = payment_id.order();
+        let position = usize::from(payment_id.ordinal()).wrapping_sub(1);
         let Some(mut draft) =
             Draft::find(ctx, order_id)?.filter(|draft| position < draft.order.attempts.len())
         else {
@@ -142,7 +143,8 @@ fn refund_canceled(
 fn refund_returned(ctx: &mut Ctx<'_, '_>, id: OrderId, regained: i64) -> Result<(), Halt> {
     let mut draft = Draft::load(ctx, id)?;
     let failed: i64 = still_owed(&draft.order).iter().map(Purpose::total).sum();
-    let (first, mut left) = (draft.order.refunds.len(), regained.min(draft.order.refundable() - failed));
+    let first = draft.order.refunds.len();
+    let mut left = regained.min(draft.order.refundable() - failed);
     for at in 0..draft.order.returns.len() {
         let order = &mut draft.order;
         // The report is a fact, so the limit of refunds must not reject it.

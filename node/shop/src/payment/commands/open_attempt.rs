@@ -64,7 +64,8 @@ impl Execute for OpenAttempt {
             lifecycle::confirm(ctx, &mut draft)?;
         }
         if draft.order.attempts[position].hosted.is_some() {
-            let (order_id, payment_id) = (self.order, payment_id(self.order, position));
+            let order_id = self.order;
+            let payment_id = payment_id(self.order, position);
             ctx.emit(Event::Payment(payment::Event::CheckoutRequested { order_id, payment_id }));
         }
         let (id, order) = draft.save(ctx)?;

@@ -72,7 +72,8 @@ pub(super) fn quarantine(
     };
     ctx.tx.put::<UnmatchedObjects>(&id, &record)?;
     if known.is_none() {
-        let (unmatched_id, amount) = (id, stranger.amount);
+        let unmatched_id = id;
+        let amount = stranger.amount;
         ctx.emit(Event::Payment(payment::Event::Unmatched { unmatched_id, why, amount }));
     }
     Ok(Outcome::Payment(payment::Outcome::Quarantined(id)))

@@ -64,7 +64,8 @@ pub(super) fn leave_open(
         }
     };
     if newly_unknown {
-        let (order_id, payment_id) = (id, call.payment);
+        let order_id = id;
+        let payment_id = call.payment;
         ctx.emit(Event::Payment(payment::Event::Unknown { order_id, payment_id }));
         draft.save(ctx)?;
     } else {

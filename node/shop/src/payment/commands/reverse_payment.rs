@@ -38,7 +38,8 @@ impl Execute for ReversePayment {
         let OfAttempt { mut draft, position } = OfAttempt::load(ctx, self.payment)?;
         let amount = self.amount(&draft.order, position)?;
         check_at_rest(draft.id, &draft.order)?;
-        let (order_id, payment_id) = (draft.id, self.payment);
+        let order_id = draft.id;
+        let payment_id = self.payment;
         ctx.emit(Event::Payment(payment::Event::Reversed { order_id, payment_id, amount }));
 
         let excess = (-draft.order.unpaid()).max(0);
@@ -47,11 +48,14 @@ impl Execute for ReversePayment {
         self.check_refunds(&draft.order)?;
         lower_written_off(&mut draft.order, dropped - excess);
         let attempt = &mut draft.order.attempts[position];
-        (attempt.authorized, attempt.captured, attempt.updated_at) = (self.received, self.received, ctx.now);
+        attempt.authorized = self.received;
+        attempt.captured = self.received;
+        attempt.updated_at = ctx.now;
         if self.received > 0 {
             attempt.amount = self.received;
         } else {
-            (attempt.state, attempt.failure) = (State::Canceled, Some("reversed".to_owned()));
+            attempt.state = State::Canceled;
+            attempt.failure = Some("reversed".to_owned());
         }
         if dropped < amount.amount && is_sale(&draft.order) {
             // The amount due would leave out the money that has gone back.
@@ -160,7 +164,8 @@ fn credit_of(order: &mut Order, at: usize) -> Option<&mut Purpose> {
 /// Replaces a refund with one that is up to `most` minor units smaller. Returns the part that it has lost.
 fn lower(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, at: usize, most: i64) -> Result<Purpose, Halt> {
     let mut refund = replace(ctx, draft, at);
-    let (part, first) = (refund.amount.min(most), draft.order.refunds.len());
+    let part = refund.amount.min(most);
+    let first = draft.order.refunds.len();
     let lost = refund.purpose.as_mut().unwrap_or(&mut Purpose::default()).take(part);
     give_back(ctx, draft, payment_of(&refund), refund.amount - part, refund.cause)?;
     purpose::record(ctx, &mut draft.order, first, refund.purpose);
@@ -196,7 +201,8 @@ fn ask_again(ctx: &Ctx<'_, '_>, draft: &mut Draft, position: usize) -> Result<()
     let is_rest = draft.order.captured() > 0 || draft.order.attempts[position].act_until <= Some(ctx.now);
     match draft.order.open_attempt() {
         Some((at, open)) if open.provider == Provider::Manual => {
-            (draft.order.attempts[at].amount, draft.order.attempts[at].is_rest) = (due, is_rest);
+            draft.order.attempts[at].amount = due;
+            draft.order.attempts[at].is_rest = is_rest;
         }
         Some(_) => {}
         None => {

@@ -184,7 +184,8 @@ fn corrected_after(lines: [Line; 2], refunds: &[i64], classified: u8) -> (Desk, 
 
 /// Reduces the price of a line. Returns what is sent, and what the line loses.
 fn reduce(desk: &mut Desk, order: OrderId, line: u16, amount: i64) -> (i64, i64) {
-    let (before, kind) = (desk.order(order), AdjustmentKind::PriceReduction { line: Some(line), amount });
+    let before = desk.order(order);
+    let kind = AdjustmentKind::PriceReduction { line: Some(line), amount };
     desk.harness.ok(AdjustOrder { order, kind, note: None, expected: Some(amount), if_revision: None });
     let after = desk.order(order);
     let invoiced: i64 = desk.documents(order).iter().map(|it| it.kind.sign() * it.total().amount).sum();
@@ -379,7 +380,8 @@ fn a_refund_that_nobody_has_classified_counts_as_goodwill_in_a_tax_correction() 
         desk.order(order)
     };
     // Clients of 0.4.0 cannot classify, and get what they got then.
-    let (released, goodwill) = (corrected(10, None), corrected(VERSIONS.most, Some(RefundClass::Goodwill)));
+    let released = corrected(10, None);
+    let goodwill = corrected(VERSIONS.most, Some(RefundClass::Goodwill));
     assert_eq!(corrected(VERSIONS.most, None).refundable(), released.refundable());
     assert_eq!(goodwill.refundable(), released.refundable());
     assert_eq!(goodwill.refund_for_canceling(&[(0, 1)]), 10_000);
@@ -394,7 +396,8 @@ fn with_two_rates_a_refund_finds_its_items_by_their_price_with_tax() {
             desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
         }
         desk.harness.ok(tax_correction(order));
-        let (before, corrected) = (desk.order(order), kept(&desk, order));
+        let before = desk.order(order);
+        let corrected = kept(&desk, order);
         let sent = if line == 1 { corrected - 10_000 } else { 0 };
         assert_eq!(sent > 0, line == 1);
         if way == 0 {
@@ -468,7 +471,8 @@ fn items_of_the_same_value_are_not_refunded_twice() {
         let (mut desk, _) = paid();
         desk.issue_invoices(IssueOn::Payment);
         let order = desk.place(lines(&[("TEA-1", 2), ("POT-1", 1)]));
-        let (payment, pot) = (PaymentId::of(order, 1), vec![(1, 1)]);
+        let payment = PaymentId::of(order, 1);
+        let pot = vec![(1, 1)];
         desk.pay(order);
         if way >= 3 {
             desk.harness.ok(FulfilOrder { order, lines: pot.clone(), tracking: None });
@@ -807,7 +811,8 @@ fn a_new_refund_does_not_take_the_failure_of_a_lost_one() {
 fn a_repeated_edit_takes_its_lost_payment_unless_that_was_refunded() {
     for (is_refunded, due, unmatched) in [(false, 0, 0), (true, 4_500, 2)] {
         let (mut desk, first) = paid();
-        let (order, lost) = (first.order(), PaymentId::of(first.order(), 2));
+        let order = first.order();
+        let lost = PaymentId::of(first.order(), 2);
         desk.harness.ok(RecordRestore { moment: desk.harness.now(), report: String::new() });
         desk.observe(report(lost, PaymentStatus::Captured, 4_500), Source::Webhook);
         if is_refunded {

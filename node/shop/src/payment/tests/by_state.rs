@@ -22,11 +22,14 @@ fn progress(desk: &Desk) -> Option<IndexProgress> {
 
 /// Returns all orders with a state, and the number of pages that it took.
 fn list(desk: &Desk, state: State, limit: usize) -> (Vec<OrderId>, usize) {
-    let (mut found, mut after, mut pieces) = (Vec::new(), None, 0);
+    let mut found = Vec::new();
+    let mut after = None;
+    let mut pieces = 0;
     loop {
         let piece = orders_with(&desk.harness.view(), state, after, limit).unwrap();
         found.extend(piece.items.iter().map(|(id, _)| *id));
-        (after, pieces) = (piece.next, pieces + 1);
+        after = piece.next;
+        pieces += 1;
         if after.is_none() {
             return (found, pieces);
         }

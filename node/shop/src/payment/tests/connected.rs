@@ -125,7 +125,8 @@ impl Case {
     }
 
     fn change_to(&mut self, name: &str) {
-        let (order, caller) = (self.order, Caller::Staff);
+        let order = self.order;
+        let caller = Caller::Staff;
         self.desk.harness.ok(CancelAttempt { order, caller });
         self.desk.harness.ok(OpenAttempt { order, caller, choice: choice(name) });
         self.answer(Operation::Authorize, RequiresAction);
@@ -364,7 +365,8 @@ fn a_wrong_report_never_reaches_the_books() {
     );
 
     for (name, amount, is_taken) in [(WALLET, 100, false), (BANK, 1_999, false), (BANK, 100, true)] {
-        let (status, amount) = (DisputeStatus::Lost, Money::new(amount, Currency::EUR));
+        let status = DisputeStatus::Lost;
+        let amount = Money::new(amount, Currency::EUR);
         let dispute =
             Dispute { object: "d".into(), status, amount, reason: "other".into(), respond_by: None };
         assert_eq!(case.is_taken(name, paid(), Some(dispute)), is_taken);

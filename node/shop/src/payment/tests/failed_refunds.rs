@@ -19,7 +19,8 @@ fn hear(desk: &mut Desk, order: OrderId, ordinal: u8, status: RefundStatus) {
 
 fn concerned(desk: &Desk, status: Option<Status>) -> Vec<OrderId> {
     let filter = Filter { status, refund_failed: true, ..Filter::default() };
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     loop {
         let piece = list(&desk.harness.view(), filter, after, 1).unwrap();
         found.extend(piece.items.iter().map(|(id, _)| *id));
@@ -132,7 +133,8 @@ fn an_amount_repeats_the_failed_refund_that_it_matches() {
 fn goodwill_repeats_only_goodwill() {
     let (mut desk, order) = with_failed_tea();
     let mut goodwill = refund(order, &[], &[]);
-    (goodwill.refund.amount, goodwill.reason) = (Some(200), Some(RefundReason::Goodwill));
+    goodwill.refund.amount = Some(200);
+    goodwill.reason = Some(RefundReason::Goodwill);
     desk.harness.ok(goodwill.clone());
     assert_eq!(not_given_back(&desk.order(order), 0), 999);
     hear(&mut desk, order, 2, RefundStatus::Failed);

@@ -122,7 +122,8 @@ fn a_clearing_payment_keeps_its_stock_for_days_and_is_rarely_looked_up() {
         see(&mut desk, payment, Processing, Source::Answer);
         see(&mut desk, payment, RequiresAction, Source::Webhook);
         desk.see_by(payment, Declined, Source::Webhook);
-        let (end, mut look_ups) = (desk.harness.now().plus_millis(7 * DAY), 0);
+        let end = desk.harness.now().plus_millis(7 * DAY);
+        let mut look_ups = 0;
         while desk.harness.now() < end {
             let now = desk.harness.now();
             match next_step(order, &desk.order(order), now) {

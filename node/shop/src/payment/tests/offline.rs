@@ -252,9 +252,11 @@ fn the_shop_reminds_three_times_of_an_unpaid_invoice() {
     desk.settings(|changed| {
         *changed = settings();
         let method = &mut changed.offline_methods[1];
-        (method.days, method.remind_after_days) = (Some(14), Some(7));
+        method.days = Some(14);
+        method.remind_after_days = Some(7);
     });
-    let (paid, unpaid) = (desk.place(tea(1, "invoice")), desk.place(tea(1, "invoice")));
+    let paid = desk.place(tea(1, "invoice"));
+    let unpaid = desk.place(tea(1, "invoice"));
     for (order, amount) in [(paid, 999), (unpaid, 1)] {
         desk.harness.ok(ship(order));
         desk.harness.ok(receive(order, amount));

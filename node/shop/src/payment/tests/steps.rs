@@ -27,7 +27,9 @@ fn sending(payment: PaymentId, sequence: u16) -> RecordedStep {
 
 fn captured(payment: PaymentId) -> RecordedStep {
     let report = report(payment, PaymentStatus::Captured, 1998);
-    let (fence, provider, source) = (Some(fence()), Provider::Sandbox, Source::Answer);
+    let fence = Some(fence());
+    let provider = Provider::Sandbox;
+    let source = Source::Answer;
     RecordedStep::Observed(Box::new(Observe { fence, provider, source, report }))
 }
 

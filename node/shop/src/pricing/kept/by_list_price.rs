@@ -20,7 +20,8 @@ pub(super) fn take(
     let Some(record) = read.get::<Skus>(sku)? else { return Ok(None) };
     let Some(list) = record.price_in(order.currency).map(|price| price.amount) else { return Ok(None) };
     for old in replaced {
-        let (sold, units) = (&order.lines[usize::from(old.line)], wanted.min(old.units));
+        let sold = &order.lines[usize::from(old.line)];
+        let units = wanted.min(old.units);
         if sold.product != record.product || units == 0 {
             continue;
         }
@@ -30,7 +31,8 @@ pub(super) fn take(
         let old_surcharge = order.line_surcharge(old.line.into());
         let old_price = sold.unit_price - old_surcharge;
         let old_list = old_list.unwrap_or(old_price);
-        let (is_equal, is_reduced) = (list == old_list, old.value.discount > 0 || old_price < old_list);
+        let is_equal = list == old_list;
+        let is_reduced = old.value.discount > 0 || old_price < old_list;
         // The same fields cost what they did, whatever their values are.
         let surcharge = match order.line_values(old.line).0.keys().eq(values.0.keys()) {
             true => old_surcharge,

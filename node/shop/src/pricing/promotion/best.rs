@@ -28,7 +28,8 @@ pub(super) fn combination<'a>(
 ) -> Choice<'a> {
     let subtotal: i64 = subtotals.iter().sum();
     // A discount that costs the shopper free shipping, and more than it saves, is left out.
-    let (mut least, mut best) = (subtotal + delivery.price(subtotal) + 1, Vec::new());
+    let mut least = subtotal + delivery.price(subtotal) + 1;
+    let mut best = Vec::new();
     // The usual case needs no search.
     if let [only] = eligible
         && only.class() == Order
@@ -48,12 +49,14 @@ pub(super) fn combination<'a>(
             product.iter().for_each(|discount| discount.take_off(&mut left));
             for order in &orders {
                 let goods = goods_after(order, &left);
-                let (method, postage) = (delivery.chosen(goods), delivery.price(goods));
+                let method = delivery.chosen(goods);
+                let postage = delivery.price(goods);
                 for shipping in &shippings {
                     let due =
                         goods + shipping.iter().fold(postage, |sum, off| sum - off.off_shipping(method, sum));
                     if due < least {
-                        (least, best) = (due, [&product[..], order, shipping].concat());
+                        least = due;
+                        best = [&product[..], order, shipping].concat();
                     }
                 }
             }

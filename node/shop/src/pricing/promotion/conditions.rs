@@ -19,14 +19,17 @@ pub(super) fn check<'a>(
         let found = amounts.iter().find(|money| money.currency == basket.currency).map(|money| money.amount);
         require(amounts.is_empty() || found.is_some(), Status::OtherCurrency).map(|()| found)
     };
-    let (groups, areas, items) = (&promotion.groups, &promotion.areas, &basket.items);
+    let groups = &promotion.groups;
+    let areas = &promotion.areas;
+    let items = &basket.items;
     require(
         groups.is_empty() || basket.group.is_some_and(|group| groups.contains(group)),
         Status::OtherGroup,
     )?;
     promotion.not_running(basket.now).map_or(Ok(()), Err)?;
     require(areas.is_empty() || place.is_some_and(|place| place.is_in(areas)), Status::OtherArea)?;
-    let (amount, min_subtotal) = (in_currency(&promotion.amounts)?, in_currency(&promotion.min_subtotals)?);
+    let amount = in_currency(&promotion.amounts)?;
+    let min_subtotal = in_currency(&promotion.min_subtotals)?;
 
     let is_reduced = |at: usize| {
         let usual = items[at].details.compare_at_in(basket.currency).unwrap_or(0).max(items[at].base_price);

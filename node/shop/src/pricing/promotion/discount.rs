@@ -123,10 +123,13 @@ impl Discount<'_> {
         let quantity = |at: usize| i64::from(self.items[at].quantity);
         let mut cheapest_first: Vec<usize> = self.lines.union(self.rewards).collect();
         cheapest_first.sort_by(|a, b| (left[*a] * quantity(*b)).cmp(&(left[*b] * quantity(*a))));
-        let (sets, (buy, get)) = (self.sets(), self.set());
-        let (mut to_buy, mut to_get) = (sets * buy, sets * get);
+        let sets = self.sets();
+        let (buy, get) = self.set();
+        let mut to_buy = sets * buy;
+        let mut to_get = sets * get;
         let mut spare = self.lines.units(self.items) - to_buy;
-        let (mut in_sets, mut reduced) = (vec![0; left.len()], 0);
+        let mut in_sets = vec![0; left.len()];
+        let mut reduced = 0;
         for at in cheapest_first.iter().copied().filter(|at| self.rewards.has(*at)) {
             let mut units = quantity(at).min(to_get);
             if self.lines.has(at) {

@@ -35,7 +35,8 @@ pub(super) fn apply(
     delivery: &Delivery<'_>,
     priced: &mut Priced,
 ) -> i64 {
-    let (lines, results) = (&mut priced.breakdown.lines, &mut priced.breakdown.promotions);
+    let lines = &mut priced.breakdown.lines;
+    let results = &mut priced.breakdown.promotions;
     let mut candidates = candidates.to_vec();
     candidates.sort_unstable_by_key(|candidate| {
         (candidate.promotion.kind.turn(), &candidate.promotion.name, &candidate.promotion.code)
@@ -77,7 +78,8 @@ pub(super) fn apply(
         for (line, left) in lines.iter_mut().zip(&left).filter(|(line, left)| line.total > **left) {
             let amount = line.total - left;
             line.discounts.push(DiscountShare { promotion: discount.position as u16, amount });
-            (line.discount, line.total) = (line.discount + amount, *left);
+            line.discount += amount;
+            line.total = *left;
             result.amount += amount;
         }
         result.status = if result.amount > 0 { PromotionStatus::Applied } else { PromotionStatus::NoSaving };

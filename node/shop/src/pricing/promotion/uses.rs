@@ -113,7 +113,8 @@ pub(crate) fn count(
         Status::Open | Status::Completed => Uses { held: 0, used: 1 },
         Status::Canceled | Status::Expired => Uses::default(),
     };
-    let (before, after) = (before.map(of).unwrap_or_default(), of(after));
+    let before = before.map(of).unwrap_or_default();
+    let after = of(after);
     for counter in counters.iter().filter(|_| before != after) {
         let Uses { held, used } = tx.get::<PromotionUses>(counter)?.unwrap_or_default();
         let uses = Uses {
@@ -177,7 +178,8 @@ fn exhausted(
 
 /// Returns whether the shopper has a confirmed order: as this customer, as the customer with this address, or as a guest.
 fn has_ordered(read: &dyn ReadBytes, shopper: &Shopper<'_>) -> Result<bool, Fault> {
-    let (mut orders, mut customer) = (Vec::new(), shopper.customer);
+    let mut orders = Vec::new();
+    let mut customer = shopper.customer;
     if let Some(email) = shopper.proven_email() {
         // A stranger may have placed these. Only staff can check that, and may know of them.
         if shopper.proof == Proof::Staff {

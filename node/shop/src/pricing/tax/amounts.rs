@@ -47,7 +47,8 @@ pub(super) fn charge(
         parts[levy.part].tax_in_price += levy.amount;
     }
     for part in parts.iter_mut().filter(|part| contained(part).is_some()) {
-        (part.amount, part.is_gross) = (part.amount - part.tax_in_price, false);
+        part.amount -= part.tax_in_price;
+        part.is_gross = false;
     }
 
     let charged = levies(&parts, per_line, |part| &treatments[part.treatment].charged);
@@ -69,8 +70,9 @@ pub(super) fn charge(
     }
     for part in parts {
         if let Some(line) = part.line.map(|at| &mut breakdown.lines[at]) {
-            (line.tax, line.tax_in_prices, line.total) =
-                (part.tax, part.tax_in_price, part.amount + part.tax);
+            line.tax = part.tax;
+            line.tax_in_prices = part.tax_in_price;
+            line.total = part.amount + part.tax;
             line.tax_reason = Some(treatments[part.treatment].reason);
         } else if let Some(shipping) = &mut breakdown.shipping {
             shipping.tax += part.tax;

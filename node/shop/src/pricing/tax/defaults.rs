@@ -30,7 +30,8 @@ const OUTSIDE: &str = "DE/27498 DE/78266 ES/35 ES/38 ES/51 ES/52 FI/22 FR/97 FR/
 pub(super) fn rates() -> Vec<TaxRate> {
     let rate = |name: &str, entry: &str| {
         let (area, percent) = entry.split_once('=')?;
-        let (area, percent) = (area.parse().ok()?, percent.parse().ok()?);
+        let area = area.parse().ok()?;
+        let percent = percent.parse().ok()?;
         Some(TaxRate {
             area,
             category: None,

@@ -77,7 +77,8 @@ pub(super) fn apply(
     method: Option<&ShippingMethod>,
     priced: &mut Priced,
 ) -> bool {
-    let (Treatments { table, basket, found, .. }, breakdown) = (treatments, &mut priced.breakdown);
+    let Treatments { table, basket, found, .. } = treatments;
+    let breakdown = &mut priced.breakdown;
     // The shop itself knows who and what is exempt.
     let may_owe = |reason| {
         matches!(
@@ -123,7 +124,8 @@ pub(super) fn apply(
         return false;
     };
     for ((line, tax), item) in breakdown.lines.iter_mut().zip(&answer.lines).zip(&basket.items) {
-        (line.tax, line.tax_in_prices) = (*tax, if is_gross { *tax } else { 0 });
+        line.tax = *tax;
+        line.tax_in_prices = if is_gross { *tax } else { 0 };
         line.total += line.tax - line.tax_in_prices;
         line.tax_reason =
             Some(if item.is_gift_card { TaxReason::GiftCard } else { TaxReason::OutsideProvider });

@@ -47,7 +47,8 @@ impl TaxTable {
 
     /// Returns how goods, or services and downloads, are taxed that go to a place.
     pub(super) fn reason(&self, basket: &Basket<'_>, place: &Place<'_>, is_goods: bool) -> TaxReason {
-        let (now, locate) = (basket.now, |area| self.locate(area, basket.active_version));
+        let now = basket.now;
+        let locate = |area| self.locate(area, basket.active_version);
         if basket
             .exemptions
             .iter()
@@ -109,7 +110,8 @@ impl TaxTable {
             TaxReason::NotRegistered => TaxReason::Export,
             other => other,
         };
-        let (here, registered) = (reason(&place), self.registrations.iter().map(|at| &at.area));
+        let here = reason(&place);
+        let registered = self.registrations.iter().map(|at| &at.area);
         let areas = self.eu.except.iter().chain(&self.eu.for_goods).chain(registered).chain(exempt);
         let by_reason = place
             .alternatives(areas)

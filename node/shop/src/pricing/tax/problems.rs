@@ -65,7 +65,8 @@ pub(crate) fn note(
     detail: &str,
     order: Option<u64>,
 ) -> Result<(), Fault> {
-    let (key, now) = (kind as u8, ctx.now);
+    let key = kind as u8;
+    let now = ctx.now;
     let earlier = ctx.tx.get::<TaxProblems>(&key)?.filter(|problem| problem.is_recent(now));
     let (since, count, mut orders) =
         earlier.map_or((now, 0, Vec::new()), |problem| (problem.since, problem.count, problem.orders));

@@ -124,7 +124,9 @@ pub(crate) fn plan(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<
         && ctx.tx.get::<TaxCalls>(&id)?.is_none()
         && (record.sale.is_some() || !is_left_out(ctx, order)?)
     {
-        let (number, created_at, due_at) = (record.calls, ctx.now, ctx.now);
+        let number = record.calls;
+        let created_at = ctx.now;
+        let due_at = ctx.now;
         let call =
             TaxCall { number, request, created_at, due_at, failures: 0, spent_keys: 0, last_error: None };
         ctx.tx.insert::<TaxCalls>(&id, &call)?;
@@ -204,8 +206,10 @@ fn undone_without_ledger(order: &Order, sold: &[Share]) -> (Vec<i64>, i64) {
     // Money beyond the order's total went back for canceled units, or was paid twice. A paid order may also have captured
     // less than its total, if the rest was too small to charge.
     // What a return took off the amount due counts as paid and refunded.
-    let (total, credited) = (order.totals.total, order.credited());
-    let (captured, refunding) = (order.captured() + credited, order.refunding() + credited);
+    let total = order.totals.total;
+    let credited = order.credited();
+    let captured = order.captured() + credited;
+    let refunding = order.refunding() + credited;
     let is_all = order.is_paid() && refunding >= captured;
     let refunded = refunding - (captured - total).max(0);
     // Gift cards are no part of the sale.

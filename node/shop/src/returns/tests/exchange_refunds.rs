@@ -29,7 +29,8 @@ fn goodwill(order: OrderId, amount: i64) -> RefundOrder {
 }
 
 fn lose_dispute(desk: &mut Desk, order: OrderId, amount: i64) {
-    let (payment, amount) = (PaymentId::of(order, 1), Money::new(amount, Currency::EUR));
+    let payment = PaymentId::of(order, 1);
+    let amount = Money::new(amount, Currency::EUR);
     let dispute = Dispute {
         object: "dp_1".into(),
         status: DisputeStatus::Lost,

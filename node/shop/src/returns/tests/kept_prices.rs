@@ -16,7 +16,8 @@ fn shirts(is_gross: bool, promotion: &Value) -> (Desk, OrderId) {
     let tax = json!({"home": "DE", "prices_include_tax": is_gross, "rates": rates});
     desk.harness.ok(SetTax { table: from_value(tax).unwrap() });
     desk.harness.ok(PutPromotion { promotion: from_value(promotion.clone()).unwrap() });
-    let (mut content, sizes) = (tea("shirt", "S"), [("S", 5_000), ("M", 5_000), ("XL", 6_000)]);
+    let mut content = tea("shirt", "S");
+    let sizes = [("S", 5_000), ("M", 5_000), ("XL", 6_000)];
     let plain = content.variants.remove(0);
     for (size, price) in sizes {
         let prices = vec![Money::new(price, Currency::EUR)];

@@ -24,7 +24,8 @@ pub struct BeginMessages {
 impl Execute for BeginMessages {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(ctx.tx)?;
-        let (attempt, since) = (ctx.index, ctx.now);
+        let attempt = ctx.index;
+        let since = ctx.now;
         let mut begun = Vec::new();
         for seq in self.seqs.iter().take(MAX_BEGUN) {
             let Some(message) = ctx.tx.get::<Messages>(seq)? else { continue };

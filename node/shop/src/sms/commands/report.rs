@@ -98,7 +98,8 @@ fn next_state(now: Timestamp, finding: &Finding, attempt: u64, since: Timestamp,
 }
 
 fn emit_result(ctx: &mut Ctx<'_, '_>, seq: u64, message: &Message, next: &State) {
-    let (order, kind) = (message.order, message.kind);
+    let order = message.order;
+    let kind = message.kind;
     let event = match next {
         State::Sent { .. } => Event::Sent { order, kind, seq },
         State::Failed { reason, .. } => Event::Failed { order, kind, seq, reason: reason.clone() },

@@ -108,7 +108,8 @@ mod tests {
     #[test]
     fn a_member_joins_with_a_passkey_of_their_own() {
         let mut harness = harness();
-        let (ada, eve) = (invited(&mut harness, 1, "owner"), invited(&mut harness, 2, "support"));
+        let ada = invited(&mut harness, 1, "owner");
+        let eve = invited(&mut harness, 2, "support");
         let foreign = accept_with(1, FirstWay::Passkey(passkey(eve, 1)));
         assert_eq!(harness.refused(foreign).code.as_str(), "passkey_refused");
         assert_eq!(found(&harness, ada), (false, 0, 0), "a refusal changes nothing");

@@ -114,7 +114,8 @@ mod tests {
         harness.pass_millis(INVITATION_MILLIS);
         assert_eq!(harness.refused(accept(7)).code.as_str(), "invitation_invalid");
         harness.ok(reset(8));
-        let (old, later) = (sign_in(&harness, id, 5), sign_in(&harness, id, 6));
+        let old = sign_in(&harness, id, 5);
+        let later = sign_in(&harness, id, 6);
         let outcome = harness.ok(old);
         let second = session_of(outcome);
         assert!(session(&harness.view(), second, harness.now()).unwrap().is_some());

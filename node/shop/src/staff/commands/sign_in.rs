@@ -80,8 +80,9 @@ mod tests {
         let mut harness = harness();
         let (id, _) = joined(&mut harness, 1, "owner");
         let by = |factor| SignIn { factor, ..sign_in(&harness, id, 0) };
-        let (used, next, earlier) =
-            (by(SecondFactor::Totp { step: 1 }), sign_in(&harness, id, 5), sign_in(&harness, id, 4));
+        let used = by(SecondFactor::Totp { step: 1 });
+        let next = sign_in(&harness, id, 5);
+        let earlier = sign_in(&harness, id, 4);
         let recovery = by(SecondFactor::Recovery { tag: [3; 32] });
         let unknown = by(SecondFactor::Recovery { tag: [99; 32] });
         assert_eq!(

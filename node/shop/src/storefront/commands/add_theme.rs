@@ -38,7 +38,8 @@ impl Execute for AddTheme {
 }
 
 fn trim(ctx: &mut Ctx<'_, '_>, all: &[(u32, Theme)]) -> Result<(), Fault> {
-    let (live, mut used) = (live_theme(&*ctx.tx)?, BTreeSet::new());
+    let live = live_theme(&*ctx.tx)?;
+    let mut used = BTreeSet::new();
     for (age, (number, theme)) in all.iter().rev().enumerate() {
         if age < KEPT_DRAFTS || live.number == Some(*number) || live.earlier.contains(&Some(*number)) {
             used.extend(theme.files.values().copied());

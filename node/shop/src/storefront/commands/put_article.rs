@@ -18,7 +18,8 @@ pub struct PutArticle {
 
 impl Execute for PutArticle {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let (before, (blog, slug)) = (article(&*ctx.tx, &self.key)?, self.key.clone());
+        let before = article(&*ctx.tx, &self.key)?;
+        let (blog, slug) = self.key.clone();
         let (revision, created_at) =
             before.as_ref().map_or((0, ctx.now), |old| (old.revision, old.created_at));
         check_revision(self.if_revision, revision, format_args!("article {blog}/{slug}"))?;
@@ -32,7 +33,8 @@ impl Execute for PutArticle {
             }
             ctx.tx.delete::<ArticlesByTime>(&(before.time(), self.key.clone()))?;
         }
-        let (updated_at, revision) = (ctx.now, revision + 1);
+        let updated_at = ctx.now;
+        let revision = revision + 1;
         let listing = ArticleListing { hidden: content.hidden, tags: content.tags.clone(), updated_at };
         let saved = Article { content, created_at, updated_at, revision };
         ctx.tx.put::<ArticlesByTime>(&(saved.time(), self.key.clone()), &listing)?;

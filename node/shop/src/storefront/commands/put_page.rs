@@ -23,7 +23,8 @@ impl Execute for PutPage {
             before.as_ref().map_or((0, ctx.now), |page| (page.revision, page.created_at));
         check_revision(self.if_revision, revision, format_args!("page {}", self.slug))?;
         if before.is_none_or(|before| before.content != self.content) {
-            let (content, revision) = (self.content.clone(), revision + 1);
+            let content = self.content.clone();
+            let revision = revision + 1;
             ctx.tx.put::<Pages>(&self.slug, &Page { content, created_at, updated_at: ctx.now, revision })?;
             ctx.emit(crate::Event::Storefront(Event::PageSaved { page: self.slug.clone(), revision }));
         }

@@ -20,7 +20,8 @@ impl Execute for UpdateStorefront {
         let before = storefront(&*ctx.tx)?;
         check_revision(self.if_revision, before.revision, "the storefront")?;
         if before.settings != *self.settings || before.password != self.password {
-            let (settings, revision) = ((*self.settings).clone(), before.revision + 1);
+            let settings = (*self.settings).clone();
+            let revision = before.revision + 1;
             let after = Storefront { settings, password: self.password, updated_at: ctx.now, revision };
             ctx.tx.put::<StorefrontTable>(&(), &after)?;
             crate::invoice::check_seller(&*ctx.tx)?;

@@ -27,12 +27,14 @@ impl Execute for SignUp {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let Self { email, source, language, wording, allows_reminders } = self.clone();
         let consent = Consent { requested_at: ctx.now, source, language, wording, allows_reminders };
-        let (key, content) = (EmailKey::of(email.reveal()), Content::Confirmation(consent.clone()));
+        let key = EmailKey::of(email.reveal());
+        let content = Content::Confirmation(consent.clone());
         // A flood of the form must not cost buyers their sign-up. An order sends its address an email anyway.
         if source != Source::Checkout {
             LIMITS.charge_shop(ctx, &content)?;
         }
-        let (known, earlier) = (queries::subscriber(&*ctx.tx, &key)?, queries::of_mailbox(&*ctx.tx, &key)?);
+        let known = queries::subscriber(&*ctx.tx, &key)?;
+        let earlier = queries::of_mailbox(&*ctx.tx, &key)?;
         let is_repeated = earlier.iter().any(|(id, it)| {
             let is_same =
                 matches!(&it.content, Content::Confirmation(other) if other.wording == consent.wording);

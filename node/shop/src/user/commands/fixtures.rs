@@ -57,7 +57,9 @@ pub fn sign_in_bench() -> Harness {
 
 /// Returns a new device's request for a code. Small numbers replace the tags.
 pub fn request_code(address: u8, device: u8, code: u8) -> RequestSignInCode {
-    let (address, device, tag) = ([address; 32], [device; 16], [code; 32]);
+    let address = [address; 32];
+    let device = [device; 16];
+    let tag = [code; 32];
     RequestSignInCode { address, device, is_known: false, tag, mail: vec![code] }
 }
 

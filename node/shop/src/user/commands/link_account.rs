@@ -74,7 +74,8 @@ mod tests {
     #[test]
     fn an_account_signs_in_the_customer_who_linked_it_last() {
         let mut harness = sign_in_bench();
-        let (ada, eve) = (signed_in(&mut harness, 1).0, signed_in(&mut harness, 2).0);
+        let ada = signed_in(&mut harness, 1).0;
+        let eve = signed_in(&mut harness, 2).0;
         assert_eq!(owner(&mut harness, 1), None);
         for _ in 0..2 {
             harness.ok(link(ada, 1));

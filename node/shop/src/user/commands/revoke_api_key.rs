@@ -46,10 +46,8 @@ mod tests {
     fn it_makes_room_for_another() {
         let mut harness = Harness::new();
         let owner = create_client(&mut harness, Scopes::EVERY);
-        let (first, second) = (
-            create_key(&mut harness, Some(owner), Scopes::EVERY),
-            create_key(&mut harness, Some(owner), Scopes::EVERY),
-        );
+        let first = create_key(&mut harness, Some(owner), Scopes::EVERY);
+        let second = create_key(&mut harness, Some(owner), Scopes::EVERY);
         harness.ok(RevokeApiKey { id: first });
         assert_eq!(client(&harness.view(), owner).unwrap().unwrap().keys, [second]);
         assert!(api_key(&harness.view(), first).unwrap().unwrap().revoked_at.is_some());

@@ -41,7 +41,8 @@ impl Execute for SubmitApplication {
             }
             None => application::erase(ctx.tx, customer)?,
         }
-        let (content, mut notices) = (Content::BusinessApplication(customer), Vec::new());
+        let content = Content::BusinessApplication(customer);
+        let mut notices = Vec::new();
         if settings.identity.email.is_some() && Limits::count(ctx, &content, EMAILS_PER_HOUR)? {
             notices.push(add_notice(ctx, &Private(personal.email), &language, content, State::due(ctx.now))?);
         }

@@ -42,7 +42,8 @@ impl Execute for UpdateCustomer {
             .map(|it| it.reveal().terms.tax_exemptions.iter().map(|right| &right.area));
         crate::pricing::check_areas(ctx, "/terms/tax_exemptions", areas, &stored)?;
         by_phone::check_free(ctx.tx, Some(self.id), self.personal.reveal())?;
-        let (old, new) = (&before.reveal().email, &self.personal.reveal().email);
+        let old = &before.reveal().email;
+        let new = &self.personal.reveal().email;
         if old != new {
             let key = (new.clone(), customer.owner);
             if holder_of(&*ctx.tx, &key.0, customer.owner, ctx.active_version)?

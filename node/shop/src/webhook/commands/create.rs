@@ -35,7 +35,8 @@ impl Execute for CreateWebhook {
             revision: 1,
             header,
         };
-        let (id, after) = (WebhookId::fresh(&mut ctx.ids), ctx.next_seq() - 1);
+        let id = WebhookId::fresh(&mut ctx.ids);
+        let after = ctx.next_seq() - 1;
         ctx.tx.insert::<Endpoints>(&id, &endpoint)?;
         ctx.tx.insert::<Progresses>(&id, &Progress { after, ..Progress::default() })?;
         Ok(broker::Outcome::Webhook { id }.into())

@@ -20,7 +20,8 @@ impl Execute for ReplayWebhook {
         if let Some((first, _)) = first_since(&*ctx.tx, self.since)? {
             progress.after = progress.after.min(first - 1);
             progress.retries.retain(|seq, _| *seq < first);
-            (progress.paused_until, progress.revision) = (Timestamp::default(), progress.revision + 1);
+            progress.paused_until = Timestamp::default();
+            progress.revision += 1;
             ctx.tx.put::<Progresses>(&self.id, &progress)?;
         }
         Ok(Outcome::Done)

@@ -35,7 +35,8 @@ impl Execute for ReportDeliveries {
         self.fence.check(&*ctx.tx)?;
         let found = endpoint(&*ctx.tx, self.id)?.filter(|(_, progress)| progress.revision == self.revision);
         let Some((endpoint, mut progress)) = found else { return Ok(Outcome::Done) };
-        (progress.after, progress.revision) = (self.after, self.revision + 1);
+        progress.after = self.after;
+        progress.revision = self.revision + 1;
         self.note_health(&mut progress, ctx.now);
         for delivery in &self.deliveries {
             progress.retries.remove(&delivery.seq);

@@ -16,7 +16,8 @@ pub struct ResendWebhook {
 
 impl Execute for ResendWebhook {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let ((endpoint, mut progress), seq) = (find(ctx, self.id)?, self.event.seq());
+        let (endpoint, mut progress) = find(ctx, self.id)?;
+        let seq = self.event.seq();
         if !endpoint.is_enabled {
             return Err(Rejection::new(
                 Code::Conflict,

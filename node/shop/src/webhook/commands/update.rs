@@ -43,7 +43,8 @@ impl Execute for UpdateWebhook {
         };
         ctx.tx.put::<Endpoints>(&self.id, &endpoint)?;
         // A round in flight has used the old settings.
-        let (paused_until, revision) = (Timestamp::default(), progress.revision + 1);
+        let paused_until = Timestamp::default();
+        let revision = progress.revision + 1;
         ctx.tx.put::<Progresses>(&self.id, &Progress { paused_until, revision, ..progress })?;
         Ok(Outcome::Done)
     }

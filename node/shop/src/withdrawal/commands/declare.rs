@@ -40,7 +40,8 @@ pub enum Contract {
 
 impl Execute for DeclareWithdrawal {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
-        let (id, mut declared) = (WithdrawalId::fresh(&mut ctx.ids), self.declaration.reveal().clone());
+        let id = WithdrawalId::fresh(&mut ctx.ids);
+        let mut declared = self.declaration.reveal().clone();
         let found = self.order(ctx)?;
         if let Some((_, order, Proof::Credentials)) = &found {
             declared.contract = order.number.to_string();
@@ -155,7 +156,9 @@ fn is_first_of_order(ctx: &Ctx<'_, '_>, new: &Withdrawal) -> Result<bool, Fault>
 /// Counts the acknowledgements of the last hour: those to this address, and those to strangers.
 fn recent_emails(ctx: &Ctx<'_, '_>, address: &str) -> Result<(usize, usize), Fault> {
     let first = WithdrawalId::least_at(ctx.now.minus_millis(HOUR_MILLIS));
-    let (mut to_address, mut to_strangers, mut counted) = (0, 0, 0);
+    let mut to_address = 0;
+    let mut to_strangers = 0;
+    let mut counted = 0;
     for entry in ctx.tx.scan(Span::<Withdrawals>::from(&first)).take(MAX_COUNTED) {
         let (_, earlier) = entry?;
         counted += 1;

@@ -17,7 +17,8 @@ impl Execute for ShipWithdrawn {
         let mut found = record::load(ctx, self.id)?;
         let (order, _, lines) = goods::held_back(ctx, &found)?;
         // While it is not accepted, shipping does not settle it.
-        (found.keeps, found.is_accepted) = (Vec::new(), false);
+        found.keeps = Vec::new();
+        found.is_accepted = false;
         record::store(ctx, self.id, Some(&found))?;
         FulfilOrder { order, lines: lines.clone(), tracking: None }.ship(ctx)?;
         goods::take(ctx, self.id, found, order, goods::Units { shipped: lines, ..goods::Units::default() })?;

@@ -127,7 +127,8 @@ impl<'a> Item<'a> {
     }
 
     pub fn title(self) -> Text {
-        let (thing, style) = (&self.goods.things[self.thing].name, &self.goods.styles[self.style].name);
+        let thing = &self.goods.things[self.thing].name;
+        let style = &self.goods.styles[self.style].name;
         [format!("{} {}", style[0], thing[0]), format!("{} {}", thing[1], style[1])]
     }
 
@@ -142,7 +143,8 @@ impl<'a> Item<'a> {
     }
 
     pub fn variants(self) -> Vec<Variant<'a>> {
-        let (goods, count) = (self.goods, self.goods.values.len());
+        let goods = self.goods;
+        let count = self.goods.values.len();
         let variant = |place: usize, color: Option<usize>| {
             let value = &goods.values[place % count];
             let first = color.filter(|_| goods.has_two_options()).map(|color| &goods.colors[color].name);

@@ -54,7 +54,8 @@ impl raft::Clock for PastClock {
 
 /// Creates the customers and their orders, and leaves the clock at the present.
 pub async fn play_history(replica: &Replica, clock: &PastClock, stock: &[(Sku, i64)]) -> Result<()> {
-    let (proposer, customers) = (&replica.proposer, customers());
+    let proposer = &replica.proposer;
+    let customers = customers();
     let settings = before_first_order(&replica.store.view().in_scope(STORE))?;
     for command in settings {
         run(proposer, command).await?;

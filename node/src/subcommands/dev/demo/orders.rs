@@ -45,7 +45,8 @@ const ORDERS: [(Stage, [&str; 2]); 11] = [
 ];
 
 pub async fn place_orders(api: &Api) -> Result<()> {
-    let (mut placed, customers) = (Vec::new(), customers());
+    let mut placed = Vec::new();
+    let customers = customers();
     for ((stage, skus), customer) in ORDERS.into_iter().zip(customers.iter().cycle()) {
         let person = customer.personal.reveal();
         let address = person.addresses.first().context("a customer has no address")?;

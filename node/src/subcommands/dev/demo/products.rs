@@ -26,7 +26,9 @@ pub struct Demo {
 /// # Errors
 /// When the catalogue does not accept an invented name. A test excludes this.
 pub fn demo() -> Result<Demo> {
-    let (all, mut stock, mut products) = (goods()?, Vec::new(), Vec::new());
+    let all = goods()?;
+    let mut stock = Vec::new();
+    let mut products = Vec::new();
     for (shelf, goods) in all.iter().enumerate() {
         for item in goods.items() {
             let is_sold_out = (item.number() + 3 * shelf) % 47 == 22;
@@ -93,8 +95,10 @@ fn gift_card() -> Result<Content> {
 
 fn product(item: Item<'_>, shelf: usize) -> Result<Content> {
     let goods = item.goods;
-    let (thing, style) = (&goods.things[item.thing], &goods.styles[item.style]);
-    let ([title, german_title], is_on_sale) = (item.title(), (item.number() + 2 * shelf) % 11 == 7);
+    let thing = &goods.things[item.thing];
+    let style = &goods.styles[item.style];
+    let [title, german_title] = item.title();
+    let is_on_sale = (item.number() + 2 * shelf) % 11 == 7;
     let description = |language: usize| {
         let about = [&thing.about, &style.about, &goods.about].map(|text| &text[language]);
         format!("<p>{} {}</p><p>{}</p>", about[0], about[1], about[2])
@@ -237,7 +241,8 @@ mod tests {
 
     #[test]
     fn it_is_the_same_every_time() {
-        let (one, other) = (demo().unwrap(), demo().unwrap());
+        let one = demo().unwrap();
+        let other = demo().unwrap();
         assert_eq!((one.products, one.stock), (other.products, other.stock));
     }
 }

@@ -25,11 +25,13 @@ async fn titles(browser: &mut Browser<'_>, query: &str) -> Vec<Value> {
 async fn members_see_their_own_prices_and_share_no_cache() {
     let shop = Shop::with(|config| {
         config.mail.smtp_url = "smtp://127.0.0.1:1".parse().ok();
-        (config.cache.shared_max_age_s, config.cache.cdn_max_age_s) = (60, 60);
+        config.cache.shared_max_age_s = 60;
+        config.cache.cdn_max_age_s = 60;
     })
     .await;
     sell_spice(&shop).await;
-    let (guest, mut member) = (shop.browser(), customer_in(&shop, "trade").await);
+    let guest = shop.browser();
+    let mut member = customer_in(&shop, "trade").await;
     for hidden in [None, Some("prices")] {
         if let Some(hidden) = hidden {
             hide(&shop, hidden).await;
@@ -84,7 +86,8 @@ async fn a_member_who_buys_net_sees_what_the_checkout_charges() {
     tokio::spawn(async move { axum::serve(listener, axum::Router::new().fallback(check)).await });
     let shop = Shop::with(|config| {
         config.mail.smtp_url = "smtp://127.0.0.1:1".parse().ok();
-        (config.tax.vies_url, config.tax.timeout_ms) = (VIES.get().unwrap().parse().ok(), 30_000);
+        config.tax.vies_url = VIES.get().unwrap().parse().ok();
+        config.tax.timeout_ms = 30_000;
     })
     .await;
     sell_spice(&shop).await;
@@ -134,7 +137,8 @@ async fn the_search_uses_the_prices_that_the_caller_sees() {
     sell_spice(&shop).await;
     let variants = json!([{"sku": "POT", "prices": [euros(65_000)], "backorder": "allow"}]);
     shop.sell(json!({"title": "Pot", "category": "rarities", "variants": variants})).await;
-    let (mut guest, mut member) = (shop.browser(), customer_in(&shop, "trade").await);
+    let mut guest = shop.browser();
+    let mut member = customer_in(&shop, "trade").await;
     assert_eq!(titles(&mut guest, "collection=rarities").await, ["Pot", "Zanzibar"]);
     assert_eq!(titles(&mut member, "collection=rarities").await, ["Zanzibar", "Pot"]);
     assert_eq!(titles(&mut member, "collection=rarities&price%5Blte%5D=60000").await, ["Zanzibar"]);
@@ -167,7 +171,8 @@ async fn only_members_and_the_shops_own_clients_order() {
         let key = format!("idempotency-key: 3f6c1d0e-8a52-4b7e-9c14-5d2e7a90b31{number}");
         ask(browser, "POST /store/v1/orders", &[&key, field], &body.to_string()).await.status
     };
-    let (guest, none) = (shop.browser(), "accept-language: en");
+    let guest = shop.browser();
+    let none = "accept-language: en";
     assert_eq!(place(&guest, none, 1).await, 201);
     hide(&shop, "products").await;
     shop.admin("PATCH /admin/v1/settings", json!({"store_name": "Renamed"})).await;
@@ -223,7 +228,8 @@ async fn outsiders_learn_how_to_get_in_and_nothing_else() {
 async fn closing_the_storefront_is_independent_of_hiding() {
     let shop = open().await;
     sell_spice(&shop).await;
-    let (mut guest, member) = (shop.browser(), customer_in(&shop, "trade").await);
+    let mut guest = shop.browser();
+    let member = customer_in(&shop, "trade").await;
     shop.admin("PATCH /admin/v1/storefront", json!({"access": "password", "password": "open sesame"})).await;
     has(&ask(&guest, API, &[], "").await.text, &["73193"]);
     hide(&shop, "products").await;

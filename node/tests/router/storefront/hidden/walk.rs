@@ -115,7 +115,8 @@ impl<'a> Walker<'a> {
 
     /// A wrong `expected_total` makes the shop name the right one.
     fn body(&self, route: &str) -> String {
-        let (line, email) = (json!({"sku": "SPICE9", "quantity": 1}), "ada@example.com");
+        let line = json!({"sku": "SPICE9", "quantity": 1});
+        let email = "ada@example.com";
         let mut order = json!({"email": email, "shipping_address": address(), "expected_total": euros(1)});
         let body = match route.strip_prefix("/store/v1/") {
             Some("carts") => json!({"currency": "EUR", "items": [line]}),
@@ -124,7 +125,8 @@ impl<'a> Walker<'a> {
             Some("carts/{id}/items/{item}") => json!({"quantity": 1}),
             Some("carts/{id}/place") => order,
             Some("orders" | "quotes") => {
-                (order["currency"], order["lines"]) = (json!("EUR"), json!([line]));
+                order["currency"] = json!("EUR");
+                order["lines"] = json!([line]);
                 order
             }
             Some("stock-notices") => json!({"email": email, "sku": "SPICE9"}),
@@ -138,7 +140,8 @@ impl<'a> Walker<'a> {
 
     /// Returns `None` if the route lacks the method.
     async fn send(&self, method: &str, route: &str, target: &str, number: usize) -> Option<Found> {
-        let (line, tokens) = (format!("{method} {target}"), &self.browser.shop.harness.app.keys.guests);
+        let line = format!("{method} {target}");
+        let tokens = &self.browser.shop.harness.app.keys.guests;
         let cart =
             format!("shopnode-cart-token: {}", tokens.for_cart(self.values("carts")[0].parse().unwrap()));
         let order =
@@ -166,7 +169,8 @@ impl<'a> Walker<'a> {
 
     /// Returns the most that each route shows.
     async fn walk(&self) -> BTreeMap<String, Found> {
-        let (routes, mut found) = (routes(self.browser.shop), BTreeMap::new());
+        let routes = routes(self.browser.shop);
+        let mut found = BTreeMap::new();
         // A cart's longer paths come first, before its items are replaced.
         let all = METHODS.iter().flat_map(|method| routes.iter().rev().map(move |route| (*method, route)));
         let mut requests = Vec::from_iter(all.filter(|(method, route)| *method == "GET" || is_public(route)));
@@ -197,7 +201,8 @@ fn search(request: &str, response: &TestResponse) -> Found {
     // Any number can be among the node's measurements.
     let is_metrics = request.starts_with("GET /metrics");
     assert!(is_metrics || !has(&OF_GROUPS), "{request} shows the terms of a group: {text}");
-    let (lower, asked) = (text.to_lowercase(), request.to_lowercase());
+    let lower = text.to_lowercase();
+    let asked = request.to_lowercase();
     let corrects_sku = text.contains("SPICE9") && !request.contains("SPICE9");
     if has(&PRICES) && !is_metrics {
         Found::Price
@@ -257,7 +262,8 @@ async fn no_route_shows_a_hidden_product() {
 
 #[tokio::test]
 async fn the_walk_covers_every_route_and_finds_what_is_not_hidden() {
-    let (guest, customer) = (walk("nothing", false, false).await, walk("nothing", true, false).await);
+    let guest = walk("nothing", false, false).await;
+    let customer = walk("nothing", true, false).await;
     let line = |(route, found): (&String, &Found)| {
         // The path of a built-in asset has the hash of its content.
         let name = if route.starts_with("/assets/") && !route.contains('{') {
@@ -271,6 +277,7 @@ async fn the_walk_covers_every_route_and_finds_what_is_not_hidden() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/router/storefront/hidden/routes.txt");
     let listed = std::fs::read_to_string(file).unwrap();
     let listed = BTreeSet::from_iter(listed.lines().filter(|line| !line.starts_with('#')).map(str::to_owned));
-    let (new, gone) = (Vec::from_iter(found.difference(&listed)), Vec::from_iter(listed.difference(&found)));
+    let new = Vec::from_iter(found.difference(&listed));
+    let gone = Vec::from_iter(listed.difference(&found));
     assert!(new.is_empty() && gone.is_empty(), "routes.txt lacks {new:#?}, and has {gone:#?}");
 }

@@ -20,7 +20,8 @@ async fn a_withdrawals_text_goes_only_to_the_address_of_a_paid_order() {
         let declared = send(&shop, &token, "POST /store/v1/withdrawals", body).await;
         assert!(declared.status.is_success(), "{}", declared.text);
     }
-    let (listed, mut texts) = (get(&shop, "/admin/v1/notifications?limit=100").await, Vec::new());
+    let listed = get(&shop, "/admin/v1/notifications?limit=100").await;
+    let mut texts = Vec::new();
     for mail in listed["data"].as_array().unwrap().iter().filter(|mail| mail["kind"] == "withdrawal_received")
     {
         texts.push(

@@ -29,7 +29,8 @@ fn on_hand(shop: &Shop) -> i64 {
 #[tokio::test]
 async fn importing_stock_and_undoing_it_require_the_scope() {
     let shop = Shop::open().await;
-    let (editor, buyer) = (key_with(&shop, "catalog:write"), key_with(&shop, "catalog:write stock:write"));
+    let editor = key_with(&shop, "catalog:write");
+    let buyer = key_with(&shop, "catalog:write stock:write");
     let without_stock = import(&shop, &editor, 7).await;
     assert_eq!(on_hand(&shop), 0);
     assert_eq!(without_stock["progress"]["created"], 1);

@@ -11,9 +11,12 @@ async fn a_corrected_email_address_ends_the_old_link() {
     let mut body = order_of("TEA", 1);
     body["payment"] = json!({"provider": "sandbox", "method": "card_declined"});
     let order = place(&shop, body).await.expect(201);
-    let (id, token) = (id(&order), order["order_token"].as_str().unwrap());
-    let (old, header) = (format!("/orders/{id}/{token}"), format!("shopnode-order-token: {token}"));
-    let (staff, correct) = (key_with(&shop, "*"), format!("PATCH /admin/v1/orders/{id}/contact"));
+    let id = id(&order);
+    let token = order["order_token"].as_str().unwrap();
+    let old = format!("/orders/{id}/{token}");
+    let header = format!("shopnode-order-token: {token}");
+    let staff = key_with(&shop, "*");
+    let correct = format!("PATCH /admin/v1/orders/{id}/contact");
     let mut browser = shop.browser();
     send(&shop, &staff, &correct, json!({"shipping_address": {"line1": "Weg 4"}})).await.expect(204);
     has(&browser.page(&old).await, &["Weg 4"]);

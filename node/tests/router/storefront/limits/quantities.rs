@@ -105,7 +105,8 @@ async fn the_lines_of_a_variant_count_together() {
     let shop = Shop::open().await;
     let mut cards = cups(json!([{"min_quantity": 3, "max_quantity": 3}]));
     cards["details"] = json!({"is_gift_card": true});
-    let (cards, mut browser) = (shop.sell(cards).await, shop.browser());
+    let cards = shop.sell(cards).await;
+    let mut browser = shop.browser();
     for (name, status, checkout) in [("A", 303, 303), ("B", 303, 303), ("C", 303, 200), ("D", 422, 200)] {
         assert_eq!(
             browser.post("/cart/add", &[("product", id(&cards)), ("recipient_name", name)]).await.status,
@@ -129,7 +130,8 @@ async fn a_rule_brings_the_quantity_field_unless_it_allows_only_one_unit() {
 #[tokio::test]
 async fn pages_and_links_lead_to_valid_quantities() {
     let shop = Shop::open().await;
-    let (cup, mut browser) = (sell_cups(&shop).await, shop.browser());
+    let cup = sell_cups(&shop).await;
+    let mut browser = shop.browser();
     has(&browser.page("/products/cup").await, &["Sold in multiples of 6. Minimum: 12. Maximum: 24."]);
     for expected in [12, 18] {
         assert_eq!(browser.post("/cart/add", &[("product", id(&cup))]).await.header("location"), "/cart");
@@ -220,8 +222,8 @@ async fn the_limit_follows_edits_exchanges_and_returns() {
     assert_eq!(buy(&shop, &ada, "Blue-M", 1).await.verdict(), (409, EXCEEDED.to_owned()));
     let change =
         async |verb: &str, body| post(&shop, &format!("/admin/v1/orders/{}/{verb}", id(&order)), body).await;
-    let (one, blue) =
-        (json!([{"line": 0, "quantity": 1}]), |units: u32| json!([{"sku": "Blue-M", "quantity": units}]));
+    let one = json!([{"line": 0, "quantity": 1}]);
+    let blue = |units: u32| json!([{"sku": "Blue-M", "quantity": units}]);
     assert_eq!(change("edits", json!({"remove": one, "add": blue(2)})).await.verdict().1, EXCEEDED);
     let exchange = |units| json!({"lines": one, "receive": {"restock": true}, "refund": {"exchange": {"lines": blue(units), "payment": "later"}}});
     for (verb, body, expected) in [
@@ -263,7 +265,8 @@ async fn only_orders_under_a_limit_count_and_staff_can_override_it() {
     for overrides in [false, true] {
         let mut draft = order_of("Blue-M", 1);
         draft.as_object_mut().unwrap().remove("payment");
-        (draft["customer_id"], draft["overrides_quantity_rules"]) = (ada["id"].clone(), json!(overrides));
+        draft["customer_id"] = ada["id"].clone();
+        draft["overrides_quantity_rules"] = json!(overrides);
         let draft = post(&shop, "/admin/v1/drafts", draft).await.expect(201);
         let placed =
             post(&shop, &format!("/admin/v1/drafts/{}/place", id(&draft)), json!({"payment": "paid"})).await;

@@ -42,7 +42,8 @@ pub fn with_letterhead(view: &View<'_>, content: Rendered) -> Result<Rendered, F
 
 impl Letterhead {
     pub fn read(view: &View<'_>, language: Language) -> Result<Self, Fault> {
-        let (settings, mut storefront) = (settings(view)?, storefront(view)?.settings);
+        let settings = settings(view)?;
+        let mut storefront = storefront(view)?.settings;
         storefront.languages = vec![language.to_string()];
         let frame = Frame::read(view, &settings, &storefront, Locale::default(), "")?;
         Ok(Self { shop: settings.store_name, frame })

@@ -33,7 +33,8 @@ pub(super) fn fields_without_links(personal: &Personal) -> Personal {
 
 /// Breaks up what a mail program would turn into a link. To refuse such a text would refuse a name like `J.Smith`.
 pub(super) fn without_links(text: &str) -> String {
-    let (mut safe, mut dots) = (String::new(), 0);
+    let mut safe = String::new();
+    let mut dots = 0;
     for (at, sign) in text.char_indices() {
         safe.push(sign);
         let next = text[at + sign.len_utf8()..].chars().next().unwrap_or(' ');

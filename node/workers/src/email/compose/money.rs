@@ -137,7 +137,8 @@ impl Facts<'_> {
             Event::Payment(payment::Event::RefundCreated { refund_id, .. }) => Some(*refund_id),
             _ => None,
         });
-        let (mut told, mut disputed) = (Vec::new(), refund.amount);
+        let mut told = Vec::new();
+        let mut disputed = refund.amount;
         for sent in created.skip_while(|other| *other != id).skip(1).take_while(|it| it.order() != self.id) {
             if let Some(order) = self.view.get::<Orders>(&sent.order())?
                 && let Some(refund) = queries::refund(&order, sent).filter(|it| it.destination.is_none())

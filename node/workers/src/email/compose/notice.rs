@@ -50,8 +50,9 @@ pub fn draft(
     if !queries::still_applies(view, notice, now)? {
         return Ok(None);
     }
-    let (mut common, kind, email) =
-        (Common::read(view, themes)?, notice.content.kind(), notice.email.reveal());
+    let mut common = Common::read(view, themes)?;
+    let kind = notice.content.kind();
+    let email = notice.email.reveal();
     let is_for_merchant =
         matches!(notice.content, Content::ContactMessage { .. } | Content::BusinessApplication(_));
     let frame = common.frame(view, (!is_for_merchant).then_some(notice.language.as_str()), base)?;
@@ -65,7 +66,8 @@ pub fn draft(
         logo: parts::logo(&frame, Some(base)),
         ..Page::default()
     };
-    let (mut subject, mut items) = (page.heading.clone(), Vec::new());
+    let mut subject = page.heading.clone();
+    let mut items = Vec::new();
     match &notice.content {
         Content::Confirmation(consent) => {
             page.button = button(links.url(base, LinkAction::Confirm, &id));
@@ -136,7 +138,8 @@ impl Draft {
     pub fn render(self, id: NoticeId, domain: &str, date_s: u64) -> Result<Mail, ThemeError> {
         let Self { to, reply_to, frame, page } = self;
         let render = |template| Theme::built_in().render(template, &frame, &page);
-        let (text, html) = (render("emails/order.txt")?, render("emails/order.html")?);
+        let text = render("emails/order.txt")?;
+        let html = render("emails/order.html")?;
         Ok(Mail {
             to,
             message_id: message_id(&id.to_string(), domain),
@@ -155,7 +158,8 @@ fn orderable_items(
     cart: CartId,
     now: shop::Timestamp,
 ) -> Result<Vec<Item>, Fault> {
-    let (mut items, inputs) = (Vec::new(), ItemInputs::of(view, cart)?);
+    let mut items = Vec::new();
+    let inputs = ItemInputs::of(view, cart)?;
     for line in cart::queries::get(view, cart)?.into_iter().flat_map(|cart| cart.items) {
         if !inputs.has(line.id)
             && is_orderable(view, &line.sku, now)?

@@ -156,7 +156,8 @@ impl Facts<'_> {
         let skus = skus.collect::<Result<Vec<_>, _>>()?;
         let mut left = BTreeMap::<&Sku, i64>::new();
         Ok(self.units(|position, line| {
-            let (sku, later) = (&skus[usize::from(position)], &skus[usize::from(position) + 1..]);
+            let sku = &skus[usize::from(position)];
+            let later = &skus[usize::from(position) + 1..];
             let moved = movements.extract_if(.., |moved| moved.sku == line.sku || moved.sku == *sku);
             let left = left.entry(sku).or_default();
             *left -= moved.map(|moved| moved.change.committed).sum::<i64>();

@@ -14,7 +14,8 @@ impl Facts<'_> {
     pub(super) fn returned(&self, ordinal: u8, status: Status) -> Result<Option<Page>, Fault> {
         let id = ReturnId::of(self.id, ordinal);
         let Ok(one) = self.order.find_return(id) else { return Ok(None) };
-        let (event, number) = (format!("return_{}", status.as_str()), returns::number(self.order.number, id));
+        let event = format!("return_{}", status.as_str());
+        let number = returns::number(self.order.number, id);
         let is_withdrawal = status == Status::Approved && one.withdrawn_at.is_some();
         let lead = self.say(if is_withdrawal { "return_withdrawn" } else { &event }, &[("return", &number)]);
         let mut page = self.begin(&event, 0, lead);
@@ -80,7 +81,10 @@ impl Facts<'_> {
         let Some(settlement) = &one.settlement else { return Ok(Vec::new()) };
         let about =
             |name, amount: i64| (amount > 0).then(|| self.say(name, &[("amount", &self.money(amount))]));
-        let (mut sentences, mut on_card, mut exchanged, mut shipping) = (Vec::new(), 0, 0, 0);
+        let mut sentences = Vec::new();
+        let mut on_card = 0;
+        let mut exchanged = 0;
+        let mut shipping = 0;
         for id in settlement.refunds.clone().map(|at| RefundId::of(self.id, at + 1)) {
             let Some(refund) = queries::refund(self.order, id) else { continue };
             shipping += refund.purpose.as_ref().map_or(0, |purpose| purpose.shipping);
@@ -92,7 +96,8 @@ impl Facts<'_> {
             }
         }
         if let Some(new) = settlement.exchange.map(|id| self.view.get::<Orders>(&id)).transpose()?.flatten() {
-            let (amount, new) = (self.money(exchanged), new.number.to_string());
+            let amount = self.money(exchanged);
+            let new = new.number.to_string();
             sentences.push(self.say("return_exchanged", &[("amount", &amount), ("new", &new)]));
         }
         let amounts = [

@@ -28,9 +28,11 @@ pub fn sample(
     let event = wanted.kind.as_deref().unwrap_or("confirmed");
     let words = Words { theme, frame: &frame, number: NUMBER };
     let total = Money::new(2_500, settings.currency);
-    let (amount, card) = (frame.texts.money(total), words.say("to_card", &[]));
+    let amount = frame.texts.money(total);
+    let card = words.say("to_card", &[]);
     let day = frame.texts.date("2030-01-31");
-    let (at, zone) = (shop::Timestamp::from_millis(DECLARED_AT), settings.time_zone.as_deref());
+    let at = shop::Timestamp::from_millis(DECLARED_AT);
+    let zone = settings.time_zone.as_deref();
     let deadline = format::deadline(at, zone, &frame.texts);
     let values = [
         ("amount", &*amount),
@@ -82,7 +84,9 @@ pub fn sample(
         .extend((event == "pre_order_moved").then(|| words.say("pre_order_date", &[("date", &day)])));
     if kind.contains("withdrawal") {
         let time = format::moment(at, zone, &frame.texts);
-        let (name, email, contract) = (CUSTOMER.to_owned(), "ada@example.com".to_owned(), NUMBER.to_string());
+        let name = CUSTOMER.to_owned();
+        let email = "ada@example.com".to_owned();
+        let contract = NUMBER.to_string();
         let declared = Declaration { name, email, contract, ..Declaration::default() };
         page.paragraphs[0] = words.say(lead, &[("time", &time)]);
         page.place = Some(withdrawal::declaration(&words, &declared, &[], &time));

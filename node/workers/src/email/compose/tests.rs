@@ -55,7 +55,8 @@ fn open(tail: &str) -> Desk {
     let account =
         json!({"holder": text("Tea House GmbH"), "iban": "DE02120300000000202051", "bic": "BYLADEM1001"});
     desk.settings(|settings| {
-        (settings.store_name, settings.manual_payments) = (text("Tea & Co"), true);
+        settings.store_name = text("Tea & Co");
+        settings.manual_payments = true;
         settings.offline_methods = from(json!([
             {"id": "transfer", "kind": "prepayment", "title": text("Bank transfer"), "account": account},
             {"id": "cash", "kind": "cash_on_delivery", "title": text("Cash on delivery"), "instructions": format!("Please have the exact amount ready.{}", tail.replace('\n', ""))},
@@ -78,7 +79,8 @@ fn open(tail: &str) -> Desk {
     desk.harness.ok(PutPage { slug: "refund-policy".parse().unwrap(), if_revision: None, content });
 
     let mut content = free_sample();
-    (content.title, content.images) = (text("Sencha"), vec![image]);
+    content.title = text("Sencha");
+    content.images = vec![image];
     content.details.translations =
         from(json!({"de": {"title": text("Grüner Tee"), "texts": {"Tin": "Dose"}}}));
     content.variants[0].options = vec![text("Tin")];
@@ -101,13 +103,15 @@ fn order(method: &str, language: &str, tail: &str) -> PlaceOrder {
     personal.shipping_address = from(
         json!({"name": text("Ada Lovelace"), "line1": text("1 Main St"), "city": text("Berlin"), "postal_code": "10115", "country": "DE"}),
     );
-    (personal.details.language, personal.details.note) = (Some(language.into()), Some(text("Ring twice.")));
+    personal.details.language = Some(language.into());
+    personal.details.note = Some(text("Ring twice."));
     order
 }
 
 /// Takes orders through every kind of email, and calls `each` when the email would be sent.
 fn play(tail: &str, mut each: impl FnMut(&Desk, u64, &Notification)) {
-    let (mut desk, mut seen) = (open(tail), 0);
+    let mut desk = open(tail);
+    let mut seen = 0;
     let mut send = |desk: &Desk, more: &[Kind]| {
         let now = desk.harness.now();
         let items =
@@ -147,7 +151,8 @@ fn play(tail: &str, mut each: impl FnMut(&Desk, u64, &Notification)) {
 }
 
 fn mails(tail: &str) -> Vec<Mail> {
-    let (themes, mut mails) = (Themes::default(), Vec::new());
+    let themes = Themes::default();
+    let mut mails = Vec::new();
     play(tail, |desk, seq, due| {
         mails.push(mail(&desk.harness.view(), seq, due, &site(&themes)).unwrap().unwrap())
     });
@@ -177,7 +182,9 @@ fn the_emails_read_as_they_should() {
 
 #[test]
 fn the_examples_of_the_theme_are_what_the_worker_makes() {
-    let (themes, mut pages, mut kinds) = (Themes::default(), Vec::new(), BTreeSet::new());
+    let themes = Themes::default();
+    let mut pages = Vec::new();
+    let mut kinds = BTreeSet::new();
     play("", |desk, seq, due| {
         let view = desk.harness.view();
         let page = draft(&view, seq, due, &site(&themes), &mut Common::read(&view, &themes).unwrap())
@@ -218,7 +225,9 @@ fn each_step_of_a_return_has_one_email() {
         let report = refund_report(shop::ids::RefundId::of(order, ordinal), RefundStatus::Succeeded, amount);
         desk.observe(report, Source::Webhook);
     }
-    let (view, now, themes) = (desk.harness.view(), desk.harness.now(), Themes::default());
+    let view = desk.harness.view();
+    let now = desk.harness.now();
+    let themes = Themes::default();
     let items = derive::after(&view, 0, now, shop::VERSIONS.most, usize::MAX).unwrap().0.items;
     let about_returns =
         items.into_iter().filter(|item| matches!(item.kind, Kind::Return(..) | Kind::Refunded(_)));

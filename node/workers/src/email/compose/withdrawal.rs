@@ -46,7 +46,8 @@ pub(super) fn draft(
         || order.as_ref().is_some_and(|order| order.is_paid_by(&declared.email));
     let declared = if is_quoted { declared } else { Declaration::default() };
     let words = Words { theme, frame: &frame, number: number_in(&declared.contract).unwrap_or(0) };
-    let (event, zone) = (kind.as_str(), settings.time_zone.as_deref());
+    let event = kind.as_str();
+    let zone = settings.time_zone.as_deref();
     let time = format::moment(id.created_at(), zone, &frame.texts);
     let mut page = words.begin(event, Money::new(0, settings.currency), words.say(event, &[("time", &time)]));
     if let Some(own) = words.own(email_settings, event) {
@@ -75,8 +76,8 @@ pub(super) fn draft(
     });
     page.place = is_quoted.then(|| declaration(&words, &declared, &Vec::from_iter(chosen), &time));
     let page = Page { kind: event, logo: parts::logo(&frame, site.base), ..page };
-    let (trace, index) =
-        (trace_of_order(view, notification.order)?, batch_of(view, seq)?.map(|(_, batch)| batch.index));
+    let trace = trace_of_order(view, notification.order)?;
+    let index = batch_of(view, seq)?.map(|(_, batch)| batch.index);
     Ok(Ok(Draft { to, theme: theme.clone(), frame, page, documents: Vec::new(), trace, index }))
 }
 
@@ -92,7 +93,8 @@ pub(super) fn declaration(
         .as_deref()
         .map(without_links)
         .or_else(|| (!lines.is_empty()).then(|| lines.join(", ")));
-    let (name, contract) = (without_links(&declared.name), without_links(&declared.contract));
+    let name = without_links(&declared.name);
+    let contract = without_links(&declared.contract);
     let values = [
         ("name", name.as_str()),
         ("contract", &contract),

@@ -85,7 +85,8 @@ async fn a_refund_is_not_sent_if_the_dashboard_has_made_it() {
         (&[100], &[300, 699], &[100, 300, 599]),
     ];
     for (in_dashboard, requested, made) in cases {
-        let (order, before) = (harness.paid_order().await, harness.refunds_at_provider().await);
+        let order = harness.paid_order().await;
+        let before = harness.refunds_at_provider().await;
         harness.refund_in_the_dashboard(order, in_dashboard).await;
         harness.request_refunds(order, requested).await;
         assert_eq!(harness.finish_refunds(order).await, made);
@@ -108,7 +109,8 @@ async fn a_refund_stays_unsent_while_the_others_cannot_be_listed() {
     harness.control(json!({"faults": faults})).await;
     harness.request_refunds(order, &[300]).await;
     let waiting = |minutes: u64| {
-        let (view, mut backlog) = (harness.replica().store.view().in_scope(STORE), Backlog::default());
+        let view = harness.replica().store.view().in_scope(STORE);
+        let mut backlog = Backlog::default();
         let now = harness.cluster.clock(1).now().plus_millis(minutes * 60_000);
         backlog::step(&mut backlog, &view, now, Part::QUEUES).unwrap();
         backlog.refunds_waiting

@@ -77,7 +77,8 @@ async fn a_session_that_is_given_up_expires_and_the_next_one_can_clear() {
     let harness = newest().await;
     harness.control(json!({"clearing": {"settle_after_s": null}})).await;
     let (stop, worker) = harness.work();
-    let (order, caller) = (place(&harness).await, Caller::Shopper(None));
+    let order = place(&harness).await;
+    let caller = Caller::Shopper(None);
     let first = page(&harness, order).await;
     harness.run(CancelAttempt { order, caller }).await;
     until("the session does not expire", || harness.state(order) == State::Canceled).await;

@@ -87,7 +87,8 @@ async fn what_was_charged_before_the_error_is_found_and_what_was_half_done_is_fi
 
 /// Creates a payment at the sandbox, like a request whose response never came.
 async fn make(harness: &Harness, order: OrderId, more: &[(&str, &str)]) {
-    let (payment, order) = (order::payment_id(order, 0).to_string(), order.to_string());
+    let payment = order::payment_id(order, 0).to_string();
+    let order = order.to_string();
     let mut form = vec![
         ("amount", "999"),
         ("currency", "eur"),

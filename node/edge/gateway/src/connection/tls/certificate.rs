@@ -180,8 +180,11 @@ mod tests {
 
     #[test]
     fn files_are_read_however_they_were_saved_and_joined() {
-        let (own, issuer) = (issue(2020, 2040), issue(2020, 2040));
-        let (first, second, key) = (own.cert.pem(), issuer.cert.pem(), own.signing_key.serialize_pem());
+        let own = issue(2020, 2040);
+        let issuer = issue(2020, 2040);
+        let first = own.cert.pem();
+        let second = issuer.cert.pem();
+        let key = own.signing_key.serialize_pem();
         let files = Files::of(&own);
         let utf16 = |text: String| text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>();
         for (how, chain) in [

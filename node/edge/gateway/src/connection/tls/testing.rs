@@ -14,7 +14,8 @@ pub const HOST: &str = "shop.example";
 pub fn issue(from: i32, until: i32) -> CertifiedKey<KeyPair> {
     let signing_key = KeyPair::generate().unwrap();
     let mut params = CertificateParams::new([HOST.to_owned()]).unwrap();
-    (params.not_before, params.not_after) = (date_time_ymd(from, 1, 1), date_time_ymd(until, 1, 1));
+    params.not_before = date_time_ymd(from, 1, 1);
+    params.not_after = date_time_ymd(until, 1, 1);
     CertifiedKey { cert: params.self_signed(&signing_key).unwrap(), signing_key }
 }
 

@@ -76,7 +76,8 @@ impl CertificateWatch {
                 () = tokio::time::sleep(RELOAD_EVERY) => {}
                 Some(()) = hangups.recv() => tracing::info!(signal = "SIGHUP", "reloading the certificate"),
             }
-            let (certificate_file, key_file) = (self.certificate_file.clone(), self.key_file.clone());
+            let certificate_file = self.certificate_file.clone();
+            let key_file = self.key_file.clone();
             let read = tokio::task::spawn_blocking(move || Certificate::read(&certificate_file, &key_file));
             match read.await {
                 Ok(read) => self.update(read),
@@ -95,7 +96,9 @@ impl CertificateWatch {
                 }
                 _ => {
                     self.tls.replace(&new);
-                    (self.current, self.failure, self.warned_at_ms) = (new, None, None);
+                    self.current = new;
+                    self.failure = None;
+                    self.warned_at_ms = None;
                     self.report_current();
                 }
             },
@@ -177,7 +180,8 @@ mod tests {
 
     #[test]
     fn new_files_replace_the_certificate() {
-        let (old, new) = (issue(2020, 2040), issue(2020, 2041));
+        let old = issue(2020, 2040);
+        let new = issue(2020, 2041);
         let files = Files::of(&old);
         let (mut watch, metrics) = begin(&files);
         reload(&mut watch);
@@ -191,7 +195,8 @@ mod tests {
 
     #[test]
     fn unusable_files_keep_the_old_certificate_and_are_reported_the_second_time() {
-        let (old, new) = (issue(2020, 2040), issue(2020, 2041));
+        let old = issue(2020, 2040);
+        let new = issue(2020, 2041);
         let files = Files::of(&old);
         let (mut watch, metrics) = begin(&files);
         // The new certificate is there and its key is not yet.
@@ -209,7 +214,8 @@ mod tests {
 
     #[test]
     fn an_expired_certificate_replaces_only_an_expired_one() {
-        let (good, expired) = (issue(2020, 2040), issue(2020, 2021));
+        let good = issue(2020, 2040);
+        let expired = issue(2020, 2021);
         let files = Files::of(&good);
         let (mut watch, metrics) = begin(&files);
         files.put(&expired);

@@ -40,7 +40,8 @@ pub struct Document(pub Vec<(Route, &'static Description)>);
 
 impl Document {
     pub fn build(&self, app: &App) -> Value {
-        let (mut document, mut schemas) = (frame(app), Schemas::new());
+        let mut document = frame(app);
+        let mut schemas = Schemas::new();
         let mut whole_lists = Vec::new();
         for (route, description) in &self.0 {
             let Route { method, path, policy } = route;

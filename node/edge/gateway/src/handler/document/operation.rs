@@ -19,7 +19,8 @@ pub(super) fn describe(route: Route, description: &Description, schemas: &mut Sc
     let lines = description.text.iter().map(|line| line.trim_prefix(' '));
     let text = Vec::from_iter(lines).join("\n");
     let mut paragraphs = text.splitn(2, "\n\n").map(str::to_owned);
-    (operation.summary, operation.description) = (paragraphs.next(), paragraphs.next());
+    operation.summary = paragraphs.next();
+    operation.description = paragraphs.next();
 
     let mut names = route.path.split('/').filter_map(|segment| segment.strip_circumfix('{', '}'));
     let mut in_path = |input: &InputDescription| {

@@ -18,7 +18,8 @@ pub(super) fn choose(candidates: &[Candidate], mut draw: impl FnMut(usize) -> us
         0 | 1 => first,
         count => (first + 1 + draw(count - 1)) % count,
     };
-    let (first, second) = (*candidates.get(first)?, *candidates.get(second)?);
+    let first = *candidates.get(first)?;
+    let second = *candidates.get(second)?;
     Some(if second.load_per_mille < first.load_per_mille { second } else { first })
 }
 
@@ -37,7 +38,8 @@ mod tests {
 
     /// Returns how often each node is chosen in 10,000 choices.
     fn chosen(loads: &[u32]) -> BTreeMap<u64, u32> {
-        let (candidates, mut random) = (candidates(loads), StdRng::seed_from_u64(7));
+        let candidates = candidates(loads);
+        let mut random = StdRng::seed_from_u64(7);
         let mut counts = BTreeMap::new();
         for _ in 0..10_000 {
             let chosen = choose(&candidates, |below| random.random_range(0..below)).unwrap();
@@ -67,7 +69,8 @@ mod tests {
     fn fewer_are_overloaded_than_by_chance_alone() {
         // As many balls as bins, with loads that are up to date. Two choices keep the fullest bin lower.
         let fullest = |choices_of_two: bool| {
-            let (mut bins, mut random) = (candidates(&[0; 64]), StdRng::seed_from_u64(11));
+            let mut bins = candidates(&[0; 64]);
+            let mut random = StdRng::seed_from_u64(11);
             for _ in 0..6_400 {
                 let node = match choices_of_two {
                     true => choose(&bins, |below| random.random_range(0..below)).unwrap().node,
@@ -77,7 +80,8 @@ mod tests {
             }
             bins.iter().map(|bin| bin.load_per_mille).max().unwrap()
         };
-        let (two, one) = (fullest(true), fullest(false));
+        let two = fullest(true);
+        let one = fullest(false);
         assert!(two <= 103 && one >= 115, "{two} {one}");
     }
 }

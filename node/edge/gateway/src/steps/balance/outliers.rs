@@ -71,7 +71,8 @@ impl Outliers {
         let Some(record) = self.nodes.get_mut(&node) else { return };
         record.failures = 0;
         if is_well {
-            (record.times, record.aside_until) = (0, None);
+            record.times = 0;
+            record.aside_until = None;
         }
     }
 
@@ -79,7 +80,8 @@ impl Outliers {
     /// aside, if it is.
     pub(super) fn failed(&mut self, node: NodeId, peers: usize, now: Instant) -> Option<Duration> {
         let aside = self.count_aside(now);
-        let (allowed, first_time) = (self.failures_allowed, self.first_time);
+        let allowed = self.failures_allowed;
+        let first_time = self.first_time;
         let record = self.nodes.entry(node).or_default();
         if record.is_aside(now) {
             // This read was sent before the node was set aside.
@@ -92,7 +94,8 @@ impl Outliers {
         }
         let time = first_time * (1 << record.times.min(MAX_DOUBLINGS));
         record.times = (record.times + 1).min(MAX_DOUBLINGS + 1);
-        (record.failures, record.aside_until) = (0, Some(now + time));
+        record.failures = 0;
+        record.aside_until = Some(now + time);
         Some(time)
     }
 }
@@ -117,7 +120,8 @@ mod tests {
 
     #[test]
     fn failures_in_a_row_set_aside_and_the_time_grows_to_a_bound() {
-        let (mut outliers, mut now) = (Outliers::new(3, SECOND), Instant::now());
+        let mut outliers = Outliers::new(3, SECOND);
+        let mut now = Instant::now();
         assert_eq!((outliers.failed(1, 4, now), outliers.failed(1, 4, now)), (None, None));
         outliers.succeeded(1, now);
         assert_eq!((outliers.failed(1, 4, now), outliers.failed(1, 4, now)), (None, None), "not in a row");
@@ -133,7 +137,8 @@ mod tests {
 
     #[test]
     fn who_has_done_well_begins_anew() {
-        let (mut outliers, mut now) = (Outliers::new(1, SECOND), Instant::now());
+        let mut outliers = Outliers::new(1, SECOND);
+        let mut now = Instant::now();
         assert_eq!(outliers.failed(1, 4, now), Some(SECOND));
         now += SECOND;
         assert_eq!(outliers.failed(1, 4, now), Some(SECOND * 2));
@@ -150,7 +155,9 @@ mod tests {
         for seed in 0..50 {
             let mut random = StdRng::seed_from_u64(seed);
             let peers = random.random_range(1..=6);
-            let (mut outliers, mut now, mut seen) = (Outliers::new(2, SECOND), Instant::now(), 0);
+            let mut outliers = Outliers::new(2, SECOND);
+            let mut now = Instant::now();
+            let mut seen = 0;
             for _ in 0..2_000 {
                 let node = random.random_range(1..=peers as u64);
                 match random.random_range(0..4) {

@@ -124,7 +124,8 @@ mod tests {
 
     #[test]
     fn only_refusals_bring_a_strict_limit_for_minutes() {
-        let (score, now) = (Score::new().unwrap(), Instant::now());
+        let score = Score::new().unwrap();
+        let now = Instant::now();
         refuse(&score, 20, now);
         assert_eq!(pass(&score, now), 100);
         refuse(&score, 1, now);
@@ -136,7 +137,8 @@ mod tests {
 
     #[test]
     fn a_success_or_a_pause_clears_an_address() {
-        let (score, now) = (Score::new().unwrap(), Instant::now());
+        let score = Score::new().unwrap();
+        let now = Instant::now();
         refuse(&score, 20, now);
         score.answered(SCANNER, StatusCode::OK, now);
         refuse(&score, 20, now);
@@ -146,7 +148,8 @@ mod tests {
 
     #[test]
     fn memory_is_bounded() {
-        let (score, now) = (Score::new().unwrap(), Instant::now());
+        let score = Score::new().unwrap();
+        let now = Instant::now();
         for address in 0..MAX_CALLERS as u64 + 10 {
             score.answered(Caller::Address(address, true), StatusCode::NOT_FOUND, now);
         }

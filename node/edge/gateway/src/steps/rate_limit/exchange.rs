@@ -82,7 +82,8 @@ fn decode(mut message: Bytes) -> Vec<Spent> {
 }
 
 fn decode_entry(message: &mut Bytes) -> Option<Spent> {
-    let (class, requests) = (message.try_get_u8().ok()?, message.try_get_u32().ok()?);
+    let class = message.try_get_u8().ok()?;
+    let requests = message.try_get_u32().ok()?;
     let caller = match message.try_get_u8().ok()? {
         tag @ (0 | 1) => Caller::Address(message.try_get_u64().ok()?, tag == 1),
         2 => {

@@ -79,7 +79,8 @@ impl Keyed {
     }
 
     fn charge_at(&self, caller: Caller, now_ns: u64) -> Result<LimitStatus, LimitStatus> {
-        let (cost_ns, room_ns) = (self.cost_ns(), self.room_ns());
+        let cost_ns = self.cost_ns();
+        let room_ns = self.room_ns();
         let mut callers = self.callers();
         let caller = callers.bounded(caller, now_ns);
         let arrival_ns = callers.arrivals.get(&caller).copied().unwrap_or(0).max(now_ns) + cost_ns;
@@ -255,7 +256,8 @@ mod tests {
 
     #[test]
     fn what_was_spent_comes_back_with_time() {
-        let (keyed, caller) = (keyed(600, 2), Caller::Address(1, false));
+        let keyed = keyed(600, 2);
+        let caller = Caller::Address(1, false);
         let mut admitted_at = Vec::new();
         for now_ms in 0..1_000 {
             if keyed.charge_at(caller, now_ms * MS).is_ok() {
@@ -269,7 +271,9 @@ mod tests {
     #[test]
     fn a_caller_who_uses_all_nodes_gets_the_rate_of_one() {
         const NODES: usize = 3;
-        let (per_minute, burst, seconds) = (600, 20, 60);
+        let per_minute = 600;
+        let burst = 20;
+        let seconds = 60;
         let nodes: Vec<Keyed> = (0..NODES).map(|_| keyed(per_minute, burst)).collect();
         let caller = Caller::Address(1, false);
         let mut admitted = 0;
@@ -302,7 +306,8 @@ mod tests {
 
     #[test]
     fn a_debt_is_bounded() {
-        let (keyed, caller) = (keyed(60, 1), Caller::Address(1, false));
+        let keyed = keyed(60, 1);
+        let caller = Caller::Address(1, false);
         keyed.charge_elsewhere_at(caller, u32::MAX, 0);
         let refused = keyed.charge_at(caller, 0).unwrap_err();
         assert_eq!(refused.wait_s, 8);

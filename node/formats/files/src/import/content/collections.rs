@@ -240,8 +240,9 @@ fn products(
 
 /// A rule that the shop cannot express is an error, because the collection would have other products without it.
 fn condition(file: &ContentFile, shop: &Shop, row: &Row) -> Result<Condition, Detail> {
-    let (field, relation, value) =
-        (words(file, row, FIELD), words(file, row, RELATION), file.text(row, VALUE));
+    let field = words(file, row, FIELD);
+    let relation = words(file, row, RELATION);
+    let value = file.text(row, VALUE);
     let price = || own::cost(value, Numbers { currency: shop.currency, decimal: file.decimal });
     let condition = match (field.trim_start_matches("variant "), relation.as_str()) {
         ("tag", "equals") => Some(Condition::Tag(value.to_owned())),

@@ -22,7 +22,8 @@ columns! {
 
 /// Replaces the main menu or the footer.
 pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut Plan) -> Result<(), Fault> {
-    let (row, errors) = (&item.first, plan.notes.error_count);
+    let row = &item.first;
+    let errors = plan.notes.error_count;
     let name = match file.text(row, HANDLE).to_lowercase().as_str() {
         "main-menu" | "main" => "main",
         "footer" => "footer",
@@ -32,7 +33,8 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
             return Ok(());
         }
     };
-    let (menu, known) = (menu(file, item, &mut plan.notes), storefront(view)?);
+    let menu = menu(file, item, &mut plan.notes);
+    let known = storefront(view)?;
     // The patch has no password to hash.
     match patch_storefront(&known, json!({"menus": {name: menu}}), |_| [0; 32]) {
         Ok(_) if plan.notes.error_count > errors => {}

@@ -120,7 +120,8 @@ impl Plan {
         if known.as_ref() == Some(&said) {
             self.unchanged += 1;
         } else {
-            let (created, updated) = (u32::from(known.is_none()), u32::from(known.is_some()));
+            let created = u32::from(known.is_none());
+            let updated = u32::from(known.is_some());
             self.steps.push(Step { command: command.into(), row, created, updated });
         }
     }

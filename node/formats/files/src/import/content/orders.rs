@@ -66,7 +66,8 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
     warn_of_changes(file, item, row, &order, &mut plan.notes);
     let known = stored(view, &order)?;
     if let Some(known) = &known {
-        (order.id, order.created_at) = (known.id, known.created_at);
+        order.id = known.id;
+        order.created_at = known.created_at;
     }
     for (position, line) in order.lines.iter_mut().enumerate() {
         let sku = line.sku.as_ref().and_then(|sku| sku.parse().ok());
@@ -104,14 +105,16 @@ pub(super) fn plan(file: &ContentFile, view: &View<'_>, item: &Item, plan: &mut 
         plan.unchanged += 1;
         return Ok(());
     }
-    let (created, updated) = (u32::from(known.is_none()), u32::from(known.is_some()));
+    let created = u32::from(known.is_none());
+    let updated = u32::from(known.is_some());
     if let Some(last) = plan.steps.last_mut()
         && let Command::PastOrder(past_order::Command::PutPastOrders(put)) = &mut last.command
         && put.orders.iter().map(|(other, _)| other.lines.len()).sum::<usize>() + order.lines.len()
             <= MAX_LINES / 2
     {
         put.orders.push((order, buyer));
-        (last.created, last.updated) = (last.created + created, last.updated + updated);
+        last.created += created;
+        last.updated += updated;
     } else {
         plan.steps.push(Step {
             command: PutPastOrders { orders: vec![(order, buyer)] }.into(),
@@ -177,10 +180,12 @@ fn read<'a>(file: &ContentFile, item: &'a Item) -> Result<(&'a Row, PastOrder), 
     let expected =
         "expected paid, pending, authorized, partially_paid, partially_refunded, refunded, voided or expired";
     let payment_status = serde_json::from_value(status.into()).map_err(|_| fail(PAYMENT, expected))?;
-    let (number, created_at) =
-        (cut(&file.value(row, NUMBER).unwrap_or_default(), MAX_CODE_BYTES), time(CREATED_AT)?);
-    let (subtotal, shipping, tax, total) =
-        (money(row, SUBTOTAL)?, money(row, SHIPPING)?, money(row, TAX)?, money(row, TOTAL)?);
+    let number = cut(&file.value(row, NUMBER).unwrap_or_default(), MAX_CODE_BYTES);
+    let created_at = time(CREATED_AT)?;
+    let subtotal = money(row, SUBTOTAL)?;
+    let shipping = money(row, SHIPPING)?;
+    let tax = money(row, TAX)?;
+    let total = money(row, TOTAL)?;
     if tax.amount > total.amount {
         return Err(fail(TAX, "the tax is more than the total"));
     }

@@ -22,9 +22,12 @@ pub(super) fn plan(
     plan: &mut Plan,
 ) -> Result<(), Fault> {
     // By pointer into the patch: the row, the old path, and whether the redirect is new.
-    let (mut patch, mut rows) = (RedirectsPatch::default(), BTreeMap::new());
+    let mut patch = RedirectsPatch::default();
+    let mut rows = BTreeMap::new();
     for item in items {
-        let (row, from, to) = (&item.first, file.text(&item.first, FROM), file.text(&item.first, TO));
+        let row = &item.first;
+        let from = file.text(&item.first, FROM);
+        let to = file.text(&item.first, TO);
         if let Some(other) = item.rows().find(|other| file.text(other, TO) != to) {
             let detail =
                 format!("row {} redirects the same path to another target: remove one of them", row.line);

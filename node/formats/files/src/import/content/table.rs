@@ -118,7 +118,8 @@ impl ContentFile {
         };
         if let Err(cause) = read.read(file, hints) {
             let Unreadable { row, detail } = cause.downcast::<Unreadable>()?;
-            (read.items, read.errors) = (Vec::new(), vec![error(row, "", detail)]);
+            read.items = Vec::new();
+            read.errors = vec![error(row, "", detail)];
         }
         if kind == ContentKind::Collections {
             collections::sort_parents_first(&mut read);
@@ -135,13 +136,15 @@ impl ContentFile {
     fn read(&mut self, mut file: impl Read + Seek, hints: Hints) -> io::Result<()> {
         let (columns, required) = self.kind.columns();
         let sheet = Spreadsheet::open(&mut file, hints.encoding, hints.charset, |header| {
-            let (is_foreign, header) = (systems::refusal(header, Some(self.kind)).is_some(), names(header));
+            let is_foreign = systems::refusal(header, Some(self.kind)).is_some();
+            let header = names(header);
             (is_foreign, columns.iter().filter_map(|column| place(&header, column)).count())
         })?;
         if let Some(refusal) = systems::refusal(&sheet.header, Some(self.kind)) {
             return Err(unreadable(0, refusal));
         }
-        (self.header, self.read_as) = (names(&sheet.header), sheet.read_as.clone());
+        self.header = names(&sheet.header);
+        self.read_as = sheet.read_as.clone();
         self.qualifiers = Qualifiers::of(&self.header, &self.places(columns), self.kind.topics());
         self.consent = ConsentColumns::of(&self.header);
         if sheet.is_workbook() {
@@ -153,9 +156,12 @@ impl ContentFile {
         self.errors = missing
             .map(|column| error(rows.number, column[0], detail!("this required column is missing")))
             .collect();
-        let (mut places, mut count, mut cells) = (BTreeMap::<String, usize>::new(), 0, 0);
+        let mut places = BTreeMap::<String, usize>::new();
+        let mut count = 0;
+        let mut cells = 0;
         while self.errors.is_empty() && rows.advance()? {
-            (count, cells) = (count + 1, cells + rows.record.len());
+            count += 1;
+            cells += rows.record.len();
             if count > MAX_ROWS || cells > MAX_CELLS {
                 let detail = format!("the file has more than {MAX_ROWS} rows or {MAX_CELLS} cells: split it");
                 return Err(unreadable(rows.number, detail));
@@ -299,7 +305,8 @@ impl ContentFile {
 
     /// Notes the errors that rows of any kind can have. Returns whether the item has none.
     pub(super) fn is_readable(&self, item: &Item, notes: &mut Notes) -> bool {
-        let (before, key) = (notes.error_count, self.kind.columns().0[0]);
+        let before = notes.error_count;
+        let key = self.kind.columns().0[0];
         for row in item.rows() {
             let command = self.text(row, COMMAND);
             if row.record.iter().skip(self.header.len()).any(|cell| !cell.is_empty()) {

@@ -26,7 +26,8 @@ fn import(harness: &mut Harness, kind: ContentKind, text: &str) -> (u32, Vec<Str
         active_version: harness.active_version,
         now: Default::default(),
     };
-    let (mut written, mut notes) = (0, file.errors.clone());
+    let mut written = 0;
+    let mut notes = file.errors.clone();
     for first in (0..file.count()).step_by(file.batch_size()) {
         let plan = file.plan(&harness.view(), &shop, first).unwrap();
         notes.extend(plan.notes.errors.into_iter().chain(plan.notes.warnings));
@@ -94,8 +95,8 @@ fn collections_have_rules_or_products() {
     );
     let details =
         |slug: &str| json!(category(&shop.view(), &slug.parse().unwrap()).unwrap().unwrap().details);
-    let (fine, rules) =
-        (details("fine"), json!([{"tag": "rare"}, {"price_from": {"amount": 2_001, "currency": "EUR"}}]));
+    let fine = details("fine");
+    let rules = json!([{"tag": "rare"}, {"price_from": {"amount": 2_001, "currency": "EUR"}}]);
     assert_eq!(
         json!([fine["conditions"], fine["match_any"], fine["sort"], fine["products"]]),
         json!([rules, true, "price_descending", []])

@@ -17,7 +17,8 @@ impl Converted {
         product: &Line<'_>,
         options: &[String],
     ) -> (Vec<FieldCell>, Vec<String>) {
-        let (mut cells, mut facts) = (Vec::new(), Vec::new());
+        let mut cells = Vec::new();
+        let mut facts = Vec::new();
         for attribute in product.attributes() {
             if attribute.cell.is_empty() || options.contains(&attribute.name) {
                 continue;
@@ -46,7 +47,8 @@ impl Converted {
         if self.support == FieldSupport::Unavailable {
             return None;
         }
-        let (fields, visible) = (&mut self.fields, field_key(&attribute.name)?);
+        let fields = &mut self.fields;
+        let visible = field_key(&attribute.name)?;
         let hidden: Slug = format!("{visible}__hidden").parse().ok()?;
         let (key, other) = if attribute.is_visible { (visible, hidden) } else { (hidden, visible) };
         let field = FieldDefinition::new(key.clone(), attribute.name.clone(), FieldType::List);

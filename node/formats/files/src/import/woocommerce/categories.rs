@@ -16,12 +16,14 @@ const LIMITS: &str =
 impl Converted {
     /// Returns the main category of a product, and all of its categories with each parent before its children.
     pub(super) fn categories(&mut self, product: &Line<'_>) -> (Option<Slug>, Vec<CreateCategory>) {
-        let (mut main, mut all) = (None, Vec::<CreateCategory>::new());
+        let mut main = None;
+        let mut all = Vec::<CreateCategory>::new();
         for path in product.list(Field::Categories) {
             if names::english(&path) == Some("Uncategorized") {
                 continue;
             }
-            let (titles, mut parent) = (Vec::from_iter(path.split(" > ")), None);
+            let titles = Vec::from_iter(path.split(" > "));
+            let mut parent = None;
             for (depth, whole) in titles.iter().enumerate() {
                 let title: String = whole.chars().take(MAX_TITLE_CHARS).collect();
                 let is_full = depth == MAX_DEPTH || all.len() > MAX_CATEGORIES;

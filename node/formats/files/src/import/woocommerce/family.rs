@@ -20,7 +20,8 @@ pub(super) struct Family<'a> {
 
 impl Converted {
     pub(super) fn families<'a>(&mut self, lines: &'a [Line<'a>]) -> Vec<Family<'a>> {
-        let (mut families, mut parents) = (Vec::new(), BTreeMap::<String, Vec<usize>>::new());
+        let mut families = Vec::new();
+        let mut parents = BTreeMap::<String, Vec<usize>>::new();
         for product in lines.iter().filter(|line| !line.is("variation")) {
             let keys = [product.text(Field::Sku).to_owned(), format!("id:{}", product.text(Field::Id))];
             for key in keys.into_iter().filter(|key| !key.is_empty() && product.is("variable")) {

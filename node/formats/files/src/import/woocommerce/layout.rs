@@ -96,7 +96,8 @@ impl Layout {
         let english: Vec<&str> = header.iter().map(|name| names::column(name).unwrap_or_default()).collect();
         let mut places: Vec<Option<usize>> =
             FIELDS.iter().map(|(name, ..)| english.iter().position(|own| own == name)).collect();
-        let (usual, mut assumed) = (by_position(&header).unwrap_or_default(), Vec::new());
+        let usual = by_position(&header).unwrap_or_default();
+        let mut assumed = Vec::new();
         // Positions count only if every known name is where a full export has it.
         if places
             .iter()

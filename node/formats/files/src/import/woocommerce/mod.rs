@@ -89,7 +89,9 @@ impl Layout {
         date_order: Option<DateOrder>,
         support: FieldSupport,
     ) -> io::Result<(Converted, Columns)> {
-        let (mut lines, mut converted, mut bytes) = (Vec::new(), Converted::default(), 0);
+        let mut lines = Vec::new();
+        let mut converted = Converted::default();
+        let mut bytes = 0;
         converted.support = support;
         converted.qualifiers = self.qualifiers();
         if !self.assumed.is_empty() {

@@ -83,7 +83,8 @@ impl Converted {
     }
 
     fn product_cells(&mut self, product: &Line<'_>) -> Cells {
-        let (brands, tags) = (product.list(Field::Brands), product.list(Field::Tags));
+        let brands = product.list(Field::Brands);
+        let tags = product.list(Field::Tags);
         if brands.len() > 1 {
             self.warn(
                 product,
@@ -157,7 +158,8 @@ impl Converted {
         for alike in
             variants.chunk_by(|one, next| one.line.index == next.line.index).filter(|_| !options.is_empty())
         {
-            let (line, text) = (alike[0].line, self.texts(alike[0].line, Vec::new()));
+            let line = alike[0].line;
+            let text = self.texts(alike[0].line, Vec::new());
             let values = Vec::from_iter(
                 line.attributes().iter().map(|own| own.value()).filter(|value| !value.is_empty()),
             );

@@ -27,7 +27,8 @@ pub(super) struct Sale {
 impl Sale {
     fn of(line: &Line<'_>, dates: &Dates) -> Option<Self> {
         let read = |field: Field| -> Option<Option<Timestamp>> {
-            let (text, mut dates) = (line.text(field), dates.clone());
+            let text = line.text(field);
+            let mut dates = dates.clone();
             if text.is_empty() {
                 return Some(None);
             }
@@ -64,7 +65,8 @@ impl Sale {
 impl Converted {
     /// Returns the price and the compare-at price of a row, and keeps its sale if that has dates.
     pub(super) fn prices(&mut self, line: &Line<'_>, dates: &Dates) -> (String, String) {
-        let (regular, sale) = (line.amount(Field::Price), line.amount(Field::SalePrice));
+        let regular = line.amount(Field::Price);
+        let sale = line.amount(Field::SalePrice);
         if sale.is_empty() {
             return (regular, sale);
         }

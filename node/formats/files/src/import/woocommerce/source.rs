@@ -126,7 +126,8 @@ impl Source {
                 && !row.is_shared
                 && let Some(sku) = derive_sku(slug.as_str(), &variant.options)
             {
-                (variant.sku, row.sku) = (sku.clone(), sku);
+                variant.sku = sku.clone();
+                row.sku = sku;
             }
         }
         Ok(known)
@@ -199,7 +200,8 @@ impl Source {
         known: Option<&Content>,
         notes: &mut Notes,
     ) -> Result<(), Fault> {
-        let (content, line) = (&mut found.content, found.places.line);
+        let content = &mut found.content;
+        let line = found.places.line;
         for rule in content.variants.iter_mut().flat_map(|variant| &mut variant.details.price_rules) {
             let zone = settings(read)?.time_zone.as_deref().and_then(ShopZone::named).unwrap_or_default();
             for time in rule.from.iter_mut().chain(&mut rule.until) {
@@ -242,7 +244,8 @@ impl Source {
         for stored in known.variants.iter().filter(|stored| !self.has_stock && stored.details.tracks_stock) {
             for variant in &mut content.variants {
                 if variant.sku == stored.sku || variant.options == stored.options {
-                    (variant.details.tracks_stock, variant.backorder) = (true, stored.backorder);
+                    variant.details.tracks_stock = true;
+                    variant.backorder = stored.backorder;
                 }
             }
         }

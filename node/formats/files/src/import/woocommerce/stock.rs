@@ -49,7 +49,8 @@ impl Converted {
             );
         }
         for (holder, sharers) in pools.into_values() {
-            let (text, count) = (holder.text(Field::Stock), sharers.len() as i64);
+            let text = holder.text(Field::Stock);
+            let count = sharers.len() as i64;
             let shared = if count == 1 || text.is_empty() { Ok(0) } else { units(text, None) };
             let shared =
                 shared.map_err(|detail| self.fail(holder.number, Field::Stock.name(), detail)).ok()?;

@@ -38,7 +38,8 @@ fn products_keep_their_variations_prices_and_stock() {
         ("Hood & Co", "<p>Warm</p><p>One<br>Two</p><p>Three</p>")
     );
     assert_eq!(variants(hood), ["Red/M 4000", "Red/S 4500"]);
-    let (on_sale, any) = (&hood.variants[0], &hood.variants[1]);
+    let on_sale = &hood.variants[0];
+    let any = &hood.variants[1];
     assert_eq!((on_sale.details.compare_at[0].amount, on_sale.backorder), (5_000, Backorder::Allow));
     assert_eq!([on_sale.details.weight_grams, any.details.weight_grams], [Some(227), Some(680)]);
     assert_eq!(

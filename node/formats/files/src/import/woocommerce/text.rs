@@ -41,8 +41,11 @@ pub(super) fn split(list: &str) -> Vec<String> {
 pub(super) fn html(cell: &str) -> (String, BTreeSet<&'static str>) {
     let text = cell.replace("\\\\n", "\0").replace("\\n", "\n").replace('\0', "\\n").replace('\r', "");
     let closed: BTreeSet<&str> = text.split("[/").skip(1).map(name_of).collect();
-    let (mut html, mut inline, mut lost) = (String::new(), String::new(), BTreeSet::new());
-    let (mut rest, mut depth) = (text.as_str(), 0_usize);
+    let mut html = String::new();
+    let mut inline = String::new();
+    let mut lost = BTreeSet::new();
+    let mut rest = text.as_str();
+    let mut depth = 0_usize;
     while let Some(start) = rest.find(['<', '[']) {
         inline.push_str(&rest[..start]);
         rest = &rest[start..];
@@ -52,7 +55,8 @@ pub(super) fn html(cell: &str) -> (String, BTreeSet<&'static str>) {
             rest = rest.split_once("-->").map_or("", |(_, after)| after);
         } else if rest.starts_with('<') && name.starts_with(|c: char| c.is_ascii_alphabetic()) {
             let Some(end) = end_of_tag(rest) else { break };
-            let (tag, name) = (rest[..=end].replace('\n', " "), name.to_ascii_lowercase());
+            let tag = rest[..=end].replace('\n', " ");
+            let name = name.to_ascii_lowercase();
             rest = &rest[end + 1..];
             let is_video = tag.contains("www.youtube") || tag.contains("player.vimeo");
             if !is_end && !is_video && ["script", "form", "iframe"].contains(&name.as_str()) {

@@ -24,7 +24,8 @@ pub(super) struct Variant<'a> {
 impl Converted {
     /// Returns the names of the options, and the variants.
     pub(super) fn variants<'a>(&mut self, family: &Family<'a>) -> Option<(Vec<String>, Vec<Variant<'a>>)> {
-        let (product, mut enabled) = (family.product, Vec::new());
+        let product = family.product;
+        let mut enabled = Vec::new();
         let mut options = product.attributes();
         for &line in &family.variations {
             if truth(line.text(Field::Published)) == Some(false) {
@@ -54,7 +55,8 @@ impl Converted {
         // A variation without a value stands for all values that no other variation has.
         enabled
             .sort_by_key(|(_, own)| std::cmp::Reverse(own.iter().filter(|own| !own.cell.is_empty()).count()));
-        let (mut taken, mut variants) = (BTreeSet::new(), Vec::new());
+        let mut taken = BTreeSet::new();
+        let mut variants = Vec::new();
         for (line, own) in enabled {
             let mut combinations = vec![Vec::<String>::new()];
             for (option, all) in options.iter().zip(&offered) {

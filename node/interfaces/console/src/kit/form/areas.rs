@@ -19,7 +19,8 @@ pub(super) fn gather(values: &mut BTreeMap<String, String>, name: &str) {
         added.extend(places.split_terminator(' ').map(str::to_owned));
     }
     added.extend(values.remove(&format!("{name}:second:place")).filter(|second| !second.is_empty()));
-    let (ticked, mut known) = (values.remove(name).unwrap_or_default(), BTreeSet::new());
+    let ticked = values.remove(name).unwrap_or_default();
+    let mut known = BTreeSet::new();
     let all = ticked.lines().chain(added.iter().map(String::as_str)).filter(|area| known.insert(*area));
     values.insert(name.to_owned(), Vec::from_iter(all).join("\n"));
 }

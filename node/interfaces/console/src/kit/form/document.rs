@@ -66,8 +66,11 @@ pub(super) fn build(typed: &Typed, record: Option<Value>) -> Result<(Value, Vec<
         fields().filter(|field| typed.is_changed(field)).flat_map(|field| new_items(&field.0)).collect();
     let is_new = record.is_none();
     let record = record.unwrap_or_default();
-    let (mut document, mut checks, mut places) = (record.clone(), Checks::new(), Places::default());
-    let (mut located, mut removed) = (Vec::new(), Vec::new());
+    let mut document = record.clone();
+    let mut checks = Checks::new();
+    let mut places = Places::default();
+    let mut located = Vec::new();
+    let mut removed = Vec::new();
     for field @ Seen(name, kind, _) in fields() {
         if !new_items(name).all(|item| used.contains(item)) {
             continue;
@@ -105,7 +108,8 @@ struct Places<'a>(BTreeMap<&'a str, Vec<&'a str>>);
 
 impl<'a> Places<'a> {
     fn steps(&mut self, mut value: &Value, name: &'a str) -> Vec<Step> {
-        let (mut steps, mut start) = (Vec::new(), 0);
+        let mut steps = Vec::new();
+        let mut start = 0;
         for step in name.splitn(MAX_STEPS, '/') {
             if is_item(step) {
                 let at = position(value, step).unwrap_or_else(|| {
@@ -164,11 +168,14 @@ fn pointer(mut value: &Value, steps: &[Step]) -> Option<String> {
     let mut pointer = String::new();
     for step in steps {
         match step {
-            Step::Member(name) => (pointer, value) = (member(&pointer, name), &value[name]),
+            Step::Member(name) => {
+                pointer = member(&pointer, name);
+                value = &value[name];
+            }
             Step::Item(at) => {
                 let before = value.as_array()?.get(..*at)?.iter().filter(|item| !item.is_null()).count();
-                (pointer, value) =
-                    (format!("{pointer}/{before}"), Some(&value[at]).filter(|item| !item.is_null())?);
+                pointer = format!("{pointer}/{before}");
+                value = Some(&value[at]).filter(|item| !item.is_null())?;
             }
         }
     }

@@ -134,7 +134,9 @@ pub fn malformed() -> Problem {
 /// Reads `multipart/form-data` (RFC 7578).
 async fn parts_of(body: Bytes, boundary: String) -> multer::Result<(Vec<(String, String)>, Vec<File>)> {
     let whole = futures::stream::once(async { Ok::<_, std::convert::Infallible>(body) });
-    let (mut parts, mut pairs, mut files) = (multer::Multipart::new(whole, boundary), Vec::new(), Vec::new());
+    let mut parts = multer::Multipart::new(whole, boundary);
+    let mut pairs = Vec::new();
+    let mut files = Vec::new();
     while let Some(part) = parts.next_field().await? {
         let field = part.name().unwrap_or_default().to_owned();
         match part.file_name().map(str::to_owned) {
@@ -281,7 +283,9 @@ impl Form {
     /// # Errors
     /// As [`Form::json`].
     pub fn changes(&self) -> Result<Vec<Change<'_>>, Problem> {
-        let (typed, mut checks, mut changes) = (&self.typed, Checks::new(), Vec::new());
+        let typed = &self.typed;
+        let mut checks = Checks::new();
+        let mut changes = Vec::new();
         for field @ Seen(name, kind, before) in typed.seen.iter().filter(|field| typed.is_changed(field)) {
             match kind.read(typed.value(field), &typed.locale) {
                 Ok(after) => changes.push(Change {

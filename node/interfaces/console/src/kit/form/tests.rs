@@ -26,8 +26,8 @@ fn sent(record: &Value, fields: &[(&str, Kind, Option<&str>)]) -> Typed {
 
 #[test]
 fn only_changed_fields_are_written_and_errors_find_their_fields() {
-    let (euros, price) =
-        (Kind::Money(shop::Currency::EUR), |amount| json!([{"amount": amount, "currency": "EUR"}]));
+    let euros = Kind::Money(shop::Currency::EUR);
+    let price = |amount| json!([{"amount": amount, "currency": "EUR"}]);
     let variant = |id: &str, amount| json!({"id": id, "prices": price(amount)});
     let shown = json!({"title": "Tea", "vendor": "A", "safety": {"warnings": null}, "variants": [variant("a", 1), variant("b", 2)]});
     let typed = sent(
@@ -47,7 +47,8 @@ fn only_changed_fields_are_written_and_errors_find_their_fields() {
     );
     // A colleague has reordered the variants and changed the title.
     let mut current = shown.clone();
-    (current["title"], current["variants"]) = (json!("Sencha"), json!([variant("b", 2), variant("a", 1)]));
+    current["title"] = json!("Sencha");
+    current["variants"] = json!([variant("b", 2), variant("a", 1)]);
     let (changed, pointers) = document::build(&typed, Some(current.clone())).unwrap();
     let variants = json!([variant("b", 123_450), {"sku": "C", "tracked": false}]);
     assert_eq!(

@@ -10,7 +10,10 @@ use crate::storefront::visit::{Visit, with_media};
 
 pub fn feed(visit: &Visit, title: &str, url: &str, articles: &[Entry]) -> Response {
     let url = visit.absolute(url);
-    let (url, title, shop, language) = (Xml(&url), Xml(title), Xml(&visit.frame.name), visit.frame.language);
+    let url = Xml(&url);
+    let title = Xml(title);
+    let shop = Xml(&visit.frame.name);
+    let language = visit.frame.language;
     let updated = articles.iter().map(|article| article.updated_at).max().unwrap_or(visit.now);
     let entries: String = articles.iter().map(|article| entry(visit, article)).collect();
     let text = format!(
@@ -24,8 +27,11 @@ pub fn feed(visit: &Visit, title: &str, url: &str, articles: &[Entry]) -> Respon
 }
 
 fn entry(visit: &Visit, article: &Entry) -> String {
-    let (url, Entry { published_at, updated_at, .. }) = (visit.absolute(&article.url), article);
-    let (url, title, body) = (Xml(&url), Xml(&article.title), Xml(&article.body));
+    let url = visit.absolute(&article.url);
+    let Entry { published_at, updated_at, .. } = article;
+    let url = Xml(&url);
+    let title = Xml(&article.title);
+    let body = Xml(&article.body);
     let author = article.author.iter().map(|name| format!("<author><name>{}</name></author>", Xml(name)));
     let summary = article.summary.iter().map(|text| format!("<summary>{}</summary>", Xml(text)));
     let tags = article.tags.iter().map(|tag| format!(r#"<category term="{}"/>"#, Xml(&tag.title)));

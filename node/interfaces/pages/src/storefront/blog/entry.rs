@@ -52,11 +52,13 @@ impl Tag {
         names: impl Iterator<Item = &'a String>,
         current: Option<&str>,
     ) -> Vec<Tag> {
-        let (mut seen, current) = (BTreeSet::new(), current.and_then(Slug::derive));
+        let mut seen = BTreeSet::new();
+        let current = current.and_then(Slug::derive);
         let tag = |name: &String| {
             let slug = Slug::derive(name).filter(|slug| seen.insert(slug.clone()))?;
             let path = format!("{}/tagged/{}", blog_path(blog), encoded(slug.as_str()));
-            let (title, url) = (visit.frame.translate(name), visit.frame.link(&path));
+            let title = visit.frame.translate(name);
+            let url = visit.frame.link(&path);
             Some(Tag { title, url, is_current: current == Some(slug), path })
         };
         names.filter_map(tag).collect()
@@ -74,13 +76,15 @@ impl Entry {
     }
 
     pub fn of(visit: &Visit, view: &View<'_>, key: &ArticleKey, article: Article) -> Result<Entry, Fault> {
-        let (published_at, mut content) = (article.time(), article.content);
+        let published_at = article.time();
+        let mut content = article.content;
         if let Some(mut own) = visit.frame.translation(&content.translations).cloned() {
             content.summary =
                 own.texts.remove("summary").or(content.summary.filter(|_| own.description.is_none()));
             content.title = own.title.unwrap_or(content.title);
             content.body = own.description.unwrap_or(content.body);
-            (content.seo_title, content.seo_description) = (own.seo_title, own.seo_description);
+            content.seo_title = own.seo_title;
+            content.seo_description = own.seo_description;
         }
         Ok(Entry {
             title: content.title,

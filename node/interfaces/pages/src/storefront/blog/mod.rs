@@ -47,7 +47,8 @@ fn slug(segment: &str) -> Option<Slug> {
 
 /// Returns the visible articles of one blog or of all, newest first. A page that shows them expires when the next is due.
 fn visible(view: &View<'_>, blog: Option<&Slug>, now: Timestamp) -> Result<(Listed, Dependencies), Fault> {
-    let (mut listed, mut shows) = (Vec::new(), Dependencies::default());
+    let mut listed = Vec::new();
+    let mut shows = Dependencies::default();
     shows.add(ARTICLES);
     for ((time, key), listing) in article_listings(view, None)? {
         if listing.hidden || blog.is_some_and(|blog| *blog != key.0) {
@@ -95,7 +96,9 @@ async fn list(
         parameter(&uri, "page").and_then(|text| text.parse::<u16>().ok()).map_or(1, usize::from).max(1);
     let (skipped, size) =
         if feed.is_some() { (0, FEED_ARTICLES) } else { ((number - 1) * PAGE_ARTICLES, PAGE_ARTICLES) };
-    let (path, title, reader) = (blog_path(&blog), visit.frame.blog_link(&blog).title, visit.clone());
+    let path = blog_path(&blog);
+    let title = visit.frame.blog_link(&blog).title;
+    let reader = visit.clone();
     let found = call.read(move |view| {
         let (mut listed, shows) = visible(view, Some(&blog), reader.now)?;
         let names = listed.iter().flat_map(|(_, listing)| &listing.tags);
@@ -135,7 +138,8 @@ pub async fn show_article(
     Path((blog, name)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
     let Some(key) = slug(&blog).zip(slug(&name)) else { return not_found(&visit).await };
-    let (path, reader) = (article_path(&key), visit.clone());
+    let path = article_path(&key);
+    let reader = visit.clone();
     let url = Some(visit.frame.link(&blog_path(&key.0)));
     let blog = MenuLink { title: visit.frame.blog_link(&key.0).title, url, links: Vec::new() };
     let found = call.read(move |view| {

@@ -243,8 +243,8 @@ impl Draft {
             })
             .chain(payment.filter(|_| self.bill.due.amount > 0).map(|method| method.input.clone()))
             .collect();
-        let (main, billing) =
-            (fields::address(form, MAIN), has_billing.then(|| fields::address(form, BILLING)));
+        let main = fields::address(form, MAIN);
+        let billing = has_billing.then(|| fields::address(form, BILLING));
         errors.extend(fields::doubtful_street(form, MAIN, &main));
         errors.extend(billing.as_ref().and_then(|address| fields::doubtful_street(form, BILLING, address)));
         let (shipping_address, billing_address) =
@@ -364,7 +364,8 @@ fn with_gift_cards(
 /// Returns the form's field for a place in the order, and the name of the text for a wrong value there.
 fn field_at(pointer: &str, is_delivered: bool) -> (String, &'static str) {
     let mut parts = pointer.split('/').skip(1);
-    let (first, second) = (parts.next().unwrap_or_default(), parts.next());
+    let first = parts.next().unwrap_or_default();
+    let second = parts.next();
     let field = match first {
         "billing_address" if is_delivered => format!("{BILLING}{}", second.unwrap_or("country")),
         "billing_address" | "shipping_address" | "details" => second.unwrap_or("country").to_owned(),

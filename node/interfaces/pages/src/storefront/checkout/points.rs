@@ -67,7 +67,8 @@ impl Points {
         let mut points = Points { postal_code, post_number, ..Points::default() };
         let Some(charge) = quote.pricing.shipping.clone() else { return Ok(points) };
         let Some(service) = &charge.service else { return Ok(points) };
-        let (call, country) = (cart.call.local(), form.text("country"));
+        let call = cart.call.local();
+        let country = form.text("country");
         let near = form.optional(SEARCH).unwrap_or(form.text("postal_code"));
         let found = search(&call, service, country, near).await;
         let has_home_delivery = quote.shipping_options.iter().any(|it| !it.needs_point && !it.is_pickup);
@@ -77,7 +78,8 @@ impl Points {
             Err(_) if has_home_delivery => Some("choose_home"),
             Err(_) => Some("unavailable"),
         };
-        let (mut found, mut chosen) = (found.unwrap_or_default(), None);
+        let mut found = found.unwrap_or_default();
+        let mut chosen = None;
         if let Some(id) = form.optional(FIELD) {
             if let Ok(point) = find(&call, service, country, id).await {
                 input.shipping_method = Some(charge.method.clone());
@@ -90,7 +92,8 @@ impl Points {
                     {
                         option.price.amount = there.pricing.shipping.as_ref().unwrap_or(&charge).price;
                     }
-                    (*quote, chosen) = (QuoteView { shipping_options, ..there }, Some(id));
+                    *quote = QuoteView { shipping_options, ..there };
+                    chosen = Some(id);
                     // Another search does not undo the choice.
                     if found.iter().all(|nearby| nearby.point.id != id) {
                         found

@@ -238,8 +238,8 @@ impl Filters {
             let is_wrong = typed.is_some() && choices.price(name).is_none();
             PriceField { name, value: typed.unwrap_or_default().to_owned(), limit, is_wrong }
         };
-        let (current, last) =
-            (choices.page, listing.count.div_ceil(PAGE_SIZE.into()).min(MAX_PAGE.into()) as u32);
+        let current = choices.page;
+        let last = listing.count.div_ceil(PAGE_SIZE.into()).min(MAX_PAGE.into()) as u32;
         let page = |number: u32| (1..=last).contains(&number).then(|| link(number, &|_, _| true));
         let is_shown = |number: u32| number <= 1 || number == last || number.abs_diff(current) <= 1;
         let page_link = |number| {

@@ -88,7 +88,8 @@ impl Listing {
         shows: &mut Dependencies,
     ) -> Result<Listing, Problem> {
         visit.frame.hidden.require(Hidden::Products)?;
-        let (group, hides_prices) = (visit.group().cloned(), visit.hides_prices());
+        let group = visit.group().cloned();
+        let hides_prices = visit.hides_prices();
         let query = SearchQuery { currency: Some(visit.frame.currency), group, hides_prices, ..query };
         // No tag records the changes that a read model is catching up on.
         let lifetime = if call.app.read_model.is_ready() { ORDER_MILLIS } else { DEGRADED_MILLIS };
@@ -103,20 +104,22 @@ impl Listing {
         shows.index = shows.index.into_iter().chain(found.as_ref().map(|found| found.index)).min();
         let reader = visit.clone();
         let read = call.read(move |view| {
-            let (mut listing, mut products) = (Listing::default(), Vec::new());
+            let mut listing = Listing::default();
+            let mut products = Vec::new();
             match found.map(|found| found.value) {
                 Some(found) => {
                     for id in found.products {
                         products.extend(published(view, id)?.map(|product| (id, product)));
                     }
-                    (listing.count, listing.is_partial) = (found.count, found.is_partial);
+                    listing.count = found.count;
+                    listing.is_partial = found.is_partial;
                     listing.facets = found.facets.unwrap_or_default();
                 }
                 None if query.q.is_some() => listing.is_degraded = true,
                 None => {
                     let limit = query.limit.filter(|_| !query.facets).map_or(MAX_LIMIT, Limit::get);
-                    (products, listing.is_degraded) =
-                        (newest(view, query.collection.as_ref(), None, limit)?, true);
+                    products = newest(view, query.collection.as_ref(), None, limit)?;
+                    listing.is_degraded = true;
                 }
             }
             // The two tags above cover all products.
@@ -150,7 +153,8 @@ pub async fn collection(
     Path(slug): Path<String>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let (reader, slug) = (visit.clone(), slug.to_lowercase());
+    let reader = visit.clone();
+    let slug = slug.to_lowercase();
     let choices = Choices::read(&visit, &format!("/collections/{}", encoded(&slug)), &uri);
     let is_all = slug == "all";
     let found = call.read(move |view| {
@@ -185,7 +189,8 @@ pub async fn collection(
         page.head.description = seo_description.or_else(|| summary(&html_text(&description)));
         page.head.image = details.image.map(|url| visit.absolute(&url));
         page.head.data = vec![structured::breadcrumbs(&visit, &parents, &title)];
-        (page.title, page.description) = (Some(title), description);
+        page.title = Some(title);
+        page.description = description;
     }
     visit.public("pages/collection.html", &ListPage { parents, children, ..page }, shows)
 }
@@ -199,7 +204,8 @@ pub async fn search(visit: Visit, call: Call, uri: Uri) -> Result<Response, Prob
 
 /// Responds with a part of a page, which the script shows below the search field.
 pub async fn suggest(visit: Visit, call: Call, uri: Uri) -> Result<Response, Problem> {
-    let (q, mut shows) = (Choices::read(&visit, "/search", &uri).query().q, Dependencies::default());
+    let q = Choices::read(&visit, "/search", &uri).query().q;
+    let mut shows = Dependencies::default();
     let query = SearchQuery { q: q.clone(), limit: Limit::new(SUGGESTIONS), ..SearchQuery::default() };
     let Listing { cards, count, .. } = Listing::find(&visit, &call, query, &mut shows).await?;
     visit.public(
@@ -223,7 +229,8 @@ impl ListPage {
             facets: true,
             ..choices.query()
         };
-        let (words, is_later_page) = (query.q.clone().unwrap_or_default(), query.page.is_some());
+        let words = query.q.clone().unwrap_or_default();
+        let is_later_page = query.page.is_some();
         let mut shows = Dependencies::default();
         let listing = Listing::find(visit, call, query, &mut shows).await?;
         let mut related = Vec::new();
@@ -263,7 +270,8 @@ fn find_category(view: &View<'_>, slug: &str) -> Result<Option<(Slug, shop::cata
 
 /// Returns links to a collection and to those above it, the topmost first.
 pub fn ancestors(visit: &Visit, view: &View<'_>, slug: Option<&Slug>) -> Result<Vec<MenuLink>, Fault> {
-    let (mut links, mut next) = (Vec::new(), slug.cloned());
+    let mut links = Vec::new();
+    let mut next = slug.cloned();
     while let Some(slug) = next.filter(|_| links.len() < MAX_DEPTH) {
         let Some(found) = category(view, &slug)? else { break };
         links.insert(0, visit.frame.collection_link(&slug, &found));

@@ -121,7 +121,8 @@ impl Header {
             if cells.iter().any(|cell| quantity(cell).is_ok()) || (separator == ' ' && cells.len() > 2) {
                 return None;
             }
-            let (sku, quantity) = (only("sku").or_else(|| only(SKU_COLUMNS))?, only(QUANTITY_COLUMNS)?);
+            let sku = only("sku").or_else(|| only(SKU_COLUMNS))?;
+            let quantity = only(QUANTITY_COLUMNS)?;
             Some(Self {
                 separator,
                 sku,
@@ -138,7 +139,8 @@ fn is_separator(c: char) -> bool {
 
 /// Splits a row of CSV. Returns `None` if a quoted cell does not end in it.
 fn cells(line: &str, separator: char) -> Option<Vec<String>> {
-    let (mut cells, mut parts) = (Vec::new(), line.trim_start_matches('\u{feff}').split(separator));
+    let mut cells = Vec::new();
+    let mut parts = line.trim_start_matches('\u{feff}').split(separator);
     while let Some(part) = parts.next() {
         let mut cell = part.to_owned();
         let mut is_open = part.trim_start().starts_with('"') && part.matches('"').count() % 2 == 1;
@@ -164,8 +166,8 @@ fn readings(line: &str) -> Vec<(String, Result<u32, &'static str>)> {
     let splits = |c: char| if has_tab { c == '\t' } else { is_separator(c) };
     let mut all = Vec::new();
     for (at, _) in line.match_indices(splits) {
-        let (left, right) =
-            (line[..at].trim_end_matches(is_separator), line[at..].trim_start_matches(is_separator));
+        let left = line[..at].trim_end_matches(is_separator);
+        let right = line[at..].trim_start_matches(is_separator);
         let gap = &line[left.len()..line.len() - right.len()];
         let separator = if has_tab { '\t' } else { gap.trim().chars().next().unwrap_or(' ') };
         let right = ["- ", "– ", "= "].iter().find_map(|dash| right.strip_prefix(dash)).unwrap_or(right);
@@ -175,7 +177,8 @@ fn readings(line: &str) -> Vec<(String, Result<u32, &'static str>)> {
             let is_split = digits.contains(separator) && !text.starts_with('"');
             (!is_split).then(|| quantity(&digits))
         };
-        let (first, last) = (units(left), units(right));
+        let first = units(left);
+        let last = units(right);
         // Of two bare numbers the first is the SKU, but `10 x 20` is written both ways.
         let has_times = left.ends_with(TIMES) || right.starts_with(TIMES);
         let is_either = has_times && first.is_some_and(|it| it.is_ok()) && last.is_some_and(|it| it.is_ok());

@@ -77,7 +77,9 @@ async fn enter(visit: &Visit, call: &Call) -> Result<Result<(Vec<LineInput>, Adm
 /// A listed quantity replaces that in the cart, so sending the list again, or a corrected one, doubles nothing.
 pub async fn fill(visit: Visit, call: Call, form: Form) -> Result<Response, Problem> {
     let mut page = QuickOrderPage::of(&visit, form.exact("items"));
-    let (reader, text, most) = (visit.clone(), page.text.to_owned(), page.max_lines);
+    let reader = visit.clone();
+    let text = page.text.to_owned();
+    let most = page.max_lines;
     let listed = match call.read(move |view| Ok(read(&reader, view, &text, most)?)).await?.value {
         Ok(listed) => listed,
         Err(errors) => {
@@ -129,7 +131,9 @@ fn read(visit: &Visit, view: &View<'_>, text: &str, most: usize) -> Result<Liste
         cause,
         count,
     };
-    let (mut reader, mut errors, mut entries) = (list::Reader::new(&find), Vec::new(), 0);
+    let mut reader = list::Reader::new(&find);
+    let mut errors = Vec::new();
+    let mut entries = 0;
     let mut sums: Vec<(Sku, u32, usize)> = Vec::new();
     let mut removed: Vec<(Sku, u32)> = Vec::new();
     for (at, row) in rows.iter().enumerate() {
@@ -143,7 +147,10 @@ fn read(visit: &Visit, view: &View<'_>, text: &str, most: usize) -> Result<Liste
             _ if entries - removed.len() > most => return Ok(Err(vec![error(at, ("too_many", most))])),
             Err(cause) => errors.push(error(at, (cause, 0))),
             Ok((sku, units)) => match sums.iter_mut().find(|(known, ..)| *known == sku) {
-                Some((_, sum, last)) => (*sum, *last) = (*sum + units, at),
+                Some((_, sum, last)) => {
+                    *sum += units;
+                    *last = at;
+                }
                 None => sums.push((sku, units, at)),
             },
         }

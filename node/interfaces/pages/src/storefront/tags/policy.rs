@@ -40,7 +40,8 @@ impl Sources {
     /// Google lists its hosts in "Use Tag Manager with a Content Security Policy".
     fn add_service(&mut self, service: &Service) {
         const DATA: &str = "connect-src img-src";
-        let (mut hosts, https) = (service.hosts.join(" "), "https://");
+        let mut hosts = service.hosts.join(" ");
+        let https = "https://";
         match service.kind {
             ServiceKind::GoogleAnalytics => {
                 self.add("script-src", https, "*.googletagmanager.com");

@@ -150,7 +150,8 @@ pub fn withdrawn(then: &SharedConfig, later: &SharedConfig) -> ConfigChanges {
             changes.extend(removal(then, |key| account.has(key)));
         }
     }
-    let (only, on) = ("staff_sign_in.only", SharedValue::Text(true.to_string()));
+    let only = "staff_sign_in.only";
+    let on = SharedValue::Text(true.to_string());
     let has_provider = then.with(&changes).get("staff_sign_in.issuer").is_some();
     if has_provider && differs(only) && later.get(only) == Some(&on) {
         changes.insert(only.to_owned(), Some(on));

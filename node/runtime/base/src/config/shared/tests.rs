@@ -86,7 +86,8 @@ fn nothing_of_the_machine_can_be_stored() {
 
 #[test]
 fn a_secret_is_used_and_never_shown() {
-    let (home, shared) = (tempfile::tempdir().unwrap(), stored(MAIL));
+    let home = tempfile::tempdir().unwrap();
+    let shared = stored(MAIL);
     std::fs::create_dir(home.path().join("secrets")).unwrap();
     let copy = SharedConfigCopy::within(home.path());
     copy.update(&edit(&shared, "backup.keep=3").unwrap()).unwrap();

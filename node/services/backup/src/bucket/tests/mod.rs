@@ -110,7 +110,8 @@ async fn a_range_may_come_with_the_status_200() {
     let (_home, bucket) = at(port);
     server.stored().is_rclone = true;
     off(move || {
-        let (wanted, mut read) = (bytes(MIB), Vec::new());
+        let wanted = bytes(MIB);
+        let mut read = Vec::new();
         add(&bucket, &name(7), &wanted).unwrap();
         bucket.find(&name(7)).unwrap().download().unwrap().read_to_end(&mut read).unwrap();
         assert!(read == wanted);

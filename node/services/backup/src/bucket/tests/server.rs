@@ -225,7 +225,8 @@ impl Stored {
             return ([("etag", etag), modified], object.clone()).into_response();
         };
         let (first, last) = range.strip_prefix("bytes=").unwrap().split_once('-').unwrap();
-        let (first, last): (usize, usize) = (first.parse().unwrap(), last.parse().unwrap());
+        let first: usize = first.parse().unwrap();
+        let last: usize = last.parse().unwrap();
         let last = last.min(object.len() - 1);
         let told = ("content-range", format!("bytes {first}-{last}/{}", object.len()));
         let part = object.slice(first..=last);

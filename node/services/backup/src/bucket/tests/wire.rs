@@ -21,7 +21,8 @@ pub async fn breaking_once(port: u16, after_bytes: u64) -> u16 {
             let mut server = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await.unwrap();
             let broken = broken.clone();
             tokio::spawn(async move {
-                let ((mut from, mut back), (mut answers, mut to)) = (client.split(), server.split());
+                let (mut from, mut back) = client.split();
+                let (mut answers, mut to) = server.split();
                 let mut first = (&mut from).take(after_bytes);
                 let there = async {
                     copy(&mut first, &mut to).await?;
@@ -48,7 +49,8 @@ pub async fn tls(port: u16) -> (u16, String) {
     let provider = Arc::new(tokio_rustls::rustls::crypto::aws_lc_rs::default_provider());
     let config = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions().unwrap();
     let config = config.with_no_client_auth().with_single_cert(vec![made.cert.der().clone()], key).unwrap();
-    let (acceptor, (listener, own)) = (TlsAcceptor::from(Arc::new(config)), listener().await);
+    let acceptor = TlsAcceptor::from(Arc::new(config));
+    let (listener, own) = listener().await;
     tokio::spawn(async move {
         loop {
             let (client, _) = listener.accept().await.unwrap();

@@ -9,7 +9,8 @@ use super::decide;
 use crate::autopilot::snapshot::{Action, ClusterSnapshot, Enrolled, Member};
 
 fn info(id: NodeId, zone: &str) -> NodeInfo {
-    let (name, cluster) = (format!("node-{id}"), format!("10.0.0.{id}:7000"));
+    let name = format!("node-{id}");
+    let cluster = format!("10.0.0.{id}:7000");
     NodeInfo { name, cluster, http: String::new(), zone: zone.to_owned() }
 }
 

@@ -114,9 +114,11 @@ type Ends = Vec<(Out, In)>;
 
 /// Returns the forward batchers, the network, and the leader's ends of the channels.
 fn network(channels: usize) -> (Arc<ForwardBatchers>, Arc<dyn Transport>, Ends) {
-    let (mut ends, mut leader) = (VecDeque::new(), Vec::new());
+    let mut ends = VecDeque::new();
+    let mut leader = Vec::new();
     for _ in 0..channels {
-        let ((to_leader, at_leader), (to_us, at_us)) = (mpsc::channel(8), mpsc::channel(8));
+        let (to_leader, at_leader) = mpsc::channel(8);
+        let (to_us, at_us) = mpsc::channel(8);
         ends.push_back(Channel { sender: Box::new(Out(to_leader)), receiver: Box::new(In(at_us)) });
         leader.push((Out(to_us), In(at_leader)));
     }
@@ -129,7 +131,8 @@ fn send(
     transport: &Arc<dyn Transport>,
     envelope: &'static [u8],
 ) -> tokio::task::JoinHandle<Delivery> {
-    let (forward_batchers, transport) = (forward_batchers.clone(), transport.clone());
+    let forward_batchers = forward_batchers.clone();
+    let transport = transport.clone();
     let deadline = Instant::now() + Duration::from_secs(5);
     tokio::spawn(async move {
         forward_batchers.send(&transport, LEADER, Bytes::from_static(envelope), deadline).await
@@ -140,8 +143,8 @@ fn send(
 async fn answers_find_who_waits_in_any_order() {
     let (forward_batchers, transport, mut leader) = network(1);
     let (mut out, mut at_leader) = leader.remove(0);
-    let (first, second) =
-        (send(&forward_batchers, &transport, b"first"), send(&forward_batchers, &transport, b"second"));
+    let first = send(&forward_batchers, &transport, b"first");
+    let second = send(&forward_batchers, &transport, b"second");
     out.send(greeting()).await.unwrap();
     let mut commands = Vec::new();
     while commands.len() < 2 {

@@ -108,7 +108,8 @@ impl Compactor {
     /// A fault of this node's state, which must end the node.
     pub async fn run(&self, resources: &Resources, stop: &CancellationToken) -> Result<(), Fault> {
         let interval = Duration::from_secs(resources.settings.compact_interval_s);
-        let (mut memory, mut purges) = (Memory::default(), Purges::starting(Instant::now()));
+        let mut memory = Memory::default();
+        let mut purges = Purges::starting(Instant::now());
         loop {
             let pause = if self.is_asked() { interval.min(ASKED_EVERY) } else { interval };
             tokio::select! {
@@ -276,7 +277,8 @@ async fn measured(
     let counted = match memory.counted {
         Some(counted) if !limits.must_count(&counted, files, records) => counted.with_files(files),
         before => {
-            let (store, stop) = (resources.replica.store.clone(), stop.clone());
+            let store = resources.replica.store.clone();
+            let stop = stop.clone();
             let live = blocking(move || store.live_bytes(|took| rest(took, &stop))).await;
             let live = match live {
                 Err(fault) if is_harmless(&fault) => return Ok(None),

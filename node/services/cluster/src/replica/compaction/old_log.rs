@@ -29,7 +29,8 @@ pub(super) async fn remove(resources: &Resources, last: u64) -> Result<(), &'sta
     let host = &resources.replica.host;
     let status = host.status();
     let members: Vec<u64> = status.members.iter().map(|member| member.id).collect();
-    let (mut is_archived, mut is_on_a_peer) = (false, false);
+    let mut is_archived = false;
+    let mut is_on_a_peer = false;
     for (node, report) in resources.replica.peers.statuses(members).await {
         // A node that is down must not keep erased data here. It gets a snapshot when it returns.
         let Ok(report) = report else { continue };

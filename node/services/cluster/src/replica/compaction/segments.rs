@@ -62,11 +62,13 @@ impl Purges {
         resources: &Resources,
         stop: &CancellationToken,
     ) -> Result<(), Fault> {
-        let (began, erased) = (Instant::now(), resources.replica.changes.last_erasure());
+        let began = Instant::now();
+        let erased = resources.replica.changes.last_erasure();
         if !self.is_due(began, erased) || !are_in_use(resources) {
             return Ok(());
         }
-        let (store, stop) = (resources.replica.store.clone(), stop.clone());
+        let store = resources.replica.store.clone();
+        let stop = stop.clone();
         let purged = blocking(move || {
             // An erasure is noted just before it is committed.
             let applied = raft::applied_index(&store.view())?;

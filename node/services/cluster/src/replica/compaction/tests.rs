@@ -92,7 +92,8 @@ async fn a_small_state_comes_into_blocks_at_once() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_compacts_when_asked_and_the_leader_hands_over_first() {
     let mut cluster = Cluster::over_quic(3).await;
-    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
+    let leader = cluster.leader().await;
+    let follower = cluster.follower().await;
     let mut asked = One::new(&cluster, follower);
     assert_eq!(asked.attempt().await, CompactionAttempt::Done);
     assert_eq!(asked.compactions(), 0, "nobody asked, and the files are small");
@@ -141,7 +142,8 @@ async fn one_node_at_a_time_until_it_is_gone() {
     let mut cluster = Cluster::over_quic(3).await;
     let leader = cluster.leader().await;
     let others: Vec<u64> = cluster.ids().filter(|id| *id != leader).collect();
-    let (first, mut second) = (resources(&cluster, others[0]), One::new(&cluster, others[1]));
+    let first = resources(&cluster, others[0]);
+    let mut second = One::new(&cluster, others[1]);
     let lease = CompactionLease::acquire(&first).await.unwrap();
     until("the lease does not arrive", || holder(&second.resources) == first.node).await;
     second.compactor.ask();

@@ -103,7 +103,8 @@ impl Blobs {
         let mut at_once =
             if self.server.class == BlobClass::Images { IMAGES_AT_ONCE } else { PIECES_AT_ONCE };
         let mut running = FuturesUnordered::new();
-        let (mut fetched, mut failed) = (0, 0);
+        let mut fetched = 0;
+        let mut failed = 0;
         loop {
             while running.len() < at_once
                 && let Some((hash, turn)) = lacking.next()

@@ -23,7 +23,8 @@ struct Harness {
 
 impl Harness {
     fn new() -> Harness {
-        let ((cluster_changed, cluster_changes), metrics) = (watch::channel(()), Metrics::new().unwrap());
+        let (cluster_changed, cluster_changes) = watch::channel(());
+        let metrics = Metrics::new().unwrap();
         let changes: Arc<Changes> = Arc::default();
         let machine = ShopMachine::new(cluster_changed, Arc::default(), changes.clone(), metrics.clone());
         let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();

@@ -45,7 +45,8 @@ pub(super) struct Submission<'a> {
 
 impl Submission<'_> {
     pub(super) async fn run(self) -> Result<Reply, Unavailable> {
-        let (mut failures, mut doubt) = (0u32, None);
+        let mut failures = 0u32;
+        let mut doubt = None;
         loop {
             let error = match self.attempt().await {
                 Ok((by, applied)) => return self.reply(by, &applied, doubt).await,

@@ -64,8 +64,8 @@ fn differing(one: &DigestAt, other: &DigestAt) -> Vec<u8> {
     if other.tables.is_empty() {
         return Vec::new();
     }
-    let (one, other): (BTreeSet<_>, BTreeSet<_>) =
-        (one.tables.iter().copied().collect(), other.tables.iter().copied().collect());
+    let one: BTreeSet<_> = one.tables.iter().copied().collect();
+    let other: BTreeSet<_> = other.tables.iter().copied().collect();
     let prefixes: BTreeSet<u8> = one.symmetric_difference(&other).map(|(prefix, _)| *prefix).collect();
     prefixes.into_iter().collect()
 }

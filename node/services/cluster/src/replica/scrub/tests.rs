@@ -71,7 +71,8 @@ fn it_comes_soon_after_a_crash_and_never_when_told_so() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_follower_is_taken_out_of_service_and_comes_back_with_a_copy() {
     let mut cluster = Cluster::over_quic(3).await;
-    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
+    let leader = cluster.leader().await;
+    let follower = cluster.follower().await;
     let made = cluster.replica(leader).proposer.run(Actor::System, category("tea")).await.unwrap();
     let stop = CancellationToken::new();
     let replica = cluster.replica(follower).clone();
@@ -127,7 +128,8 @@ async fn a_damaged_follower_is_taken_out_of_service_and_comes_back_with_a_copy()
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_node_stays_while_no_majority_could_replace_it() {
     let mut cluster = Cluster::over_quic(3).await;
-    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
+    let leader = cluster.leader().await;
+    let follower = cluster.follower().await;
     cluster.replica(leader).proposer.run(Actor::System, category("tea")).await.unwrap();
     let third = cluster.ids().find(|id| ![leader, follower].contains(id)).unwrap();
     cluster.stop(third).await;
@@ -154,7 +156,8 @@ async fn alone_it_is_a_fault_that_ends_the_node() {
     let mut cluster = Cluster::over_quic(1).await;
     cluster.replica(1).proposer.run(Actor::System, category("tea")).await.unwrap();
     damage(&mut cluster, 1).await;
-    let (resources, stop) = (resources(&cluster, 1), CancellationToken::new());
+    let resources = resources(&cluster, 1);
+    let stop = CancellationToken::new();
     let report = scrub(&resources, &stop).await.unwrap().unwrap();
     let fault = damaged(&resources, &report, &stop).await.unwrap_err();
     assert_eq!(fault.code(), "storage_digest_mismatch");

@@ -113,7 +113,8 @@ async fn too_much_at_once_is_refused_not_queued() {
 async fn a_node_without_a_cluster_says_so() {
     let home = tempfile::tempdir().unwrap();
     let directory = DataDir::create(home.path()).unwrap();
-    let (config, metrics) = (Config::default(), Metrics::new().unwrap());
+    let config = Config::default();
+    let metrics = Metrics::new().unwrap();
     let replica = Replica::open(
         &config,
         &Identity::FIRST,

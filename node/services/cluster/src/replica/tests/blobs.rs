@@ -24,7 +24,8 @@ fn images(cluster: &Cluster, node: NodeId) -> Blobs {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_leaves_and_votes_only_when_the_images_are_copied() {
     let mut cluster = Cluster::over_quic(3).await;
-    let (leader, node) = (cluster.leader().await, cluster.follower().await);
+    let leader = cluster.leader().await;
+    let node = cluster.follower().await;
     let third = cluster.ids().find(|id| ![leader, node].contains(id)).unwrap();
     let [at_leader, at_node, at_third] = [leader, node, third].map(|id| images(&cluster, id));
     let replica = cluster.replica(leader).clone();

@@ -78,7 +78,8 @@ async fn acknowledged_commands_survive_leaders_and_none_is_repeated() {
         replica.host.read(raft::Consistency::Local, Some(last.index), deadline).await.unwrap();
         for ((_, queue), replies) in queues.iter().zip(&replies) {
             assert!(replies.epochs.is_sorted_by(|a, b| a < b), "{queue}: {:?}", replies.epochs);
-            let (done, known) = (epoch(replica, queue) as usize, replies.epochs.len());
+            let done = epoch(replica, queue) as usize;
+            let known = replies.epochs.len();
             assert!(
                 done >= known && done <= known + replies.unknown,
                 "node {id}, {queue}: {done}, {replies:?}"
@@ -174,7 +175,8 @@ async fn a_command_whose_answer_was_lost_with_its_leader_is_not_repeated() {
     let (cluster, network) = Cluster::cuttable(3).await;
     let leader = cluster.leader().await;
     let others: Vec<u64> = cluster.ids().filter(|id| *id != leader).collect();
-    let (asks, follows) = (others[0], others[1]);
+    let asks = others[0];
+    let follows = others[1];
     let proposer = cluster.replica(asks).proposer.clone();
     open_the_way(&proposer).await;
     let acquire = AcquireLease { queue: "q".into(), holder: asks };
@@ -209,7 +211,8 @@ async fn a_retry_inside_the_cluster_is_told_from_an_earlier_request_with_the_sam
     for (request, replayed) in [(1, false), (2, true)] {
         let leader = cluster.leader().await;
         let others: Vec<u64> = cluster.ids().filter(|id| *id != leader).collect();
-        let (asks, follows) = (others[0], cluster.replica(others[1]).clone());
+        let asks = others[0];
+        let follows = cluster.replica(others[1]).clone();
         open_the_way(&cluster.replica(asks).proposer).await;
         // The other follower has applied everything so far, so the next entry is this command.
         let deadline = tokio::time::Instant::now() + LIMIT;

@@ -34,7 +34,8 @@ async fn run(replica: &Replica, command: impl Into<Command>) -> shop::Outcome {
 async fn enrol(cluster: &Cluster) {
     let replica = cluster.replica(1);
     for member in replica.host.status().members {
-        let (id, cluster) = (member.id, member.info.cluster);
+        let id = member.id;
+        let cluster = member.info.cluster;
         let key_sha256 = [id as u8; 32];
         let info = NodeInfo { name: format!("node-{id}"), cluster, ..NodeInfo::default() };
         if id == 1 {
@@ -56,7 +57,8 @@ async fn redeem(replica: &Replica, info: NodeInfo, key_sha256: [u8; 32]) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn any_node_takes_an_order_and_says_why_it_is_refused() {
     let mut cluster = Cluster::over_quic(3).await;
-    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
+    let leader = cluster.leader().await;
+    let follower = cluster.follower().await;
     let third = cluster.ids().find(|id| *id != leader && *id != follower).unwrap();
     let at = cluster.replica(follower).clone();
 

@@ -25,7 +25,8 @@ fn corrupt(state: &std::path::Path) {
 async fn an_outvoted_follower_fences_itself_and_comes_back_with_a_copy() {
     let mut cluster = Cluster::over_quic(3).await;
     let metrics = Metrics::new().unwrap();
-    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
+    let leader = cluster.leader().await;
+    let follower = cluster.follower().await;
     cluster.replica(leader).proposer.run(Actor::System, category("tea")).await.unwrap();
     cluster.stop(follower).await;
     until("the state stays open", || Store::open_dir(&cluster.directory(follower).state(), 8 << 20).is_ok())
@@ -58,9 +59,11 @@ async fn an_outvoted_follower_fences_itself_and_comes_back_with_a_copy() {
     assert!(fresh_copy::pending(cluster.directory(follower).root()).unwrap().is_none());
     let leader = cluster.leader().await;
     let reply = cluster.replica(leader).proposer.run(Actor::System, category("mate")).await.unwrap();
-    let (index, replica) = (reply.index, cluster.replica(follower));
+    let index = reply.index;
+    let replica = cluster.replica(follower);
     until("it does not catch up", || replica.host.status().applied_index >= index).await;
-    let (mine, theirs) = (replica.store.digest(), cluster.replica(leader).store.digest());
+    let mine = replica.store.digest();
+    let theirs = cluster.replica(leader).store.digest();
     assert_eq!(mine.table(tables::SETTINGS), theirs.table(tables::SETTINGS));
     assert!(mine.differing(&theirs).iter().all(|prefix| *prefix < 0x20), "{:?}", mine.differing(&theirs));
     assert!(

@@ -14,7 +14,8 @@ async fn a_read_with_an_index_is_never_stale() {
     const WRITES: usize = 100;
     let cluster = Cluster::over_quic(3).await;
     for n in 0..WRITES {
-        let (writer, reader) = (n as u64 % 3 + 1, (n as u64 + 1) % 3 + 1);
+        let writer = n as u64 % 3 + 1;
+        let reader = (n as u64 + 1) % 3 + 1;
         let slug = format!("c{n}");
         let made = cluster.replica(writer).proposer.run(Actor::System, category(&slug)).await.unwrap();
         let replica = cluster.replica(reader);

@@ -126,8 +126,8 @@ impl Tokens {
             }
             bytes.extend_from_slice(&chunk);
         }
-        let (status, body): (_, Value) =
-            (response.status(), serde_json::from_slice(&bytes).unwrap_or_default());
+        let status = response.status();
+        let body: Value = serde_json::from_slice(&bytes).unwrap_or_default();
         // The errors are those of RFC 6749, 5.2.
         match body["error"].as_str() {
             _ if status.is_success() => Ok(body),

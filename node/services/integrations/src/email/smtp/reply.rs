@@ -197,7 +197,9 @@ fn has_word(text: &str, words: &[&str]) -> bool {
 /// Returns the subject and the detail of the status at the beginning of a text.
 fn status(text: &str) -> Option<(u16, u16)> {
     let mut numbers = text.split_whitespace().next()?.split('.');
-    let (class, subject, detail) = (numbers.next()?, numbers.next()?, numbers.next()?);
+    let class = numbers.next()?;
+    let subject = numbers.next()?;
+    let detail = numbers.next()?;
     let is_status = matches!(class, "4" | "5") && numbers.next().is_none();
     is_status.then_some((subject.parse().ok()?, detail.parse().ok()?))
 }

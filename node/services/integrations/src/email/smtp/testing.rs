@@ -54,7 +54,8 @@ impl Scripted {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
         let (acceptor, ca_pem) = identity();
-        let (script, heard) = (Arc::new(Mutex::new(script)), Arc::new(Mutex::new(Heard::default())));
+        let script = Arc::new(Mutex::new(script));
+        let heard = Arc::new(Mutex::new(Heard::default()));
         let server = Server { acceptor, protection, script: script.clone(), heard: heard.clone() };
         let server = Arc::new(server);
         tokio::spawn(async move {
@@ -154,7 +155,8 @@ impl Server {
         if greet && !self.say(&mut stream, "connect", "220 scripted ESMTP").await? {
             return Ok(None);
         }
-        let (mut in_mail, mut has_mail) = (false, false);
+        let mut in_mail = false;
+        let mut has_mail = false;
         let mut line = String::new();
         loop {
             line.clear();

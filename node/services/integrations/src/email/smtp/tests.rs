@@ -109,7 +109,8 @@ async fn a_connection_is_reused_until_the_server_or_a_pause_ends_it() {
 #[tokio::test]
 async fn an_email_without_a_greeting_takes_a_connection_that_becomes_free() {
     let server = Scripted::start(Protection::None, Vec::new()).await;
-    let (mailer, letter) = (Mailer::new(&config(server.port, Security::Plain)).unwrap(), mail());
+    let mailer = Mailer::new(&config(server.port, Security::Plain)).unwrap();
+    let letter = mail();
     mailer.send(&letter).await.unwrap();
     server.answer(vec![("connect", "wait")]);
     let waited = async {

@@ -15,7 +15,8 @@ fn letter(subject: String, paragraphs: &[&str], shop: &str) -> Rendered {
 /// The link has the code in the fragment, which browsers do not send. Mail scanners open links before the customer does, and
 /// use nothing up. The page fills in the code, and only in the browser that requested it.
 pub fn render_code(shop_name: &str, code: &str, page: &str, texts: &Texts) -> Rendered {
-    let (shop, text) = (harmless(shop_name), |name| texts.get("account_email", name));
+    let shop = harmless(shop_name);
+    let text = |name| texts.get("account_email", name);
     let subject = texts.say("account_email", "code_subject", &[("code", code), ("shop", &shop)]);
     let link = format!("{page}#c={code}");
     letter(subject, &[text("code_lead"), code, text("code_link"), &link, text("code_warning")], &shop)
@@ -23,7 +24,8 @@ pub fn render_code(shop_name: &str, code: &str, page: &str, texts: &Texts) -> Re
 
 /// Returns the email that proves a new address with a code.
 pub fn render_new_address(shop_name: &str, code: &str, texts: &Texts) -> Rendered {
-    let (shop, text) = (harmless(shop_name), |name| texts.get("account_email", name));
+    let shop = harmless(shop_name);
+    let text = |name| texts.get("account_email", name);
     let subject = texts.say("account_email", "new_address_subject", &[("code", code), ("shop", &shop)]);
     letter(subject, &[text("new_address_lead"), code, text("new_address_valid"), text("code_warning")], &shop)
 }
@@ -31,7 +33,8 @@ pub fn render_new_address(shop_name: &str, code: &str, texts: &Texts) -> Rendere
 /// Returns the email to the old address. The page behind the link asks before it undoes anything, because mail scanners open
 /// links.
 pub fn render_address_changed(shop_name: &str, link: &str, texts: &Texts) -> Rendered {
-    let (shop, text) = (harmless(shop_name), |name| texts.get("account_email", name));
+    let shop = harmless(shop_name);
+    let text = |name| texts.get("account_email", name);
     let subject = texts.say("account_email", "changed_subject", &[("shop", &shop)]);
     letter(subject, &[text("changed_lead"), text("changed_link"), link, text("changed_ignore")], &shop)
 }
@@ -39,7 +42,8 @@ pub fn render_address_changed(shop_name: &str, link: &str, texts: &Texts) -> Ren
 /// Returns the email to a person whose app was signed out, because its refresh token was copied. `app` is the app's name,
 /// which its partner has chosen.
 pub fn render_app_signed_out(shop_name: &str, app: &str, texts: &Texts) -> Rendered {
-    let (shop, app) = (harmless(shop_name), harmless(app));
+    let shop = harmless(shop_name);
+    let app = harmless(app);
     let say = |name| texts.say("account_email", name, &[("shop", &shop), ("app", &app)]);
     letter(say("app_subject"), &[&say("app_lead"), &say("app_advice")], &shop)
 }

@@ -16,7 +16,8 @@ pub struct Gift<'a> {
 
 /// Returns the mail. `url` is the address of the shop.
 pub fn render_gift_card(shop_name: &str, url: &str, gift: &Gift<'_>, texts: &Texts) -> Rendered {
-    let (shop, Gift { code, balance, .. }) = (harmless(shop_name), gift);
+    let shop = harmless(shop_name);
+    let Gift { code, balance, .. } = gift;
     let say = |name, values: &[(&str, &str)]| texts.say("account_email", name, values);
     let card = [("amount", *balance), ("shop", &shop)];
     let sent = if gift.message.is_some() { "gift_sender_message" } else { "gift_sender" };

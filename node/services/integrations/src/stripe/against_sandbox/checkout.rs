@@ -163,7 +163,8 @@ async fn a_session_opens_whether_or_not_the_account_knows_managed_payments() {
 async fn each_endpoint_has_its_own_rate_limit() {
     let harness = Harness::start().await;
     harness.control(json!({"endpoint_calls_per_second": 1})).await;
-    let (first, second) = (request("pay_1"), request("pay_2"));
+    let first = request("pay_1");
+    let second = request("pay_2");
     let (first, second) =
         tokio::join!(harness.stripe.create_session(&first), harness.stripe.create_session(&second));
     assert_ne!(first.is_ok(), second.is_ok());

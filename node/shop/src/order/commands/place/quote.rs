@@ -52,7 +52,8 @@ impl PlaceOrder {
         ordered: &Ordered,
         records: &[Option<SkuRecord>],
     ) -> Result<FinalPrice, Halt> {
-        let (read, occasion) = (&*ctx.tx, occasion(ctx));
+        let read = &*ctx.tx;
+        let occasion = occasion(ctx);
         let rules = ctx.rules.get(read)?;
         if let Some(cart) = self.advice_cart(read, &rules, occasion)? {
             advice::check(&rules, &cart, &self.checkout.advice, ctx.now)?;
@@ -93,7 +94,8 @@ impl PlaceOrder {
         let (records, filled) = self.records(read, &ordered, occasion.active_version)?;
         check_sellable(&ordered, &records, occasion.now)?;
         check_gift_cards(&ordered, &records)?;
-        let (known, shopper) = (ordered.known(&records), self.shopper(read, occasion)?);
+        let known = ordered.known(&records);
+        let shopper = self.shopper(read, occasion)?;
         let mut priced = pricing::quote(
             read,
             self.agreed_rules(rules, occasion.active_version).as_ref().unwrap_or(rules),
@@ -121,7 +123,8 @@ impl PlaceOrder {
         let ordered = self.ordered(read, occasion.active_version)?;
         let (records, _) = self.records(read, &ordered, occasion.active_version)?;
         check_sellable(&ordered, &records, occasion.now)?;
-        let (known, shopper) = (ordered.known(&records), self.shopper(read, occasion)?);
+        let known = ordered.known(&records);
+        let shopper = self.shopper(read, occasion)?;
         AdviceCart::of(read, rules, occasion, self, ordered.currency, &known, shopper).map(Some)
     }
 

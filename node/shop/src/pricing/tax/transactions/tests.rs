@@ -36,7 +36,8 @@ fn sell(version: u32) -> (Desk, OrderId) {
     let tax: TaxLine =
         from_value(json!({"name": "VAT", "percent": "10", "area": "DE", "net": 4500, "amount": 450}))
             .unwrap();
-    let (id, taxes) = ("taxcalc_1".to_owned(), vec![tax]);
+    let id = "taxcalc_1".to_owned();
+    let taxes = vec![tax];
     order.checkout.outside_tax =
         Some(ExternalTax { id, question, lines: vec![450], shipping: 0, taxes, shipping_excess: 0 });
     let order = shop.place(order);

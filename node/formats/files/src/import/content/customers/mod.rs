@@ -301,7 +301,8 @@ impl Reader<'_> {
     }
 
     fn phone(&mut self, column: Column) -> Option<String> {
-        let (typed, mut checks) = (self.value(column)?, Checks::new());
+        let typed = self.value(column)?;
+        let mut checks = Checks::new();
         if is_rounded(&typed) {
             self.warn(
                 column,

@@ -118,7 +118,8 @@ impl Provider {
 async fn converse(provider: Shared, stream: TcpStream) -> std::io::Result<()> {
     let (read, mut write) = stream.into_split();
     let mut lines = BufReader::new(read).lines();
-    let (mut reply, mut is_known) = ("220 ready".to_owned(), false);
+    let mut reply = "220 ready".to_owned();
+    let mut is_known = false;
     write.write_all(b"220 ready\r\n").await?;
     while let Some(line) = lines.next_line().await? {
         let (verb, argument) = line.split_once(' ').unwrap_or((&line, ""));
