@@ -61,6 +61,22 @@ async fn zones_and_pickup_places_are_chosen_by_name() {
 }
 
 #[tokio::test]
+async fn telemetry_pages_refuse_a_filter_that_they_do_not_know() {
+    let harness = shop(false);
+    let (mut browser, _) = owner(&harness, "ada@example.com").await;
+    for (page, unknown, known, value) in [
+        ("logs", "since", "created_at[gte]", "5m"),
+        ("traces", "failed", "status", "failed"),
+        ("charts", "until", "created_at[lt]", "5m"),
+    ] {
+        let refused = browser.open(&format!("/console/{page}?{unknown}={value}")).await;
+        assert_eq!(refused.status, 400, "{page}");
+        has(&refused.text, &["route accepts", known]);
+        assert_ne!(browser.open(&format!("/console/{page}?{known}={value}")).await.status, 400, "{page}");
+    }
+}
+
+#[tokio::test]
 async fn reports_compare_with_the_previous_period() {
     const DAY_MS: u64 = 86_400_000;
     let harness = shop(false);

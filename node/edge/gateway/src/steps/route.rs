@@ -264,7 +264,9 @@ fn call(contract: &Contract, request: &Request, target: &Target) -> Result<Call,
     }))
 }
 
-fn refuse_unknown(uri: &Uri, known: &[String]) -> Result<(), Problem> {
+/// # Errors
+/// `unknown_parameter` if the query has a name that is not `known`.
+pub fn refuse_unknown(uri: &Uri, known: &[String]) -> Result<(), Problem> {
     for name in crate::handler::query::names(uri) {
         if !known.contains(&name) {
             let detail = if known.is_empty() {

@@ -21,8 +21,10 @@ use shop::user::Scope;
 use shop::{Actor, Code, Timestamp};
 use shopnode_api_types::settings::time_zone;
 use shopnode_base::language::Language;
-use shopnode_gateway::{App, Call, Problem, Query, form_pairs};
+use shopnode_gateway::{App, Call, Problem, Query, form_pairs, refuse_unknown};
 use shopnode_languages::{Texts, offered};
+use shopnode_operations::Operation;
+use shopnode_operations::query::query_parameters;
 use shopnode_pages::html;
 use shopnode_theme::format::encoded;
 use storage::View;
@@ -100,10 +102,22 @@ impl Page {
     /// # Errors
     /// `invalid_parameter`.
     pub fn query<T: DeserializeOwned>(&self, own: &[&str]) -> Result<T, Problem> {
+        Ok(Query::of(&self.uri_without(own))?.0)
+    }
+
+    /// Refuses a parameter that the operation lacks. [`Page::query`] does so only for a type with `deny_unknown_fields`.
+    ///
+    /// # Errors
+    /// `unknown_parameter`.
+    pub fn check_query<O: Operation>(&self, _: O) -> Result<(), Problem> {
+        let known = query_parameters(O::ROUTE, O::DESCRIPTION).into_iter().map(|parameter| parameter.name);
+        refuse_unknown(&self.uri_without(&[]), &Vec::from_iter(known))
+    }
+
+    fn uri_without(&self, own: &[&str]) -> Uri {
         let is_asked = |name: &str| !own.contains(&name) && !OF_THE_FRAME.contains(&name);
         let query = query_text(self.query.iter().filter(|(name, _)| is_asked(name)));
-        let uri: Uri = format!("/?{query}").parse().unwrap_or_default();
-        Ok(Query::of(&uri)?.0)
+        format!("/?{query}").parse().unwrap_or_default()
     }
 
     /// Makes the page. Its template sees the members of `content`.
@@ -123,6 +137,7 @@ impl Page {
         content: Result<impl Serialize, Problem>,
     ) -> Result<Screen, Problem> {
         let shown = [
+            Code::UnknownParameter,
             Code::InvalidParameter,
             Code::InvalidValue,
             Code::NotFound,

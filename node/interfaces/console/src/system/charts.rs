@@ -7,6 +7,7 @@ use serde_json::json;
 use shopnode_api_types::telemetry::MetricsRangeView;
 use shopnode_app::telemetry::metrics;
 use shopnode_gateway::Problem;
+use shopnode_operations as op;
 
 use crate::kit::{Page, Screen};
 
@@ -26,6 +27,7 @@ const SIZE: f64 = 1_000.0;
 
 pub async fn show(page: Page) -> Result<Screen, Problem> {
     let content = async {
+        page.check_query(op::GetMetricsRange)?;
         let range = metrics::range(&page.call.app, &page.query(&[])?).await?;
         let charts = CHARTS.map(|(name, series)| chart(name, series, &range));
         Ok(json!({"charts": charts, "since": range.since, "until": range.until, "missing": range.missing}))

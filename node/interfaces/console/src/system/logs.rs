@@ -3,6 +3,7 @@
 use serde_json::json;
 use shopnode_app::telemetry::{logs, traces};
 use shopnode_gateway::{PathId, Problem};
+use shopnode_operations as op;
 
 use crate::kit::{Page, Screen};
 
@@ -10,12 +11,18 @@ use crate::kit::{Page, Screen};
 const MAX_SPANS: usize = 300;
 
 pub async fn lines(page: Page) -> Result<Screen, Problem> {
-    let content = async { logs::search(&page.call.app, &page.query(&[])?, &page.query(&[])?).await };
+    let content = async {
+        page.check_query(op::SearchLogs)?;
+        logs::search(&page.call.app, &page.query(&[])?, &page.query(&[])?).await
+    };
     page.list("system/logs.html", content.await)
 }
 
 pub async fn spans(page: Page) -> Result<Screen, Problem> {
-    let content = async { traces::search(&page.call.app, &page.query(&[])?, &page.query(&[])?).await };
+    let content = async {
+        page.check_query(op::SearchTraces)?;
+        traces::search(&page.call.app, &page.query(&[])?, &page.query(&[])?).await
+    };
     page.list("system/traces.html", content.await)
 }
 
