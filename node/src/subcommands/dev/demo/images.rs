@@ -60,7 +60,7 @@ impl Gallery {
         Self { slug: slug.to_owned(), images: images.map(str::to_owned).to_vec(), skus: BTreeMap::new() }
     }
 
-    /// Returns one image for each colour, and a group after the first.
+    /// Returns one image for each colour, and then a group. Before a colour's image, the group would hide it.
     fn of(item: Item<'_>) -> Result<Self> {
         let slug = item.slug()?;
         // In group `n`, thing `t` has the style `(t + n) % 5`, so each product is in one of them.
@@ -76,7 +76,7 @@ impl Gallery {
             skus.insert(image.clone(), Vec::from_iter(shown.map(|variant| variant.sku)));
             images.push(image);
         }
-        images.insert(1, group);
+        images.push(group);
         Ok(Self { slug: slug.as_str().to_owned(), images, skus })
     }
 }
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_variant_with_a_colour_has_the_image_of_that_colour() {
+    fn the_first_image_of_a_variant_shows_its_colour() {
         let galleries = galleries().unwrap();
         let mut products = demo().unwrap().products;
         products.retain(|product| product.options.first().is_some_and(|option| option == "colour"));
@@ -213,7 +213,9 @@ mod tests {
             let gallery = galleries.iter().find(|gallery| gallery.slug == product.slug.as_str()).unwrap();
             for variant in &product.variants {
                 let sku = variant.sku.as_str().to_owned();
-                let (image, _) = gallery.skus.iter().find(|(_, skus)| skus.contains(&sku)).unwrap();
+                let is_shown =
+                    |image: &&String| gallery.skus.get(*image).is_none_or(|skus| skus.contains(&sku));
+                let image = gallery.images.iter().find(is_shown).unwrap();
                 assert!(image.ends_with(&format!("-{}", variant.options[0])), "{sku} shows {image}");
             }
         }
