@@ -38,7 +38,7 @@ pub enum Client {
         id: Reference<ClientId>,
         /// No longer supported
         #[arg(long, value_name = "VERSION")]
-        api_version: String,
+        api_version: Option<String>,
     },
     /// Configure user sign-in for a client, replacing its previous app settings
     SetApp {
@@ -148,8 +148,8 @@ impl Client {
                     (format!("created client {}", made.client_id), view::created(made))
                 })
             }
-            Self::Set { id, api_version } => Err(Failure::Usage(format!(
-                "`--api-version {api_version}` is no longer supported, because all clients get the same API. To remove \
+            Self::Set { id, .. } => Err(Failure::Usage(format!(
+                "`client set` is no longer supported, because all clients get the same API. To remove \
                  a stored version, run: shopctl api PATCH clients/{id} -d '{{\"api_version\": null}}'"
             ))),
             Self::SetApp { id, app } => {
