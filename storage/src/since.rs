@@ -32,7 +32,7 @@ struct Walk {
 }
 
 /// One more than the highest version that a field can name. Raise it when a release needs more.
-const VERSIONS: usize = 12;
+const VERSIONS: usize = 13;
 
 /// Returns whether a field can name this version. The first ones came with version 9.
 pub(crate) fn is_version(byte: u8) -> bool {
