@@ -193,6 +193,10 @@ impl Shop {
         if let Some(earlier) = earlier_reply(tx, slot.as_mut(), entry.now())? {
             return Ok(earlier);
         }
+        // After the stored response, so that a retry never reports a command that was executed as refused.
+        if let Some(authority) = &envelope.authority {
+            authority.check(&*tx)?;
+        }
         check_actor(tx, envelope.actor)?;
         if let Some(precondition) = &envelope.precondition {
             precondition.check(&*tx)?;
@@ -292,7 +296,7 @@ fn earlier_reply(tx: &Txn<'_>, slot: Option<&mut ReplySlot>, now: Timestamp) -> 
     Ok(Some(Reply { result: Ok(kept(tx, answer)?), index, at, replayed: true }))
 }
 
-/// Rejects a disabled staff member. The node that took the request may not have applied that change yet.
+/// Rejects a disabled staff member, also in the commands of a job, which carry no credentials.
 fn check_actor(tx: &Txn<'_>, actor: Actor) -> Result<(), Halt> {
     if let Actor::Staff(id) = actor
         && staff::member(tx, id)?.is_some_and(|member| member.state() == staff::State::Disabled)

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use storage::{Fault, codec};
 
 use crate::actor::Actor;
+use crate::authority::Authority;
 use crate::ids::RequestId;
 use crate::precondition::Precondition;
 use crate::{Ctx, Halt, Outcome};
@@ -68,21 +69,27 @@ pub struct Envelope {
     /// What must hold for the command to be executed, from active version 11 on.
     #[serde(skip)]
     pub precondition: Option<Box<Precondition>>,
+    /// The credentials that must still be valid, from active version 12 on.
+    #[serde(skip)]
+    pub authority: Option<Authority>,
 }
 
 /// The newest version byte before an encoded envelope. Version 2 puts the address before the fields of version 1, and
-/// version 3 an optional address and the `tracestate`. Version 4 has both as options, and the precondition. An envelope has
-/// the lowest version that holds it.
-pub const ENVELOPE_VERSION: u8 = 4;
+/// version 3 an optional address and the `tracestate`. Version 4 has both as options, and the precondition. Version 5 has the
+/// authority, and then all three as options. An envelope has the lowest version that holds it.
+pub const ENVELOPE_VERSION: u8 = 5;
 
 impl Envelope {
     pub fn encode(&self) -> Result<Vec<u8>, Fault> {
-        let mut bytes = match (&self.address, &self.tracestate, &self.precondition) {
-            (None, None, None) => vec![1],
-            (Some(address), None, None) => codec::encode_versioned(2, address)?,
-            (address, Some(tracestate), None) => codec::encode_versioned(3, &(address, tracestate))?,
-            (address, tracestate, Some(precondition)) => {
+        let mut bytes = match (&self.authority, &self.address, &self.tracestate, &self.precondition) {
+            (None, None, None, None) => vec![1],
+            (None, Some(address), None, None) => codec::encode_versioned(2, address)?,
+            (None, address, Some(tracestate), None) => codec::encode_versioned(3, &(address, tracestate))?,
+            (None, address, tracestate, Some(precondition)) => {
                 codec::encode_versioned(4, &(address, tracestate, precondition))?
+            }
+            (Some(authority), address, tracestate, precondition) => {
+                codec::encode_versioned(5, &(authority, address, tracestate, precondition))?
             }
         };
         bytes.extend(storage::encode(self)?);
@@ -93,19 +100,23 @@ impl Envelope {
     /// node is too old for the log. Damage does not get here, because the log guards its bytes with
     /// checksums.
     pub fn decode(bytes: &[u8]) -> Result<Self, Fault> {
-        let (address, tracestate, precondition, body) = match bytes.split_first() {
-            Some((1, body)) => (None, None, None, body),
+        let (authority, address, tracestate, precondition, body) = match bytes.split_first() {
+            Some((1, body)) => (None, None, None, None, body),
             Some((2, body)) => {
                 let (address, body) = codec::decode_front(body)?;
-                (Some(address), None, None, body)
+                (None, Some(address), None, None, body)
             }
             Some((3, body)) => {
                 let ((address, tracestate), body) = codec::decode_front(body)?;
-                (address, Some(tracestate), None, body)
+                (None, address, Some(tracestate), None, body)
             }
             Some((4, body)) => {
                 let ((address, tracestate, precondition), body) = codec::decode_front(body)?;
-                (address, tracestate, Some(precondition), body)
+                (None, address, tracestate, Some(precondition), body)
+            }
+            Some((5, body)) => {
+                let ((authority, address, tracestate, precondition), body) = codec::decode_front(body)?;
+                (Some(authority), address, tracestate, precondition, body)
             }
             Some((&newer, _)) => {
                 let what = "command envelope";
@@ -118,7 +129,7 @@ impl Envelope {
             Fault::Corrupt { detail, .. } => Fault::NewerKind { what: "a command in the log", detail },
             fault => fault,
         })?;
-        Ok(Self { address, tracestate, precondition, ..envelope })
+        Ok(Self { address, tracestate, precondition, authority, ..envelope })
     }
 }
 

@@ -14,6 +14,7 @@ pub mod actor;
 pub mod advice;
 pub mod apply;
 pub mod audit;
+pub mod authority;
 pub mod bill;
 pub mod broker;
 pub mod calendar;

@@ -109,6 +109,7 @@ impl Harness {
             address: self.address,
             tracestate: None,
             precondition: self.precondition.clone().map(Box::new),
+            authority: None,
         };
         let payload = envelope.encode().expect("an envelope");
         let mut seed = [0; 16];

@@ -176,6 +176,8 @@ pub const WHOLE_PACKS_SINCE: u32 = 11;
 /// Staff review the withdrawals of businesses and of personalized goods, and declining one ends its return.
 pub const WITHDRAWAL_REVIEW_SINCE: u32 = 11;
 
+/// A command carries the [credentials](crate::authority) of its request, and apply checks them.
+pub const AUTHORITY_SINCE: u32 = 12;
 /// Items stay with the failed refund of a cancellation when a later payment of the order is refunded too.
 pub const OWED_ITEMS_SINCE: u32 = 12;
 

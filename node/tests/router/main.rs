@@ -59,6 +59,7 @@ mod proxies;
 mod read_model;
 mod reads;
 mod reports;
+mod revocation;
 mod rights;
 mod search;
 mod sendcloud;

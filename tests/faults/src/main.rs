@@ -27,7 +27,7 @@ use crate::scenario::{Counts, DestinationFault, Fault, Plan};
 use crate::simulation::in_parallel;
 
 /// The planted bugs: the name, the invariants that may reveal it, and the seeds that this may take.
-const BUGS: [(&str, &[&str], u64); 25] = [
+const BUGS: [(&str, &[&str], u64); 26] = [
     ("ack-before-fsync", &["no_write_lost", "fresh_reads", "digests_agree", "its disk is intact"], 10),
     ("apply-reads-the-clock", &["digests_agree", "no_gaps", "fresh_reads", "repeated_keys"], 10),
     ("archive-not-checked", &["claim_restorable"], 10),
@@ -48,6 +48,7 @@ const BUGS: [(&str, &[&str], u64); 25] = [
     ("refund-paid-twice", &["one_charge"], 10),
     ("refund-under-new-key", &["one_charge"], 10),
     ("rejection-takes-a-number", &["no_gaps"], 10),
+    ("revocation-not-checked", &["revocation_holds"], 10),
     ("stale-lease-read", &["fresh_reads"], 20),
     ("stock-not-checked", &["stock_conserved"], 10),
     ("unknown-reported-as-failed", &["no_write_lost"], 10),
@@ -189,6 +190,7 @@ fn simulate_many(seeds: std::ops::Range<u64>, twice: u64, bug: Option<&str>) -> 
         .chain(DestinationFault::ALL.map(DestinationFault::name))
         .chain(actions.chain(trade::CONSEQUENCES).chain(trade::CONNECTED_RESULTS).map(str::to_owned))
         .chain(trade::UPLOADS.map(str::to_owned))
+        .chain([trade::REVOCATION.to_owned()])
         .chain(scenario::OBSERVED.map(str::to_owned))
         .chain(datagrams)
         .collect();

@@ -184,7 +184,7 @@ fn short_plan(seed: u64, bug: Option<&str>) -> (Plan, Vec<Fault>) {
     };
     let (nodes, faults, disaster) = match bug.unwrap_or_default() {
         "ack-before-fsync" => (1, vec![PowerCut; 2], None),
-        "apply-reads-the-clock" => (3, vec![Crash], None),
+        "apply-reads-the-clock" | "revocation-not-checked" => (3, vec![Crash], None),
         "archive-not-checked" => (1, vec![Crash], Some(DestinationFault::PieceLost)),
         "claim-ignores-files" => (1, vec![Crash], Some(DestinationFault::Outrun)),
         "lost-charge-not-reported" => (1, vec![Crash], Some(DestinationFault::Away)),

@@ -197,10 +197,10 @@ fn without_any_of_their_disks_the_last_backup_is_the_shop() -> Result<()> {
         for place in [1, 2] {
             old.wipe(place)?;
         }
-        // Orders after the backup can still be read here, and copied by hand.
+        // The others may have revoked the key, so this node shows no order.
         let read = old.admin(0).request(reqwest::Method::GET, &format!("/admin/v1/orders/{later}"));
-        let shown = shopnode_tests::api::answer(read.header("Consistency", "local")).await?.expect(200)?;
-        ensure!(shown["id"] == later.as_str(), "{shown}");
+        let refused = shopnode_tests::api::answer(read.header("Consistency", "local")).await?;
+        ensure!(refused.code() == "no_quorum", "{refused:?}");
 
         old.kill(0)?;
         let mut new = old.restored(others, &destination).await?;

@@ -1,18 +1,18 @@
 //! Token introspection (RFC 7662).
 
+use std::time::Instant;
+
 use http::header::HeaderMap;
 use shop::ids::{ClientId, GrantId};
-use shop::oauth::{CODE_MILLIS, grant, registered};
+use shop::oauth::{grant, registered};
 use shop::user::Scopes;
 use shopnode_api_types::oauth::IntrospectionView;
+use shopnode_base::terms::{Consistency, READ_TIMEOUT};
 use shopnode_gateway::{App, Problem, verify};
 
 use super::client::{Caller, authenticate};
 use super::error::{OAuthError, TokenError};
 use super::form::Form;
-
-/// The age up to which this node may not have applied a grant yet. A grant has the id of its code, which is valid for a while.
-const YOUNG_MILLIS: u64 = 2 * CODE_MILLIS;
 
 /// Authenticates the client, and describes the token in the form `body`.
 pub async fn introspect_token(
@@ -27,8 +27,10 @@ pub async fn introspect_token(
         return Err(TokenError::new("unauthorized_client", "a public app cannot introspect tokens").into());
     }
     let token = form.need("token")?;
+    // Another node may have just issued or revoked the token.
+    app.core.barrier(Consistency::Lease, None, Instant::now() + READ_TIMEOUT).await.map_err(Problem::from)?;
     match app.keys.grants.open_refresh_token(token) {
-        Some((id, number)) => Ok(of_refresh_token(app, &caller, id, number).await?),
+        Some((id, number)) => Ok(of_refresh_token(app, &caller, id, number)?),
         None => of_access_token(app, &caller, token).await,
     }
 }
@@ -38,28 +40,20 @@ fn may_see(caller: &Caller, client: ClientId) -> bool {
     caller.id == client || is_staff
 }
 
-async fn of_refresh_token(
+fn of_refresh_token(
     app: &App,
     caller: &Caller,
     id: GrantId,
     number: u32,
 ) -> Result<IntrospectionView, Problem> {
     let now = app.clock.now();
-    let look = || {
-        app.read_now(|view| {
-            let Some(found) = grant(view, id, now)? else { return Ok(None) };
-            // The grants of a revoked app stay, and open nothing.
-            Ok(registered(view, found.client)?.map(|_| found))
-        })
-    };
-    let mut found = look()?.value;
-    // Another node may have just opened the grant.
-    if found.is_none() && now.since(id.created_at()) < YOUNG_MILLIS {
-        verify::catch_up(app).await?;
-        found = look()?.value;
-    }
+    let seen = app.read_now(|view| {
+        let Some(found) = grant(view, id, now)? else { return Ok(None) };
+        // The grants of a revoked app stay, and open nothing.
+        Ok(registered(view, found.client)?.map(|_| found))
+    })?;
     // The one before the newest still gives its successor for a while.
-    let found = found.filter(|grant| may_see(caller, grant.client) && number + 1 >= grant.number);
+    let found = seen.value.filter(|grant| may_see(caller, grant.client) && number + 1 >= grant.number);
     Ok(found.map_or_else(IntrospectionView::default, |grant| IntrospectionView {
         active: true,
         scope: Some(grant.scopes.to_string()),

@@ -88,16 +88,13 @@ async fn authorization_code_grant(
 /// Returns whether the session in which the person got the code is open. Without this check, a code would outlive the sign-out of all
 /// devices by a minute, and its refresh tokens by a year.
 async fn has_session(app: &App, code: &AuthorizationCode) -> Result<bool, Problem> {
-    let look = || match code.person {
-        Person::Customer(_) => verify::session(app, SessionId(code.session)),
-        Person::Staff(_) => verify::staff_session(app, StaffSessionId(code.session)),
-    };
-    if look()?.is_some() {
-        return Ok(true);
-    }
-    // Another node may have just opened the session.
+    // Another node may have just opened or ended the session.
     verify::catch_up(app).await?;
-    Ok(look()?.is_some())
+    let found = match code.person {
+        Person::Customer(_) => verify::session(app, SessionId(code.session))?,
+        Person::Staff(_) => verify::staff_session(app, StaffSessionId(code.session))?,
+    };
+    Ok(found.is_some())
 }
 
 fn has_grant(app: &App, id: GrantId) -> Result<bool, Problem> {

@@ -501,6 +501,7 @@ impl<S: Site> Harness<S> {
             address: None,
             tracestate: None,
             precondition: None,
+            authority: None,
         }
     }
 

@@ -1,5 +1,6 @@
 //! The authenticated sender of a request, and its rights.
 
+use shop::authority::{Authority, Credential};
 use shop::ids::{ApiKeyId, ClientId, CustomerId, GrantId, SessionId, StaffId, StaffSessionId};
 use shop::user::{Scope, Scopes};
 use shop::{Actor, Timestamp};
@@ -17,8 +18,14 @@ pub enum Principal {
     Customer { id: CustomerId, session: SessionId },
     /// An app for which a customer has signed in.
     CustomerApp { id: CustomerId, client: ClientId, grant: GrantId, scopes: Scopes },
-    /// A staff member who is signed in. `session` is set if the credentials are those of a session.
-    Staff { id: StaffId, scopes: Scopes, signed_in_at: Timestamp, session: Option<StaffSessionId> },
+    /// A staff member who is signed in. The credentials are those of either a `session` or an app's `grant`.
+    Staff {
+        id: StaffId,
+        scopes: Scopes,
+        signed_in_at: Timestamp,
+        session: Option<StaffSessionId>,
+        grant: Option<GrantId>,
+    },
 }
 
 impl Principal {
@@ -66,6 +73,20 @@ impl Principal {
             Self::Client { id, .. } => Some(*id),
             Self::ApiKey { client, .. } => *client,
         }
+    }
+
+    /// Returns the credentials and their scopes, to check them again later. A guest has none.
+    pub fn authority(&self) -> Option<Authority> {
+        let credential = match *self {
+            Self::Guest => return None,
+            Self::Client { id, .. } => Credential::Client(id),
+            Self::ApiKey { id, .. } => Credential::ApiKey(id),
+            Self::Customer { session, .. } => Credential::CustomerSession(session),
+            Self::CustomerApp { grant, .. } => Credential::Grant(grant),
+            Self::Staff { session: Some(session), .. } => Credential::StaffSession(session),
+            Self::Staff { grant, .. } => Credential::Grant(grant?),
+        };
+        Some(Authority { credential, scopes: self.scopes() })
     }
 
     /// Returns the actor that the replicated log records.

@@ -1,6 +1,7 @@
 //! The formats that hold everything else: envelopes, batches, replies, counters, rejections, ids, money,
 //! time.
 
+use shop::authority::{Authority, Credential};
 use shop::broker::{Event as BrokerEvent, Outcome as BrokerOutcome};
 use shop::command::{Dedupe, Envelope, Trace};
 use shop::event::{Answer, Batch, Counters};
@@ -31,6 +32,7 @@ fn envelope(dedupe: Dedupe) -> Envelope {
         address: None,
         tracestate: None,
         precondition: None,
+        authority: None,
     }
 }
 
@@ -99,6 +101,14 @@ fn frame() {
     let answer = Answer::of(&outcome).ok();
     let with_tracestate = Batch { tracestate: tracestate(), answer, ..batch.clone() };
     let precondition = Some(Box::new(Precondition { resource: Resource::Tax, revisions: vec![3, 2] }));
+    let credentials = [
+        Credential::Client(ClientId(sixteen(1))),
+        Credential::ApiKey(ApiKeyId(sixteen(2))),
+        Credential::CustomerSession(shop::ids::SessionId(sixteen(3))),
+        Credential::StaffSession(shop::ids::StaffSessionId(sixteen(4))),
+        Credential::Grant(shop::ids::GrantId(sixteen(5))),
+    ];
+    let authority = Some(Authority { credential: credentials[1], scopes: shop::user::Scopes::EVERY });
     let golden = vec![
         whole("envelope without dedupe", &envelope(Dedupe::Idempotent)),
         whole("envelope by request", &envelope(Dedupe::Request)),
@@ -144,6 +154,8 @@ fn frame() {
         value("Batch with tracestate", &with_tracestate),
         whole("envelope with precondition", &Envelope { precondition, ..envelope(Dedupe::Request) }),
         part("resources", &resources()),
+        whole("envelope with authority", &Envelope { authority, ..from([192, 0, 2, 7].into()) }),
+        part("credentials", &credentials),
     ];
     check("frame", golden);
 }

@@ -88,6 +88,7 @@ impl Player {
             address: self.sender.and_then(|(_, address)| address),
             tracestate: None,
             precondition: None,
+            authority: None,
         };
         let payload = envelope.encode().expect("an envelope");
         let info = EntryInfo { index, now_ms: self.now_ms, seed: number, active_version: FIRST_VERSION };

@@ -118,6 +118,7 @@ impl Log {
             address: None,
             tracestate: None,
             precondition: None,
+            authority: None,
         };
         let entry = EntryInfo { index: self.index, now_ms, seed: id(), active_version: self.active_version };
         let reply = self.shop.apply_envelope(tx, &entry, &envelope)?;

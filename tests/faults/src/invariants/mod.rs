@@ -26,6 +26,7 @@ pub mod outcomes_resolved;
 mod read_model_agrees;
 pub mod ready_sells;
 pub mod repeated_keys;
+pub mod revocation_holds;
 mod stock_conserved;
 pub mod usage_levels_off;
 

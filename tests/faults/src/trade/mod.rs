@@ -6,6 +6,7 @@ mod incidents;
 mod limited;
 mod probes;
 mod reads;
+mod revocations;
 mod uploads;
 
 use std::cell::{Cell, RefCell};
@@ -26,6 +27,7 @@ pub use self::connected::{CONNECTED, CONNECTED_RESULTS};
 pub use self::incidents::{CONSEQUENCES, INCIDENTS};
 pub use self::limited::{LIMIT, LIMITED};
 pub use self::probes::Observation;
+pub use self::revocations::REVOCATION;
 pub use self::uploads::{UPLOADS, Upload};
 use crate::invariants::no_write_lost;
 use crate::services::Services;
@@ -34,6 +36,8 @@ const BUYERS: usize = 5;
 const READERS: usize = 2;
 /// The number of the client that uploads.
 const UPLOADER: usize = BUYERS + READERS;
+/// The number of the client that revokes keys.
+const REVOKER: usize = UPLOADER + 1;
 /// How long a client waits for a response. A node may execute the request later.
 const PATIENCE: Duration = Duration::from_secs(4);
 /// How often a request is sent. The limit is no time, because blackouts skip hours.
@@ -129,6 +133,7 @@ impl Trade {
                     let (done, longest_pause_ms) = match number {
                         0..BUYERS => (trade.act().await, 600),
                         UPLOADER => (trade.upload().await, 4_000),
+                        REVOKER => (trade.revoke_and_use().await, 2_000),
                         _ => (trade.read().await, 300),
                     };
                     if let Err(error) = done {
@@ -138,7 +143,7 @@ impl Trade {
                 }
             })
         };
-        (0..=UPLOADER).map(client).collect()
+        (0..=REVOKER).map(client).collect()
     }
 
     pub fn finish(&self) {

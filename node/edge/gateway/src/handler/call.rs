@@ -27,6 +27,7 @@ use super::own_writes::OwnWrites;
 use super::problem::Problem;
 use super::read::{AnyQuery, erase, run_query};
 use super::reading::{AnyReading, Reading};
+use super::standing::Standing;
 use crate::handler::response::{CommandResult, ReadResult};
 use crate::state::app::App;
 use crate::steps::authorize::check_rights;
@@ -66,6 +67,7 @@ pub struct Authorized {
     pub(crate) consistency: Consistency,
     pub(crate) min_index: Option<u64>,
     pub(crate) own_writes: Option<Arc<OwnWrites>>,
+    pub(crate) standing: Option<Arc<Standing>>,
     /// Whether `own_writes` takes the place of `consistency`.
     pub(crate) reads_own_writes: bool,
     pub(crate) key: Option<String>,
@@ -478,7 +480,9 @@ impl Call {
         precondition: Option<Box<Precondition>>,
         command: Command,
     ) -> Executing<'_> {
-        let envelope = Envelope { actor, precondition, ..self.envelope(Dedupe::Idempotent, command) };
+        let own = self.envelope(Dedupe::Idempotent, command);
+        let authority = own.authority.filter(|_| actor == own.actor);
+        let envelope = Envelope { actor, precondition, authority, ..own };
         Box::pin(async move { CommandResult::of(self.send(&envelope).await?) })
     }
 
@@ -486,6 +490,9 @@ impl Call {
         let result = self.app.core.submit(envelope, self.submit_deadline()).await;
         if let Some(own) = &self.own_writes {
             own.record(&result);
+        }
+        if let Some(standing) = &self.standing {
+            standing.record(&envelope.command, &result);
         }
         Ok(result?)
     }
@@ -504,6 +511,7 @@ impl Call {
             command,
             address: has_address.then_some(self.address),
             precondition: self.precondition.clone(),
+            authority: self.standing.as_ref().and_then(|standing| standing.for_command(&self.app)),
         }
     }
 

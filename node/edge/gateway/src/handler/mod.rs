@@ -18,4 +18,5 @@ mod read_model;
 pub(crate) mod reader;
 pub(crate) mod reading;
 pub(crate) mod response;
+pub(crate) mod standing;
 pub(crate) mod stream;

@@ -64,8 +64,10 @@ impl OwnWrites {
         let core = &call.app.core;
         let deadline = call.read_deadline();
         let Known { index, is_confirmed, .. } = *self.known();
-        // A customer also writes from other devices.
-        let is_enough = is_confirmed || (call.principal.customer().is_none() && keeps_up(&call.app));
+        // A customer also writes from other devices. The silence bounds the age of what else the cookie does not cover:
+        // changes by others, and a write whose response was lost.
+        let is_enough =
+            is_confirmed || (call.principal.customer().is_none() && call.app.keeps_up(MAX_SILENCE));
         // The barrier extends its deadline by the distance between the nodes, so this wait has a timer of its own.
         let wait = || timeout(INDEX_WAIT, core.barrier(Consistency::Local, index, deadline));
         let is_reached = is_enough && index.is_some() && matches!(wait().await, Ok(Ok(())));
@@ -110,10 +112,4 @@ impl OwnWrites {
     fn known(&self) -> MutexGuard<'_, Known> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// Bounds the age of what the cookie does not cover: changes by others, and a write whose response was lost. A node can hear its
-/// leader and still apply nothing, which makes it unready.
-fn keeps_up(app: &App) -> bool {
-    app.health.silence().is_some_and(|silence| silence <= MAX_SILENCE) && app.health.unready().is_empty()
 }

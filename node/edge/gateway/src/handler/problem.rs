@@ -3,7 +3,7 @@
 
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
-use http::header::{CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER};
+use http::header::{CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::{HeaderMap, StatusCode};
 use shop::rejection::At;
 use shop::{Code, Detail, Rejection};
@@ -168,7 +168,13 @@ impl From<Rejection> for Problem {
     #[cold]
     #[inline(never)]
     fn from(rejection: Rejection) -> Self {
-        Self(Box::new(Content { rejection, headers: HeaderMap::new() }))
+        let mut headers = HeaderMap::new();
+        // A 401 needs a challenge (RFC 9110, section 11.6.1), also when apply has found the credentials revoked.
+        if rejection.code == Code::Unauthenticated {
+            let challenge = "Bearer realm=\"shopnode\", error=\"invalid_token\"";
+            headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static(challenge));
+        }
+        Self(Box::new(Content { rejection, headers }))
     }
 }
 

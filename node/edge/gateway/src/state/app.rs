@@ -3,7 +3,7 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use axum::response::Response;
 use shop::command::Dedupe;
@@ -231,6 +231,12 @@ impl App {
         })
     }
 
+    /// Returns whether this node has heard from the cluster within this time. A node can hear its leader and still apply
+    /// nothing, which makes it unready.
+    pub(crate) fn keeps_up(&self, within: Duration) -> bool {
+        self.health.silence().is_some_and(|silence| silence <= within) && self.health.unready().is_empty()
+    }
+
     /// Submits a command that is safe to repeat.
     ///
     /// # Errors
@@ -256,6 +262,7 @@ impl App {
             command,
             address: None,
             precondition: None,
+            authority: None,
         };
         Ok(self.core.submit(&envelope, deadline).await?)
     }

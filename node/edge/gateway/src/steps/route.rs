@@ -28,6 +28,7 @@ use crate::handler::erased::{Erased, Methods};
 use crate::handler::own_writes::OwnWrites;
 use crate::handler::problem::Problem;
 use crate::handler::response;
+use crate::handler::standing::{self, Standing};
 use crate::state::app::App;
 
 pub const CONSISTENCY: HeaderName = HeaderName::from_static("consistency");
@@ -186,6 +187,11 @@ async fn build(contract: &Contract, call: Call, mut request: Request, target: Ta
     {
         return problem.into_response();
     }
+    if let Some(standing) = call.standing.as_ref().filter(|_| standing::acts_outside_the_log(&call))
+        && let Err(problem) = Box::pin(standing.check_first(&call)).await
+    {
+        return problem.into_response();
+    }
     request.extensions_mut().insert(call.clone());
     let mut response = match target {
         Target::Operation(handler) => {
@@ -193,6 +199,10 @@ async fn build(contract: &Contract, call: Call, mut request: Request, target: Ta
         }
         Target::Page(next) => next.run(request).await,
     };
+    if let Some(Err(problem)) = call.standing.as_ref().map(|standing| standing.check_response(&contract.app))
+    {
+        return problem.into_response();
+    }
     if let Some(viewer) = call.viewer.get().filter(|_| contract.policy.is_same_for_all) {
         viewer.restrict_caching(&contract.app, since, response.headers_mut());
     }
@@ -238,6 +248,7 @@ fn call(contract: &Contract, request: &Request, target: &Target) -> Result<Call,
         crate::handler::conditional::expected_revision(headers)?;
     }
     let usual = if contract.policy.is_local { Consistency::Local } else { Consistency::Linearizable };
+    let asked = consistency(headers)?.unwrap_or(usual);
     // A response that is shared with others sets no cookie.
     let own_writes = match contract.policy.is_same_for_all {
         true => None,
@@ -255,9 +266,10 @@ fn call(contract: &Contract, request: &Request, target: &Target) -> Result<Call,
         headers: headers.clone(),
         is_for_owners_only: extensions.get::<OwnersOnly>().is_some(),
         policy: contract.policy,
-        consistency: consistency(headers)?.unwrap_or(usual),
+        consistency: standing::consistency(&contract.app, &contract.policy, asked),
         min_index: min_index(headers)?,
         own_writes: own_writes.map(Arc::new),
+        standing: Standing::of(&principal).map(Arc::new),
         reads_own_writes: false,
         viewer: OnceLock::new(),
         precondition: None,

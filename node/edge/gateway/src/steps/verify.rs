@@ -1,5 +1,6 @@
 //! Verifies the credentials in `Authorization: Bearer`. The client or key comes from the replicated state, or from a
-//! cache that is valid until a commit changes it. So a revocation takes effect with its commit.
+//! cache that is valid until a commit changes it. `handler/standing.rs` covers a revocation that this node has not
+//! applied yet.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -7,14 +8,13 @@ use std::time::Instant;
 use shop::ids::{GrantId, SessionId, StaffSessionId};
 use shop::oauth::{self, Grant, Person};
 use shop::user::{self, AddSigningKey};
-use shop::{Actor, Code, Timestamp, staff};
+use shop::{Actor, Code, Timestamp, authority, staff};
 use shopnode_auth::Principal;
 use shopnode_auth::api_key::ApiKeySecret;
 use shopnode_auth::keys::ReadKeys;
 use shopnode_auth::signing::{SigningKeys, new_signing_key};
 use shopnode_auth::token::{self, Claims, Presented};
 use shopnode_base::terms::{Consistency, READ_TIMEOUT, SUBMIT_TIMEOUT};
-use storage::View;
 
 use crate::handler::read::run_query;
 use crate::{App, Problem};
@@ -114,9 +114,8 @@ async fn of_person(app: &App, claims: &Claims, id: GrantId) -> Result<Checked, P
     let look = || {
         run_query(&*app.core, |view| {
             let Some(grant) = oauth::grant(view, id, now)? else { return Ok(None) };
-            let scopes = grant.scopes.intersection(asked);
-            let is_registered = oauth::registered(view, grant.client)?.is_some();
-            Ok(if is_registered { principal_of(view, id, &grant, scopes)? } else { None })
+            let allowed = authority::of_grant(view, &grant)?;
+            Ok(allowed.map(|allowed| principal_of(id, &grant, allowed.intersection(asked))))
         })
     };
     let mut found = look()?.value;
@@ -128,23 +127,19 @@ async fn of_person(app: &App, claims: &Claims, id: GrantId) -> Result<Checked, P
     Ok(found.ok_or(BearerError::Invalid))
 }
 
-fn principal_of(
-    view: &View<'_>,
-    id: GrantId,
-    grant: &Grant,
-    scopes: user::Scopes,
-) -> Result<Option<Principal>, Problem> {
-    Ok(match grant.person {
+fn principal_of(id: GrantId, grant: &Grant, scopes: user::Scopes) -> Principal {
+    match grant.person {
         Person::Customer(customer) => {
-            Some(Principal::CustomerApp { id: customer, client: grant.client, grant: id, scopes })
+            Principal::CustomerApp { id: customer, client: grant.client, grant: id, scopes }
         }
-        Person::Staff(member) => staff::rights(view, member)?.map(|rights| Principal::Staff {
+        Person::Staff(member) => Principal::Staff {
             id: member,
-            scopes: scopes.intersection(rights.union(user::Scopes::OF_PEOPLE)),
+            scopes,
             signed_in_at: grant.signed_in_at,
             session: None,
-        }),
-    })
+            grant: Some(id),
+        },
+    }
 }
 
 async fn of_client(app: &App, claims: &Claims) -> Result<Checked, Problem> {
@@ -188,6 +183,7 @@ pub fn staff_session(app: &App, id: StaffSessionId) -> Result<Option<Principal>,
         scopes,
         signed_in_at: id.created_at(),
         session: Some(id),
+        grant: None,
     }))
 }
 

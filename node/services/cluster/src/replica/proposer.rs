@@ -60,6 +60,7 @@ impl Proposer {
             command,
             address: None,
             precondition: None,
+            authority: None,
         }
     }
 

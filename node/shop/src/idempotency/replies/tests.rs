@@ -301,6 +301,7 @@ fn a_repetition_is_known_without_applying_it() {
             address: None,
             tracestate: None,
             precondition: None,
+            authority: None,
         };
         is_answered(&harness.view(), &envelope, harness.now()).unwrap()
     };

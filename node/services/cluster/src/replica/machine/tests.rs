@@ -77,6 +77,7 @@ fn create(slug: &str) -> Envelope {
         address: None,
         tracestate: None,
         precondition: None,
+        authority: None,
     }
 }
 
