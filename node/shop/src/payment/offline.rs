@@ -13,11 +13,11 @@ use crate::email::PaymentReminders;
 use crate::ids::OrderId;
 use crate::money::Money;
 use crate::order::{Order, Status};
-use crate::payment::{Provider, pay_later};
+use crate::payment::{ManualPayers, Provider, pay_later};
 use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
 use crate::tables::Present;
-use crate::version::RECEIVABLES_SINCE;
+use crate::version::{DEFAULT_METHOD_SINCE, RECEIVABLES_SINCE};
 
 /// The days that a prepayment may take, unless its method says otherwise.
 pub const DEFAULT_DAYS: u32 = 7;
@@ -164,18 +164,42 @@ pub fn offered(
     Ok(offered)
 }
 
-/// Gives the order's newest attempt the terms of its method, or rejects the method at `pointer`.
+/// Returns the country that decides which methods an order can use.
+fn country(order: &Order) -> Option<&str> {
+    let personal = order.personal.as_ref()?.reveal();
+    let address = personal.shipping_address.as_ref().or(personal.billing_address.as_ref())?;
+    Some(address.country.as_str())
+}
+
+/// Returns the methods among which the shop chooses for a sender who names none. Such a sender asks for credit, so these
+/// are the methods that give it, if the shop has any. Without candidates, the payment has no method.
+fn candidates<'a>(ctx: &Ctx<'_, '_>, settings: &'a Settings) -> Vec<&'a OfflineMethod> {
+    let is_shopper = matches!(ctx.actor, Actor::Guest | Actor::Customer(_));
+    if !is_shopper || ctx.active_version < DEFAULT_METHOD_SINCE {
+        return Vec::new();
+    }
+    let (prepayments, credits): (Vec<_>, Vec<_>) =
+        settings.offline_methods.iter().partition(|method| method.kind == OfflineKind::Prepayment);
+    // The merchant has approved the credit of each customer in these groups.
+    let is_approved = settings.manual_payments_for == Some(ManualPayers::Customers)
+        && !settings.manual_payment_groups.is_empty();
+    if credits.is_empty() && !is_approved { prepayments } else { credits }
+}
+
+/// Gives the order's newest attempt, a manual one, the terms of its method, or rejects the method at `pointer`.
+/// A shopper who has `named` none gets the first that fits, because the limits of all methods would not hold otherwise.
 pub(crate) fn begin(
     ctx: &mut Ctx<'_, '_>,
+    settings: &Settings,
     id: OrderId,
     order: &mut Order,
-    method: &OfflineMethod,
+    named: Option<&OfflineMethod>,
     pointer: &str,
 ) -> Result<(), Halt> {
-    let personal = order.personal.as_ref().map(|personal| personal.reveal());
-    let address = personal
-        .and_then(|personal| personal.shipping_address.as_ref().or(personal.billing_address.as_ref()));
-    if let Some(why) = method.obstacle(address.map(|address| address.country.as_str()), order.total()) {
+    let methods = named.map_or_else(|| candidates(ctx, settings), |method| vec![method]);
+    let fitting = methods.iter().find(|method| method.obstacle(country(order), order.total()).is_none());
+    let Some(&method) = fitting.or(methods.first()) else { return Ok(()) };
+    if let Some(why) = method.obstacle(country(order), order.total()) {
         let detail = format!("`{}` {why}: use another payment method", method.id);
         return Err(Rejection::at(Code::ProviderNotEnabled, pointer, detail).into());
     }
@@ -183,6 +207,7 @@ pub(crate) fn begin(
     let after = |days: u32| now.plus_millis(u64::from(days) * DAY_MILLIS);
     let days = (method.kind == OfflineKind::Prepayment).then(|| method.days.unwrap_or(DEFAULT_DAYS));
     if let Some(attempt) = order.attempts.last_mut() {
+        attempt.method = method.id.to_string();
         attempt.offline = Some(Box::new(method.terms()));
         attempt.act_until = days.map(after);
         if method.kind == OfflineKind::Invoice && ctx.active_version >= RECEIVABLES_SINCE {

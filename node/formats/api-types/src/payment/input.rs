@@ -42,7 +42,7 @@ pub struct PaymentInput {
     pub provider: Provider,
     /// The provider's id of a payment method. Sandbox: `card_ok`, `card_declined`, `card_3ds`, `card_slow` or
     /// `card_drop_response`. For `gift_card`, the gift card code: the card pays up to its balance. For
-    /// `manual`, optionally the `id` of one of the shop's `offline_methods`.
+    /// `manual`, optionally the `id` of one of the shop's `offline_methods`: a shopper who names none gets the first that fits.
     /// With `stripe` or `sandbox`, `checkout` lets the customer pay on the provider's hosted page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 255, example = "card_ok")]

@@ -250,8 +250,8 @@ impl PlaceOrder {
         if let Some(choice) = self.payment.as_ref().filter(|_| order.totals.total > 0) {
             advice::check_payment(order.pricing.as_deref(), choice, "/payment/provider")?;
             payment::open(ctx, settings, order, choice, "/payment/provider")?;
-            if let Some(method) = offline_method {
-                offline::begin(ctx, id, order, method, "/payment/method")?;
+            if choice.provider == Provider::Manual {
+                offline::begin(ctx, settings, id, order, offline_method, "/payment/method")?;
             }
         }
         guest_holds::count(ctx, settings, order)

@@ -53,8 +53,8 @@ impl Execute for OpenAttempt {
             Provider::GiftCard => gift_card::pay(ctx, &mut draft, &self.choice.method, "/method")?,
             _ => payment::open(ctx, &settings, &mut draft.order, &self.choice, "/provider")?,
         };
-        if let Some(method) = offline_method {
-            offline::begin(ctx, self.order, &mut draft.order, method, "/method")?;
+        if self.choice.provider == Provider::Manual {
+            offline::begin(ctx, &settings, self.order, &mut draft.order, offline_method, "/method")?;
         }
         if self.choice.provider == Provider::Manual && draft.order.status == Status::PendingPayment {
             // Staff have chosen to reserve an order that has a payment link.

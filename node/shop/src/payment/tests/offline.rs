@@ -99,6 +99,29 @@ fn a_method_is_offered_and_accepted_within_its_limits() {
 }
 
 #[test]
+fn a_shopper_who_names_no_method_stays_within_the_limits() {
+    let mut desk = desk();
+    desk.harness.actor = Actor::Guest;
+    let small = desk.place(tea(1, ""));
+    assert_eq!(desk.order(small).attempts[0].method, "invoice");
+    assert_eq!(desk.harness.refused(tea(2, "")).code, Code::ProviderNotEnabled);
+    let order = desk.place(PlaceOrder { payment: None, ..tea(2, "") });
+    let later = OpenAttempt { order, caller: Caller::Staff, choice: choice("") };
+    assert_eq!(desk.harness.refused(later).code, Code::ProviderNotEnabled);
+
+    desk.harness.actor = Actor::System;
+    let by_staff = desk.place(tea(2, ""));
+    assert_eq!(desk.order(by_staff).attempts[0].offline, None);
+
+    let mut only_transfer = settings();
+    only_transfer.offline_methods.truncate(1);
+    desk.settings(|all| *all = only_transfer);
+    desk.harness.actor = Actor::Guest;
+    let prepaid = desk.place(tea(2, ""));
+    assert!(desk.order(prepaid).awaits_prepayment());
+}
+
+#[test]
 fn a_prepayment_ships_when_it_is_paid_or_gets_one_reminder_and_expires() {
     let mut desk = desk();
     let paid = desk.place(tea(1, "transfer"));
