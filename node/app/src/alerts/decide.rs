@@ -36,6 +36,7 @@ const URGENT: &[&str] = &[
     "node_not_ready",
     "payment_unmatched",
     "payments_wait",
+    "promotion_open_to_guests",
     "read_model_failed",
     "refund_failed",
     "restore_unproven",

@@ -57,6 +57,9 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(app.read_local(move |view| Ok(labels::find(view, now)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(connections::find(view, now)?))?.value);
     findings.extend(app.read_now(|view| Ok(guard::find(view)?))?.value);
+    let version = app.health.active_version();
+    let of_guests = app.read_local(move |view| Ok(pricing::promotion_open_to_guests(view, now, version)?));
+    findings.extend(of_guests.await?.value);
     findings.extend(private_files::find(app).await?);
     if app.providers().stripe {
         findings.extend(app.read_local(move |view| Ok(stripe::find(view, now)?)).await?.value);

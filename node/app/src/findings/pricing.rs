@@ -3,6 +3,7 @@
 use shop::Timestamp;
 use shop::pricing::promotion::Promotions;
 use shop::pricing::tax::Tax;
+use shop::version::GUEST_LIMITS_SINCE;
 use shopnode_api_types::cluster::FindingView;
 use storage::{Fault, Read, Span, View};
 
@@ -11,7 +12,6 @@ pub(super) const MAX_PROMOTIONS: usize = 5_000;
 
 pub fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
     let mut findings = Vec::from_iter(tax_rates_outdated(view)?);
-    findings.extend(promotion_open_to_guests(view, now)?);
     findings.extend(super::references::find(view, now)?);
     Ok(findings)
 }
@@ -36,12 +36,20 @@ fn tax_rates_outdated(view: &View<'_>) -> Result<Option<FindingView>, Fault> {
     }))
 }
 
-fn promotion_open_to_guests(view: &View<'_>, now: Timestamp) -> Result<Option<FindingView>, Fault> {
+/// Asks the owners before an upgrade makes guests sign in for a promotion.
+pub fn promotion_open_to_guests(
+    view: &View<'_>,
+    now: Timestamp,
+    active_version: u32,
+) -> Result<Option<FindingView>, Fault> {
+    if active_version >= GUEST_LIMITS_SINCE {
+        return Ok(None);
+    }
     for entry in view.scan::<Promotions>(Span::all()).take(MAX_PROMOTIONS) {
         let (name, promotion) = entry?;
         if promotion.is_unlimited_for_guests(now) {
             let cause = format!(
-                "the per-customer limit of promotion {name} does not apply to guests: set `guests` to `refused` or `allowed`"
+                "once the upgrade is finalized, guests must sign in to get promotion {name}, so that its limit per customer holds: set `guests` to `refused` or `allowed`"
             );
             let found =
                 finding("promotion_open_to_guests", cause, "shopctl explain promotion_open_to_guests");

@@ -48,7 +48,7 @@ async fn a_limit_for_each_customer_holds_for_guests_and_for_other_addresses() {
 
 #[tokio::test]
 async fn there_is_one_first_order() {
-    let shop = with_code(json!({"first_order": true})).await;
+    let shop = with_code(json!({"first_order": true, "guests": "allowed"})).await;
     shop.order(json!({"email": "a@example.com"})).await;
     shop.refuses(by("a"), "coupon_not_applicable").await;
     let by_stranger =

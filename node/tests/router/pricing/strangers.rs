@@ -1,5 +1,7 @@
 //! An email address that is not proven reveals nothing about its owner, and costs the owner nothing.
 
+use std::sync::atomic::Ordering;
+
 use serde_json::{Value, json};
 use shopnode_api_types::merge_patch;
 use shopnode_gateway::testing::TestResponse;
@@ -26,7 +28,10 @@ async fn place(shop: &Shop, session: Option<&str>, changes: Value) -> TestRespon
 }
 
 fn limits() -> [Value; 2] {
-    [json!({"first_order": true}), json!({"max_uses_per_customer": 1})]
+    [
+        json!({"first_order": true, "guests": "allowed"}),
+        json!({"max_uses_per_customer": 1, "guests": "allowed"}),
+    ]
 }
 
 #[tokio::test]
@@ -75,6 +80,22 @@ async fn a_stranger_uses_up_nothing_of_the_owner_s() {
 }
 
 #[tokio::test]
+async fn a_limit_per_customer_holds_for_guests() {
+    let order = json!({"email": ADA, "codes": ["ONCE"]});
+    for limit in limits() {
+        let shop = promoting(merge_patch(limit.clone(), json!({"code": "ONCE", "guests": null}))).await;
+        assert_eq!(place(&shop, None, order.clone()).await.json()["code"], "coupon_not_applicable");
+        let ada = browser(&shop.harness, ADA).await;
+        assert_eq!(due(&place(&shop, Some(&ada), order.clone()).await.expect(201)).1, 900);
+
+        let shop = promoting(merge_patch(limit, json!({"code": "ONCE"}))).await;
+        place(&shop, None, order.clone()).await.expect(201);
+        assert_eq!(place(&shop, None, order.clone()).await.json()["code"], "coupon_held");
+        place(&shop, None, json!({"email": NOBODY, "codes": ["ONCE"]})).await.expect(201);
+    }
+}
+
+#[tokio::test]
 async fn the_merchant_decides_whether_guests_get_a_limited_promotion() {
     let shop = promoting(json!({"first_order": true, "code": "ONCE"})).await;
     let findings = async || {
@@ -82,6 +103,8 @@ async fn the_merchant_decides_whether_guests_get_a_limited_promotion() {
         found.as_array_mut().unwrap().retain(|finding| finding["code"] == "promotion_open_to_guests");
         each(&found, "/code")
     };
+    assert_eq!(findings().await, json!([]));
+    shop.harness.core.active_version.store(11, Ordering::Relaxed);
     assert_eq!(findings().await, json!(["promotion_open_to_guests"]));
     for (guests, code) in [("allowed", Value::Null), ("refused", json!("coupon_not_applicable"))] {
         let promotion = json!({"kind": "order_percentage", "percent": "10", "first_order": true, "code": "ONCE", "guests": guests});

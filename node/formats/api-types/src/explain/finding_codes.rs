@@ -216,8 +216,8 @@ pub const FINDING_CODES: &[LocalCode] = &[
     ),
     page(
         "promotion_open_to_guests",
-        "A promotion's per-customer limit is not enforced for guests",
-        "A guest can enter any email address, so `first_order` and `max_uses_per_customer` apply only to shoppers who are signed in. Run `shopctl promotion export`, fill in the `guests` column for each such promotion, and import the file. With `refused`, shoppers must sign in to get the promotion. With `allowed`, every guest gets it.",
+        "Guests will have to sign in for a promotion with a limit per customer",
+        "Until the upgrade is finalized, `first_order` and `max_uses_per_customer` do not apply to guests. Afterwards, shoppers must sign in to get such a promotion. To require that now, run `shopctl promotion set NAME guests=refused`. With `guests=allowed`, guests keep getting it, and the limit will count each email address that they enter.",
     ),
     page(
         "reference_broken",

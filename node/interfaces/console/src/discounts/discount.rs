@@ -113,7 +113,6 @@ fn read(page: &Page, form: &Form, stored: Option<&Promotion>) -> Result<Promotio
     fields
         .entry("name")
         .or_insert_with(|| Slug::derive(&text).map_or_else(|| json!("discount"), |name| json!(name)));
-    fields.entry("guests").or_insert_with(|| json!("allowed"));
     fields.insert("single_use_codes".to_owned(), (method == "single_use").into());
     let promotion: Promotion = from_value(fields.into())?;
     if promotion.from.zip(promotion.until).is_some_and(|(from, until)| until <= from) {

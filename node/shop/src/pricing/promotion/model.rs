@@ -97,9 +97,8 @@ pub struct Promotion {
     /// The maximum number of uses per customer. Uses are counted per customer and per verified email address,
     /// starting when this limit is set.
     pub max_uses_per_customer: Option<u32>,
-    /// Whether shoppers can get the promotion without signing in. `first_order` and `max_uses_per_customer`
-    /// are not enforced for guests, who can enter any email address. If unset, guests get the promotion, and
-    /// such a limit is reported as a finding.
+    /// Whether shoppers can get the promotion without signing in. If unset, they can unless it has `first_order`
+    /// or `max_uses_per_customer`. With `allowed`, these limits count each email address that a guest enters.
     #[serde(default, with = "Since::<9>", skip_serializing_if = "storage::since::is_omitted")]
     pub guests: Option<Guests>,
     /// The products that are neither discounted nor counted towards a minimum.
@@ -234,7 +233,8 @@ impl Promotion {
         early.or(self.until.filter(|until| *until <= now).map(|_| PromotionStatus::Ended))
     }
 
-    /// Returns whether guests escape a limit for each customer, and the merchant has not said that they may.
+    /// Returns whether it has a limit for each customer, and the merchant has not said whether guests get it. They escape
+    /// that limit below [`crate::version::GUEST_LIMITS_SINCE`].
     pub fn is_unlimited_for_guests(&self, now: Timestamp) -> bool {
         (self.first_order || self.max_uses_per_customer.is_some())
             && self.guests.is_none()

@@ -11,6 +11,7 @@ use crate::order::{self, Status};
 use crate::pricing::{Breakdown, Proof, Rules, Shopper};
 use crate::table;
 use crate::user::{holder_of, spellings_at};
+use crate::version::GUEST_LIMITS_SINCE;
 
 /// How many of a shopper's latest orders are searched for one that was confirmed.
 const LATEST_ORDERS: usize = 20;
@@ -54,7 +55,7 @@ pub(crate) fn bar(
     promotion: &Promotion,
     shopper: &Shopper<'_>,
 ) -> Result<Option<PromotionStatus>, Fault> {
-    if promotion.guests == Some(Guests::Refused) && shopper.proof == Proof::Nobody {
+    if shopper.proof == Proof::Nobody && needs_sign_in(promotion, shopper.active_version) {
         return Ok(Some(PromotionStatus::SignInRequired));
     }
     if promotion.first_order && has_ordered(read, shopper)? {
@@ -130,6 +131,27 @@ pub(crate) fn count(
     Ok(())
 }
 
+/// A guest can type a new address for each order, so only an account makes a limit per customer hold.
+fn needs_sign_in(promotion: &Promotion, active_version: u32) -> bool {
+    match promotion.guests {
+        Some(guests) => guests == Guests::Refused,
+        None => active_version >= GUEST_LIMITS_SINCE && limit_per_customer(promotion).is_some(),
+    }
+}
+
+/// Returns the spellings of the address that a guest has typed. They are counted apart from proven ones, so that a
+/// stranger uses up nothing of an account's, and learns nothing about it.
+fn typed_emails(shopper: &Shopper<'_>) -> Vec<String> {
+    let is_counted = shopper.proof == Proof::Nobody && shopper.active_version >= GUEST_LIMITS_SINCE;
+    let mut emails = Vec::new();
+    if let Some(email) = shopper.email.filter(|_| is_counted) {
+        for spelling in &spellings_at(email, shopper.active_version) {
+            emails.push(format!("guest\0{spelling}"));
+        }
+    }
+    emails
+}
+
 fn limit_per_customer(promotion: &Promotion) -> Option<u32> {
     // Otherwise several first orders could be placed before one is paid.
     if promotion.first_order { Some(1) } else { promotion.max_uses_per_customer }
@@ -149,9 +171,11 @@ fn counters(promotion: &Promotion, shopper: &Shopper<'_>) -> Vec<Counter> {
     }
     if limit_per_customer(promotion).is_some() {
         let emails = shopper.proven_email().map(|email| spellings_at(email, shopper.active_version));
+        let typed = typed_emails(shopper);
         let identities = emails
             .iter()
             .flatten()
+            .chain(&typed)
             .map(String::as_bytes)
             .chain(shopper.customer.as_ref().map(|id| &id.0[..]));
         let hash = |identity| Sha256::digest([name.as_str().as_bytes(), &[0], identity].concat()).into();
