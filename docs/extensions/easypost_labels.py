@@ -185,6 +185,7 @@ if __name__ == "__main__":
         "shipping": {"key_lifetime_seconds": KEY_LIFETIME_SECONDS},
         "advice": True,
         "shipping_rates": True,
+        "only_rates": True,
     }
     calls = {
         "service.list": list_services,

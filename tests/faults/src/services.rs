@@ -56,6 +56,7 @@ impl Services {
         if seed % 17 % 3 == 2 {
             let price = json!({"amount": 390, "currency": "EUR"});
             fake.set_advice(json!({"rates": [{"name": "live", "title": "Live", "price": price}]}));
+            fake.manifest.only_rates = true;
         }
         drop(fake);
         Ok(services)

@@ -14,6 +14,7 @@ const OUTAGE: &str = "outage";
 const URGENT: &[&str] = &[
     QUORUM_LOST,
     UNREACHABLE,
+    "advice_skipped",
     "alert_undeliverable",
     "archive_behind",
     "authorization_expires",

@@ -25,6 +25,13 @@ pub fn find(view: &View<'_>, now: Timestamp) -> Result<Vec<FindingView>, Fault> 
             );
             add("connection_failing", cause, Some(failure.since));
         }
+        if connection.is_offered && connection.advice.is_some_and(|advice| advice.is_skipped_unasked()) {
+            let cause = detail!(
+                "while {title} fails, orders are placed that it might refuse: choose what its failure means",
+                title = connection.title
+            );
+            add("advice_skipped", cause, None);
+        }
         let takes_test_money =
             connection.is_offered && connection.payments.is_some() && !connection.account.is_live;
         if takes_test_money && storefront(view)?.settings.access == Access::Open {

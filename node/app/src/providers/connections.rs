@@ -109,7 +109,11 @@ pub async fn update(
         checks.fail("/offered", "the extension's manifest has not been read: refresh the extension first");
     }
     match (&mut connection.advice, patch.on_failure) {
-        (Some(advice), Some(on_failure)) => advice.on_failure = on_failure,
+        (Some(advice), Some(on_failure)) => {
+            advice.on_failure = on_failure;
+            advice.is_on_failure_chosen =
+                call.app.health.active_version() >= shop::version::CHOSEN_FAILURE_SINCE;
+        }
         (None, Some(_)) => {
             checks.fail("/on_failure", detail!("this connection gives no advice at the checkout"))
         }

@@ -1,12 +1,13 @@
 //! Adds extensions, reads their manifests and takes their callbacks. An extension needs its secret before it can verify a
 //! call, so adding it calls nothing.
 
-use shop::advice::AdviceSettings;
+use shop::advice::{AdviceSettings, OnFailure};
 use shop::catalog::Slug;
 use shop::ids::PaymentId;
 use shop::order::Orders;
 use shop::payment::queries::attempt;
 use shop::providers::{Account, Connection};
+use shop::version::CHOSEN_FAILURE_SINCE;
 use shop::{Code, Private, detail, input};
 use shopnode_api_types::connections::{ConnectionView, ExtensionCreated, ExtensionInput, ExtensionRefresh};
 use shopnode_api_types::webhook::{WebhookRotation, WebhookSecret, secret_text};
@@ -72,7 +73,10 @@ pub async fn refresh(
     let client = Extension::new(&call.app.connections, &connection).map_err(unusable)?;
     let _asked = permit(call)?;
     match client.call(&GetManifest {}, None).await {
-        Ok(Response::Done { data }) => save(call, with_manifest(&connection, data), fingerprint).await,
+        Ok(Response::Done { data }) => {
+            let refreshed = with_manifest(&connection, data, call.app.health.active_version());
+            save(call, refreshed, fingerprint).await
+        }
         failed => {
             let cause = failed.err().map(|error| error.to_string()).unwrap_or_default();
             Err(Problem::new(Code::Conflict, detail!("the extension cannot be connected: {cause}", cause)))
@@ -80,8 +84,21 @@ pub async fn refresh(
     }
 }
 
-fn with_manifest(old: &Connection, manifest: Manifest) -> Connection {
-    let advice = AdviceSettings { shipping_rates: manifest.shipping_rates, ..old.advice.unwrap_or_default() };
+/// An extension that may refuse orders is not skipped when it fails.
+fn advice_settings(old: Option<AdviceSettings>, manifest: &Manifest, active_version: u32) -> AdviceSettings {
+    let mut advice = old.unwrap_or_default();
+    if old.is_none() && manifest.only_rates {
+        advice.on_failure = OnFailure::Continue;
+    } else if advice.only_rates && !manifest.only_rates {
+        advice.on_failure = OnFailure::Reject;
+    }
+    advice.shipping_rates = manifest.shipping_rates;
+    advice.only_rates = manifest.only_rates && active_version >= CHOSEN_FAILURE_SINCE;
+    advice
+}
+
+fn with_manifest(old: &Connection, manifest: Manifest, active_version: u32) -> Connection {
+    let advice = advice_settings(old.advice, &manifest, active_version);
     let mut new = Connection {
         account: Account { id: manifest.account, name: None, is_live: !manifest.test_mode },
         payments: manifest.payments.as_ref().map(Into::into),

@@ -34,6 +34,9 @@ pub struct Manifest {
     /// Whether its advice has shipping rates.
     #[serde(default)]
     pub shipping_rates: bool,
+    /// True only if its advice never refuses an order or enforces a rule. Orders are then placed while it fails.
+    #[serde(default)]
+    pub only_rates: bool,
 }
 
 /// Declares the calls `payment.*` and `refund.create`.

@@ -1,6 +1,7 @@
 //! Which extensions are asked, and what their failure means.
 
 use serde::{Deserialize, Serialize};
+use storage::Since;
 use utoipa::ToSchema;
 
 use crate::catalog::Slug;
@@ -18,6 +19,19 @@ pub struct AdviceSettings {
     /// ship for free.
     #[serde(default)]
     pub has_offered_rates: bool,
+    /// Whether the extension has declared that no order depends on its consent.
+    #[serde(default, with = "Since::<12>")]
+    pub only_rates: bool,
+    /// Whether the merchant has chosen `on_failure`.
+    #[serde(default, with = "Since::<12>")]
+    pub is_on_failure_chosen: bool,
+}
+
+impl AdviceSettings {
+    /// Returns whether a failure could let a refused order through, although nobody has agreed to that.
+    pub fn is_skipped_unasked(self) -> bool {
+        self.on_failure == OnFailure::Continue && !self.only_rates && !self.is_on_failure_chosen
+    }
 }
 
 /// What happens to an order if the extension does not respond in time, or its response is invalid.
@@ -25,9 +39,9 @@ pub struct AdviceSettings {
 #[serde(rename_all = "snake_case")]
 pub enum OnFailure {
     /// The order is placed without the extension's advice.
-    #[default]
     Continue,
     /// The order is rejected with `advice_unavailable`.
+    #[default]
     Reject,
 }
 

@@ -80,6 +80,7 @@ fn extension() -> Connection {
             shipping_rates: false,
             on_failure: advice::OnFailure::Reject,
             has_offered_rates: true,
+            ..Default::default()
         }),
         failures: [("payment.create".into(), failure)].into(),
         revision: 300,

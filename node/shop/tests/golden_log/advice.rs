@@ -16,7 +16,7 @@ use crate::script::{Player, fill, lines, order, placed, set_up};
 
 fn connect(on_failure: OnFailure, is_offered: bool) -> SetConnection {
     let new = Connection::new("rates".parse().expect("a slug"), "extension", "Rates", Account::default());
-    let advice = Some(AdviceSettings { shipping_rates: true, on_failure, has_offered_rates: false });
+    let advice = Some(AdviceSettings { shipping_rates: true, on_failure, ..Default::default() });
     SetConnection { if_revision: None, connection: Box::new(Connection { advice, is_offered, ..new }) }
 }
 

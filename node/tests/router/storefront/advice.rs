@@ -235,6 +235,39 @@ async fn the_merchant_chooses_what_a_failure_means() {
 }
 
 #[tokio::test]
+async fn only_an_extension_that_just_has_rates_is_skipped_unasked() {
+    let (shop, fake) = open(json!({"refusal": "No."})).await;
+    assert_eq!(place(&shop, "a", teas(1)).await.json()["code"], "order_refused");
+    fake.fake().set_advice(json!({"refusal": " "}));
+    assert_eq!(place(&shop, "a", teas(2)).await.json()["code"], "advice_unavailable");
+
+    shop.harness.run(shop::providers::RemoveConnection { name: "rates".parse().unwrap() });
+    fake.fake().manifest.only_rates = true;
+    let new = json!({"name": "rates", "url": fake.server.base_url(), "secret": extension::SECRET});
+    shop.admin("POST /admin/v1/extensions", new).await;
+    shop.admin("POST /admin/v1/extensions/rates/refresh", json!({})).await;
+    update(&shop, json!({"offered": true})).await;
+    place(&shop, "a", teas(2)).await.expect(201);
+
+    fake.fake().manifest.only_rates = false;
+    shop.admin("POST /admin/v1/extensions/rates/refresh", json!({})).await;
+    assert_eq!(place(&shop, "b", teas(2)).await.json()["code"], "advice_unavailable");
+}
+
+#[tokio::test]
+async fn the_owners_are_asked_about_an_extension_that_was_skipped_before_the_upgrade() {
+    let (shop, _fake) = open(json!({})).await;
+    let is_asked =
+        async || get(&shop, "/admin/v1/cluster/findings").await.to_string().contains("advice_skipped");
+    assert!(!is_asked().await);
+    for (version, expected) in [(11, true), (shop::VERSIONS.most, false)] {
+        shop.harness.core.active_version.store(version, std::sync::atomic::Ordering::Relaxed);
+        update(&shop, json!({"on_failure": "continue"})).await;
+        assert_eq!(is_asked().await, expected, "{version}");
+    }
+}
+
+#[tokio::test]
 async fn wrong_advice_is_a_failure_that_names_the_field() {
     let (shop, _first) = open(rates(json!({"name": "taken"}))).await;
     for (advice, field) in [
@@ -264,6 +297,7 @@ async fn wrong_advice_is_a_failure_that_names_the_field() {
 async fn slow_extensions_are_asked_together_and_stop_no_other_order() {
     let (shop, first) = open(json!({})).await;
     let fakes = [first, connect(&shop, "second", json!({})).await];
+    shop.admin("PATCH /admin/v1/connections/second", json!({"on_failure": "continue"})).await;
     fakes.iter().for_each(|fake| fake.server.inject(ADVISE, Fault::Hold));
     let mut slow = std::pin::pin!(place(&shop, "slow", json!({})));
     let other = async {

@@ -97,6 +97,7 @@ pub fn serve(listener: TcpListener, shops: Vec<String>) -> io::Result<Handle> {
         }),
         advice: false,
         shipping_rates: false,
+        only_rates: false,
     };
     let fake = Arc::new(Mutex::new(Fake {
         manifest,

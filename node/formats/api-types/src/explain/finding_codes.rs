@@ -385,4 +385,9 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "A guard rule has a condition that requests do not meet",
         "Remove the rule, and add it with a corrected condition. A path is a prefix: write `/products/` instead of `/products/*`.",
     ),
+    page(
+        "advice_skipped",
+        "An extension is skipped when it fails, although it may refuse orders",
+        "If it enforces a rule, run `shopctl connection set NAME --on-failure reject`. If it only offers rates, confirm that with `--on-failure continue` once the upgrade is finalized.",
+    ),
 ];
