@@ -234,7 +234,7 @@ async fn kilograms_without_their_unit_do_not_become_grams() {
 }
 
 #[tokio::test]
-async fn an_order_with_cash_on_delivery_has_a_warning_until_it_is_paid() {
+async fn an_order_with_cash_on_delivery_gets_no_label_until_it_is_paid() {
     let (harness, _fake, _) = shop(&[]).await;
     let cash = json!({"id": "cash", "kind": "cash_on_delivery", "title": "Cash"});
     api(&harness, "PATCH /admin/v1/settings", json!({"offline_methods": [cash]})).await;
@@ -245,6 +245,8 @@ async fn an_order_with_cash_on_delivery_has_a_warning_until_it_is_paid() {
         ["collect the money", "#1001\" checked"].map(|text| page.contains(text))
     };
     assert_eq!(form().await, [true, false]);
+    let refused = harness.admin("POST /admin/v1/orders/1001/labels", &["idempotency-key: cash"], "{}").await;
+    assert_eq!(refused.expect(409)["code"], "conflict");
     api(&harness, "POST /admin/v1/orders/1001/mark-paid", json!({})).await;
     assert_eq!(form().await, [false, true]);
 }

@@ -57,17 +57,7 @@ async fn shipping_doubts(context: &Context, id: &str, buys_label: bool) -> Vec<S
     if buys_label && output::read::<Value>(&order.body).is_ok_and(|order| order["is_test"] == true) {
         doubts.push(format!("order {id} is a test order, but a live carrier bills its label"));
     }
-    if buys_label && output::read::<Value>(&order.body).is_ok_and(|order| awaits_cash(&order)) {
-        doubts.push(format!(
-            "order {id} is cash on delivery, but the label does not tell the carrier to collect the money"
-        ));
-    }
     doubts
-}
-
-fn awaits_cash(order: &Value) -> bool {
-    let mut attempts = order["payment_attempts"].as_array().into_iter().flatten();
-    attempts.any(|it| it["status"] == "created" && it["offline"]["kind"] == "cash_on_delivery")
 }
 
 pub fn parse_line(text: &str) -> Result<FulfilmentLineInput, String> {

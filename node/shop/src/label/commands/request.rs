@@ -12,7 +12,9 @@ use crate::label::{
 };
 use crate::order::Order;
 use crate::order::record::Draft;
+use crate::payment::offline::OfflineKind;
 use crate::providers::{Connection, connection};
+use crate::version::CASH_LABELS_SINCE;
 use crate::{Code, Ctx, Detail, Halt, Outcome, Private, Rejection, Timestamp, detail};
 
 /// Requests the label of one parcel, and claims its units. What is not given comes from the order and the catalog.
@@ -44,6 +46,18 @@ fn invalid(pointer: &str, detail: impl Into<Detail>) -> Halt {
     Rejection::at(Code::InvalidValue, pointer, detail).into()
 }
 
+/// No connection can pass an amount to its carrier, so the parcel would be handed over for nothing.
+fn check_no_cash_due(order: &Order) -> Result<(), Rejection> {
+    let terms = order.open_attempt().and_then(|(_, attempt)| attempt.offline.as_ref());
+    if terms.is_some_and(|terms| terms.kind == OfflineKind::CashOnDelivery) {
+        let detail = detail!(
+            "this order is cash on delivery, and a label from the shop cannot tell the carrier to collect the money: buy it at the carrier with the amount, then ship the order with its tracking number"
+        );
+        return Err(Rejection::new(Code::Conflict, detail));
+    }
+    Ok(())
+}
+
 impl RequestLabel {
     /// Returns the label that the command would request, or its rejection.
     pub fn plan(
@@ -54,6 +68,9 @@ impl RequestLabel {
         active_version: u32,
     ) -> Result<Label, Halt> {
         order.check_no_label_requested()?;
+        if active_version >= CASH_LABELS_SINCE {
+            check_no_cash_due(order)?;
+        }
         if order.labels.len() >= MAX_LABELS {
             let detail = detail!("an order can have at most {most} labels", most = MAX_LABELS);
             return Err(Rejection::new(Code::LimitReached, detail).into());
