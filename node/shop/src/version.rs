@@ -180,6 +180,8 @@ pub const WITHDRAWAL_REVIEW_SINCE: u32 = 11;
 pub const AUTHORITY_SINCE: u32 = 12;
 /// Items stay with the failed refund of a cancellation when a later payment of the order is refunded too.
 pub const OWED_ITEMS_SINCE: u32 = 12;
+/// A private file records when its key got it, so that the buyers of a deleted file do not get the next one.
+pub const FILE_CREATION_SINCE: u32 = 12;
 /// No label is bought for an order whose carrier has to collect the money.
 pub const CASH_LABELS_SINCE: u32 = 12;
 /// A connection records whether its extension only has rates, and whether the merchant has chosen what its failure means.

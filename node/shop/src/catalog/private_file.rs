@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use storage::{BlobHash, Fault, Read, ReadBytes, Span};
+use storage::{BlobHash, Fault, Read, ReadBytes, Since, Span};
 
 use crate::catalog::{Content, Product, Slug};
 use crate::ids::UploadId;
@@ -41,11 +41,19 @@ pub struct PrivateFile {
     /// The upload that brought this content.
     pub upload: UploadId,
     pub updated_at: Timestamp,
+    /// When the key got its first content. A replacement keeps it. `None` for a file from before active version 12.
+    #[serde(default, with = "Since::<12>")]
+    pub created_at: Option<Timestamp>,
 }
 
 storage::versioned!(PrivateFile, 1);
 
 impl PrivateFile {
+    /// Returns whether its key meant this file at that time, and not one that was deleted since.
+    pub fn existed_at(&self, time: Timestamp) -> bool {
+        self.created_at.is_none_or(|created| created <= time)
+    }
+
     pub fn hashes(&self) -> impl Iterator<Item = BlobHash> {
         self.pieces.iter().copied().map(BlobHash)
     }

@@ -163,6 +163,12 @@ impl Order {
         self.paid_lines = self.paid_lines.min(covered.map_or(0, |edit| edit.added.start));
     }
 
+    /// Returns when a line came into the order.
+    fn ordered_at(&self, position: u16) -> Timestamp {
+        let edit = self.edits.iter().find(|edit| edit.added.contains(&position));
+        edit.map_or(self.created_at, |edit| edit.at)
+    }
+
     fn has_lost_dispute(&self) -> bool {
         self.disputes().any(|dispute| dispute.status.is_lost())
     }
@@ -225,7 +231,9 @@ pub fn of_line(
     let record = read.get::<Skus>(&line.current_sku(read)?)?.filter(|record| record.product == line.product);
     let mut files = Vec::new();
     for key in record.as_ref().map_or(&line.downloads, |record| &record.details.downloads) {
-        files.extend(private_file(read, key)?.map(|file| (key.clone(), file)));
+        // The key of an ordered file may have gone to another one.
+        let is_bought = |file: &PrivateFile| record.is_some() || file.existed_at(order.ordered_at(position));
+        files.extend(private_file(read, key)?.filter(is_bought).map(|file| (key.clone(), file)));
     }
     if files.is_empty() && line.downloads.is_empty() {
         return Ok(None);

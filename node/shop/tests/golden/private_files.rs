@@ -15,8 +15,13 @@ fn private_files() {
         pieces: vec![[7; 32]],
         upload: UploadId([1; 16]),
         updated_at: at,
+        created_at: None,
     };
     let upload =
         FileUpload { key, name: name.into(), bytes: 9, pieces: [(1, [7; 32])].into(), expires_at: at };
-    check("private_files", vec![value("PrivateFile", &file), value("FileUpload", &upload)]);
+    let dated = PrivateFile { created_at: Some(at), ..file.clone() };
+    check(
+        "private_files",
+        vec![value("PrivateFile", &file), value("FileUpload", &upload), value("PrivateFile created", &dated)],
+    );
 }

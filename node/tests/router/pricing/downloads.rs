@@ -252,6 +252,24 @@ async fn a_link_follows_the_catalog_and_opens_one_file() {
 }
 
 #[tokio::test]
+async fn buyers_get_a_replacement_but_no_new_file_under_a_deleted_file_s_key() {
+    let (shop, product) = Shop::with_e_book().await;
+    let order = shop.paid_by_card().await;
+    let link = shop.links(&order).await.remove(0);
+    shop.change(&format!("PATCH {product}"), json!({"status": "archived"})).await;
+    assert!(shop.harness.admin(&format!("DELETE {product}"), &["if-match: *"], "").await.status.is_success());
+    // The log's time has milliseconds.
+    tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+    shop.upload("guide", "second edition").await;
+    assert_eq!(shop.fetch(&link).await, "second edition");
+
+    assert!(shop.harness.admin("DELETE /admin/v1/files/guide", &[], "").await.status.is_success());
+    shop.upload("guide", "another book").await;
+    assert_eq!(shop.fetch(&link).await, "not_found");
+    assert_eq!(shop.access(&order).await, json!(["no_file"]));
+}
+
+#[tokio::test]
 async fn test_money_buys_nothing_once_the_shop_is_live() {
     let mut shop = Shop::with(&[]).await;
     shop.upload("guide", "text").await;
