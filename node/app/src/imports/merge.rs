@@ -49,6 +49,10 @@ pub fn products(
             continue;
         }
         found.drop_unused_swatches(known.as_ref(), &mut merged.notes);
+        if !found.keep_newer(view, known.as_ref(), &mut merged.notes)? {
+            merged.skipped += 1;
+            continue;
+        }
         if let Err(rejection) = found.check_sale_rules() {
             merged.refused.push((found, rejection));
             continue;

@@ -10,6 +10,7 @@ mod product_columns;
 pub mod reports;
 pub mod rule_sheet;
 pub mod spreadsheet;
+mod stamp;
 mod tracking_list;
 
 pub use tracking_list::tracking_list;

@@ -92,6 +92,7 @@ pub(crate) struct Shown<'a> {
     pub variant_images: &'a [&'a String],
     /// The variant's stock at the default location, if it is tracked.
     pub stock: Option<StockRow>,
+    pub stamp: &'a str,
 }
 
 // The first name is from Shopify's exports until 2026, the second from those since. Matrixify's names come last.
@@ -210,6 +211,8 @@ product_columns! {
         => @CatalogWrite each(&|variant| slugs(&variant.details.downloads));
     VariantPosition: "Variant Position" => each(&|_| Cell::plain(shown.at + 1));
     ImagePosition: "Image Position" => plain(image.map(|_| shown.at + 1));
+    // Others could find the costs by trying which ones give this hash.
+    Stamp: "Shopnode Export Stamp" => @CatalogWrite Cell::plain(shown.stamp);
 
     // `export/fields.rs` writes these after the custom fields.
     FieldTranslations: "Shopnode Field Translations", product.field_translations = own::json(cell)?;

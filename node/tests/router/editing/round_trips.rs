@@ -12,6 +12,7 @@ use crate::Harness;
 
 const SEEDS: u64 = 2;
 const DELETIONS: usize = 3;
+const STAMP: &str = "Shopnode Export Stamp";
 
 struct Kind {
     exports: &'static [&'static str],
@@ -35,7 +36,7 @@ static KINDS: [Kind; 5] = [
         records: include_str!("products.csv"),
         key: "Handle",
         parts: &[("Variant", "Variant SKU"), ("Option1 Value", "Variant SKU"), ("Image", "Image Src")],
-        derived: &["Shopnode Exported Qty", "Shopnode Field Definitions"],
+        derived: &["Shopnode Exported Qty", "Shopnode Field Definitions", STAMP],
         applied: &[
             ("Title", "Renamed"),
             ("Body (HTML)", ""),
@@ -67,7 +68,7 @@ static KINDS: [Kind; 5] = [
         records: include_str!("collections.csv"),
         key: "Handle",
         parts: &[("Rule", "Rule: Product Column"), ("Product", "Product: Handle")],
-        derived: &[],
+        derived: &[STAMP],
         applied: &[
             ("Title", "Renamed"),
             ("Body HTML", ""),
@@ -82,7 +83,7 @@ static KINDS: [Kind; 5] = [
         records: include_str!("customers.csv"),
         key: "email",
         parts: &[],
-        derived: &["id", "created_at"],
+        derived: &["id", "created_at", "export_stamp"],
         applied: &[
             ("name", "Cy Roe"),
             ("phone", ""),
@@ -250,6 +251,50 @@ async fn a_subscriber_who_is_a_customer_keeps_their_record() {
     let shown = get(&second, &format!("imports/{}", job["id"].as_str().unwrap())).await;
     assert_eq!(shown["kind"], "unsubscribed");
     assert!(export(&second, "subscribers?status=unsubscribed").await.contains("2025-04-01"));
+}
+
+#[tokio::test]
+async fn an_old_export_undoes_no_later_change_unless_its_stamps_are_cleared() {
+    for (kind, column, stamp) in
+        [(&KINDS[0], "Title", STAMP), (&KINDS[2], "Title", STAMP), (&KINDS[3], "note", "export_stamp")]
+    {
+        let shop = shop_for(kind).await;
+        import(&shop, kind.import, kind.records).await;
+        let old = Table::of(&shop, kind).await;
+        let renamed = |table: &Table, row: usize, text: &str| {
+            let mut table = table.clone();
+            let at = table.place(column);
+            table.rows[row][at] = text.to_owned();
+            table
+        };
+        let file = |table: &Table| table.shuffled(&mut Random(0));
+        let newer = renamed(&old, 0, "Newer");
+        check(&shop, &file(&newer), &newer, None).await;
+
+        let other = old.rows.iter().rposition(|row| !row[old.place(column)].is_empty()).unwrap();
+        assert!(other > 0, "{:?}", kind.exports);
+        let both = renamed(&newer, other, "Edited");
+        let edited = renamed(&old, other, "Edited");
+        check(&shop, &file(&edited), &both, Some(stamp)).await;
+
+        let mut conflicting = renamed(&edited, 0, "Older");
+        check(&shop, &file(&conflicting), &both, Some(stamp)).await;
+        let at = old.place(stamp);
+        conflicting.rows.iter_mut().for_each(|row| row[at].clear());
+        check(&shop, &file(&conflicting), &conflicting, None).await;
+    }
+}
+
+#[tokio::test]
+async fn an_old_export_brings_back_no_deleted_product() {
+    let shop = empty_shop().await;
+    import(&shop, "", "Handle,Title,SKU,Price\nmug,Mug,MUG,9").await;
+    let old = export(&shop, "products").await;
+    let product = "/admin/v1/products/mug";
+    shop.admin(&format!("PATCH {product}"), &["if-match: *"], r#"{"status": "archived"}"#).await.expect(200);
+    assert!(shop.admin(&format!("DELETE {product}"), &["if-match: *"], "").await.status.is_success());
+    assert_eq!(each(&send(&shop, "", &old).await["errors"], "column"), [STAMP]);
+    assert_eq!(import(&shop, "", &old.replace("mug,Mug", "cup,Cup")).await["progress"]["created"], 1);
 }
 
 #[tokio::test]

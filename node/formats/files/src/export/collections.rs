@@ -6,21 +6,25 @@ use storage::{Fault, View};
 
 use super::sheet::{Rows, columns, json, plain, text};
 use super::{Cell, Context, Sheet};
+use crate::stamp::stamp;
 
 pub const COLLECTIONS: Sheet<Slug> = Sheet { name: "collections", header: COLLECTION, rows };
 
 fn rows(view: &View<'_>, slug: &Slug, _: &Context) -> Result<Rows, Fault> {
     let Some(category) = catalog::category(view, slug)? else { return Ok(Vec::new()) };
-    let mut rows = vec![row(slug, Some(&category), None, None)];
-    rows.extend(category.details.conditions.iter().map(|rule| row(slug, None, Some(rule), None)));
+    let stamp = stamp(view, slug.as_str(), &(&category.title, &*category.details))?;
+    let mut rows = vec![row(slug, &stamp, Some(&category), None, None)];
+    rows.extend(category.details.conditions.iter().map(|rule| row(slug, &stamp, None, Some(rule), None)));
     for (position, id) in (1..).zip(&category.details.products) {
-        rows.extend(catalog::product(view, *id)?.map(|it| row(slug, None, None, Some((&it.slug, position)))));
+        rows.extend(
+            catalog::product(view, *id)?.map(|it| row(slug, &stamp, None, None, Some((&it.slug, position)))),
+        );
     }
     Ok(rows)
 }
 
 columns! {
-    COLLECTION, fn row(slug: &Slug, category: Option<&Category>, rule: Option<&Condition>, product: Option<(&Slug, u32)>) {
+    COLLECTION, fn row(slug: &Slug, stamp: &str, category: Option<&Category>, rule: Option<&Condition>, product: Option<(&Slug, u32)>) {
         let details = category.map(|category| &category.details);
         let (field, relation, value) = rule.map(rule_cells).unwrap_or_default();
     }
@@ -40,6 +44,7 @@ columns! {
     "Shopnode Parent" => text(details.and_then(|details| details.parent.as_ref()).map(Slug::as_str)),
     "Shopnode Position" => plain(details.map(|details| details.position)),
     "Shopnode Translations" => json(&details.map(|details| &details.translations)),
+    "Shopnode Export Stamp" => Cell::plain(stamp),
 }
 
 fn sort_order(sort: CategorySort) -> &'static str {

@@ -6,17 +6,20 @@ use storage::Read;
 
 use super::sheet::{columns, text};
 use super::{Cell, Context, Sheet};
+use crate::stamp::stamp;
 
 pub const CUSTOMERS: Sheet<CustomerId> = Sheet {
     name: "customers",
     header: CUSTOMER,
     rows: |view, id, context| {
-        Ok(view.get::<Customers>(id)?.iter().map(|found| row(*id, found, context)).collect())
+        let Some(customer) = view.get::<Customers>(id)? else { return Ok(Vec::new()) };
+        let stamp = customer.personal.as_ref().map(|personal| stamp(view, &id.to_string(), personal));
+        Ok(vec![row(*id, &customer, stamp.transpose()?, context)])
     },
 };
 
 columns! {
-    CUSTOMER, fn row(id: CustomerId, customer: &Customer, context: &Context) {
+    CUSTOMER, fn row(id: CustomerId, customer: &Customer, stamp: Option<String>, context: &Context) {
         let personal = customer.personal.as_ref().map(|personal| personal.reveal());
         let address = personal.and_then(|personal| personal.addresses.first());
     }
@@ -44,6 +47,7 @@ columns! {
     "address_company" => text(address.and_then(|address| address.company.as_ref())),
     "address_phone" => text(address.and_then(|address| address.phone.as_ref())),
     "note" => text(personal.and_then(|personal| personal.internal.note.as_ref())),
+    "export_stamp" => text(stamp),
 }
 
 fn consent(answer: Option<bool>) -> Cell {

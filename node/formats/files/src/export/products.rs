@@ -12,6 +12,7 @@ use super::sheet::Rows;
 use super::{Context, Sheet};
 use crate::import::images_by_sku;
 use crate::product_columns::{PRODUCT, Shown, row};
+use crate::stamp::stamp;
 
 pub const PRODUCTS: Sheet<ProductId> = Sheet { name: "products", header: PRODUCT, rows };
 
@@ -29,6 +30,7 @@ fn rows(view: &View<'_>, id: &ProductId, context: &Context) -> Result<Rows, Faul
     let location = queries::locations(view)?.default_location();
     let images = images_by_sku(&product.images, &product.details.image_variants);
     let zone = context.zone.iana_name().and_then(ShopZone::named).unwrap_or_default();
+    let stamp = stamp(view, product.slug.as_str(), &product.content())?;
     let mut rows = Vec::new();
     for at in 0..product.variants.len().max(product.images.len()) {
         let stock = match (product.variants.get(at).filter(|variant| variant.details.tracks_stock), location)
@@ -47,6 +49,7 @@ fn rows(view: &View<'_>, id: &ProductId, context: &Context) -> Result<Rows, Faul
             category_titles: &titles,
             variant_images,
             stock,
+            stamp: &stamp,
         };
         let mut cells = row(&shown, context.currency, &zone);
         cells.extend(context.fields.cells((at == 0).then_some(&product.details)));

@@ -237,7 +237,15 @@ fn exports_restore_an_empty_shop() {
         Survey::of(Cursor::new(&files[0]), Hints::default(), FieldSupport::Shown).unwrap().unused(),
         [""; 0]
     );
-    assert_eq!([export_products(&copy), export_stock(&copy)], files);
+    // A stamp names its shop.
+    let without_stamps = |file: &str| {
+        let mut rows = records(file);
+        let at = rows[0].iter().position(|name| name == "Shopnode Export Stamp").unwrap();
+        rows.iter_mut().for_each(|row| row[at].clear());
+        rows
+    };
+    assert_eq!(without_stamps(&export_products(&copy)), without_stamps(&files[0]));
+    assert_eq!(export_stock(&copy), files[1]);
 }
 
 #[test]

@@ -51,7 +51,7 @@ const OF_PRODUCT: [Column; 12] = [
 ];
 
 /// The columns that any row can fill, with or without a variant.
-const OF_ROW: [Column; 9] = [
+const OF_ROW: [Column; 10] = [
     Column::Handle,
     Column::ImageSrc,
     Column::ImageAltText,
@@ -61,6 +61,7 @@ const OF_ROW: [Column; 9] = [
     Column::ImageCommand,
     Column::TagsCommand,
     Column::OwnCurrency,
+    Column::Stamp,
 ];
 
 /// The columns with the amounts of a list of SKUs.

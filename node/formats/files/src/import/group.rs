@@ -46,6 +46,7 @@ pub(super) struct Group {
     published: String,
     status: String,
     gift_card: String,
+    stamp: String,
     commands: Commands,
     options: Vec<String>,
     variants: Vec<VariantRow>,
@@ -120,6 +121,7 @@ impl Group {
             published: text(Column::Published),
             status: text(Column::Status),
             gift_card: text(Column::GiftCard),
+            stamp: String::new(),
             commands: Commands::default(),
             options,
             variants: Vec::new(),
@@ -135,6 +137,9 @@ impl Group {
         self.columns.qualifiers.check(row.record, row.line, &mut self.notes);
         if self.columns.is_inventory {
             return inventory::read(row, self.numbers.decimal, &mut self.levels, &mut self.notes);
+        }
+        if self.stamp.is_empty() {
+            row.text(Column::Stamp).clone_into(&mut self.stamp);
         }
         self.commands.read(row, &mut self.notes);
         self.own.add_collection(row, &mut self.notes);
@@ -308,6 +313,7 @@ impl Group {
                 category_titles: std::mem::take(&mut self.own.category_titles),
                 fields: std::mem::take(&mut self.own.fields),
                 source: None,
+                stamp: std::mem::take(&mut self.stamp),
                 commands: self.commands,
             },
         })

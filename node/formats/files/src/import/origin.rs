@@ -15,6 +15,7 @@ use super::matrixify::Commands;
 use super::sku::{came_from, unique_sku};
 use super::woocommerce::Source;
 use super::{Found, Notes};
+use crate::stamp::Verdict;
 
 /// What the file says about a product, besides its content.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,6 +28,8 @@ pub struct Origin {
     pub(super) commands: Commands,
     /// Only in a file from WooCommerce.
     pub(super) source: Option<Arc<Source>>,
+    /// Empty, except in an export of a shop.
+    pub(super) stamp: String,
 }
 
 /// A row's SKU before it is made unique.
@@ -110,6 +113,29 @@ impl Found {
             self.assign_images(None);
         }
         Ok(known)
+    }
+
+    /// Keeps the shop's product if it has changed since the export. Returns `false` if the product has an error.
+    /// Call it once the content is complete.
+    pub fn keep_newer(
+        &mut self,
+        read: &dyn ReadBytes,
+        known: Option<&Content>,
+        notes: &mut Notes,
+    ) -> Result<bool, Fault> {
+        let Origin { handle, stamp, .. } = &self.origin;
+        if stamp.is_empty() {
+            return Ok(true);
+        }
+        let said = Content { category_title: None, ..self.content.clone() };
+        let verdict = Verdict::of(read, handle.slug.as_str(), stamp, known, &said)?;
+        verdict.note(notes, self.places.line, self.places.columns.name(Column::Stamp));
+        if let (Verdict::Keep, Some(known)) = (verdict, known) {
+            self.content.clone_from(known);
+            // Quantities have a guard of their own.
+            self.stock.retain(|counted| known.variants.iter().any(|variant| variant.sku == counted.sku));
+        }
+        Ok(verdict != Verdict::Conflict)
     }
 
     /// Removes the swatches of option values that no variant has, because the API would reject the product with them.

@@ -13,6 +13,7 @@ use super::table::{
 };
 use super::{ContentFile, Plan, Shop};
 use crate::import::{Notes, Numbers, own, truth};
+use crate::stamp::Verdict;
 
 columns! {
     HANDLE,
@@ -33,6 +34,7 @@ columns! {
     PARENT = "Shopnode Parent",
     RANK = "Shopnode Position",
     TRANSLATIONS = "Shopnode Translations",
+    STAMP = "Shopnode Export Stamp",
 }
 /// The columns that hold for a whole collection.
 const SHARED: &[Column] =
@@ -138,6 +140,12 @@ pub(super) fn plan(
     match (CategoryInput { title, slug: Some(slug.to_string()), details }).command() {
         Ok(_) if plan.notes.error_count > errors => {}
         Ok(create) => {
+            let said = (create.title.clone(), (*create.details).clone());
+            let stamp = item.rows().map(|row| file.text(row, STAMP)).find(|stamp| !stamp.is_empty());
+            let verdict = Verdict::of(view, slug.as_str(), stamp.unwrap_or_default(), known.as_ref(), &said)?;
+            if !plan.admits(verdict, row.line, file.name(STAMP)) {
+                return Ok(());
+            }
             plan.has_foreign_images |= !create.details.foreign_images().is_empty();
             if let Some((_, old)) = &known
                 && (create.details.products.len() < old.products.len()
@@ -145,7 +153,6 @@ pub(super) fn plan(
             {
                 plan.reduced.push(slug.clone());
             }
-            let said = (create.title.clone(), (*create.details).clone());
             let command: Command = match if_revision {
                 None => create.into(),
                 Some(_) => {

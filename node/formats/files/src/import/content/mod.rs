@@ -28,6 +28,7 @@ use self::table::Column;
 pub use self::table::ContentFile;
 use super::Notes;
 use super::qualifiers::Topic;
+use crate::stamp::Verdict;
 
 /// The largest file. It is read into memory.
 pub const MAX_CONTENT_BYTES: u64 = 32 << 20;
@@ -115,6 +116,13 @@ pub struct Step {
 }
 
 impl Plan {
+    /// Returns whether an exported item is imported, and notes why not.
+    fn admits(&mut self, verdict: Verdict, row: u32, column: &str) -> bool {
+        verdict.note(&mut self.notes, row, column);
+        self.unchanged += u32::from(verdict == Verdict::Keep);
+        verdict == Verdict::Import
+    }
+
     /// Adds the command for one item, unless the shop has the item already.
     fn add<T: PartialEq>(&mut self, row: u32, known: Option<T>, said: T, command: impl Into<Command>) {
         if known.as_ref() == Some(&said) {

@@ -23,6 +23,7 @@ use super::table::{COMMAND, Column, Item, Row, columns};
 use super::{ContentFile, Plan, Shop};
 use crate::import::amount::{ROUNDED, is_rounded};
 use crate::import::{Notes, truth};
+use crate::stamp::Verdict;
 
 columns! {
     EMAIL = "Email" | "Email address" | "E-mail",
@@ -52,6 +53,7 @@ columns! {
     ADDRESS_PHONE = "Default Address Phone" | "address_phone",
     ADDRESS_NAME = "address_name",
     ADDRESS_COMPANY = "address_company",
+    STAMP = "export_stamp",
 }
 /// The columns by the pointers of errors.
 const FIELDS: [(&str, Column); 15] = [
@@ -148,7 +150,13 @@ pub(super) fn plan(
             .map(|create| (create.personal.clone(), create.into())),
     };
     match planned {
-        Ok((after, command)) => plan.add(row.line, before, after, command),
+        Ok((after, command)) => {
+            let verdict =
+                Verdict::of(view, file.text(row, ID), file.text(row, STAMP), before.as_ref(), &after)?;
+            if plan.admits(verdict, row.line, file.name(STAMP)) {
+                plan.add(row.line, before, after, command);
+            }
+        }
         Err(rejection) => file.refuse(row, without_values(rejection), &FIELDS, &mut plan.notes),
     }
     Ok(())
