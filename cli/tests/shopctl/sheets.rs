@@ -59,6 +59,22 @@ fn a_promotion_keeps_what_the_file_has_no_column_for() {
 }
 
 #[test]
+fn an_old_export_undoes_no_later_change_unless_it_is_told_to() {
+    let shop =
+        FakeShop::start(vec![Canned::Answer { status: 200, headers: Vec::new(), body: vip().to_string() }]);
+    let exported = User::new().run(&["--server", &shop.url(), "promotion", "export"]).stdout;
+    let file = exported.replace("VIP50", "VIP60");
+    let mut paused = vip();
+    paused["data"][0]["promotion"]["paused"] = json!(true);
+    for (command, stored, puts) in
+        [("promotion", vip(), 1), ("promotion", paused.clone(), 0), ("promotion --overwrite", paused, 1)]
+    {
+        let (ran, sent) = import(command, &[stored], &file);
+        assert_eq!((sent.len(), ran.stderr.contains("--overwrite")), (puts, puts == 0), "{ran:?}");
+    }
+}
+
+#[test]
 fn a_price_keeps_its_conditions() {
     let rule = |least| json!({"list": "trade", "price": euros(650), "group": "trade", "min_quantity": least});
     let prices = |rules| [page(json!([{"sku": "TEA-1", "rules": rules}])), catalog()];

@@ -21,23 +21,25 @@ arguments! {
         --encoding "NAME": Option<Encoding>,
         /// How to read dates such as 01/02/2027 if the file is ambiguous: day-first or month-first
         --date_order "ORDER": Option<DateOrder> = word,
+        /// Import an exported file even if that undoes changes that were made since
+        --overwrite: bool,
     }
 }
 
 impl Sheet {
-    /// Returns the file's records. What it has no column for comes from `stored`.
+    /// Returns the file's records, to try them out. What it has no column for comes from `stored`.
     pub fn rows<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<T>, Failure> {
-        Ok(self.numbered(context, stored)?.into_iter().map(|(_, row)| row).collect())
+        Ok(self.read(context, stored)?.rows.into_iter().map(|(_, row)| row).collect())
     }
 
-    /// As [`Sheet::rows`], with the number of each row.
+    /// Returns the records to import, with the number of each row.
     pub fn numbered<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<(u32, T)>, Failure> {
-        Ok(self.read(context, stored)?.rows)
+        Ok(self.current(context, stored)?.rows)
     }
 
     /// Like [`Sheet::numbered`], for a file that replaces all of `stored`. Warns about the rows it removes.
     pub fn replacing<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<(u32, T)>, Failure> {
-        let sheet = self.read(context, stored)?;
+        let sheet = self.current(context, stored)?;
         if !sheet.unlisted.is_empty() {
             context.output.say(&format!(
                 "warning: the file replaces all rows, which removes {}",
@@ -45,6 +47,19 @@ impl Sheet {
             ));
         }
         Ok(sheet.rows)
+    }
+
+    /// Reads the file, unless it would undo later changes.
+    fn current<T: Row>(&self, context: &Context, stored: &[T]) -> Result<rule_sheet::Sheet<T>, Failure> {
+        let sheet = self.read(context, stored)?;
+        if sheet.is_outdated && !self.overwrite {
+            return Err(Failure::Failed(format!(
+                "nothing was changed, because the shop's rules are no longer those that {} was exported from: \
+                 export them again, or pass --overwrite",
+                self.file.display()
+            )));
+        }
+        Ok(sheet)
     }
 
     fn read<T: Row>(&self, context: &Context, stored: &[T]) -> Result<rule_sheet::Sheet<T>, Failure> {

@@ -138,7 +138,7 @@ async fn replace(context: &Context, list: &Slug, variants: BTreeMap<Sku, Value>)
         put.inspect_err(|_| {
             context
                 .output
-                .say(&format!("stopped in the list {list} after {done} variants; it is safe to retry"))
+                .say(&format!("stopped in the list {list} after {done} variants; it is safe to retry, with --overwrite for an export"))
         })?;
     }
     context.output.say(&format!("variants changed in the list {list}: {}", variants.len()));

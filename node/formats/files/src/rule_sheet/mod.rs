@@ -26,11 +26,15 @@ use shopnode_api_types::{Checks, from_value};
 
 use self::stored::Stored;
 use crate::spreadsheet::{Encoding, Spreadsheet, Unreadable};
+use crate::stamp::hash;
 
 /// The maximum number of errors reported for a file.
 const MAX_ERRORS: usize = 50;
 /// A spreadsheet takes a cell that begins with one of these for a formula, or drops the sign.
 const SPECIAL: [char; 5] = ['=', '+', '-', '@', '\''];
+
+/// The last column of an export, which tells the import whether the shop still has the exported records.
+const STAMP: &str = "export_stamp";
 
 /// A record that a row describes.
 pub trait Row: Serialize + DeserializeOwned {
@@ -49,16 +53,44 @@ pub type Column = (&'static str, &'static str, Kind);
 /// Writes a file that [`read`] reads back.
 pub fn write<T: Row>(rows: &[T], zone: &ShopZone) -> Result<String, csv::Error> {
     let mut out = csv::Writer::from_writer(Vec::new());
-    out.write_record(T::COLUMNS.iter().map(|(name, ..)| name))?;
+    out.write_record(T::COLUMNS.iter().map(|column| column.0).chain([STAMP]))?;
+    let stamp = stamp(rows);
     for row in rows {
         out.write_record(
             cells(row, zone)
                 .into_iter()
-                .map(|text| if text.starts_with(SPECIAL) { format!("'{text}") } else { text }),
+                .map(|text| if text.starts_with(SPECIAL) { format!("'{text}") } else { text })
+                .chain([stamp.clone()]),
         )?;
     }
     out.flush()?;
     Ok(String::from_utf8_lossy(out.get_ref()).into_owned())
+}
+
+/// Identifies all records together, because a file also removes those that it omits. Their order does not count.
+fn stamp<'a, T: Row + 'a>(records: impl IntoIterator<Item = &'a T>) -> String {
+    let zone = ShopZone::default();
+    let mut rows = Vec::from_iter(records.into_iter().map(|record| cells(record, &zone)));
+    rows.sort();
+    format!("s{}", hash(json!(rows).to_string().as_bytes()))
+}
+
+/// Empties the column of stamps, and returns those that it had.
+fn take_stamps(header: &mut StringRecord, records: &mut Vec<(u32, StringRecord)>) -> Vec<String> {
+    let Some(place) = header.iter().position(|name| name.trim().eq_ignore_ascii_case(STAMP)) else {
+        return Vec::new();
+    };
+    let emptied = |record: &StringRecord| -> StringRecord {
+        record.iter().enumerate().map(|(at, text)| if at == place { "" } else { text }).collect()
+    };
+    *header = emptied(header);
+    let mut stamps = Vec::new();
+    for (_, record) in records.iter_mut() {
+        stamps.extend(record.get(place).filter(|stamp| !stamp.is_empty()).map(str::to_owned));
+        *record = emptied(record);
+    }
+    records.retain(|(_, record)| record.iter().any(|text| !text.is_empty()));
+    stamps
 }
 
 /// Returns the text of each column.
@@ -88,16 +120,22 @@ pub struct Sheet<T> {
     pub unlisted: Vec<String>,
     /// What was assumed in reading the file, for people.
     pub notes: Vec<String>,
+    /// Whether the file would undo changes that were made since it was exported.
+    pub is_outdated: bool,
 }
 
 /// Reads a file as people and spreadsheets save it: all rows, or the errors with row and column. A row keeps what its
 /// record in `stored` has in the columns that the file lacks.
 pub fn read<T: Row>(bytes: &[u8], hints: Hints, stored: &[T]) -> Result<Sheet<T>, Vec<String>> {
-    let (file, records) = records::<T>(bytes, hints.encoding).map_err(|error| match error.downcast() {
-        Ok(Unreadable { row: 0, detail }) => vec![String::from(detail)],
-        Ok(Unreadable { row, detail }) => vec![format!("row {row}: {detail}")],
-        Err(error) => vec![error.to_string()],
-    })?;
+    let (mut file, mut records) =
+        records::<T>(bytes, hints.encoding).map_err(|error| match error.downcast() {
+            Ok(Unreadable { row: 0, detail }) => vec![String::from(detail)],
+            Ok(Unreadable { row, detail }) => vec![format!("row {row}: {detail}")],
+            Err(error) => vec![error.to_string()],
+        })?;
+    let stamps = take_stamps(&mut file.header, &mut records);
+    let current = stamp(stored);
+    let is_old = stamps.iter().any(|stamp| *stamp != current);
     let columns = columns::<T>(&file.header)
         .map_err(|error| file.read_as.iter().map(ToString::to_string).chain([error]).collect::<Vec<_>>())?;
     let is_time =
@@ -118,7 +156,12 @@ pub fn read<T: Row>(bytes: &[u8], hints: Hints, stored: &[T]) -> Result<Sheet<T>
         }
     }
     let notes = file.read_as.into_iter().map(String::from).chain(dates.note()).collect();
-    if errors.is_empty() { Ok(Sheet { rows, unlisted: stored.unlisted(), notes }) } else { Err(errors) }
+    if !errors.is_empty() {
+        return Err(errors);
+    }
+    // Importing the same file again changes nothing.
+    let is_outdated = is_old && stamp(rows.iter().map(|(_, row)| row)) != current;
+    Ok(Sheet { rows, unlisted: stored.unlisted(), notes, is_outdated })
 }
 
 fn known<T: Row>(name: &str) -> Option<&'static Column> {
