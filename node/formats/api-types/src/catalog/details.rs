@@ -219,11 +219,8 @@ pub(super) fn keep_unsaid(current: &Product, patch: &mut Value) {
         let Some(known) = find("previous_sku").or_else(|| find("sku")) else { continue };
         let options = current.options.iter().zip(&known.options).filter(|(name, _)| remains(name));
         variant.entry("options").or_insert_with(|| json!(BTreeMap::from_iter(options)));
-        // Released programs send the prices, and end backorders by leaving the field out.
-        if !variant.contains_key("prices") {
-            variant.insert("prices".to_owned(), json!(known.prices));
-            variant.entry("backorder").or_insert_with(|| json!(known.backorder));
-        }
+        variant.entry("prices").or_insert_with(|| json!(known.prices));
+        variant.entry("backorder").or_insert_with(|| json!(known.backorder));
         let backorder = variant.get("backorder").and_then(|said| Backorder::deserialize(said).ok());
         let details = known.details.after_backorder(known.backorder, backorder.unwrap_or(known.backorder));
         let merged = merge_patch(json!(details), variant.remove("details").unwrap_or(json!({})));

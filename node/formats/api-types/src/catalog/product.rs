@@ -59,8 +59,7 @@ pub struct ProductInput {
     pub details: ProductDetails,
 }
 
-/// A variant in a request. In a patch, the fields that an existing variant omits keep their values, but `prices`
-/// without `backorder` ends backorders.
+/// A variant in a request. In a patch, the fields that an existing variant omits keep their values.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VariantInput {
@@ -383,7 +382,7 @@ mod tests {
         for options in [json!([]), Value::Null] {
             let cleared = patched(json!({"options": options, "variants": [{"sku": "TEA-1", "prices": []}]}));
             assert!(cleared.prices.is_empty() && cleared.options.is_empty());
-            assert_eq!(cleared.backorder, shop::catalog::Backorder::Refuse);
+            assert_eq!(cleared.backorder, shop::catalog::Backorder::Allow);
         }
         let other = json!({"options": ["tin"], "variants": [{"sku": "TEA-1", "options": {"tin": "red"}}]});
         assert_eq!(patched(other).options, ["red"]);
