@@ -59,15 +59,6 @@ impl Context {
         Ok(())
     }
 
-    /// Warns of the stored values that a verb which replaces a record has dropped. Each option comes with whether that happened.
-    pub fn warn_of_dropped(&self, options: &[(&str, bool)]) {
-        for (option, _) in options.iter().filter(|(_, is_dropped)| *is_dropped) {
-            self.output.say(&format!(
-                "warning: the earlier value of {option} is dropped: repeat the option to keep it"
-            ));
-        }
-    }
-
     /// Warns of a doubt about the next change. At a terminal the user decides. A script is warned and goes
     /// on, because it was written before there was a question.
     pub async fn doubt(&self, doubt: &str, question: &str) -> Result<(), Failure> {

@@ -1,6 +1,6 @@
 //! `shopctl client`: API clients with their scopes and keys.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use shop::ids::{ApiKeyId, ClientId};
 use shop::oauth::Audience;
 use shop::time::Timestamp;
@@ -9,13 +9,14 @@ use shopnode_api_types::Reference;
 use shopnode_api_types::oauth::AppSettings;
 use shopnode_api_types::pricing::read_time;
 use shopnode_api_types::user::ClientCreated;
-use shopnode_operations as op;
+use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
 use crate::failure::Failure;
+use crate::output;
 use crate::paging::PAGING;
 use crate::table::{Cell, Table};
-use crate::verb::{Arguments, Layout, Request, Verb, View, argument};
+use crate::verb::{Arguments, Layout, OptionalList, Request, Verb, View, argument};
 
 const CLIENT: Arguments = arguments! {
     /// The client's name or id
@@ -46,7 +47,7 @@ pub const NOUN: Verb = noun! {
         /// No longer supported
         --api_version "VERSION": Option<String>,
     ) [hidden()] => run(refuse_set(id));
-    /// Configure user sign-in for a client, replacing its previous app settings
+    /// Configure user sign-in for a client. Settings that you do not name stay
     "set-app"(..CLIENT, ..app: AppArgs) => change(op::SetApp)
         .says("configured sign-in for client {id}")
         .shows(ONE)
@@ -80,16 +81,21 @@ arguments! {
         /// Redirect URI that receives the result of a sign-in: https://…, http://127.0.0.1/…, or
         /// com.example.app:/… for a public app. Can be repeated
         --redirect_uris "URI": Vec<String> [Long("redirect"), Heading("Apps")],
-        /// Allowed redirect URI after sign-out. Can be repeated
-        --post_logout_uris "URI": Vec<String> [Long("post-logout"), Heading("Apps")],
+        /// Allowed redirect URI after sign-out. Can be repeated. Without a value, none
+        --post_logout_uris "URI": OptionalList<String>
+            [Long("post-logout"), Heading("Apps"), Other(|arg| arg.num_args(0..=1))],
         /// Public client that cannot keep a secret: a mobile, desktop or browser app
-        --public: bool [Heading("Apps")],
+        --public "BOOL": Option<bool>
+            [Heading("Apps"), Other(|arg| arg.num_args(0..=1).require_equals(true).default_missing_value("true"))],
         /// First-party app: users are not asked for consent
-        --own: bool [Heading("Apps")],
+        --own "BOOL": Option<bool>
+            [Heading("Apps"), Other(|arg| arg.num_args(0..=1).require_equals(true).default_missing_value("true"))],
         /// The app signs in staff members instead of customers
-        --staff: bool [Heading("Apps")],
+        --staff "BOOL": Option<bool>
+            [Heading("Apps"), Other(|arg| arg.num_args(0..=1).require_equals(true).default_missing_value("true"))],
         /// Accept requests without PKCE from an app that has a secret
-        --no_pkce: bool [Heading("Apps")],
+        --no_pkce "BOOL": Option<bool>
+            [Heading("Apps"), Other(|arg| arg.num_args(0..=1).require_equals(true).default_missing_value("true"))],
     }
 }
 
@@ -156,17 +162,28 @@ fn app(app: &AppSettings) -> Table {
 }
 
 impl AppArgs {
-    /// Returns the settings, or `None` if no option is given.
-    fn settings(self) -> Option<AppSettings> {
-        let has_addresses = !self.redirect_uris.is_empty() || !self.post_logout_uris.is_empty();
-        let is_app = has_addresses || self.public || self.own || self.staff || self.no_pkce;
-        is_app.then_some(AppSettings {
-            redirect_uris: self.redirect_uris,
-            post_logout_redirect_uris: self.post_logout_uris,
-            public: self.public,
-            own: self.own,
-            audience: if self.staff { Audience::Staff } else { Audience::Customers },
-            requires_pkce: !self.no_pkce,
+    /// Returns the `stored` settings with the given options, or `None` if none is given.
+    fn settings(self, stored: Option<AppSettings>) -> Option<AppSettings> {
+        let has_addresses = !self.redirect_uris.is_empty() || self.post_logout_uris.is_some();
+        if !has_addresses && self.public.or(self.own).or(self.staff).or(self.no_pkce).is_none() {
+            return None;
+        }
+        let old = stored.unwrap_or(AppSettings {
+            redirect_uris: Vec::new(),
+            post_logout_redirect_uris: Vec::new(),
+            public: false,
+            own: false,
+            audience: Audience::Customers,
+            requires_pkce: true,
+        });
+        let is_for_staff = self.staff.unwrap_or(old.audience == Audience::Staff);
+        Some(AppSettings {
+            redirect_uris: if self.redirect_uris.is_empty() { old.redirect_uris } else { self.redirect_uris },
+            post_logout_redirect_uris: self.post_logout_uris.unwrap_or(old.post_logout_redirect_uris),
+            public: self.public.unwrap_or(old.public),
+            own: self.own.unwrap_or(old.own),
+            audience: if is_for_staff { Audience::Staff } else { Audience::Customers },
+            requires_pkce: self.no_pkce.map_or(old.requires_pkce, |no_pkce| !no_pkce),
         })
     }
 }
@@ -180,7 +197,7 @@ pub async fn grant(mut request: Request<'_>) -> Result<(), Failure> {
 }
 
 async fn create(mut request: Request<'_>, app: AppArgs) -> Result<(), Failure> {
-    if let Some(settings) = app.settings() {
+    if let Some(settings) = app.settings(None) {
         request.set(&["app"], json!(settings));
     }
     grant(request).await
@@ -188,7 +205,9 @@ async fn create(mut request: Request<'_>, app: AppArgs) -> Result<(), Failure> {
 
 async fn set_app(mut request: Request<'_>, app: AppArgs) -> Result<(), Failure> {
     let missing = || Failure::Usage("no app settings given: use --redirect URI".into());
-    request.fields = json!(app.settings().ok_or_else(missing)?);
+    let client: Value = request.context.client.fetch(&op::GetClient.at([&request.id()])).await?;
+    let stored = output::decode(&client["app"]).map_err(output::unreadable)?;
+    request.fields = json!(app.settings(stored).ok_or_else(missing)?);
     request.finish().await
 }
 

@@ -13,7 +13,7 @@ use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
 use crate::table::{Cell, Table};
-use crate::verb::{Layout, Request, Verb, View};
+use crate::verb::{Layout, OptionalList, Request, Verb, View};
 
 pub const NOUN: Verb = noun! {
     /// Load Google's, Meta's and other scripts in the storefront, with the visitor's consent
@@ -25,7 +25,7 @@ pub const NOUN: Verb = noun! {
     "get"(..NAME) => lookup(op::GetServices) via get();
     /// Add a service. Visitors are asked again
     "create"(..set: Set) => change(op::PutServices).if_match().shows(SERVICES) via save(set, true);
-    /// Add or replace a service. Visitors are asked again
+    /// Add a service, or change parts of it. Visitors are asked again
     "set"(..set: Set) => change(op::PutServices).if_match().shows(SERVICES) via save(set, false);
     /// Remove a service
     "remove"(
@@ -40,13 +40,13 @@ arguments! {
         /// google-analytics, google-ads, meta, or the name of another service
         name: String,
         /// ID at Google or Meta, e.g. G-AB12CD34EF or AW-123456789/AbCdEfGh
-        --id: Option<String> [RequiredUnless("script"), Excludes(&["script"])],
+        --id: Option<String> [Excludes(&["script"])],
         /// URL of another service's script. Requires the scope *
-        --script "URL": Option<String> [Requires("purpose")],
+        --script "URL": Option<String>,
         /// What visitors agree to
         --purpose: Option<String> = PossibleValuesParser::new(Purpose::ALL.map(Purpose::as_str)),
-        /// Further hosts that the script may reach, e.g. '*.chat.example'. Requires the scope *
-        --hosts "LIST": Vec<String> [Commas],
+        /// Further hosts that the script may reach, e.g. '*.chat.example'. Without a value, none. Requires the scope *
+        --hosts "LIST": OptionalList<String> [Commas, Other(|arg| arg.num_args(0..=1))],
     }
 }
 
@@ -98,16 +98,19 @@ async fn save(mut request: Request<'_>, set: Set, must_be_new: bool) -> Result<(
         return Err(Failure::Usage("with --id, name google-analytics, google-ads or meta".into()));
     }
     let purpose = Purpose::ALL.into_iter().find(|known| Some(known.as_str()) == purpose.as_deref());
-    if let Some(old) = at.map(|at| &services[at]) {
-        let usual =
-            if kind == ServiceKind::GoogleAnalytics { Purpose::Analytics } else { Purpose::Marketing };
-        request.context.warn_of_dropped(&[
-            ("--purpose", purpose.is_none() && old["purpose"] != usual.as_str()),
-            ("--hosts", hosts.is_empty() && old["hosts"].get(0).is_some()),
-        ]);
-    }
-    let name = (kind == ServiceKind::Custom).then_some(name);
-    let input = ServiceInput { kind, id, name, purpose, script, hosts };
+    let old: ServiceInput = match at {
+        Some(at) => output::decode(&services[at]).map_err(output::unreadable)?,
+        None if id.is_some() || (script.is_some() && purpose.is_some()) => ServiceInput::default(),
+        None => return Err(Failure::Usage("a new service needs --id, or --script and --purpose".into())),
+    };
+    let input = ServiceInput {
+        kind,
+        id: id.or(old.id),
+        name: old.name.or((kind == ServiceKind::Custom).then_some(name)),
+        purpose: purpose.or(old.purpose),
+        script: script.or(old.script),
+        hosts: hosts.unwrap_or(old.hosts),
+    };
     match at {
         Some(at) => services[at] = keep_unknown::<ServiceInput>(&services[at], &input)?,
         None => services.push(json!(input)),

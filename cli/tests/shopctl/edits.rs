@@ -138,21 +138,31 @@ fn edits_keep_what_they_do_not_name() {
 }
 
 #[test]
-fn verbs_that_were_released_as_replacing_name_what_they_drop() {
+fn verbs_that_send_a_whole_record_keep_what_they_do_not_name() {
     let mut tax = stored("tax");
     tax["registrations"] = json!([{"area": "GB", "number": "GB1"}]);
     let service =
         json!({"kind": "meta", "id": "1", "name": "Meta", "purpose": "marketing", "hosts": ["a.example"]});
-    for (command, response, option, value) in [
-        ("tax register GB --from 2027-01-01", tax, "--number", "GB1"),
-        ("service set meta --id 2", json!({"services": [service], "revision": 1}), "--hosts", "a.example"),
-        ("product line-field ring name --label Name --required", product(), "--surcharge", "500"),
+    let services = json!({"services": [service], "revision": 1});
+    let client = json!({"app": {"redirect_uris": ["https://a.example/"], "own": true}});
+    for (command, response, pointer, expected) in [
+        ("tax register GB --from 2027-01-01", &tax, "/registrations/0/number", json!("GB1")),
+        ("tax register GB --number=", &tax, "/registrations/0/number", Value::Null),
+        ("service set meta --id 2", &services, "/services/0/hosts", json!(["a.example"])),
+        ("service set meta --hosts", &services, "/services/0/hosts", json!([])),
+        (
+            "product line-field ring name --label Name --required",
+            &product(),
+            "/details/line_fields/1/surcharge/0",
+            euros(500),
+        ),
+        ("client set-app app --redirect https://b.example/", &client, "/own", json!(true)),
+        ("client set-app app --own=false", &client, "/redirect_uris/0", json!("https://a.example/")),
     ] {
-        let (ran, sent) = run(command, "", &response);
-        assert!(
-            ran.code == 0 && ran.stderr.contains(option) && !sent.unwrap().body.contains(value),
-            "{ran:?}"
-        );
+        let (ran, sent) = run(command, "", response);
+        let sent = sent.unwrap_or_else(|| panic!("{command}: {ran:?}"));
+        let body: Value = serde_json::from_str(&sent.body).unwrap();
+        assert_eq!(body.pointer(pointer).unwrap_or(&Value::Null), &expected, "{command}: {body}");
     }
 }
 

@@ -41,13 +41,13 @@ pub const NOUN: Verb = noun! {
     "export" => run(export_all());
     /// Show how the rates in a file, and the given settings, would have changed past orders
     "simulate"(..simulate: Simulate, ..settings: Settings) => run(try_out(simulate, settings));
-    /// Charge tax in another country or state, or replace a registration
+    /// Charge tax in another country or state, or change a registration
     "register"(
         /// Country or state, e.g. GB or US-TX
         area: Area,
-        /// The shop's tax number in that area
+        /// The shop's tax number in that area. An empty value removes it
         --number: Option<String>,
-        /// Date or time when the registration takes effect
+        /// Date or time when the registration takes effect. An empty value removes it
         --from "TIME": Option<String>,
     ) => run(register(area, number, from));
     /// Remove a registration
@@ -180,13 +180,13 @@ async fn register(
 ) -> Result<(), Failure> {
     let stored = Stored::read(context).await?;
     let mut table = stored.table()?.ok_or_else(no_tax)?;
-    let from = time(context, "--from", from)?;
-    if let Some(old) = table.registrations.iter().find(|known| known.area == area) {
-        context.warn_of_dropped(&[
-            ("--number", number.is_none() && old.number.is_some()),
-            ("--from", from.is_none() && old.from.is_some()),
-        ]);
-    }
+    let old = table.registrations.iter().find(|known| known.area == area);
+    let number = number.or_else(|| old?.number.clone()).filter(|number| !number.is_empty());
+    let from = match from {
+        Some(from) if from.is_empty() => None,
+        Some(from) => time(context, "--from", Some(from))?,
+        None => old.and_then(|old| old.from),
+    };
     table.registrations.retain(|known| known.area != area);
     table.registrations.push(Registration { area, number, from });
     stored.replace(context, &table).await

@@ -6,7 +6,6 @@ use shopnode_files::import::minor_units;
 use shopnode_operations as op;
 
 use super::{PRODUCT, Stored};
-use crate::context::Context;
 use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::subcommands::input::word;
@@ -16,7 +15,7 @@ use crate::verb::{Layout, Request, Verb};
 pub const LINE_FIELD: Verb = verb! {
     /// Add, change or remove a field that buyers fill in, such as an engraving
     ///
-    /// --label together with other options defines the field anew. Any other change keeps what it does not name.
+    /// A change keeps what it does not name.
     "line-field"(..PRODUCT, ..options: SetLineField) => patch(op::PatchProduct)
         .says("updated the product {slug}")
         .shows(&[LINE_FIELDS])
@@ -67,29 +66,16 @@ fn values(field: &LineField) -> Cell {
 async fn set(mut request: Request<'_>, options: SetLineField) -> Result<(), Failure> {
     let name = request.id().to_owned();
     let Stored { product, received } = super::aim(&mut request, &name).await?;
-    let fields = options.apply(request.context, product.details.line_fields)?;
+    let fields = options.apply(product.details.line_fields)?;
     let fields = keep_unknown::<Vec<LineField>>(&received["details"]["line_fields"], &fields)?;
     request.set(&["details", "line_fields"], fields);
     request.finish().await
 }
 
 impl SetLineField {
-    fn apply(self, context: &Context, mut fields: Vec<LineField>) -> Result<Vec<LineField>, Failure> {
+    fn apply(self, mut fields: Vec<LineField>) -> Result<Vec<LineField>, Failure> {
         match fields.iter().position(|field| field.key == self.key) {
             Some(at) if self.remove => _ = fields.remove(at),
-            Some(at) if self.defines_field() => {
-                let new = self.new_field();
-                let old = &fields[at];
-                let is_charged = |old: &Money| new.surcharge.iter().any(|new| new.currency == old.currency);
-                context.warn_of_dropped(&[
-                    ("--type", self.kind.is_none() && old.kind != new.kind),
-                    ("--required", old.required && !new.required),
-                    ("--max-length", old.max_length.is_some() && new.max_length.is_none()),
-                    ("--choice", !old.choices.is_empty() && new.choices.is_empty()),
-                    ("--surcharge", !old.surcharge.iter().all(is_charged)),
-                ]);
-                fields[at] = new;
-            }
             Some(at) => fields[at] = self.change(fields[at].clone()),
             None if self.label.is_none() => {
                 let advice = if self.remove { "" } else { ": add it with --label" };
@@ -98,16 +84,6 @@ impl SetLineField {
             None => fields.push(self.new_field()),
         }
         Ok(fields)
-    }
-
-    /// Returns whether the options replace the whole field, so that a value that is left out is removed.
-    fn defines_field(&self) -> bool {
-        let has_more = self.kind.is_some()
-            || self.required
-            || self.max_length.is_some()
-            || !self.choice.is_empty()
-            || !self.surcharge.is_empty();
-        self.label.is_some() && has_more && !self.optional && !self.no_surcharge
     }
 
     fn new_field(&self) -> LineField {
