@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use shop::calendar::Date;
 use shop::catalog::{Sku, product, release};
 use shop::ids::{LabelId, LocationId, OrderId};
-use shop::order::{Deliveries, Delivery, Line, Order, Status, queries};
+use shop::order::{Deliveries, Delivery, Line, Order, Status, notes, queries};
 use shop::user::Scope;
 use shop::{Code, Private, inventory};
 use shopnode_api_types::Reference;
@@ -64,7 +64,7 @@ pub async fn packing_list(call: &Call, ids: Vec<OrderId>) -> Result<ReadResult<P
         for id in ids {
             let order = get(view, id)?;
             let mut items = Vec::new();
-            for (position, line, quantity) in to_pack(view, &order)? {
+            for (position, line, quantity) in to_pack(view, id, &order)? {
                 let item = item(view, &order, position, quantity, sees_images)?;
                 let expected_on = release::expected_on(view, line, now)?;
                 for from in line.allocations.iter().filter(|from| from.outstanding() > 0) {
@@ -150,10 +150,11 @@ fn item(
 }
 
 /// Returns the goods that are left to ship. Once all have shipped, it returns those of the latest shipment.
-fn to_pack<'a>(view: &View<'_>, order: &'a Order) -> Result<Vec<(u16, &'a Line, u32)>, Fault> {
+fn to_pack<'a>(view: &View<'_>, id: OrderId, order: &'a Order) -> Result<Vec<(u16, &'a Line, u32)>, Fault> {
     if !matches!(order.status, Status::Open | Status::Completed)
         || order.cancel_wanted
         || order.has_refunded_goods_left()
+        || notes::hold(view, id)?.is_some()
     {
         return Ok(Vec::new());
     }

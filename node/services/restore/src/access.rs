@@ -94,16 +94,10 @@ impl Later {
             );
         }
         each_changed::<GiftCards>(then, end, |id, first, last| {
+            // `spent.rs` keeps the balance, and what a refund of the purchase has taken.
             decide! {
-                let GiftCard { code, is_disabled, balance } = last;
-                discard: amount, expires_at, orders, purchase, is_test_refund
-            }
-            if first.balance != balance {
-                self.report.note(
-                    Section::GiftCards,
-                    id,
-                    format!("has {} again; it had {balance}", first.balance),
-                );
+                let GiftCard { balance: _, purchase: _, code, is_disabled } = last;
+                discard: amount, expires_at, orders, is_test_refund
             }
             // The end decides: a card that was disabled and then renewed works, with its new code.
             if first.code != code {

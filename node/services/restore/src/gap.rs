@@ -21,7 +21,8 @@ impl Later {
         lineage: Lineage,
     ) -> Result<(), Fault> {
         each_changed::<order::Orders>(then, end, |id, first, last| {
-            self.compare_contact(id, &first, &last, lineage)
+            self.compare_contact(id, &first, &last, lineage);
+            self.compare_progress(id, &first, &last);
         })?;
         if lineage == Lineage::Parallel {
             return Ok(());

@@ -6,8 +6,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use shop::command::AfterRestore;
 use shop::email::{self, Kind};
 use shop::event::{Batch, Counters};
-use shop::ids::{AccountMailId, OrderId, SignInCodeId, StaffId};
+use shop::ids::{AccountMailId, GiftCardId, OrderId, SignInCodeId, StaffId};
 use shop::order::{self, Orders};
+use shop::payment::gift_card::GiftCard;
+use shop::pricing::promotion::uses::Counter;
 use shop::user::{AccountMails, SignInCodes, SignInCodesByAddress};
 use shop::{Command, Envelope, Timestamp, audit, invoice, staff};
 use shopnode_backup::Passphrase;
@@ -47,8 +49,14 @@ pub struct Later {
     pub report: Report,
     /// The orders with events since the last comparison.
     pub orders: BTreeSet<OrderId>,
-    /// The orders that were canceled or withdrawn from, in whole or in part.
-    pub called_off: BTreeSet<OrderId>,
+    /// What staff have to enter again for each order.
+    pub lost_changes: BTreeMap<OrderId, BTreeSet<&'static str>>,
+    /// The later versions of the gift cards that have changed.
+    pub gift_cards: Vec<(GiftCardId, GiftCard)>,
+    /// How often each promotion or code was used, where that is more often than in the restored state.
+    pub promotion_uses: Vec<(Counter, u64)>,
+    /// The ids of the offline methods whose money went elsewhere later.
+    pub moved_methods: BTreeSet<String>,
 }
 
 struct Watcher(Arc<Mutex<Later>>);
@@ -188,7 +196,9 @@ impl Later {
         self.compare_guard(then, end)?;
         self.compare_kafka_groups(then, end)?;
         self.drop_reversed(then, end)?;
-        self.compare_access(then, end, lineage)
+        self.compare_access(then, end, lineage)?;
+        self.compare_spent(then, end)?;
+        self.compare_bank_accounts(then, end)
     }
 
     pub fn keep(&mut self, command: &Command, at: Timestamp) {
@@ -217,6 +227,9 @@ impl Later {
     /// Writes what no command does into the restored state. `now` is the time of the restore.
     pub fn carry_over(&mut self, tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
         self.carry_over_contacts(tx)?;
+        self.carry_over_holds(tx, now)?;
+        self.carry_over_spent(tx)?;
+        self.carry_over_bank_accounts(tx)?;
         for id in &self.sign_in_codes {
             let Some(code) = tx.get::<SignInCodes>(id)? else { continue };
             tx.delete::<SignInCodes>(id)?;

@@ -5,14 +5,17 @@
 //! the last known index. It has its own id, so its nodes and the old ones reject each other.
 
 mod access;
+mod bank_accounts;
 mod contacts;
 mod discarded;
 mod gap;
+mod holds;
 mod later;
 mod narrow;
 pub mod report;
 mod resume;
 mod rules;
+mod spent;
 mod subscribers;
 mod told;
 

@@ -36,6 +36,7 @@ pub fn progress(log: &'static str, last_index: u64) -> impl FnMut(Step) -> bool 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Section {
     Emptied,
+    Held,
     Gaps,
     NotRepeated,
     Config,
@@ -170,6 +171,9 @@ fn title(section: Section) -> &'static str {
         Section::Emptied => {
             "Settings that are now empty, because their old values were revoked; set them first"
         }
+        Section::Held => {
+            "Orders that are on hold; enter their discarded changes again, and then delete the restore's note"
+        }
         Section::Gaps => "Timelines that this report covers only in part; check their revocations yourself",
         Section::NotRepeated => "Revocations that could not be repeated; do these yourself",
         Section::GuardRules => "Guard rules that were added or changed later; set those again that you need",
@@ -186,7 +190,7 @@ fn title(section: Section) -> &'static str {
             "Paid orders that are discarded; refund them at the processor, or enter them again"
         }
         Section::UnpaidOrders => "Unpaid orders that are discarded; their customers may still pay",
-        Section::ChangedOrders => "Orders that changed later; check them before you ship",
+        Section::ChangedOrders => "Orders that changed later",
         Section::Invoices => "Invoices and credit notes that are discarded; your books still need them",
         Section::GiftCards => "Gift cards that changed later",
         Section::Accounts => "Accounts and keys that were created later, and are gone",

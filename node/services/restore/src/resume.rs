@@ -15,8 +15,6 @@ use super::report::{Section, changed_fields};
 
 /// The longest prefix that the invoice settings accept.
 const MAX_PREFIX_CHARS: usize = 24;
-const CALLED_OFF: &str =
-    "A restore discarded a cancellation or withdrawal for this order. Check it before you ship.";
 
 /// Repeats the revocations and erasures, and notes the results. Returns whether a key of the shop's staff was revoked.
 pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) -> Result<bool> {
@@ -62,11 +60,6 @@ pub async fn repeat(replica: &Replica, later: &mut Later, is_rehearsal: bool) ->
             ),
             (Ok(_), None) => {}
         }
-    }
-    // These come last, because a repeated deletion could hit a new note's id. A missing or erased order rejects its note.
-    for order in std::mem::take(&mut later.called_off) {
-        let note = shop::order::AddNote { order, text: shop::Private(CALLED_OFF.to_owned()) };
-        replica.proposer.run_offline(note.into()).await?;
     }
     Ok(has_revoked_admin)
 }
@@ -122,6 +115,7 @@ fn subject(command: &Command) -> Option<String> {
         Command::Passkey(shop::passkey::Command::RemovePasskey(remove)) => remove.id.to_string(),
         Command::Payment(payment::Command::DisableGiftCard(disable)) => disable.id.to_string(),
         Command::Payment(payment::Command::RenewGiftCard(renew)) => renew.id.to_string(),
+        Command::Payment(payment::Command::MarkRefundSent(sent)) => sent.refund.to_string(),
         Command::User(User::UpdateCustomer(update)) => update.id.to_string(),
         Command::Staff(Staff::AssignRole(assign)) => assign.id.to_string(),
         Command::Staff(

@@ -10,6 +10,7 @@ use shop::{
 use storage::{Fault, Read, Span, View};
 
 use super::access::Lineage;
+use super::holds::WITHDRAWAL;
 use super::later::Later;
 use super::report::{Section, in_words};
 
@@ -38,17 +39,7 @@ impl Later {
         let report = &mut self.report;
         report.count(Section::Systems, "events in the feed", 1);
         match event {
-            Event::Order(event) => {
-                self.orders.insert(event.order());
-                if matches!(
-                    event,
-                    order::Event::CancelRequested(_)
-                        | order::Event::Canceled(_)
-                        | order::Event::UnitsCanceled(_)
-                ) {
-                    self.called_off.insert(event.order());
-                }
-            }
+            Event::Order(event) => _ = self.orders.insert(event.order()),
             Event::Payment(
                 payment::Event::DisputeOpened(dispute)
                 | payment::Event::DisputeUpdated(dispute)
@@ -78,8 +69,9 @@ impl Later {
                 let kind = event.describe().kind();
                 let order = changed.order_id.map_or("no order".to_owned(), |order| order.to_string());
                 self.orders.extend(changed.order_id);
-                if matches!(withdrawal, shop::withdrawal::Event::Declared(_)) {
-                    self.called_off.extend(changed.order_id);
+                // One that awaits review does not show in its order.
+                if let (shop::withdrawal::Event::Declared(_), Some(id)) = (withdrawal, changed.order_id) {
+                    self.lost_changes.entry(id).or_default().insert(WITHDRAWAL);
                 }
                 let verb = kind.split('.').nth(2).unwrap_or_default();
                 report.add(
@@ -179,6 +171,7 @@ impl Later {
             let first = then.get::<Orders>(&id)?;
             if let Some(first) = &first {
                 self.compare_contact(id, first, &last, lineage);
+                self.compare_progress(id, first, &last);
             }
             match first {
                 None if last.captured() > 0 => self.report.note(Section::PaidOrders, subject, line),

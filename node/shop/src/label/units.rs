@@ -7,7 +7,7 @@ use crate::catalog::Skus;
 use crate::ids::OrderId;
 use crate::inventory::{self, Stock};
 use crate::order::record::erased;
-use crate::order::{FulfilOrder, Order};
+use crate::order::{FulfilOrder, Order, notes};
 use crate::{Code, Ctx, Halt, Rejection, detail};
 
 impl Order {
@@ -61,6 +61,7 @@ pub(super) fn check(
         return Err(erased(order).into());
     }
     crate::withdrawal::check_shipping(read, id, lines)?;
+    notes::check_not_held(read, id)?;
     let mut after = order.clone();
     let fulfil = FulfilOrder { order: id, lines: lines.to_vec(), tracking: None };
     let (_, rows) = fulfil.take_units(&mut after, crate::version::REFUNDED_GOODS_SINCE)?;

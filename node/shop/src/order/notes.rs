@@ -2,13 +2,13 @@
 //! contain them or change with them.
 
 use serde::{Deserialize, Serialize};
-use storage::{Fault, Read, ReadBytes};
+use storage::{Fault, Read, ReadBytes, Since};
 
 use crate::actor::Actor;
 use crate::ids::{OrderId, PaymentId};
 use crate::private::Private;
 use crate::time::Timestamp;
-use crate::{Code, Ctx, Halt, Rejection, table};
+use crate::{Code, Ctx, Halt, Rejection, detail, table};
 
 /// The most notes of one order. A payment can still be recorded.
 pub const MAX_NOTES: usize = 50;
@@ -37,6 +37,9 @@ pub struct Note {
     pub text: Private<String>,
     /// Set if the note records a payment. `text` is then its reference, and may be empty.
     pub receipt: Option<Receipt>,
+    /// Whether nothing of the order ships until the note is deleted. Only a restore writes such a note.
+    #[serde(with = "Since::<12>")]
+    pub is_hold: bool,
 }
 
 /// A payment that arrived outside the shop.
@@ -49,6 +52,20 @@ pub struct Receipt {
 
 pub fn notes(read: &dyn ReadBytes, order: OrderId) -> Result<Notes, Fault> {
     Ok(read.get::<OrderNotes>(&order)?.unwrap_or_default())
+}
+
+/// Returns the id of a note that keeps the order from shipping.
+pub fn hold(read: &dyn ReadBytes, order: OrderId) -> Result<Option<u32>, Fault> {
+    Ok(notes(read, order)?.notes.iter().find(|note| note.is_hold).map(|note| note.id))
+}
+
+pub(crate) fn check_not_held(read: &dyn ReadBytes, order: OrderId) -> Result<(), Halt> {
+    let Some(note) = hold(read, order)? else { return Ok(()) };
+    let detail = detail!(
+        "the order is on hold, because a restore has discarded changes to it: enter those that note {note} names again, and then delete the note",
+        note
+    );
+    Err(Rejection::new(Code::Conflict, detail).into())
 }
 
 /// Adds a note by the command's actor.
@@ -64,6 +81,6 @@ pub(super) fn add(
         return Err(Rejection::new(Code::LimitReached, detail).into());
     }
     all.last_id = all.last_id.saturating_add(1);
-    all.notes.push(Note { id: all.last_id, author: ctx.actor, at: ctx.now, text, receipt });
+    all.notes.push(Note { id: all.last_id, author: ctx.actor, at: ctx.now, text, receipt, is_hold: false });
     Ok(ctx.tx.put::<OrderNotes>(&order, &all)?)
 }

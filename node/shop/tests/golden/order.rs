@@ -179,7 +179,15 @@ fn orders() {
     let open = order(Status::Open, Hold::Committed);
     let reason = Some(CancelReason::Fraud);
     let receipt = Some(Receipt { payment: PaymentId::of(ORDER, 1), received_on: Some("2027-01-31".into()) });
-    let note = Note { id: 2, author: shop::Actor::System, at: AT, text: Private("Ada".into()), receipt };
+    let note = Note {
+        id: 2,
+        author: shop::Actor::System,
+        at: AT,
+        text: Private("Ada".into()),
+        receipt,
+        is_hold: false,
+    };
+    let hold = Note { receipt: None, is_hold: true, ..note.clone() };
     let golden = vec![
         command(place(Wanted::Lines { currency: Currency::EUR, lines })),
         part("place from a cart", &shop::Command::from(from_cart)),
@@ -306,6 +314,7 @@ fn orders() {
         tell(Event::FulfilmentCanceled(Shipped { order_id: ORDER, number: 1001, fulfilment_id, units: 2 })),
         value("Order with a reason", &Order { cancel_reason: reason, ..open.clone() }),
         value("Notes", &Notes { last_id: 3, notes: vec![note] }),
+        value("Notes with a hold", &Notes { last_id: 3, notes: vec![hold] }),
         value("ViewQuery", &shop::views::ViewQuery("country=DE".into())),
         part("keys of statuses", &Status::ALL.map(Status::key)),
         part("payment id", &PaymentId::of(ORDER, 3)),

@@ -50,15 +50,27 @@ pub struct NoteView {
     pub payment_id: Option<PaymentId>,
     /// The date on which that payment arrived.
     pub received_on: Option<String>,
+    /// Whether nothing of the order ships until the note is deleted. A restore writes such a note.
+    #[serde(default)]
+    pub is_hold: bool,
     pub created_at: Timestamp,
 }
 
 impl NoteView {
     pub fn of(note: Note, author_name: Option<String>) -> Self {
-        let Note { id, author, at, text, receipt } = note;
+        let Note { id, author, at, text, receipt, is_hold } = note;
         let payment_id = receipt.as_ref().map(|receipt| receipt.payment);
         let received_on = receipt.and_then(|receipt| receipt.received_on);
-        Self { id, author: author.to_string(), author_name, text, payment_id, received_on, created_at: at }
+        Self {
+            id,
+            author: author.to_string(),
+            author_name,
+            text,
+            payment_id,
+            received_on,
+            is_hold,
+            created_at: at,
+        }
     }
 }
 

@@ -4,21 +4,24 @@ use shop::catalog::{FieldDefinition, Slug};
 use shop::email::{EmailSettings, merchant_addresses};
 use shop::invoice::InvoiceSettings;
 use shop::payment::ManualPayers::{self, Clients, Customers, Everyone};
+use shop::payment::offline::OfflineMethod;
 use shop::returns::ReturnSettings;
 use shop::settings::{Hidden, Settings};
 use shop::storefront::{Access, Storefront, StorefrontSettings};
 
 use super::{Revocable, decide};
+use crate::bank_accounts::{has_lost_account, has_moved};
 
 impl Revocable for Settings {
     fn keep_revocations(&mut self, later: &Self) {
         decide! {
             let Self {
-                hidden_from_public, wholesale_groups, manual_payments, manual_payments_for, manual_payment_groups
+                hidden_from_public, wholesale_groups, manual_payments, manual_payments_for, manual_payment_groups,
+                offline_methods, payment_instructions
             } = later;
             discard: store_name, currency, hold_minutes, payment_deadline_minutes, automatic_capture, cart_days,
-                event_days, updated_at, revision, payment_instructions, manual_payment_days, time_zone,
-                search_synonyms, offline_methods, guest_hold_percent, guest_hold_units, guest_hold_exempt_units,
+                event_days, updated_at, revision, manual_payment_days, time_zone,
+                search_synonyms, guest_hold_percent, guest_hold_units, guest_hold_exempt_units,
                 country, weight_unit, skipped_setup_steps, checkout_fields
         }
         match (self.hidden_from_public, hidden_from_public) {
@@ -32,7 +35,43 @@ impl Revocable for Settings {
             self.manual_payments = *manual_payments;
             restrict_payers(self, *manual_payments_for, manual_payment_groups);
         }
+        if has_lost_account(self.payment_instructions.as_deref(), payment_instructions.as_deref()) {
+            self.payment_instructions = None;
+        }
+        let had_methods = !self.offline_methods.is_empty();
+        self.offline_methods.retain_mut(|method| {
+            let same = offline_methods.iter().find(|later| later.id == method.id);
+            same.is_some_and(|later| restrict_method(method, later))
+        });
+        // Without any method, buyers could pay later without a method's limits.
+        if had_methods && self.offline_methods.is_empty() && !offline_methods.is_empty() {
+            self.manual_payments = false;
+        }
     }
+}
+
+/// Offers a method only where both versions do. Returns false if that is nowhere, or if its money went elsewhere later.
+fn restrict_method(method: &mut OfflineMethod, later: &OfflineMethod) -> bool {
+    decide! {
+        let OfflineMethod { account: _, instructions: _, kind, countries, max_total } = later;
+        discard: id, title, days, remind_after_days
+    }
+    if method.kind != *kind || has_moved(method, later) {
+        return false;
+    }
+    match (&mut method.max_total, max_total) {
+        (_, None) => {}
+        (Some(old), Some(new)) if old.currency != new.currency => return false,
+        (Some(old), Some(new)) => old.amount = old.amount.min(new.amount),
+        (old @ None, Some(new)) => *old = Some(*new),
+    }
+    // No countries means all.
+    if method.countries.is_empty() {
+        method.countries.clone_from(countries);
+        return true;
+    }
+    method.countries.retain(|country| countries.is_empty() || countries.contains(country));
+    !method.countries.is_empty()
 }
 
 /// Lets only those pay later whom both versions allow. No groups means all customers.
@@ -90,6 +129,19 @@ impl Revocable for FieldDefinition {
     }
 }
 
+impl Revocable for InvoiceSettings {
+    fn keep_revocations(&mut self, later: &Self) {
+        decide! {
+            let Self { footer } = later;
+            discard: issue_on, invoice_prefix, credit_note_prefix, separate_test_orders, tax_number,
+                exemption_note, retention_years, exchange_rates, company
+        }
+        if has_lost_account(self.footer.as_deref(), footer.as_deref()) {
+            self.footer = None;
+        }
+    }
+}
+
 // These take nothing away. For a field that does, also repeat their command in `narrow.rs` and derive it in `gap.rs`.
 
 impl Revocable for EmailSettings {
@@ -101,15 +153,5 @@ impl Revocable for EmailSettings {
 impl Revocable for ReturnSettings {
     fn keep_revocations(&mut self, later: &Self) {
         decide! { let Self {} = later; discard: window_days, address, instructions }
-    }
-}
-
-impl Revocable for InvoiceSettings {
-    fn keep_revocations(&mut self, later: &Self) {
-        decide! {
-            let Self {} = later;
-            discard: issue_on, invoice_prefix, credit_note_prefix, separate_test_orders, tax_number, footer,
-                exemption_note, retention_years, exchange_rates, company
-        }
     }
 }

@@ -1,21 +1,27 @@
 use std::sync::Arc;
 
 use serde_json::{Value, from_value, json};
+use shop::actor::Caller;
 use shop::audit::UndoChange;
 use shop::catalog::{self, FieldDefinition, FieldType, PutField, Slug};
+use shop::ids::OrderId;
 use shop::order::testing::{Desk, lines};
-use shop::order::{Contact, CorrectContact, Orders};
+use shop::order::{CancelOrder, Contact, CorrectContact, DeleteNote, FulfilOrder, Orders, PlaceOrder};
 use shop::payment::ManualPayers::{Clients, Customers, Everyone};
+use shop::payment::gift_card::{GiftCode, by_code};
+use shop::payment::{Choice, IssueGiftCard, Provider};
 use shop::pricing::promotion::Promotion;
+use shop::pricing::promotion::uses::{self, PromotionUses, Uses};
 use shop::settings::{Hidden, Settings, UpdateSettings, settings};
 use shop::storefront::{Access, PageContent, StorefrontSettings, UpdateStorefront, storefront};
 use shop::user::{self, CustomerTerms};
-use shop::{Envelope, Private, staff};
+use shop::{Currency, Envelope, Money, Private, staff};
 use shopnode_base::terms::STORE;
 use storage::{Read, Span};
 
 use super::Revocable;
 use crate::access::Lineage;
+use crate::bank_accounts::has_lost_account;
 use crate::change;
 use crate::later::Later;
 use crate::narrow::narrow;
@@ -23,7 +29,11 @@ use crate::narrow::tests::{ADA, AT, State, member};
 
 /// Restores the moment between `before` and `after` twice: with the later log, and across a gap.
 /// `check` gets the restored shop and the report.
-fn restore<T>(before: impl Fn(&mut Desk) -> T, after: impl Fn(&mut Desk, T), check: impl Fn(&Desk, T, &str)) {
+fn restore<T>(
+    before: impl Fn(&mut Desk) -> T,
+    after: impl Fn(&mut Desk, T),
+    check: impl Fn(&mut Desk, T, &str),
+) {
     for has_log in [true, false] {
         let mut restored = Desk::new();
         let mut old = Desk::new();
@@ -55,7 +65,7 @@ fn restore<T>(before: impl Fn(&mut Desk) -> T, after: impl Fn(&mut Desk, T), che
                 restored.harness.ok(command);
             }
         }
-        check(&restored, made, &later.report.text(usize::MAX));
+        check(&mut restored, made, &later.report.text(usize::MAX));
     }
 }
 
@@ -304,4 +314,129 @@ fn a_promotion_for_fewer_people_is_paused() {
         assert_eq!(open.narrowed(&later).as_ref(), Some(&paused));
     }
     assert_eq!(with("groups", json!(["trade"])).narrowed(&open), None);
+}
+
+fn pay_with(provider: Provider, method: &str) -> PlaceOrder {
+    let payment = Some(Choice { provider, method: method.into(), capture: None });
+    PlaceOrder { payment, ..lines(&[("TEA-1", 1)]) }
+}
+
+fn ship(order: OrderId) -> FulfilOrder {
+    FulfilOrder { order, lines: Vec::new(), tracking: None }
+}
+
+fn paid_order(desk: &mut Desk) -> OrderId {
+    let order = desk.place(lines(&[("TEA-1", 1)]));
+    desk.pay(order);
+    order
+}
+
+#[test]
+fn an_order_that_was_canceled_or_shipped_later_is_held_until_its_note_is_deleted() {
+    for lost in ["a cancellation", "a shipment"] {
+        restore(
+            |desk| [paid_order(desk), paid_order(desk)],
+            |desk, [order, _]| {
+                // This note has the id that the hold gets, and its deletion is repeated.
+                desk.harness.ok(shop::order::AddNote { order, text: Private("Call first".into()) });
+                desk.harness.ok(DeleteNote { order, note: 1 });
+                if lost == "a shipment" {
+                    desk.harness.ok(ship(order));
+                } else {
+                    desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
+                }
+            },
+            |desk, [order, untouched], report| {
+                assert!(report.contains("on hold") && report.contains(lost), "{report}");
+                let refused = desk.harness.refused(ship(order));
+                assert!(refused.detail.to_string().contains("on hold"), "{refused:?}");
+                desk.harness.ok(ship(untouched));
+                desk.harness.ok(DeleteNote { order, note: 1 });
+                desk.harness.ok(ship(order));
+            },
+        );
+    }
+}
+
+fn issue_card(desk: &mut Desk) {
+    let code = GiftCode { hash: "card".into(), ending: "card".into() };
+    desk.harness.ok(IssueGiftCard { code, amount: Money::new(5_000, Currency::EUR), expires_at: None });
+}
+
+#[test]
+fn a_gift_card_keeps_its_lower_balance() {
+    restore(
+        issue_card,
+        |desk, ()| _ = desk.place(pay_with(Provider::GiftCard, "card")),
+        |desk, (), _| {
+            let (_, card) = by_code(&desk.harness.view(), "card", "").unwrap();
+            assert_eq!((card.balance.amount, card.is_disabled), (5_000 - 999, false));
+        },
+    );
+}
+
+#[test]
+fn a_gift_card_that_has_spent_a_discarded_refund_is_disabled() {
+    restore(
+        |desk| {
+            issue_card(desk);
+            desk.place(pay_with(Provider::GiftCard, "card"))
+        },
+        |desk, order| {
+            desk.harness.ok(CancelOrder { order, caller: Caller::Staff });
+            desk.place(pay_with(Provider::GiftCard, "card"));
+        },
+        |desk, _, _| assert!(by_code(&desk.harness.view(), "card", "").unwrap().1.is_disabled),
+    );
+}
+
+#[test]
+fn later_uses_of_a_promotion_still_count() {
+    let name = || slugs("sale").remove(0);
+    let count =
+        |desk: &mut Desk, held, used| desk.write::<PromotionUses>(&(name(), None), &Uses { held, used });
+    restore(
+        |desk| count(desk, 1, 2),
+        |desk, ()| count(desk, 0, 5),
+        |desk, (), _| assert_eq!(uses::of(&desk.harness.view(), &name()).unwrap(), Uses { held: 1, used: 4 }),
+    );
+}
+
+#[test]
+fn a_replaced_bank_account_is_shown_nowhere() {
+    let offer = |desk: &mut Desk, iban: &str, most: i64| {
+        let methods = json!([
+            {"id": "bank", "kind": "prepayment", "title": "Bank", "account": {"holder": "Tea", "iban": iban}},
+            {"id": "bill", "kind": "invoice", "title": "Bill", "max_total": {"amount": most, "currency": "EUR"}},
+        ]);
+        desk.settings(|settings| {
+            settings.manual_payments = true;
+            settings.offline_methods = from_value(methods).unwrap();
+            settings.payment_instructions = Some(format!("Pay to {iban}."));
+        });
+    };
+    restore(
+        |desk| {
+            offer(desk, "DE02120300000000202051", 9_000);
+            desk.place(pay_with(Provider::Manual, "bank"))
+        },
+        |desk, _| offer(desk, "DE02500105170137075030", 5_000),
+        |desk, order, report| {
+            let now = settings(&desk.harness.view()).unwrap();
+            let limits = now.offline_methods.iter().map(|method| (method.id.as_str(), method.max_total));
+            assert_eq!(Vec::from_iter(limits), [("bill", Some(Money::new(5_000, Currency::EUR)))]);
+            assert_eq!(now.payment_instructions, None);
+            assert_eq!(desk.order(order).attempts[0].offline.as_ref().unwrap().account, None);
+            assert!(report.contains("payment method bank: its account was replaced"), "{report}");
+        },
+    );
+}
+
+#[test]
+fn only_a_text_that_has_lost_an_account_counts_as_replaced() {
+    let check = |text, later, expect| assert_eq!(has_lost_account(Some(text), later), expect, "{text}");
+    check("IBAN DE02 1203 0000.", Some("IBAN DE02 5001 0517."), true);
+    check("IBAN DE02 1203 0000.", Some("Our IBAN is DE0212030000"), false);
+    check("PayPal: old@example.com", None, true);
+    check("Pay within 14 days.", Some("Pay within 30 days."), false);
 }

@@ -59,6 +59,7 @@ impl FulfilOrder {
     /// As [`FulfilOrder::ship`], within another command.
     pub(crate) fn ship_in(&self, ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Halt> {
         let (lines, rows) = self.take_units(&mut draft.order, ctx.active_version)?;
+        order::notes::check_not_held(&*ctx.tx, self.order)?;
         draft.order.check_claimed_units()?;
         let units = lines.iter().map(|(_, units)| u64::from(*units)).sum();
         inventory::fulfil(ctx, self.order, rows)?;

@@ -1,0 +1,106 @@
+//! Holds the orders whose later changes are discarded, so that none ships that was canceled, or ships twice.
+
+use std::collections::BTreeSet;
+
+use shop::ids::{OrderId, RefundId};
+use shop::order::notes::{Note, OrderNotes, notes};
+use shop::order::{self, Line, Order, Orders, Status};
+use shop::payment::{MarkRefundSent, Provider, RefundState, is_to_send};
+use shop::{Actor, Command, Private, Timestamp};
+use storage::{Fault, Read, Txn};
+
+use super::later::Later;
+use super::report::Section;
+
+pub const WITHDRAWAL: &str = "a withdrawal";
+
+impl Later {
+    pub fn compare_progress(&mut self, id: OrderId, first: &Order, last: &Order) {
+        for change in lost_changes(first, last) {
+            self.lost_changes.entry(id).or_default().insert(change);
+        }
+        // Staff would be asked to transfer the money again.
+        for (ordinal, (old, new)) in (1..=u8::MAX).zip(first.refunds.iter().zip(&last.refunds)) {
+            if is_to_send(first, old) && new.state == RefundState::Succeeded && old.amount == new.amount {
+                self.add(MarkRefundSent { refund: RefundId::of(id, ordinal) });
+            }
+        }
+    }
+
+    /// Gives each order a note with its lost changes. If the order can still ship, the note holds it.
+    pub fn carry_over_holds(&mut self, tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
+        let mut new_ids = BTreeSet::new();
+        for (id, changes) in std::mem::take(&mut self.lost_changes) {
+            let Some(order) = tx.get::<Orders>(&id)?.filter(|order| order.personal.is_some()) else {
+                continue;
+            };
+            let is_hold = matches!(order.status, Status::PendingPayment | Status::Open);
+            let changes = Vec::from_iter(changes).join(", ");
+            let mut text = format!("A restore discarded {changes}. Enter this again, but pay nothing twice.");
+            if is_hold {
+                text.push_str(" The order cannot ship until you delete this note.");
+                self.report.number_order(id, order.number);
+                self.report.note(Section::Held, id, changes);
+            }
+            let mut all = notes(&*tx, id)?;
+            all.last_id = all.last_id.saturating_add(1);
+            all.notes.push(Note {
+                id: all.last_id,
+                author: Actor::System,
+                at: now,
+                text: Private(text),
+                receipt: None,
+                is_hold,
+            });
+            tx.put::<OrderNotes>(&id, &all)?;
+            new_ids.insert((id, all.last_id));
+        }
+        // A discarded note may have had the same id.
+        self.repeat.retain(|(command, _)| match command {
+            Command::Order(order::Command::DeleteNote(delete)) => {
+                !new_ids.contains(&(delete.order, delete.note))
+            }
+            _ => true,
+        });
+        Ok(())
+    }
+}
+
+/// Card payments are not among them, because the shop reads those from the processor.
+fn lost_changes(first: &Order, last: &Order) -> Vec<&'static str> {
+    // The carrier still has a label that was being bought, so the shop finds that shipment again.
+    let claimed = first.requested_label().into_iter().flat_map(|label| &label.lines);
+    let claimed: u32 = claimed.map(|(_, units)| units).sum();
+    let is_corrected = first.personal.as_ref().zip(last.personal.as_ref()).is_some_and(|(old, new)| {
+        let old = old.reveal();
+        let new = new.reveal();
+        old.shipping_address != new.shipping_address
+            || old.pickup_point != new.pickup_point
+            || old.fields != new.fields
+    });
+    let all = [
+        ("a cancellation", canceled_units(last) > canceled_units(first)),
+        (WITHDRAWAL, last.has_withdrawal && !first.has_withdrawal),
+        ("a shipment", shipped_goods(last) > shipped_goods(first) + claimed),
+        ("an edit", last.edits.len() > first.edits.len()),
+        ("a correction of the address or the fields", is_corrected),
+        ("a refund", last.refunding() > first.refunding()),
+        ("a manual or gift card payment", paid_without_provider(last) > paid_without_provider(first)),
+        ("the reversal of a payment", paid_without_provider(last) < paid_without_provider(first)),
+    ];
+    all.into_iter().filter(|(_, is_lost)| *is_lost).map(|(change, _)| change).collect()
+}
+
+fn canceled_units(order: &Order) -> u32 {
+    let units = |line: &Line| if order.cancel_wanted { line.quantity } else { order.canceled_units(line) };
+    order.lines.iter().map(units).sum()
+}
+
+fn shipped_goods(order: &Order) -> u32 {
+    order.lines.iter().filter(|line| line.needs_fulfilment()).map(Line::shipped).sum()
+}
+
+fn paid_without_provider(order: &Order) -> i64 {
+    let own = order.attempts.iter().filter(|it| matches!(it.provider, Provider::Manual | Provider::GiftCard));
+    own.map(|attempt| attempt.captured).sum()
+}
