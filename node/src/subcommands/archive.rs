@@ -178,7 +178,7 @@ fn configurations(contents: &Contents, plan: &Plan, passphrase: &Passphrase) -> 
     let name = &plan.timeline.name;
     let mut text = String::new();
     for history in contents.shops.iter().flatten().filter(|history| history.timeline.name == *name) {
-        let nodes = history.seal(passphrase).and_then(|seal| history.timeline.configurations(&seal));
+        let nodes = history.keyring(passphrase).and_then(|keyring| history.timeline.configurations(&keyring));
         for (node, settings) in nodes.map_err(with_code)? {
             writeln!(text, "# node {node}\n{settings}")?;
         }

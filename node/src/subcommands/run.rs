@@ -284,7 +284,9 @@ fn guard(config: &Config) -> Result<shopnode_gateway::Guard, ConfigError> {
 
 fn backup_service(node: &Node) -> Result<BackupService, ConfigError> {
     let cluster_id = node.identity.cluster.map(|cluster| cluster.to_string()).unwrap_or_default();
-    BackupService::new(&node.config, node.directory.root(), node.seal.clone(), cluster_id, node.identity.node)
+    let root = node.directory.root();
+    let service = BackupService::new(&node.config, root, node.seal.clone(), cluster_id, node.identity.node)?;
+    Ok(service.of_node(node.replica.store.clone(), &node.directory.secrets()))
 }
 
 fn archiving(node: &Node, app: &App) -> Option<Archiving> {

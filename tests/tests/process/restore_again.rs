@@ -150,10 +150,9 @@ async fn the_passphrase_is_enough_to_find_and_restore_one_of_two_shops() -> Resu
     orders::sell(&old, "TEA-1", 100).await?;
     back_up(&dev)?;
     let file = destination.only_backup()?;
-    let passphrase = std::fs::read(&destination.passphrase)?;
+    let former = Destination::new()?;
     let first = findings(&old, "a backup", |found| found["archive"]["backup_at"].is_string()).await?;
     let order = text(&buy_and_pay(&old).await?["id"])?;
-    // The newest backup gets a passphrase that nobody knows.
     std::fs::write(&destination.passphrase, "correct horse batery staple")?;
     findings(&old, "a new backup", |found| {
         found["archive"]["backup_at"].as_str() > first["archive"]["backup_at"].as_str()
@@ -162,7 +161,9 @@ async fn the_passphrase_is_enough_to_find_and_restore_one_of_two_shops() -> Resu
     let mistake = mark(&old).await?;
     archived(&old, mistake).await?;
     dev.kill_node().await?;
-    std::fs::write(&destination.passphrase, passphrase)?;
+    let from = ["--from", &destination.directory, "--passphrase-file", &former.passphrase];
+    let refused = Restored::try_from(&from, &[])?.ran;
+    ensure!(refused.code == 1 && refused.stderr.contains("newest passphrase"), "{}", refused.stderr);
     let timeline = Restored::from(&destination.arguments(), &[])?.word_after("of timeline")?.to_owned();
 
     let empty = Dev::empty_with(&environment).await?;

@@ -9,6 +9,7 @@ use shop::cluster::{ChangeSharedConfig, ConfigChanges, SharedConfig, shared_conf
 use shop::{Code, Private};
 use shopnode_api_types::cluster::{ConfigChangeInput, ConfigView};
 use shopnode_api_types::providers::StripeInput;
+use shopnode_backup::PASSPHRASE_SETTING;
 use shopnode_base::config::ConfigFile;
 use shopnode_base::config::shared::{self, Edit};
 use shopnode_cluster::peers::{ConfigRequest, ConfigResponse};
@@ -53,6 +54,15 @@ pub async fn change(
         if edits.insert(key.as_str(), Edit::Secret(secret.reveal().as_bytes())).is_some() {
             return Err(at_key(input, key, format!("`{key}` is both in `values` and in `secrets`")));
         }
+    }
+    if let Some(new) = input.secrets.get(PASSPHRASE_SETTING)
+        && call.app.backups.has_other_own_passphrase(new.reveal())
+    {
+        let detail = format!(
+            "`{PASSPHRASE_SETTING}`: this node's own passphrase wins, and would open the new one in the backups: put \
+             the new one into the file of every node first"
+        );
+        return Err(at_key(input, PASSPHRASE_SETTING, detail));
     }
     let changes = shared::changes(&stored, &edits, &call.app.keys.seal);
     let changes = changes.map_err(|error| at_key(input, &error.key, error.to_string()))?;

@@ -7,7 +7,7 @@ use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKe
 use zeroize::Zeroizing;
 
 use super::error::BackupError;
-use super::head::{Head, HeadHash};
+use super::head::{FIRST_VERSION, Head, HeadHash};
 use super::passphrase::FileKey;
 
 /// The plain bytes in one chunk.
@@ -24,6 +24,7 @@ struct Chunks {
 
 impl Chunks {
     fn new(key: &FileKey, head: &Head, hash: HeadHash) -> Result<Chunks, BackupError> {
+        let key = if head.version == FIRST_VERSION { key.clone() } else { key.derive(&hash) };
         let key = UnboundKey::new(&AES_256_GCM, key.bytes()).map_err(|_| BackupError::Crypto)?;
         Ok(Chunks { key: LessSafeKey::new(key), prefix: head.nonce_prefix, bound_to: hash, next: 0 })
     }

@@ -11,9 +11,10 @@ use storage::{BlobHash, BlobStore, Export, HeldBlobs, Store, View};
 
 use super::cipher::{SealedWrite, Sealer};
 use super::error::BackupError;
-use super::head::Head;
+use super::head::{FIRST_VERSION, Head};
 use super::images;
-use super::manifest::{Manifest, tables};
+use super::keys::{PASSPHRASE_KEYS_SINCE, shop_salt};
+use super::manifest::{Manifest, VERSION, tables};
 use super::passphrase::{Passphrase, Strength};
 
 /// The versions of the plain text.
@@ -130,10 +131,18 @@ pub fn create(
         SealedWrite::Io(source) => BackupError::io("write", what)(source),
         SealedWrite::Backup(error) => error,
     };
-    let salt = random()?;
+    let has_keys = origin.active_version >= PASSPHRASE_KEYS_SINCE;
+    let salt = if has_keys { shop_salt(seal)? } else { random()? };
     let key = passphrase.key(&salt, strength)?;
     let manifest = captured.manifest(origin);
-    let head = Head { manifest, strength, salt, nonce_prefix: random()?, key_check: key.check() };
+    let head = Head {
+        version: if has_keys { VERSION } else { FIRST_VERSION },
+        manifest,
+        strength,
+        salt,
+        nonce_prefix: random()?,
+        key_check: key.check(),
+    };
     let (bytes, hash) = head.encode()?;
     out.write_all(&bytes).map_err(BackupError::io("write", what))?;
     let mut sealer = Sealer::new(out, &key, &head, hash)?;
@@ -145,6 +154,12 @@ pub fn create(
     };
     sealer.write(&[version]).map_err(failed)?;
     sealer.write(seal.bytes()).map_err(failed)?;
+    if has_keys {
+        let mut keys = passphrase.learned(&salt);
+        keys.add(&key);
+        sealer.write(&[keys.count()]).map_err(failed)?;
+        sealer.write(&keys.encode()).map_err(failed)?;
+    }
     if let Some(files) = &captured.files {
         images::write_pieces(files, &mut sealer, failed, || progress(0))?;
     }

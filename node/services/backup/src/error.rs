@@ -18,7 +18,9 @@ pub enum BackupError {
          it, or a newer one"
     )]
     Version { what: String, found: u32, known: u32 },
-    #[error("wrong passphrase for {0}: the backup was created with a different passphrase")]
+    #[error(
+        "wrong passphrase for {0}: it was written with another one; after a change, try the newest passphrase"
+    )]
     Passphrase(String),
     #[error("{what} is damaged: {detail}; use another backup")]
     Damaged { what: String, detail: String },

@@ -8,6 +8,8 @@ use super::error::BackupError;
 use super::manifest::{Manifest, VERSION};
 use super::passphrase::{CHECK_BYTES, SALT_BYTES, Strength};
 
+/// The version in which each file has its own salt, and no keys of passphrases.
+pub(super) const FIRST_VERSION: u16 = 1;
 const MAGIC: &[u8; 8] = b"shopbkup";
 /// argon2id, version 0x13.
 const KDF: u8 = 1;
@@ -22,6 +24,7 @@ const TAIL_BYTES: usize = 1 + 3 * 4 + SALT_BYTES + PREFIX_BYTES + CHECK_BYTES + 
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Head {
+    pub version: u16,
     pub manifest: Manifest,
     pub strength: Strength,
     pub salt: [u8; SALT_BYTES],
@@ -37,7 +40,7 @@ impl Head {
     pub(super) fn encode(&self) -> Result<(Vec<u8>, HeadHash), BackupError> {
         let manifest = serde_json::to_vec(&self.manifest).map_err(|_| BackupError::Crypto)?;
         let mut out = MAGIC.to_vec();
-        out.extend_from_slice(&VERSION.to_be_bytes());
+        out.extend_from_slice(&self.version.to_be_bytes());
         out.extend_from_slice(&(manifest.len() as u32).to_be_bytes());
         out.extend_from_slice(&manifest);
         out.push(KDF);
@@ -64,7 +67,7 @@ impl Head {
         from.read_exact(&mut numbers).map_err(cut_off)?;
         let [v0, v1, l0, l1, l2, l3] = numbers;
         let version = u16::from_be_bytes([v0, v1]);
-        if version != VERSION {
+        if !(FIRST_VERSION..=VERSION).contains(&version) {
             let found = u32::from(version);
             return Err(BackupError::Version { what: what.to_owned(), found, known: u32::from(VERSION) });
         }
@@ -83,12 +86,12 @@ impl Head {
         }
         let manifest = serde_json::from_slice(&rest[start..start + length])
             .map_err(|error| BackupError::damaged(what, format!("its manifest cannot be read: {error}")))?;
-        let head = Head::parse(manifest, &rest[start + length..])
+        let head = Head::parse(version, manifest, &rest[start + length..])
             .ok_or_else(|| BackupError::damaged(what, "its header cannot be read"))?;
         Ok((head, hash))
     }
 
-    fn parse(manifest: Manifest, tail: &[u8]) -> Option<Head> {
+    fn parse(version: u16, manifest: Manifest, tail: &[u8]) -> Option<Head> {
         let (&kdf, rest) = tail.split_first()?;
         let (&memory, rest) = rest.split_first_chunk()?;
         let (&passes, rest) = rest.split_first_chunk()?;
@@ -101,7 +104,7 @@ impl Head {
             passes: u32::from_be_bytes(passes),
             lanes: u32::from_be_bytes(lanes),
         };
-        let head = Head { manifest, strength, salt, nonce_prefix, key_check };
+        let head = Head { version, manifest, strength, salt, nonce_prefix, key_check };
         (kdf == KDF && strength.is_bounded()).then_some(head)
     }
 }
@@ -134,7 +137,8 @@ mod tests {
             shopnode: "0.1.0".to_owned(),
         };
         let strength = Strength { memory_kib: 8, passes: 1, lanes: 1 };
-        let head = Head { manifest, strength, salt: [1; 16], nonce_prefix: [2; 7], key_check: [3; 16] };
+        let head =
+            Head { version: 1, manifest, strength, salt: [1; 16], nonce_prefix: [2; 7], key_check: [3; 16] };
         let (bytes, hash) = head.encode().unwrap();
         assert_eq!(&bytes[..14], b"shopbkup\0\x01\0\0\0\xae");
         let json = br#"{"cluster":"shop","cluster_id":"","node":1,"index":7,"active_version":1,"records":2,"digest":"0a","tables":{"20":"0b"},"created_at":"2027-01-31T00:00:00Z","shopnode":"0.1.0"}"#;

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use storage::Digests;
 
-/// The version of the file's format.
-pub const VERSION: u16 = 1;
+/// The newest version of the file's format.
+pub const VERSION: u16 = 2;
 
 /// Describes a backup. Anyone with the file can read it, and encryption binds it to the content.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,16 +2,19 @@
 
 use std::io::{BufReader, Read};
 
+use shopnode_base::secrets::SealKey;
 use storage::{BlobHash, BlobStore, Received, Store};
 use zeroize::Zeroizing;
 
+use super::archive::Keyring;
 use super::cipher::Opener;
 use super::create::{IN_ARCHIVE, WITH_FILES, WITH_IMAGES, WITHOUT_IMAGES};
 use super::error::BackupError;
-use super::head::Head;
+use super::head::{FIRST_VERSION, Head};
 use super::images;
+use super::keys::{Keys, shop_salt};
 use super::manifest::{Manifest, tables};
-use super::passphrase::{KEY_BYTES, Passphrase};
+use super::passphrase::{FileKey, KEY_BYTES, Passphrase, Strength};
 use super::store::Source;
 
 /// Where a restore puts what is not in the state.
@@ -35,6 +38,9 @@ pub struct OpenBackup {
     pub manifest: Manifest,
     /// The seal key of the cluster.
     pub seal_key: Zeroizing<[u8; KEY_BYTES]>,
+    /// The keys of its passphrase and of the earlier ones.
+    pub keys: Keys,
+    strength: Strength,
     opener: Opener<BufReader<Box<dyn Read + Send>>>,
     /// Decrypted bytes that are not read yet.
     rest: Zeroizing<Vec<u8>>,
@@ -55,19 +61,34 @@ pub(crate) fn manifest_in(input: impl Read, what: &str) -> Result<Manifest, Back
     Ok(Head::read(&mut BufReader::new(input), what)?.0.manifest)
 }
 
+/// Lets the passphrase learn the keys in a backup, if its format has any.
+pub(crate) fn learn_keys(source: &Source, passphrase: &Passphrase) -> Result<(), BackupError> {
+    let (head, _) = Head::read(&mut BufReader::new(source.open()?), &source.to_string())?;
+    if head.version == FIRST_VERSION {
+        return Ok(());
+    }
+    OpenBackup::open(source, passphrase).map(drop)
+}
+
+/// Returns `None` for a wrong passphrase.
+fn key_of(head: &Head, passphrase: &Passphrase) -> Result<Option<FileKey>, BackupError> {
+    if let Some(earlier) = passphrase.learned(&head.salt).find(&head.key_check) {
+        return Ok(Some(earlier.clone()));
+    }
+    let mut key = passphrase.key(&head.salt, head.strength)?;
+    if key.check() != head.key_check && head.version == FIRST_VERSION {
+        key = passphrase.as_before().key(&head.salt, head.strength)?;
+    }
+    Ok((key.check() == head.key_check).then_some(key))
+}
+
 impl OpenBackup {
     /// Reads the head and derives the key, which takes about a second.
     pub fn open(source: &Source, passphrase: &Passphrase) -> Result<OpenBackup, BackupError> {
         let what = source.to_string();
         let mut input = BufReader::with_capacity(256 * 1024, source.open()?);
         let (head, hash) = Head::read(&mut input, &what)?;
-        let mut key = passphrase.key(&head.salt, head.strength)?;
-        if key.check() != head.key_check {
-            key = passphrase.as_before().key(&head.salt, head.strength)?;
-        }
-        if key.check() != head.key_check {
-            return Err(BackupError::Passphrase(what));
-        }
+        let key = key_of(&head, passphrase)?.ok_or_else(|| BackupError::Passphrase(what.clone()))?;
         let mut opener = Opener::new(input, &key, &head, hash, &what)?;
         let piece = opener.next_piece()?.ok_or_else(|| BackupError::Truncated(what.clone()))?;
         let (&version, rest) = piece.split_first().ok_or_else(|| BackupError::Truncated(what.clone()))?;
@@ -81,13 +102,37 @@ impl OpenBackup {
         let seal_key = Zeroizing::new(*seal_key);
         let rest = Zeroizing::new(rest.to_vec());
         let has_images = [WITH_IMAGES, WITH_FILES].contains(&version);
-        let manifest = head.manifest;
-        let mut backup =
-            OpenBackup { manifest, seal_key, opener, rest, has_images, archived_images: None, what };
+        let mut backup = OpenBackup {
+            manifest: head.manifest,
+            seal_key,
+            keys: Keys::default(),
+            strength: head.strength,
+            opener,
+            rest,
+            has_images,
+            archived_images: None,
+            what,
+        };
+        if head.version != FIRST_VERSION {
+            let count = backup.take(1)?.first().copied().unwrap_or(0);
+            let bytes = Zeroizing::new(backup.take(usize::from(count) * KEY_BYTES)?);
+            backup.keys = Keys::decode(&bytes);
+            passphrase.learn(head.salt, &backup.keys);
+        }
         if version == IN_ARCHIVE {
             backup.archived_images = Some(images::decode_hashes(|length| backup.take(length))?);
         }
         Ok(backup)
+    }
+
+    /// Returns all that the passphrase can open the shop's pieces with.
+    pub(crate) fn keyring(&self, passphrase: &Passphrase) -> Result<Keyring, BackupError> {
+        let seal = SealKey::from_bytes(self.seal_key.clone());
+        let salt = shop_salt(&seal)?;
+        let mut keys = passphrase.learned(&salt);
+        // A backup from before the upgrade has no keys, but the log after it may need this one.
+        keys.add(&passphrase.key(&salt, self.strength)?);
+        Keyring::new(&seal, keys)
     }
 
     /// Stores the blobs, receives the tables that `keep` selects, and checks the whole backup. `progress` gets

@@ -1,5 +1,6 @@
 //! Derives the key of one file from a passphrase, with argon2id (RFC 9106), which makes guessing expensive.
 
+use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use argon2::{Algorithm, Argon2, Params, Version};
@@ -9,6 +10,7 @@ use shopnode_base::secrets::{Purpose, SealKey};
 use zeroize::Zeroizing;
 
 use super::error::BackupError;
+use super::keys::Keys;
 
 /// AES-256 takes 32 bytes.
 pub(crate) const KEY_BYTES: usize = 32;
@@ -51,6 +53,8 @@ pub struct Passphrase {
     text: Zeroizing<String>,
     /// A restore opens the same file several times.
     last_key: Mutex<Option<([u8; SALT_BYTES], Strength, FileKey)>>,
+    /// The keys in the backups that it has opened, by the salt of their shop.
+    learned: Mutex<BTreeMap<[u8; SALT_BYTES], Keys>>,
 }
 
 impl Passphrase {
@@ -66,7 +70,22 @@ impl Passphrase {
         if text.len() < MIN_BYTES {
             return Err(BackupError::Weak { found: text.len(), least: MIN_BYTES });
         }
-        Ok(Passphrase { text, last_key: Mutex::default() })
+        Ok(Passphrase { text, last_key: Mutex::default(), learned: Mutex::default() })
+    }
+
+    pub(crate) fn is_same(&self, other: &Passphrase) -> bool {
+        *self.text == *other.text
+    }
+
+    /// From now on, the passphrase also opens what these keys of a shop do.
+    pub(crate) fn learn(&self, salt: [u8; SALT_BYTES], keys: &Keys) {
+        let mut learned = self.learned.lock().unwrap_or_else(PoisonError::into_inner);
+        learned.entry(salt).or_default().add_all(keys);
+    }
+
+    pub(crate) fn learned(&self, salt: &[u8; SALT_BYTES]) -> Keys {
+        let learned = self.learned.lock().unwrap_or_else(PoisonError::into_inner);
+        learned.get(salt).cloned().unwrap_or_default()
     }
 
     /// Returns a text by which the nodes of a shop compare passphrases. Without the seal key, it is of no use for guessing.
@@ -79,7 +98,7 @@ impl Passphrase {
     /// mark.
     pub(crate) fn as_before(&self) -> Passphrase {
         let text = Zeroizing::new(format!("\u{feff}{}", self.text.as_str()));
-        Passphrase { text, last_key: Mutex::default() }
+        Passphrase { text, last_key: Mutex::default(), learned: Mutex::default() }
     }
 
     /// Derives the key of the file with this salt. This takes about a second, and `strength.memory_kib` of
@@ -105,11 +124,23 @@ impl Passphrase {
     }
 }
 
-/// The key of one file.
+/// The key of one file, or that of a passphrase, from which the keys of files are derived.
 #[derive(Clone)]
 pub(crate) struct FileKey(Zeroizing<[u8; KEY_BYTES]>);
 
 impl FileKey {
+    pub(crate) fn new(bytes: [u8; KEY_BYTES]) -> FileKey {
+        FileKey(Zeroizing::new(bytes))
+    }
+
+    /// Returns the key of one file. `head` must be unique to that file.
+    pub(crate) fn derive(&self, head: &[u8]) -> FileKey {
+        let key = hmac::Key::new(hmac::HMAC_SHA256, self.bytes());
+        let mut derived = Zeroizing::new([0; KEY_BYTES]);
+        derived.copy_from_slice(hmac::sign(&key, head).as_ref());
+        FileKey(derived)
+    }
+
     pub(crate) fn bytes(&self) -> &[u8] {
         self.0.as_slice()
     }

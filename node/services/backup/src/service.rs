@@ -17,8 +17,9 @@ use super::directory::{Directory, MountPoint};
 use super::error::BackupError;
 use super::manifest::Manifest;
 use super::name::Name;
+use super::node_keys::NodeKeys;
 use super::open::OpenBackup;
-use super::passphrase::{Passphrase, Strength};
+use super::passphrase::Strength;
 use super::store::{BackupStore, Source, StoredBackup};
 use super::verify::verify;
 
@@ -35,6 +36,7 @@ pub struct BackupService {
     pub scratch: Mutex<(PathBuf, Storage)>,
     /// The node's settings, for the archive.
     pub(crate) configuration: String,
+    pub(crate) keys: NodeKeys,
     mount_point: MountPoint,
 }
 
@@ -58,6 +60,7 @@ impl BackupService {
             node,
             scratch: Mutex::new((data.join(SCRATCH), config.storage.clone())),
             configuration: config.changed_settings()?,
+            keys: NodeKeys::default(),
             mount_point: MountPoint::new(data),
         })
     }
@@ -86,12 +89,7 @@ impl BackupService {
         }
     }
 
-    pub(crate) fn passphrase(&self) -> Result<Passphrase, BackupError> {
-        let file = self.settings.passphrase_file.as_ref();
-        Passphrase::read(file.ok_or_else(|| self.not_configured("no backup.passphrase_file is set"))?)
-    }
-
-    fn not_configured(&self, cause: &'static str) -> BackupError {
+    pub(crate) fn not_configured(&self, cause: &'static str) -> BackupError {
         BackupError::NotConfigured(if self.settings.is_rehearsal {
             "a rehearsal ignores [backup]"
         } else {
@@ -138,7 +136,6 @@ impl BackupService {
         mut progress: impl FnMut(u64, u64) -> bool,
     ) -> Result<(Name, Manifest, usize), BackupError> {
         let backups = self.open_store_with(RetryPolicy::Job)?;
-        let passphrase = self.passphrase()?;
         backups.tidy("")?;
         let (captured, pieces) = {
             let view = store.view();
@@ -146,6 +143,7 @@ impl BackupService {
             let view = view.in_scope(STORE);
             (captured, files.hold(shop::catalog::file_pieces(&view)?))
         };
+        let passphrase = self.passphrase_for_backup()?;
         let captured = captured.with(&gather(&pieces)).with_files(files, pieces);
         let origin = self.origin(active_version, now);
         let name = Name::fresh(&origin.created_at, captured.index());

@@ -128,7 +128,7 @@ impl Search<'_> {
         let shared = Arc::new(Mutex::new(std::mem::take(later)));
         let mut progress = report::progress("finding what is discarded", plan.end.index);
         let rest = plan.replay_rest(
-            &self.restored.seal,
+            &self.restored.keyring,
             self.scratch.clone(),
             Watcher(shared.clone()),
             &mut progress,
@@ -150,7 +150,7 @@ impl Search<'_> {
     ) -> Result<(), BackupError> {
         later.report.note(Section::Gaps, &plan.timeline.name, obstacle);
         let known = later.repeat.len();
-        plan.read_commands(&self.restored.seal, index, |envelope, at| {
+        plan.read_commands(&self.restored.keyring, index, |envelope, at| {
             if at >= self.restored.point.at {
                 later.keep(&envelope.command, at);
             }

@@ -29,6 +29,7 @@ use shop::Timestamp;
 use shop::event::Counters;
 use shop::job::{FinishJob, JobKind, JobStatus};
 use shop::restore::RecordRestore;
+use shopnode_backup::Keys;
 use shopnode_backup::archive::{Plan, Restored};
 use shopnode_backup::error::BackupError;
 use shopnode_backup::open::BlobStores;
@@ -104,6 +105,8 @@ enum Start {
 /// A state that is ready for its new cluster.
 struct Prepared {
     seal: SealKey,
+    /// The keys of the shop's passphrases, with which later ones still open the old timelines.
+    keys: Keys,
     /// The node that made the backup, if a job did, and the state is that of the backup.
     backed_up_by: Option<u64>,
     /// The moment of the state.
@@ -135,7 +138,7 @@ impl Restoring {
 
     async fn fill(&self, config: &Config, directory: &DataDir, start: Start) -> Result<Summary> {
         let prepared = block_in_place(|| self.prepare(config, directory, start))?;
-        let Prepared { seal, backed_up_by, moment, mut later, mut lines } = prepared;
+        let Prepared { seal, keys: _, backed_up_by, moment, mut later, mut lines } = prepared;
         let first_commands = async |replica: &Replica| {
             let mut needs_key = self.is_rehearsal || self.wants_key;
             // Older releases cannot read what a restore has written.
@@ -230,6 +233,9 @@ impl Restoring {
             }
             false => seal_key(config, directory, prepared.seal.bytes())?,
         };
+        if !self.is_rehearsal {
+            prepared.keys.save(&directory.secrets(), &prepared.seal).map_err(with_code)?;
+        }
         store.flush()?;
         Ok(prepared)
     }
@@ -260,6 +266,7 @@ impl Restoring {
         let root = self.root.display();
         Ok(Prepared {
             seal: SealKey::from_bytes(backup.seal_key),
+            keys: backup.keys,
             backed_up_by: Some(node),
             moment: created_at.parse().ok().context("the backup's manifest has no valid time")?,
             later: Later::default(),
@@ -331,6 +338,7 @@ impl Restoring {
         ));
         Ok(Prepared {
             seal: restored.seal,
+            keys: restored.keyring.of_passphrases,
             backed_up_by: restored.backed_up_by,
             moment: restored.point.at,
             later,
@@ -453,5 +461,7 @@ pub fn with_code(error: BackupError) -> anyhow::Error {
     anyhow!("{error} [{}]", error.code())
 }
 
+#[cfg(test)]
+mod passphrase_tests;
 #[cfg(test)]
 mod tests;

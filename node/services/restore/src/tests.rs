@@ -32,7 +32,7 @@ use crate::{Origin, Restoring};
 const LIGHT: Strength = Strength { memory_kib: 32, passes: 1, lanes: 1 };
 const LIMIT: Duration = Duration::from_secs(20);
 
-fn passphrase(text: &str) -> Passphrase {
+pub fn passphrase(text: &str) -> Passphrase {
     Passphrase::new(Zeroizing::new(text.to_owned())).unwrap()
 }
 
@@ -63,7 +63,7 @@ fn origin() -> BackupOrigin {
     }
 }
 
-async fn open(root: &Path) -> (DataDir, Replica) {
+pub async fn open(root: &Path) -> (DataDir, Replica) {
     let directory = match DataDir::is_initialised(root) {
         true => DataDir::open(root).unwrap(),
         false => {
@@ -83,7 +83,7 @@ async fn open(root: &Path) -> (DataDir, Replica) {
     (directory, replica)
 }
 
-fn category(slug: &str) -> Command {
+pub fn category(slug: &str) -> Command {
     CreateCategory { slug: slug.parse().unwrap(), title: slug.to_owned(), details: Box::default() }.into()
 }
 
@@ -296,7 +296,7 @@ fn a_wrong_passphrase_and_a_file_that_is_no_backup_give_different_errors() {
     );
     assert_eq!(verify(&path, &right(), |_| false).unwrap_err().code(), "backup_stopped");
     let mut newer = bytes.clone();
-    newer[9] = 2;
+    newer[9] = 3;
     refused(&path, &newer, "backup_version");
     refused(&path, b"PK\x03\x04 some archive", "backup_not_one");
     refused(&path, b"", "backup_not_one");

@@ -369,6 +369,7 @@ pub async fn follow(node: Archiving, metrics: Metrics) {
             let status = status.clone();
             let newest = *newest_backup.borrow();
             let identify = move || {
+                service.remember_key();
                 let passphrase = service.passphrase_fingerprint();
                 status.lock().passphrase = passphrase;
                 let destination = service.destination_id().ok()?;

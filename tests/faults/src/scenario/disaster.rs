@@ -36,10 +36,12 @@ pub enum DestinationFault {
     PieceDamaged,
     /// It keeps up with the log, but not with images and files.
     Outrun,
+    /// The restore gets only the new passphrase, and needs images and files from before the change.
+    PassphraseChanged,
 }
 
 impl DestinationFault {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Away,
         Self::Full,
         Self::Emptied,
@@ -48,6 +50,7 @@ impl DestinationFault {
         Self::PieceLost,
         Self::PieceDamaged,
         Self::Outrun,
+        Self::PassphraseChanged,
     ];
 
     pub fn name(self) -> String {
@@ -79,7 +82,7 @@ impl<P: Platform> Scenario<P> {
         self.wait(CLAIM_AGE).await?;
         self.claim(|archive| archive["unsaved_since"].is_null()).await?;
         self.say(fault.name());
-        self.disturb(fault, &mut orders).await?;
+        self.disturb(fault, passphrase, &mut orders).await?;
         self.trade.count(&fault.name(), 1);
         // Another node may then have to find the damage.
         if self.random.chance(300) {
@@ -163,7 +166,12 @@ impl<P: Platform> Scenario<P> {
         files_readable::check(&self.trade).await
     }
 
-    async fn disturb(&mut self, fault: DestinationFault, orders: &mut Vec<Value>) -> Result<()> {
+    async fn disturb(
+        &mut self,
+        fault: DestinationFault,
+        passphrase: &Path,
+        orders: &mut Vec<Value>,
+    ) -> Result<()> {
         let directory = self.disks.data(DESTINATION);
         let aside = self.disks.data(DESTINATION).with_file_name("aside");
         let before = files_in(&directory)?;
@@ -177,6 +185,7 @@ impl<P: Platform> Scenario<P> {
             DestinationFault::Slow => {
                 _ = os::with(|world| world.destination_sync_time = Some(2 * NOTICED_WITHIN))
             }
+            DestinationFault::PassphraseChanged => write_private(passphrase, b"another long passphrase")?,
             _ => {}
         }
         orders.push(self.buy("automatic").await?);
@@ -196,7 +205,10 @@ impl<P: Platform> Scenario<P> {
             DestinationFault::Swapped => files.iter().try_for_each(fs::remove_file)?,
             DestinationFault::PieceLost => fs::remove_file(piece?)?,
             DestinationFault::PieceDamaged => self.damage(piece?).await?,
-            DestinationFault::Full | DestinationFault::Slow | DestinationFault::Outrun => {}
+            DestinationFault::Full
+            | DestinationFault::Slow
+            | DestinationFault::Outrun
+            | DestinationFault::PassphraseChanged => {}
         }
         Ok(())
     }

@@ -18,7 +18,7 @@ pub const BACKUP_CODES: &[LocalCode] = &[
     page(
         "backup_passphrase",
         "The backup was encrypted with a different passphrase",
-        "Use the passphrase that was in backup.passphrase_file when the backup was created. The file cannot be decrypted without it.",
+        "Restore from the whole destination with the newest passphrase, which also opens what earlier ones have encrypted. A single file, and a backup from before active version 12, need the passphrase that was in backup.passphrase_file when they were created.",
     ),
     page(
         "backup_damaged",

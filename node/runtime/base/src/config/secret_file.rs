@@ -6,8 +6,12 @@ use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::str::FromStr;
 
+use shop::cluster::{SharedConfig, SharedValue};
 use shop::input::saved_text;
 use zeroize::Zeroizing;
+
+use super::shared::seal_place;
+use crate::secrets::SealKey;
 
 /// The size limit of a secret file. A larger file is certainly not a secret.
 const SECRET_LIMIT_BYTES: u64 = 64 * 1024;
@@ -51,7 +55,14 @@ impl SecretFile {
         SecretFile { name: format!("{key} in the cluster's configuration"), shared: Some(content) }
     }
 
-    pub(super) fn is_shared(&self) -> bool {
+    /// Returns the secret that the cluster stores under a key now, which may be newer than this node's configuration.
+    pub fn stored(key: &str, shared: &SharedConfig, seal: &SealKey) -> Option<SecretFile> {
+        let SharedValue::Sealed(sealed) = shared.get(key)? else { return None };
+        Some(SecretFile::of_cluster(key, seal.open(&seal_place(key), sealed).ok()?))
+    }
+
+    /// Returns whether the secret comes from the cluster's configuration.
+    pub fn is_shared(&self) -> bool {
         self.shared.is_some()
     }
 

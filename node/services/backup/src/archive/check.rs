@@ -96,7 +96,7 @@ impl Checker {
                 continue;
             }
             let backup = timeline.backups()?.pop().map(|point| timeline.backup_path(point));
-            let is_same_shop = timeline.opens_with(&service.seal)?
+            let is_same_shop = timeline.is_of_shop(&service.seal)?
                 || backup.as_ref().is_some_and(|path| service.is_own(&store.source(path)));
             let last = timeline.runs()?.pop().map(|run| timeline.segment_path(run.last)).or(backup);
             self.others.insert(timeline.name, OtherTimeline { is_same_shop, last });

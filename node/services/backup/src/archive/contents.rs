@@ -4,10 +4,11 @@ use shop::Timestamp;
 use shopnode_base::secrets::SealKey;
 
 use super::Point;
+use super::piece::Keyring;
 use super::timeline::{Run, Timeline};
 use crate::error::BackupError;
 use crate::manifest::Manifest;
-use crate::open::OpenBackup;
+use crate::open::{OpenBackup, learn_keys};
 use crate::passphrase::Passphrase;
 use crate::store::{BackupStore, Source};
 
@@ -28,6 +29,8 @@ pub struct History {
 }
 
 impl Contents {
+    /// Lets the passphrase learn the keys of earlier ones from the backups.
+    ///
     /// Timelines are of one shop if they have the same seal key. One that the passphrase does not open counts as another shop.
     ///
     /// # Errors
@@ -38,6 +41,10 @@ impl Contents {
         if all.is_empty() {
             let place = store.source("").to_string();
             return Err(BackupError::NoSuchPoint(format!("{} has no backups", place.trim_end_matches('/'))));
+        }
+        // Newest first, because a backup has the keys of older ones. A restore reports those that it needs and cannot open.
+        for (_, source) in all.iter().flat_map(|history| &history.backups).rev() {
+            let _ = learn_keys(source, passphrase);
         }
         if all.len() == 1 {
             return Ok(Contents { shops: vec![all], warnings });
@@ -91,16 +98,25 @@ impl History {
         }
     }
 
-    /// Returns the seal key in the newest backup that opens.
+    /// Returns what the passphrase can open its pieces with.
     ///
     /// # Errors
-    /// Why none does.
-    pub fn seal(&self, passphrase: &Passphrase) -> Result<SealKey, BackupError> {
+    /// Why no backup opens.
+    pub fn keyring(&self, passphrase: &Passphrase) -> Result<Keyring, BackupError> {
+        self.open_newest(passphrase)?.keyring(passphrase)
+    }
+
+    fn seal(&self, passphrase: &Passphrase) -> Result<SealKey, BackupError> {
+        Ok(SealKey::from_bytes(self.open_newest(passphrase)?.seal_key))
+    }
+
+    /// Returns the newest backup that opens.
+    fn open_newest(&self, passphrase: &Passphrase) -> Result<OpenBackup, BackupError> {
         let mut opened = Err(self.has_no_backup());
         for (_, source) in self.backups.iter().rev() {
             opened = opened.or_else(|_| OpenBackup::open(source, passphrase));
         }
-        Ok(SealKey::from_bytes(opened?.seal_key))
+        opened
     }
 
     pub(super) fn has_no_backup(&self) -> BackupError {
@@ -113,7 +129,7 @@ impl History {
     /// Returns the position of the key that opens its pieces.
     fn owner(&self, seals: &[SealKey]) -> Result<Option<usize>, BackupError> {
         for (position, seal) in seals.iter().enumerate() {
-            if self.timeline.opens_with(seal)? {
+            if self.timeline.is_of_shop(seal)? {
                 return Ok(Some(position));
             }
         }

@@ -46,7 +46,7 @@ impl ArchiveWriter {
         let list: Vec<u8> = pieces.iter().flat_map(|hash| hash.0).collect();
         let path = self.timeline.path(&format!("file-lists/{index:012}-{}", BlobHash::of(&list)));
         if !list.is_empty() && !self.timeline.store.has(&path)? {
-            self.timeline.store.put(&path, self.key.seal(&path, list)?)?;
+            self.timeline.store.put(&path, self.service.seal_piece(&path, list)?)?;
         }
         Ok(())
     }
@@ -111,8 +111,11 @@ impl ArchiveWriter {
 
     /// The outer error is one of the destination, the inner one is one of the list.
     fn read_file_list(&self, path: &str) -> Result<Result<Vec<BlobHash>, BackupError>, BackupError> {
-        let list =
-            self.timeline.read_pieces(&self.key, &[path.to_owned()])?.pop().ok_or_else(|| self.lost(path))?;
+        let list = self
+            .timeline
+            .read_pieces(&self.service.keyring()?, &[path.to_owned()])?
+            .pop()
+            .ok_or_else(|| self.lost(path))?;
         Ok(list.map(|bytes| bytes.as_chunks().0.iter().copied().map(BlobHash).collect()))
     }
 }

@@ -115,11 +115,15 @@ impl ArchiveWriter {
             survey.fault = Some(format!("the archived log has a gap after {reach}"));
         }
         let path = timeline.backup_path(backup);
-        match self
-            .service
-            .passphrase()
-            .and_then(|passphrase| OpenBackup::open(&timeline.store.source(&path), &passphrase))
-        {
+        let source = timeline.store.source(&path);
+        let opened = self.service.passphrase().and_then(|passphrase| OpenBackup::open(&source, &passphrase));
+        match &opened {
+            Ok(opened) => self.service.learn_keys(&opened.keys),
+            // Only a new test shows that the new passphrase opens the older images and files.
+            Err(BackupError::Passphrase(_)) => survey.proven_at = None,
+            Err(_) => {}
+        }
+        match opened {
             Err(error) => survey.fault = Some(error.to_string()),
             Ok(_) if inventory.is_damaged(&path) => survey.fault = Some(self.lost(&path).to_string()),
             Ok(opened) => match opened.archived_images.iter().flatten().find(|hash| !images.contains(hash)) {
@@ -186,7 +190,11 @@ impl ArchiveWriter {
 
     fn is_intact(&self, path: &str, go_on: &dyn Fn() -> bool) -> Result<bool, BackupError> {
         if !path.ends_with(BACKUP) {
-            return Ok(self.timeline.read_pieces(&self.key, &[path.to_owned()])?.iter().all(Result::is_ok));
+            return Ok(self
+                .timeline
+                .read_pieces(&self.service.keyring()?, &[path.to_owned()])?
+                .iter()
+                .all(Result::is_ok));
         }
         match verify(&self.timeline.store.source(path), &self.service.passphrase()?, |_, _| go_on()) {
             Err(error) if !error.is_damage() => Err(error),

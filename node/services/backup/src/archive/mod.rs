@@ -39,6 +39,7 @@ use shop::Timestamp;
 pub use check::{Checker, OtherTimeline};
 pub use contents::{Contents, History};
 pub use inventory::{Inventory, Survey};
+pub use piece::Keyring;
 pub use plan::{Plan, Until};
 pub use replay::{Discarded, Restored, Step, Witness};
 pub use segment::{MAX_SEGMENT_BYTES, MAX_SEGMENT_ENTRIES};

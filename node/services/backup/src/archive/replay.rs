@@ -12,7 +12,7 @@ use shopnode_base::terms::STORE;
 use storage::{BlobHash, BlobStore, Fault, Store, Txn};
 
 use super::Point;
-use super::piece::PieceKey;
+use super::piece::Keyring;
 use super::plan::{Plan, Until};
 use super::segment::Segment;
 use super::timeline::{SegmentName, Timeline};
@@ -46,6 +46,7 @@ pub struct Restored {
     /// The last point at which its digest was compared with the one that the cluster had.
     pub verified: Point,
     pub seal: SealKey,
+    pub keyring: Keyring,
     /// The node whose job made the backup, if the state is that of a backup from `shopctl backup create`.
     pub backed_up_by: Option<u64>,
     /// Pieces that are damaged or missing, and without which the state is still right.
@@ -88,7 +89,7 @@ impl Plan {
         progress: Progress<'_>,
     ) -> Result<Restored, BackupError> {
         let mut restored = self.restore_state(passphrase, store.clone(), blobs, progress)?;
-        let key = PieceKey::of(&restored.seal)?;
+        let key = restored.keyring.clone();
         let timeline = &self.timeline;
         let images = &std::mem::take(&mut restored.images) | &timeline.images()?;
         let pieces = shop::catalog::file_pieces(&store.view().in_scope(STORE))?;
@@ -118,8 +119,9 @@ impl Plan {
     ) -> Result<Restored, BackupError> {
         let mut warnings = self.warnings.clone();
         let opened = self.receive_newest(passphrase, &store, blobs, progress, &mut warnings)?;
+        let keyring = opened.keyring(passphrase)?;
         let seal = SealKey::from_bytes(opened.seal_key);
-        let mut replayer = Replayer::open(self, &seal, store, ())?;
+        let mut replayer = Replayer::open(self, &keyring, store, ())?;
         let backup = replayer.at;
         let job = opened.archived_images.is_none().then_some(opened.manifest.node);
         replayer.images.extend(opened.archived_images.unwrap_or_default());
@@ -136,6 +138,7 @@ impl Plan {
             digest,
             verified,
             seal,
+            keyring,
             backed_up_by,
             warnings,
             damaged_images: Vec::new(),
@@ -149,13 +152,13 @@ impl Plan {
     /// When the destination or the copy fails.
     pub fn replay_rest(
         &self,
-        seal: &SealKey,
+        keyring: &Keyring,
         copy: Arc<Store>,
         witness: impl Witness,
 
         progress: Progress<'_>,
     ) -> Result<Discarded, BackupError> {
-        let mut replayer = Replayer::open(self, seal, copy, witness)?;
+        let mut replayer = Replayer::open(self, keyring, copy, witness)?;
         let obstacle = replayer.run(Until::End, progress)?;
         Ok(Discarded { replayed: replayer.at, obstacle })
     }
@@ -166,15 +169,14 @@ impl Plan {
     /// When the destination fails.
     pub fn read_commands(
         &self,
-        seal: &SealKey,
+        keyring: &Keyring,
         mut seen: u64,
         mut each: impl FnMut(Envelope, Timestamp),
     ) -> Result<(), BackupError> {
-        let key = PieceKey::of(seal)?;
         for names in
             self.timeline.segments(seen + 1, self.end.index.max(seen + 1))?.chunks(MAX_SEGMENTS_IN_MEMORY)
         {
-            let segments = self.timeline.read_segments(&key, names)?.into_iter().flatten();
+            let segments = self.timeline.read_segments(keyring, names)?.into_iter().flatten();
             for entry in segments.flat_map(|segment| segment.entries) {
                 if let Some(command) = entry.command().filter(|_| entry.index() > seen) {
                     seen = entry.index();
@@ -240,7 +242,7 @@ impl Plan {
     /// Reads blobs. Returns the path and the error of each that is damaged or missing.
     fn receive_blobs(
         &self,
-        key: &PieceKey,
+        key: &Keyring,
         mut expected: BTreeSet<BlobHash>,
         path: fn(&Timeline, BlobHash) -> String,
         into: Option<&BlobStore>,
@@ -269,7 +271,7 @@ impl Plan {
 
 struct Replayer<'a> {
     plan: &'a Plan,
-    key: PieceKey,
+    key: Keyring,
     store: Arc<Store>,
     replay: Replay,
     at: Point,
@@ -288,22 +290,14 @@ enum Applied {
 impl Replayer<'_> {
     fn open<'a>(
         plan: &'a Plan,
-        seal: &SealKey,
+        keyring: &Keyring,
         store: Arc<Store>,
         witness: impl Witness,
     ) -> Result<Replayer<'a>, BackupError> {
         let at = Point::from(Position::of(&store.view())?);
         let machine = ReplayMachine { shop: Shop::collecting_events(), witness };
         let replay = Replay::open(store.clone(), machine, VERSIONS.least..=VERSIONS.most, FOUNDED_AT)?;
-        Ok(Replayer {
-            plan,
-            key: PieceKey::of(seal)?,
-            store,
-            replay,
-            at,
-            verified: at,
-            images: BTreeSet::new(),
-        })
+        Ok(Replayer { plan, key: keyring.clone(), store, replay, at, verified: at, images: BTreeSet::new() })
     }
 
     /// Applies the log up to the point. If something prevents that, returns its description.

@@ -6,9 +6,10 @@ use shopnode_base::secrets::SealKey;
 use storage::BlobHash;
 
 use super::Point;
-use super::piece::{MAX_PIECE_BYTES, PieceKey};
+use super::piece::{Keyring, MAX_PIECE_BYTES};
 use super::segment::{MAX_SEGMENT_ENTRIES, Segment};
 use crate::error::BackupError;
+use crate::keys::Keys;
 use crate::store::{BackupStore, FILES_PER_PAGE};
 
 pub(super) const ROOT: &str = "archive";
@@ -92,25 +93,32 @@ impl Timeline {
     }
 
     /// Returns whether this is a history of the shop with this seal key, as far as its pieces show. A restore keeps that key.
-    pub(super) fn opens_with(&self, seal: &SealKey) -> Result<bool, BackupError> {
-        if !self.configurations(seal)?.is_empty() {
+    pub(super) fn is_of_shop(&self, seal: &SealKey) -> Result<bool, BackupError> {
+        let keyring = Keyring::new(seal, Keys::default())?;
+        let is_own = |error: Option<&BackupError>| matches!(error, None | Some(BackupError::Passphrase(_)));
+        let paths = Vec::from_iter(self.nodes()?.into_iter().map(|node| self.configuration_path(node)));
+        if self.read_pieces(&keyring, &paths)?.iter().any(|piece| is_own(piece.as_ref().err())) {
             return Ok(true);
         }
         let last: Vec<SegmentName> = self.runs()?.last().map(|run| run.last).into_iter().collect();
-        Ok(self.read_segments(&PieceKey::of(seal)?, &last)?.iter().any(Result::is_ok))
+        Ok(self.read_segments(&keyring, &last)?.iter().any(|segment| is_own(segment.as_ref().err())))
     }
 
     /// Returns the settings of each node that has archived them.
     ///
     /// # Errors
     /// As [`Timeline::all`].
-    pub fn configurations(&self, seal: &SealKey) -> Result<BTreeMap<u64, String>, BackupError> {
-        let node = |name: &str| name.strip_prefix(self.cluster_id())?.strip_prefix(".node-")?.parse().ok();
-        let nodes: Vec<u64> =
-            self.store.folder(ROOT)?.files.iter().filter_map(|(name, _)| node(name)).collect();
+    pub fn configurations(&self, keyring: &Keyring) -> Result<BTreeMap<u64, String>, BackupError> {
+        let nodes = self.nodes()?;
         let paths: Vec<String> = nodes.iter().map(|node| self.configuration_path(*node)).collect();
-        let pieces = nodes.into_iter().zip(self.read_pieces(&PieceKey::of(seal)?, &paths)?);
+        let pieces = nodes.into_iter().zip(self.read_pieces(keyring, &paths)?);
         Ok(pieces.filter_map(|(node, text)| Some((node, String::from_utf8(text.ok()?).ok()?))).collect())
+    }
+
+    /// Returns the nodes that have archived their settings.
+    fn nodes(&self) -> Result<Vec<u64>, BackupError> {
+        let node = |name: &str| name.strip_prefix(self.cluster_id())?.strip_prefix(".node-")?.parse().ok();
+        Ok(self.store.folder(ROOT)?.files.iter().filter_map(|(name, _)| node(name)).collect())
     }
 
     /// Returns the scheduled backups, oldest first.
@@ -241,7 +249,7 @@ impl Timeline {
     /// Reads pieces. The outer error is one of the destination, an inner one is one of a piece.
     pub(super) fn read_pieces(
         &self,
-        key: &PieceKey,
+        key: &Keyring,
         paths: &[String],
     ) -> Result<Vec<Result<Vec<u8>, BackupError>>, BackupError> {
         let open = |(path, piece): (&String, Option<Vec<u8>>)| {
@@ -253,7 +261,7 @@ impl Timeline {
     /// Reads segments, with errors as [`Timeline::read_pieces`].
     pub(super) fn read_segments(
         &self,
-        key: &PieceKey,
+        key: &Keyring,
         names: &[SegmentName],
     ) -> Result<Vec<Result<Segment, BackupError>>, BackupError> {
         let paths: Vec<String> = names.iter().map(|name| self.segment_path(*name)).collect();

@@ -12,7 +12,6 @@ use storage::{BlobHash, BlobStore, Store};
 use super::contents::History;
 use super::files::ReadPiece;
 use super::inventory::Inventory;
-use super::piece::PieceKey;
 use super::plan::Until;
 use super::replay::Step;
 use super::segment::{MAX_SEGMENT_IMAGES, Segment};
@@ -28,7 +27,6 @@ use crate::service::BackupService;
 #[derive(Debug)]
 pub struct ArchiveWriter {
     pub(super) service: Arc<BackupService>,
-    pub(super) key: PieceKey,
     pub(super) inventory: Inventory,
     pub timeline: Timeline,
 }
@@ -76,13 +74,15 @@ impl ArchiveWriter {
         inventory: Inventory,
     ) -> Result<ArchiveWriter, BackupError> {
         let timeline = Timeline { store: service.open_store_with(retry_policy)?, name: timeline.to_owned() };
-        Ok(ArchiveWriter { key: PieceKey::of(&service.seal)?, service: service.clone(), inventory, timeline })
+        Ok(ArchiveWriter { service: service.clone(), inventory, timeline })
     }
 
     /// Stores this node's settings. Returns whether the destination keeps versions of removed files.
     pub fn add_configuration(&self) -> Result<bool, BackupError> {
         let path = self.timeline.configuration_path(self.service.node);
-        self.timeline.store.put(&path, self.key.seal(&path, self.service.configuration.clone().into_bytes())?)
+        self.timeline
+            .store
+            .put(&path, self.service.seal_piece(&path, self.service.configuration.clone().into_bytes())?)
     }
 
     /// Returns the archived images, without those that are known to be damaged.
@@ -99,7 +99,7 @@ impl ArchiveWriter {
         content: Vec<u8>,
         needed_until: u64,
     ) -> Result<(), BackupError> {
-        let piece = self.key.seal(&path, content)?;
+        let piece = self.service.seal_piece(&path, content)?;
         let bytes = piece.len() as u64;
         self.timeline.store.put(&path, piece)?;
         self.inventory.add(path, needed_until, Some(bytes));
@@ -108,7 +108,7 @@ impl ArchiveWriter {
 
     /// Returns the last entry of a run; `None` if its segment is damaged.
     pub fn last_entry(&self, run: &Run) -> Result<Option<ArchivedEntry>, BackupError> {
-        let segment = self.timeline.read_segments(&self.key, &[run.last])?.pop();
+        let segment = self.timeline.read_segments(&self.service.keyring()?, &[run.last])?.pop();
         Ok(segment.and_then(|segment| segment.ok()?.entries.pop()))
     }
 
@@ -149,7 +149,6 @@ impl ArchiveWriter {
         go_on: impl Fn() -> bool,
     ) -> Result<Point, BackupError> {
         let service = &self.service;
-        let passphrase = self.service.passphrase()?;
         self.timeline.store.tidy(&self.timeline.path("backups"))?;
         let view = store.view();
         let mut point = Point::from(Position::of(&view)?);
@@ -158,6 +157,7 @@ impl ArchiveWriter {
         let view = view.in_scope(STORE);
         let pieces = files.hold(shop::catalog::file_pieces(&view)?);
         drop(view);
+        let passphrase = service.passphrase_for_backup()?;
         // The list comes first, so that a survey notices if the copying below is interrupted.
         self.add_file_list(point.index, &pieces)?;
         // A backup of the same state may be the only one that opens with the right passphrase.
@@ -215,11 +215,12 @@ impl ArchiveWriter {
     pub fn add_failed_test(&self, failed: &FailedTest) -> Result<(), BackupError> {
         let path = self.timeline.failed_test_path();
         let text = format!("{} {}", failed.ended_at.millis(), failed.cause);
-        self.timeline.store.put(&path, self.key.seal(&path, text.into_bytes())?).map(drop)
+        self.timeline.store.put(&path, self.service.seal_piece(&path, text.into_bytes())?).map(drop)
     }
 
     pub(super) fn failed_test(&self) -> Result<Option<FailedTest>, BackupError> {
-        let piece = self.timeline.read_pieces(&self.key, &[self.timeline.failed_test_path()])?.pop();
+        let piece =
+            self.timeline.read_pieces(&self.service.keyring()?, &[self.timeline.failed_test_path()])?.pop();
         Ok(piece.and_then(|piece| {
             let text = String::from_utf8(piece.ok()?).ok()?;
             let (millis, cause) = text.split_once(' ')?;

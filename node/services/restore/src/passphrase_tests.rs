@@ -1,0 +1,96 @@
+//! Tests what the old and the new passphrase open of an archive that spans a change.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use raft::Position;
+use shop::cluster::{ChangeSharedConfig, shared_config};
+use shop::{Actor, Timestamp};
+use shopnode_backup::archive::{ArchiveWriter, Contents, Inventory, MAX_SEGMENT_BYTES, Restored, Until};
+use shopnode_backup::{BackupError, BackupService, BackupStore, PASSPHRASE_SETTING, RetryPolicy};
+use shopnode_base::config::shared::{Edit, changes};
+use shopnode_base::config::{Config, SecretFile};
+use shopnode_base::secrets::SealKey;
+use shopnode_base::terms::STORE;
+use shopnode_cluster::replica::Replica;
+use storage::{BlobHash, BlobStore, MemoryEngine, Store};
+use tokio::task::block_in_place;
+
+use crate::tests::{category, open, passphrase};
+
+const OLD: &str = "correct horse battery";
+const NEW: &str = "another long passphrase";
+
+async fn store_passphrase(replica: &Replica, seal: &SealKey, text: &str) {
+    let stored = shared_config(&replica.store.view().in_scope(STORE)).unwrap();
+    let edits = BTreeMap::from([(PASSPHRASE_SETTING, Edit::Secret(text.as_bytes()))]);
+    let command = ChangeSharedConfig { if_revision: None, changes: changes(&stored, &edits, seal).unwrap() };
+    replica.proposer.run(Actor::System, command.into()).await.unwrap().result.unwrap();
+}
+
+fn back_up(writer: &ArchiveWriter, replica: &Replica, files: &BlobStore) -> u64 {
+    let images = Vec::from_iter(writer.images().unwrap());
+    let now = Timestamp::from_millis(0);
+    writer.add_backup(&replica.store, images, (files, &|_| Ok(None)), now, || true).unwrap().index
+}
+
+/// Changes the shop, archives the log after the index `archived`, and returns its new end.
+async fn go_on(writer: &ArchiveWriter, replica: &Replica, archived: u64) -> u64 {
+    replica.proposer.run(Actor::System, category(&format!("tea-{archived}"))).await.unwrap().result.unwrap();
+    let position = Position::of(&replica.store.view()).unwrap();
+    let entries = block_in_place(|| replica.host.read_log(archived + 1..=position.index, MAX_SEGMENT_BYTES));
+    writer.add_segment(1, entries.unwrap().unwrap(), position, &[]).unwrap().0.index
+}
+
+fn restore(destination: &Path, text: &str, until: Until) -> Result<Restored, BackupError> {
+    let passphrase = passphrase(text);
+    let plan =
+        Contents::read(&BackupStore::existing_directory(destination), &passphrase)?.plan(None, until)?;
+    let store = Arc::new(Store::open(Arc::new(MemoryEngine::new())).unwrap());
+    block_in_place(|| plan.restore(&passphrase, store, None, &mut |_| true))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_old_passphrase_opens_nothing_after_its_change_and_the_new_one_everything() {
+    let home = tempfile::tempdir().unwrap();
+    let destination = home.path().join("backups");
+    let (directory, replica) = open(&home.path().join("old")).await;
+    let seal = Arc::new(SealKey::create(&directory.secrets()).unwrap());
+    let files = BlobStore::open(&directory.files()).unwrap();
+    replica.raise_offline(shop::VERSIONS.most).await.unwrap();
+    store_passphrase(&replica, &seal, OLD).await;
+    let mut config = Config::default();
+    let stored = shared_config(&replica.store.view().in_scope(STORE)).unwrap();
+    config.backup.passphrase_file = SecretFile::stored(PASSPHRASE_SETTING, &stored, &seal);
+    config.backup.directory = Some(destination.display().to_string());
+    config.backup.has_test_keys = true;
+    let start = || {
+        let service =
+            BackupService::new(&config, directory.root(), seal.clone(), "ab".to_owned(), 1).unwrap();
+        let service = Arc::new(service.of_node(replica.store.clone(), &directory.secrets()));
+        ArchiveWriter::open(&service, "ab", RetryPolicy::Request, Inventory::default()).unwrap()
+    };
+
+    let writer = start();
+    writer.add_image(BlobHash::of(b"image"), b"image".to_vec()).unwrap();
+    let first_backup = back_up(&writer, &replica, &files);
+    let before = go_on(&writer, &replica, first_backup).await;
+    // The entry with the new passphrase is archived before any restart.
+    store_passphrase(&replica, &seal, NEW).await;
+    let after = go_on(&writer, &replica, before).await;
+    let restarted = start();
+    assert_eq!(restarted.survey().unwrap().backup, None);
+    back_up(&restarted, &replica, &files);
+    let end = go_on(&restarted, &replica, after).await;
+    replica.close().await;
+
+    let refused = restore(&destination, OLD, Until::End).unwrap_err();
+    assert!(matches!(&refused, BackupError::Incomplete { last, .. } if last.index == before), "{refused}");
+    assert!(refused.to_string().contains("wrong passphrase"), "{refused}");
+    for (until, index) in [(Until::End, end), (Until::Index(before), before)] {
+        let restored = restore(&destination, NEW, until).unwrap();
+        assert_eq!(restored.point.index, index);
+        assert!(restored.warnings.is_empty(), "{:?}", restored.warnings);
+    }
+}
