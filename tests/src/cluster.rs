@@ -200,10 +200,11 @@ impl Cluster {
         };
         let mut member = cluster.new_member()?;
         let mut restore = member.shopnode(&["restore"])?;
-        restore
-            .arg("--from")
-            .arg(destination.lone_backup()?)
-            .args(["--passphrase-file", &destination.passphrase]);
+        restore.arg("--from").arg(destination.lone_backup()?).args([
+            "--passphrase-file",
+            &destination.passphrase,
+            "--revive-revoked",
+        ]);
         let restored = Ran::of(restore.output()?)?;
         ensure!(restored.code == 0, "restore: {}", restored.stderr);
         member.process = Some(cluster.run(&member)?);

@@ -157,6 +157,9 @@ pub struct RestoreArguments {
     /// Print a new admin key; the old ones keep working
     #[arg(long)]
     pub new_admin_key: bool,
+    /// Restore even if the later archive is missing or needs a newer passphrase; what was revoked or erased later is then back
+    #[arg(long)]
+    pub revive_revoked: bool,
     /// The data directory to create
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,

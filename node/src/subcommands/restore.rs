@@ -29,6 +29,7 @@ pub fn restore(arguments: &RestoreArguments) -> Result<()> {
             passphrase,
             is_rehearsal: arguments.rehearse,
             wants_key: arguments.new_admin_key,
+            revives_revoked: arguments.revive_revoked,
         }
         .run()
         .await

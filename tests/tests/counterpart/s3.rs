@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
-use shopnode_tests::backups::{findings, lose_every_machine};
+use shopnode_tests::backups::{archived, findings, lose_every_machine};
 use shopnode_tests::node::{Peer, counterpart, python};
 use shopnode_tests::shopctl::{Ran, shopctl};
 use shopnode_tests::{Node, dev, orders, ports, turn, wait};
@@ -155,6 +155,8 @@ async fn a_shop_is_backed_up_to_a_bucket_and_restored_from_it() -> Result<()> {
     let verified = operate(&node, &["backup", "verify", names[0]])?.json()?;
     assert_eq!(verified["status"], "completed", "{verified:#}");
 
+    // A restore refuses a backup that has no archive beside it.
+    archived(&node.api, 1).await?;
     let data = bucket.home.path().join("restored");
     let restored = bucket.restore(&key, &data, &credentials, &passphrase)?;
     let told = String::from_utf8_lossy(&restored.stderr);

@@ -68,8 +68,8 @@ impl Old {
     }
 
     async fn restore(&self, backup: &str) -> Result<New> {
-        let mut restored =
-            Restored::from(&["--from", backup, "--passphrase-file", &self.destination.passphrase], &[])?;
+        let from = ["--from", backup, "--passphrase-file", &self.destination.passphrase];
+        let mut restored = Restored::from(&from, &["--revive-revoked"])?;
         Ok(New { api: restored.start(&self.dev, &[]).await?, restored })
     }
 }

@@ -18,6 +18,7 @@ mod rules;
 mod spent;
 mod subscribers;
 mod told;
+mod unknown;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -56,6 +57,7 @@ use zeroize::Zeroizing;
 
 use self::later::{Later, Search};
 use self::resume::SeriesMark;
+use self::unknown::{REVIVED, Unknown};
 
 /// The result of jobs that were running when the backup was made.
 const JOB_ENDED: &str = "the shop was restored from a backup made while this job was running: start it again";
@@ -86,6 +88,8 @@ pub struct Restoring {
     pub is_rehearsal: bool,
     /// Whether to create an admin key, even if the old one still works.
     pub wants_key: bool,
+    /// Whether to go ahead although what was revoked after the restored point cannot be read.
+    pub revives_revoked: bool,
 }
 
 /// What the operator is told.
@@ -124,21 +128,52 @@ impl Restoring {
             bail!("a rehearsal gets a new seal key, but node.seal_key_file names {file}: unset it");
         }
         // Opened first, so that an unusable backup leaves no files behind.
-        let start = match &self.from {
-            Origin::File { source, .. } => block_in_place(|| open_file(source, &self.passphrase))?,
-            Origin::Archive { plan, .. } => Start::Plan(plan.clone()),
-        };
+        let (start, unknown) = block_in_place(|| self.open())?;
+        // A rehearsal accepts none of the shop's credentials.
+        if let Some(Unknown { cause, remedy }) = &unknown
+            && !(self.revives_revoked || self.is_rehearsal)
+        {
+            bail!(
+                "{cause}, so {REVIVED}: {remedy}. If you cannot, add --revive-revoked, and repeat those changes \
+                 yourself before you reopen the shop"
+            );
+        }
         let directory = DataDir::create(&self.root)?;
-        let filled = self.fill(&config, &directory, start).await;
+        let filled = self.fill(&config, &directory, start, unknown).await;
         if filled.is_err() {
             directory.discard();
         }
         filled
     }
 
-    async fn fill(&self, config: &Config, directory: &DataDir, start: Start) -> Result<Summary> {
+    /// Returns where the state comes from, and why later changes are unknown if they are. The call blocks.
+    fn open(&self) -> Result<(Start, Option<Unknown>)> {
+        let (backup, plan) = match &self.from {
+            Origin::File { source, .. } => open_file(source, &self.passphrase)?,
+            Origin::Archive { plan, .. } => {
+                return Ok((Start::Plan(plan.clone()), Unknown::of(plan, &self.passphrase)?));
+            }
+        };
+        let Some(plan) = plan else { return Ok((Start::Alone(Box::new(backup)), Some(Unknown::alone()))) };
+        let unknown = Unknown::of(&plan, &self.passphrase)?;
+        let start = if plan.goes_beyond_file() {
+            Start::Plan(Box::new(plan))
+        } else {
+            Start::Alone(Box::new(backup))
+        };
+        Ok((start, unknown))
+    }
+
+    async fn fill(
+        &self,
+        config: &Config,
+        directory: &DataDir,
+        start: Start,
+        unknown: Option<Unknown>,
+    ) -> Result<Summary> {
         let prepared = block_in_place(|| self.prepare(config, directory, start))?;
         let Prepared { seal, keys: _, backed_up_by, moment, mut later, mut lines } = prepared;
+        lines.extend(unknown.map(|Unknown { cause, .. }| format!("warning: {cause}, so {REVIVED}")));
         let first_commands = async |replica: &Replica| {
             let mut needs_key = self.is_rehearsal || self.wants_key;
             // Older releases cannot read what a restore has written.
@@ -270,12 +305,9 @@ impl Restoring {
             backed_up_by: Some(node),
             moment: created_at.parse().ok().context("the backup's manifest has no valid time")?,
             later: Later::default(),
-            lines: vec![
-                format!("restored {total} records of {cluster} as of index {index} ({created_at}) to {root}"),
-                "warning: nothing beside this file tells of later changes: keys that were revoked since work \
-                 again, and erased data is back; if the shop's archive still exists, restore from there"
-                    .to_owned(),
-            ],
+            lines: vec![format!(
+                "restored {total} records of {cluster} as of index {index} ({created_at}) to {root}"
+            )],
         })
     }
 
@@ -356,7 +388,7 @@ impl Restoring {
     }
 }
 
-fn open_file(source: &Source, passphrase: &Passphrase) -> Result<Start> {
+fn open_file(source: &Source, passphrase: &Passphrase) -> Result<(OpenBackup, Option<Plan>)> {
     let backup = OpenBackup::open(source, passphrase).map_err(with_code)?;
     version::check_version(backup.manifest.active_version)?;
     if backup.archived_images.is_some() {
@@ -367,14 +399,11 @@ fn open_file(source: &Source, passphrase: &Passphrase) -> Result<Start> {
     let plan = Plan::of_file(source, &backup.manifest, passphrase).map_err(|error| {
         anyhow!(
             "cannot look for later revocations and erasures beside {source}: {}; to restore without them, \
-             copy the file into an empty directory",
+             copy the file into an empty directory, and add --revive-revoked",
             with_code(error)
         )
     })?;
-    Ok(match plan {
-        Some(plan) => Start::Plan(Box::new(plan)),
-        None => Start::Alone(Box::new(backup)),
-    })
+    Ok((backup, plan))
 }
 
 /// Changes the shop's tables of a state on which no host runs.

@@ -18,6 +18,7 @@ use storage::{BlobHash, BlobStore, MemoryEngine, Store};
 use tokio::task::block_in_place;
 
 use crate::tests::{category, open, passphrase};
+use crate::unknown::Unknown;
 
 const OLD: &str = "correct horse battery";
 const NEW: &str = "another long passphrase";
@@ -88,6 +89,12 @@ async fn the_old_passphrase_opens_nothing_after_its_change_and_the_new_one_every
     let refused = restore(&destination, OLD, Until::End).unwrap_err();
     assert!(matches!(&refused, BackupError::Incomplete { last, .. } if last.index == before), "{refused}");
     assert!(refused.to_string().contains("wrong passphrase"), "{refused}");
+    for (text, is_locked) in [(OLD, true), (NEW, false)] {
+        let passphrase = passphrase(text);
+        let contents = Contents::read(&BackupStore::existing_directory(&destination), &passphrase).unwrap();
+        let plan = contents.plan(None, Until::Index(before)).unwrap();
+        assert_eq!(Unknown::of(&plan, &passphrase).unwrap().is_some(), is_locked, "{text}");
+    }
     for (until, index) in [(Until::End, end), (Until::Index(before), before)] {
         let restored = restore(&destination, NEW, until).unwrap();
         assert_eq!(restored.point.index, index);

@@ -50,6 +50,7 @@ fn restoring(file: &Path, root: &Path) -> Restoring {
         passphrase: right(),
         is_rehearsal: false,
         wants_key: false,
+        revives_revoked: true,
     }
 }
 
@@ -224,6 +225,9 @@ async fn a_file_starts_a_new_series_and_keeps_what_a_later_one_beside_it_has_rev
 
     for (file, is_revoked) in [(file, true), (alone, false)] {
         let new = file.with_file_name("new");
+        // Neither has an archive beside it.
+        let refused = Restoring { revives_revoked: false, ..restoring(&file, &new) }.run().await.unwrap_err();
+        assert!(refused.to_string().contains("--revive-revoked") && !new.exists(), "{refused}");
         restoring(&file, &new).run().await.unwrap();
         let (_directory, restored) = open(&new).await;
         let key = user::api_key(&restored.store.view().in_scope(STORE), id).unwrap().unwrap();

@@ -7,6 +7,7 @@ use super::contents::{Contents, History, history_of};
 use super::timeline::Timeline;
 use crate::error::BackupError;
 use crate::manifest::Manifest;
+use crate::open::learn_keys;
 use crate::passphrase::Passphrase;
 use crate::store::Source;
 
@@ -100,7 +101,7 @@ fn plans_of_others(shop: &[History], own: &History) -> Result<Vec<Plan>, BackupE
 }
 
 impl Plan {
-    /// Returns the plan for one backup, if its directory or prefix shows how the shop went on after it.
+    /// Returns the plan for one backup, if its directory or prefix has anything of its cluster.
     ///
     /// # Errors
     /// When the directory or prefix cannot be read.
@@ -118,13 +119,36 @@ impl Plan {
             contents.shops.iter().find_map(|shop| Some((shop, shop.get(history_of(shop, manifest, at)?)?)));
         let Some((shop, own)) = found else { return Ok(None) };
         let point = Point { index: manifest.index, at };
-        let plan = Plan {
+        Ok(Some(Plan {
             others: plans_of_others(shop, own)?,
             file: Some((point, source.clone())),
             ..own.plan(Until::Index(point.index))?
-        };
-        let went_on = plan.end.index > point.index || plan.others.iter().any(|other| other.end.at > at);
-        Ok(went_on.then_some(plan))
+        }))
+    }
+
+    /// Returns whether this is the plan for one backup, after which the shop went on.
+    pub fn goes_beyond_file(&self) -> bool {
+        self.file.as_ref().is_some_and(|(point, _)| {
+            self.end.index > point.index || self.others.iter().any(|other| other.end.at > point.at)
+        })
+    }
+
+    /// Returns whether the timeline has more than backups from `shopctl backup create`.
+    ///
+    /// # Errors
+    /// When the destination cannot be listed.
+    pub fn has_archive(&self) -> Result<bool, BackupError> {
+        Ok(!self.timeline.backups()?.is_empty() || !self.timeline.runs()?.is_empty())
+    }
+
+    /// Returns the newest backup of this timeline or a later one, if it and the log after it need another passphrase.
+    pub fn locked_backup(&self, passphrase: &Passphrase) -> Option<&Source> {
+        let began_at = self.start().map(|start| start.at);
+        let later = self.others.iter().filter(|other| Some(other.end.at) > began_at);
+        let newest = later.chain([self]).filter_map(|plan| plan.backups.last());
+        let is_locked =
+            |source: &&Source| matches!(learn_keys(source, passphrase), Err(BackupError::Passphrase(_)));
+        newest.map(|(_, source)| source).find(is_locked)
     }
 
     /// Returns the largest index in any timeline of the shop.
