@@ -78,7 +78,7 @@ pub const NOUN: Verb = noun! {
     /// Open the storefront to everybody
     "open" => patch(op::PatchStorefront)
         .with("access", "open")
-        .says("opened the storefront")
+        .says_with(typed!(opened))
         .shows(&[SETTINGS]);
     /// Show the storefront only to staff, and to visitors who know the password
     "close"(
@@ -143,14 +143,24 @@ fn address(Address { name, line1, city, country, .. }: &Address) -> Cell {
 
 fn access(view: &StorefrontView) -> Cell {
     match view.access {
+        Access::Open if view.is_rehearsal => Cell::text("closed (a rehearsal is never open)"),
         Access::Password if !view.has_password => Cell::text("password (none is set, so only staff)"),
         access => Cell::word(&access),
     }
 }
 
+fn opened(view: &StorefrontView) -> String {
+    let sentence = if view.is_rehearsal {
+        "the storefront stays closed, because this shop is a rehearsal: let testers in with `shopctl storefront password`"
+    } else {
+        "opened the storefront"
+    };
+    sentence.to_owned()
+}
+
 async fn set(mut request: Request<'_>, home: Option<PathBuf>) -> Result<(), Failure> {
     // A file may be the output of `show`.
-    for read_only in ["has_password", "updated_at", "revision"] {
+    for read_only in ["has_password", "is_rehearsal", "updated_at", "revision"] {
         request.take(read_only);
     }
     if let Some(file) = home {
@@ -179,4 +189,16 @@ async fn set_password(mut request: Request<'_>, generate: bool, remove: bool) ->
     request.send().await?;
     context.output.say("changed the storefront's password; it is shown only once");
     context.output.line(&if context.output.is_json() { request.fields.to_string() } else { password })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Access, StorefrontView, opened};
+
+    #[test]
+    fn a_rehearsal_is_not_called_open() {
+        let view = |is_rehearsal| StorefrontView { access: Access::Open, is_rehearsal, ..Default::default() };
+        assert_eq!(opened(&view(false)), "opened the storefront");
+        assert!(opened(&view(true)).contains("stays closed"));
+    }
 }

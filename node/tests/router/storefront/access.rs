@@ -54,6 +54,9 @@ async fn a_rehearsal_of_an_open_shop_is_closed_and_not_indexed() {
     has(&stranger.page("/robots.txt").await, &["Disallow: /\n"]);
     assert!(!stranger.get("/login").await.text.contains("Goods"));
 
+    let settings = shop.harness.admin("GET /admin/v1/storefront", &[], "").await.expect(200);
+    assert_eq!(settings["is_rehearsal"], true);
+
     // No cache passes on what a key has read.
     let read = shop.harness.admin("GET /store/v1/products/tea", &[], "").await;
     assert_eq!((read.status.as_u16(), read.header("cache-control")), (200, "no-store"));

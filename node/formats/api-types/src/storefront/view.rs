@@ -25,6 +25,10 @@ pub struct StorefrontView {
     pub password: Option<String>,
     #[schema(read_only)]
     pub has_password: bool,
+    /// Whether the shop is a rehearsal, whose storefront is closed even if `access` is `open`. Omitted if it is not.
+    #[serde(skip_serializing_if = "shop::extended::is_default")]
+    #[schema(read_only)]
+    pub is_rehearsal: bool,
     /// `en` and `de`. The first is the default. Empty means English.
     pub languages: Vec<String>,
     /// The currencies that shoppers can choose besides the shop's own.
@@ -79,6 +83,7 @@ impl From<Storefront> for StorefrontView {
             access,
             password: None,
             has_password: password.is_some(),
+            is_rehearsal: false,
             languages,
             currencies,
             identity,

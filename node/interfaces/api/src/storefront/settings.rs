@@ -14,11 +14,13 @@ use crate::adapter::Api;
 
 pub fn routes(api: &mut Api) {
     api.add(op::GetStorefront, async |call, ()| {
-        let seen = call.read_records(|view| Ok(StorefrontView::from(storefront(view)?))).await?;
+        let mut seen = call.read_records(|view| Ok(StorefrontView::from(storefront(view)?))).await?;
+        seen.value.is_rehearsal = call.app.backups.settings.is_rehearsal;
         seen.answer_revision(seen.value.revision, &call)
     });
     api.add(op::PatchStorefront, async |call, body| {
-        let (done, view) = update_storefront(&call, body.value, body.fingerprint).await?;
+        let (done, mut view) = update_storefront(&call, body.value, body.fingerprint).await?;
+        view.is_rehearsal = call.app.backups.settings.is_rehearsal;
         done.answer(StatusCode::OK, &view)?.tagged(view.revision)
     });
     api.add(op::GetServices, async |call, ()| {
