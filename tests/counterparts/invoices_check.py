@@ -28,6 +28,8 @@ LONDON = {"name": "Ada Lovelace", "line1": "12 St James Square", "postal_code": 
 LYON = {"name": "Émilie du Châtelet", "line1": "3 rue Mercière", "postal_code": "69002", "city": "Lyon", "country": "FR"}
 BUSINESS = {"shipping_address": ATHENS, "details": {"vat_id": "EL094259216"}}
 RATES = [{"area": "DE", "name": "VAT", "percent": "19"}, {"area": "DE", "category": "food", "name": "VAT", "percent": "7"}]
+ABROAD = [{"area": area, "category": category, "name": "VAT", "percent": percent}
+          for area, category, percent in [("GB", None, "20"), ("GB", "food", "0"), ("FR", None, "20"), ("FR", "food", "5.5")]]
 pdfs: list[bytes] = []
 
 
@@ -141,7 +143,7 @@ exported = check(place({"KETTLE": 1}, shipping_address=BELGRADE), "380", "123.90
 assert "Чайник «Ёлка» 中" in exported
 
 # UK VAT on an invoice that is paid by transfer; then a return with a fee, and a replacement.
-admin("PUT", "tax", {"home": "DE", "prices_include_tax": False, "registrations": [{"area": "GB", "number": "GB123456789"}]})
+admin("PUT", "tax", {"home": "DE", "prices_include_tax": False, "rates": RATES + ABROAD, "registrations": [{"area": "GB", "number": "GB123456789"}]})
 admin("PATCH", "invoice-settings", {"exchange_rates": [{"currency": "EUR", "tax_currency": "GBP", "rate": "0.85", "valid_from": "2020-01-01"}]})
 account = {"holder": "Tern & Field GmbH", "iban": "DE02120300000000202051", "bic": "BYLADEM1001"}
 admin("PATCH", "settings", {"offline_methods": [{"id": "invoice", "kind": "invoice", "title": "Invoice", "account": account}]})
@@ -158,7 +160,7 @@ check(british, "380", "29.76", "S", "Return fee", "Replaces invoice INV-")
 assert any("BR-FR-05" in fault for fault in factur_x.faults(valid, french=True))
 admin("PATCH", "storefront", {"identity": {"address": {**LYON, "name": "Tern & Field"}, "vat_id": "FR40303265045"}})
 admin("PATCH", "invoice-settings", {"footer": None, "company": {"register": "RCS Lyon", "legal_form": "SAS", "share_capital": "10 000 €"}})
-admin("PUT", "tax", {"home": "FR", "prices_include_tax": True})
+admin("PUT", "tax", {"home": "FR", "prices_include_tax": True, "rates": ABROAD})
 cafe = {"shipping_address": LYON, "details": {"vat_id": "FR44732829320", "company": "Café du Rhône"}}
 bought = place({"MUG": 3}, codes=["TEN"], **cafe)
 check_french(bought, "380", "45.13", "S", "B2", "SIREN 303265045", "732829320", "recovery costs")

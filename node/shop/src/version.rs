@@ -190,6 +190,8 @@ pub const CHOSEN_FAILURE_SINCE: u32 = 12;
 pub const GUEST_LIMITS_SINCE: u32 = 12;
 /// A shopper who pays later without naming a method gets one of the shop's methods, with its limits.
 pub const DEFAULT_METHOD_SINCE: u32 = 12;
+/// A variant, a shipping method or a draft cannot get a tax category that has no rates.
+pub const TAX_GAPS_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

@@ -64,10 +64,12 @@ def t06_set_up_tax(merchant: Merchant) -> None:
         api("DELETE", "/admin/v1/tax")
         merchant.click("Settings")
         merchant.click("Tax")
-        merchant.send("Set up tax", {"Where is your business?": "Austria", "VAT ID": "", "Charge consumers in other EU countries": True})
+        answers = {"Where is your business?": "Austria", "VAT ID": "", "Charge consumers in other EU countries": True}
+        merchant.send("Set up tax", answers | {"Fill “food” with": "EU and UK rates for most foods"})
         table = api("GET", "/admin/v1/tax")
         assert (table["home"], table["prices_include_tax"], table["one_stop_shop"]) == ("AT", True, True), table
-        expect(merchant.page.get_by_label("Rate: AT")).to_have_value("20")
+        expect(merchant.page.get_by_label("Rate: AT").first).to_have_value("20")
+        expect(merchant.page.get_by_label("Rate: AT food")).to_have_value("10")
 
 
 @task(3)

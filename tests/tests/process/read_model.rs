@@ -92,9 +92,12 @@ impl Trader {
             {"area": "DE", "name": "VAT", "percent": "19"}, {"area": "DE", "name": "VAT", "percent": "7", "category": "books"},
             {"area": "FR", "name": "TVA", "percent": "20"}, {"area": "FR", "name": "TVA", "percent": "5.5", "category": "books"},
         ]);
-        // The one-stop shop needs a rate for every member state.
+        // The one-stop shop needs a rate for every member state and category.
         let others = "AT BE BG CY CZ DK EE ES FI GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK".split(' ');
-        let others = others.map(|area| json!({"area": area, "name": "VAT", "percent": "21"}));
+        let others = others.flat_map(|area| {
+            [None, Some("books")]
+                .map(|category| json!({"area": area, "name": "VAT", "percent": "21", "category": category}))
+        });
         let rates: Vec<Value> = list(&rates).iter().cloned().chain(others).collect();
         let post = |currency| json!({"name": "post", "zone": ["*"], "price": money(490, currency)});
         for (path, body) in [

@@ -1,10 +1,13 @@
 //! `shopctl tax`.
 
+use std::time::{SystemTime, UNIX_EPOCH};
+
 use serde::Serialize;
 use serde_json::{Value, json};
-use shop::Currency;
+use shop::catalog::Slug;
 use shop::pricing::Area;
-use shop::pricing::tax::{Correction, Registration, TaxProvider, TaxRate, TaxTable};
+use shop::pricing::tax::{Correction, Preset, Registration, TaxProvider, TaxRate, TaxTable};
+use shop::{Currency, Timestamp};
 use shopnode_api_types::country::Country;
 use shopnode_api_types::pricing::SimulationInput;
 use shopnode_api_types::{from_value, merge_patch};
@@ -18,7 +21,7 @@ use crate::context::Context;
 use crate::edit::keep_unknown;
 use crate::failure::Failure;
 use crate::output;
-use crate::subcommands::input::word;
+use crate::subcommands::input::{pair, word};
 use crate::table::{Cell, Table};
 use crate::verb::{OptionalList, Verb};
 
@@ -32,6 +35,14 @@ pub const NOUN: Verb = noun! {
     "set"(..settings: Settings) => run(set(settings));
     /// Replace all rates with those in a file, and optionally change settings
     "import"(..rates: Sheet, ..settings: Settings) => run(import(rates, settings));
+    /// Add the rates that tax categories lack, and optionally change settings
+    "fill"(
+        /// A category, and `books` or `food` for the rates of the EU and the UK, or `standard`
+        choices "CATEGORY=PRESET": Vec<(Slug, Preset)> [Required] = choice,
+        /// Also fill the rates for a country or state that you are about to register in
+        --area: Option<Area>,
+        ..settings: Settings
+    ) => run(fill(choices, area, settings));
     /// Correct the rates of regions such as Madeira, Jungholz and the Greek islands
     "correct"(
         /// List the corrections without applying them
@@ -135,6 +146,36 @@ async fn import(context: &Context, sheet: Sheet, settings: Settings) -> Result<(
     let rows = sheet.replacing(context, stored_rates(current.as_ref()))?;
     let rates = rows.into_iter().map(|(_, rate)| rate).collect();
     stored.replace(context, &TaxTable { rates, ..settings.change(current)? }).await
+}
+
+fn choice(text: &str) -> Result<(Slug, Preset), String> {
+    let (category, preset) = pair(text)?;
+    let category = category.parse::<Slug>().map_err(|error| error.to_string())?;
+    Ok((category, preset.parse::<Preset>()?))
+}
+
+#[expect(
+    clippy::disallowed_methods,
+    reason = "it only picks the rates to add, and the shop checks the table"
+)]
+async fn fill(
+    context: &Context,
+    choices: Vec<(Slug, Preset)>,
+    area: Option<Area>,
+    settings: Settings,
+) -> Result<(), Failure> {
+    let stored = Stored::read(context).await?;
+    let mut table = settings.change(stored.table()?)?;
+    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let now = Timestamp::from_millis(elapsed.as_millis() as u64);
+    // The area counts as registered only while the rates are filled.
+    let registered = table.registrations.len();
+    table.registrations.extend(area.map(|area| Registration { area, number: None, from: None }));
+    for (category, preset) in choices {
+        table.fill(&category, preset, now);
+    }
+    table.registrations.truncate(registered);
+    stored.replace(context, &table).await
 }
 
 async fn export_all(context: &Context) -> Result<(), Failure> {

@@ -45,6 +45,7 @@ const URGENT: &[&str] = &[
     "shop_runs_twice",
     "sms_waits",
     "stripe_refused",
+    "tax_rate_missing",
 ];
 /// The time for maintenance, or to catch up.
 const MAINTENANCE_MS: u64 = 15 * 60_000;

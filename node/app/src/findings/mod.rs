@@ -51,6 +51,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(of_config?);
     findings.extend(alerts::find(app));
     findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
+    findings.extend(tax::gaps(app, now).await?);
     findings.extend(app.read_local(move |view| Ok(webhooks::find(view, now)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(import_keys::find(view, now)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(meta::find(view)?))?.value);

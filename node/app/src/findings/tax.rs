@@ -1,20 +1,39 @@
-//! Findings about Stripe Tax and VIES.
+//! Findings about tax rates, Stripe Tax and VIES.
 
 use shop::Timestamp;
 use shop::order::Orders;
 use shop::pricing::tax::problems::{self, TaxProblem, TaxProblemKind};
 use shop::pricing::tax::transactions::TaxCalls;
+use shop::pricing::tax::{Tax, list_areas};
 use shopnode_api_types::cluster::FindingView;
+use shopnode_gateway::{App, Problem};
 use storage::{Fault, Read, ReadBytes, Span};
 
 use super::rules::{finding, in_log};
+use crate::pricing::tax_categories::used_tax_categories;
 
 /// A call that is outstanding for longer is not getting through.
 const DUE_MS: u64 = 10 * 60_000;
 const MAX_COUNTED: usize = 500;
+/// The next ones appear as these are filled.
+const MAX_GAPS: usize = 20;
 
 pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
     Ok(problems::recent(read, now)?.iter().map(problem).chain(waiting(read, now)?).collect())
+}
+
+/// Finds the categories in use that are taxed at the standard rate because they have no rate.
+pub async fn gaps(app: &App, now: Timestamp) -> Result<Vec<FindingView>, Problem> {
+    let Some(table) = app.read_now(|view| Ok(view.get::<Tax>(&())?))?.value else { return Ok(Vec::new()) };
+    let gaps = table.gaps(&used_tax_categories(app).await?, now);
+    let findings = gaps.into_iter().take(MAX_GAPS).map(|(category, areas)| {
+        let areas = list_areas(&areas);
+        let cause =
+            format!("the tax category {category} has no rate for {areas}, so buyers pay the standard rate");
+        let found = finding("tax_rate_missing", None, cause, "shopctl explain tax_rate_missing");
+        FindingView { subject: Some(category.to_string()), ..found }
+    });
+    Ok(findings.collect())
 }
 
 fn problem(problem: &TaxProblem) -> FindingView {

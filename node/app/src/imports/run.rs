@@ -548,7 +548,7 @@ fn rejection_of(
     content: &Content,
     version: u32,
 ) -> Result<Option<Rejection>, Fault> {
-    match catalog::check_product(view, before, content, "") {
+    match catalog::check_product(view, before, content, "", version) {
         Ok(()) => Ok(not_to_be_proposed(
             &Command::from(UpsertProducts { products: vec![content.clone()] }),
             version,

@@ -6,5 +6,6 @@ pub mod members;
 pub mod promotions;
 pub mod quotes;
 pub mod simulations;
+pub mod tax_categories;
 pub(crate) mod tax_services;
 pub mod tax_table;

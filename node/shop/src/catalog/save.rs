@@ -12,7 +12,7 @@ use crate::ctx::Ctx;
 use crate::ids::{ProductId, VariantId};
 use crate::metadata::{self, Holder};
 use crate::money::{MAX_AMOUNT_MINOR, Money};
-use crate::pricing::{check_areas, collections, history};
+use crate::pricing::{check_areas, collections, history, tax};
 use crate::rejection::{Halt, Rejection};
 use crate::tables::Present;
 use crate::version::STOREFRONT_SINCE;
@@ -30,7 +30,7 @@ pub fn save(
     content: &Content,
     pointer: &str,
 ) -> Result<Product, Halt> {
-    check_product(&*ctx.tx, before, content, pointer)?;
+    check_product(&*ctx.tx, before, content, pointer, ctx.active_version)?;
     let stored = before.iter().flat_map(|product| &product.variants).flat_map(|it| &it.details.price_rules);
     let stored = stored.flat_map(|rule| &rule.areas);
     for (at, variant) in content.variants.iter().enumerate() {
@@ -62,8 +62,17 @@ pub fn check_product(
     before: Option<&Product>,
     content: &Content,
     pointer: &str,
+    active_version: u32,
 ) -> Result<(), Halt> {
     check_variants(content, pointer)?;
+    let stored = before.iter().flat_map(|product| &product.variants);
+    tax::check_categories(
+        read,
+        active_version,
+        content.variants.iter().map(|variant| variant.details.tax_category.as_ref()),
+        stored.filter_map(|variant| variant.details.tax_category.as_ref()),
+        |at| format!("{pointer}/variants/{at}/details/tax_category"),
+    )?;
     super::quantity_rule::check_limit(content, pointer)?;
     check_downloads(read, before, content, pointer)
 }

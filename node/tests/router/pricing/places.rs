@@ -92,12 +92,13 @@ async fn reduced_rates_reach_as_far_as_the_vat_area() {
         ("GB", &[][..], &[("IM/IM1 1AA", 500), ("XI/BT1 1AA", 500), ("GB/JE3 8DB", 0)][..]),
         ("FR", &["MC"], &[("MC/98000", 500), ("FR/98000", 500), ("FR/97400", 0)]),
         ("CH", &[], &[("LI/9490", 500)]),
-        ("ES", &["ES/35"], &[("ES/35001", 700), ("IC/35001", 700), ("ES/28001", 500)]),
+        ("ES", &["ES/35"], &[("ES/35001", 300), ("IC/35001", 300), ("ES/28001", 500)]),
     ] {
         let mut shop = Shop::with(&[]).await;
         shop.add(10_000, 1, json!({"tax_category": "food"})).await;
         let mut rates = vec![rate(home, None, "20"), rate(home, Some("food"), "5")];
         rates.extend(others.iter().map(|area| rate(area, None, "7")));
+        rates.extend((home == "ES").then(|| rate("ES/35", Some("food"), "3")));
         let registrations: Vec<_> = others.iter().map(|area| json!({"area": area})).collect();
         shop.tax(json!({"home": home, "prices_include_tax": false, "rates": rates, "registrations": registrations}))
             .await;

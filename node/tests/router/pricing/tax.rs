@@ -1,6 +1,10 @@
 //! Tax from the shop's own rates.
 
+use std::time::{Duration, Instant};
+
 use serde_json::{Value, json};
+use shop::Actor;
+use shop::pricing::SetTax;
 use shopnode_api_types::merge_patch;
 
 use super::{Shop, due, each, eur, id, to};
@@ -185,4 +189,56 @@ async fn a_rate_counts_from_its_date_and_an_order_keeps_its_own() {
     assert_eq!(shop.harness.admin("DELETE /admin/v1/tax", &[], "").await.status, 204);
     assert_eq!(shop.total().await, 10_000);
     assert_eq!(shop.get(&format!("/admin/v1/orders/{}", id(&order))).await, order);
+}
+
+#[tokio::test]
+async fn no_change_leaves_a_category_without_a_rate() {
+    let mut shop = Shop::with(&[]).await;
+    shop.add(10_700, 1, json!({"tax_category": "food"})).await;
+    let refusal = async |line: &str, body: Value| {
+        let problem = shop.send(line, body).await.expect(422);
+        problem["errors"][0]["pointer"].as_str().unwrap().to_owned()
+    };
+    let mut table = two_rates("DE", "19", "7");
+    assert_eq!(refusal("PUT /admin/v1/tax", at("DE", "19", true, "as_goods")).await, "/rates");
+    shop.tax(table.clone()).await;
+
+    table["registrations"] = json!([{"area": "FR"}]);
+    let french = json!({"area": "FR", "name": "Tax", "percent": "20"});
+    table["rates"].as_array_mut().unwrap().push(french.clone());
+    assert_eq!(refusal("PUT /admin/v1/tax", table.clone()).await, "/rates");
+    let reduced = merge_patch(french, json!({"category": "food", "percent": "5.5"}));
+    table["rates"].as_array_mut().unwrap().push(reduced);
+    shop.tax(table).await;
+    assert_eq!(due(&shop.order(to("FR")).await), (558, 10_700));
+
+    let variant = json!({"sku": "BOOK", "prices": [eur(100)], "details": {"tax_category": "books"}});
+    let book = json!({"title": "Book", "variants": [variant]});
+    assert_eq!(refusal("POST /admin/v1/products", book).await, "/variants/0/details/tax_category");
+    let method = json!({"name": "post", "zone": ["*"], "price": eur(490), "tax_category": "books"});
+    assert_eq!(
+        refusal("PUT /admin/v1/shipping", json!({"methods": [method]})).await,
+        "/methods/0/tax_category"
+    );
+}
+
+#[tokio::test]
+async fn a_shop_with_an_old_gap_keeps_selling_and_is_asked() {
+    let mut shop = Shop::with(&[]).await;
+    shop.add(10_700, 1, json!({"tax_category": "food"})).await;
+    let table = at("DE", "19", true, "as_goods");
+    store_tax(&shop, table.clone()).await;
+    assert_eq!(due(&shop.order(json!({})).await), (1708, 10_700));
+    assert_eq!(each(&shop.findings().await, "/subject"), json!(["food"]));
+    shop.tax(merge_patch(table, json!({"same_net": true}))).await;
+    shop.tax(two_rates("DE", "19", "7")).await;
+    assert_eq!(shop.findings().await, json!([]));
+}
+
+/// Stores a table as an earlier release did, without today's checks and defaults.
+async fn store_tax(shop: &Shop, table: Value) {
+    let command = SetTax { table: serde_json::from_value(table).unwrap() };
+    let app = &shop.harness.app;
+    let deadline = Instant::now() + Duration::from_secs(60);
+    assert!(app.submit_as(Actor::System, app.fresh_request().unwrap(), command, deadline).await.is_ok());
 }

@@ -390,4 +390,9 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "An extension is skipped when it fails, although it may refuse orders",
         "If it enforces a rule, run `shopctl connection set NAME --on-failure reject`. If it only offers rates, confirm that with `--on-failure continue` once the upgrade is finalized.",
     ),
+    page(
+        "tax_rate_missing",
+        "A tax category has no rate in a place where the shop charges tax",
+        "Buyers there pay the standard rate, which may be too much. Decide under Settings > Tax > Missing rates, or with `shopctl tax fill CATEGORY=books`. Instead of `books`, choose `food` for the rates of most foods, or `standard` to confirm the standard rate. You can also add rates of your own.",
+    ),
 ];

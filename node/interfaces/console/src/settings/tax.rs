@@ -1,13 +1,17 @@
 //! Tax: a few questions that set it up, and the rates that follow from them.
 
+use std::collections::BTreeSet;
+
 use axum::response::Response;
-use serde_json::json;
-use shop::pricing::tax::{Registration, ShippingTax, Tax, TaxRate, TaxSystem, TaxTable};
+use serde_json::{Value, json};
+use shop::catalog::Slug;
+use shop::pricing::tax::{Preset, Registration, ShippingTax, Tax, TaxRate, TaxSystem, TaxTable, list_areas};
 use shop::pricing::{Area, SetTax};
 use shop::storefront::storefront;
 use shop::{Code, Detail, detail};
 use shopnode_api_types::country::Country;
 use shopnode_api_types::from_value;
+use shopnode_app::pricing::tax_categories::used_tax_categories;
 use shopnode_app::pricing::tax_table::put_tax_table;
 use shopnode_gateway::{Call, Problem};
 use storage::Read;
@@ -18,19 +22,52 @@ use crate::kit::{Form, Page, Screen, done};
 
 /// The most rates in the form. A table by postal code has thousands.
 const MAX_SHOWN: usize = 300;
+const MAX_CATEGORIES: usize = 50;
 
 async fn stored(call: &Call) -> Result<Option<TaxTable>, Problem> {
     Ok(call.read(|view| Ok(view.get::<Tax>(&())?)).await?.value)
 }
 
+/// Returns the categories whose missing rates the form can fill. It always offers those that have a preset.
+async fn offered_categories(call: &Call, table: Option<&TaxTable>) -> Result<BTreeSet<Slug>, Problem> {
+    let mut categories = used_tax_categories(&call.app).await?;
+    categories.retain(|category| !matches!(category.as_str(), "zero" | "exempt"));
+    categories.extend(table.into_iter().flat_map(TaxTable::categories));
+    categories.extend(["books", "food"].into_iter().filter_map(|name| name.parse::<Slug>().ok()));
+    Ok(categories.into_iter().take(MAX_CATEGORIES).collect())
+}
+
+async fn missing_rates(call: &Call, table: Option<&TaxTable>) -> Result<Vec<Value>, Problem> {
+    let used = used_tax_categories(&call.app).await?;
+    let gaps = table.map(|table| table.gaps(&used, call.app.clock.now())).unwrap_or_default();
+    let row = |category: Slug| json!({"category": category, "areas": gaps.get(&category).map(list_areas)});
+    Ok(offered_categories(call, table).await?.into_iter().map(row).collect())
+}
+
+/// Adds the rates that the merchant has chosen for each category.
+async fn fill(form: &Form, table: &mut TaxTable, current: Option<&TaxTable>) -> Result<(), Problem> {
+    let offered = offered_categories(&form.call, current).await?;
+    for category in &offered | &table.categories() {
+        let field =
+            if offered.contains(&category) { format!("_fill-{category}") } else { "_fill".to_owned() };
+        if let Ok(preset) = form.text(&field).parse::<Preset>() {
+            table.fill(&category, preset, form.call.app.clock.now());
+        }
+    }
+    Ok(())
+}
+
 pub async fn show(page: Page) -> Result<Screen, Problem> {
-    let Some(table) = stored(&page.call).await? else {
+    let table = stored(&page.call).await?;
+    let missing = missing_rates(&page.call, table.as_ref()).await?;
+    let Some(table) = table else {
         let identity = page.call.app.read_now(|view| Ok(storefront(view)?.settings.identity))?.value;
         let home = identity.address.as_ref().map(Area::of).filter(|home| !home.is_everywhere());
         let region = home.as_ref().filter(|home| matches!(home.country(), "US" | "CA")).map(Area::region);
         let country = home.as_ref().map(Area::country).or(page.settings.country.as_deref());
         let known = country.and_then(|code| Country::read(code).ok());
         let content = json!({
+            "missing": missing,
             "table": null, "country": country, "region": region, "vat_id": identity.vat_id,
             "has_tax_id": known.is_none_or(Country::expects_invoices), "tax_rules": tax_rules(&page, country),
             "has_vat": known.is_none_or(Country::prices_include_tax), "has_eu_rules": known.is_none_or(|it| it.is_in_eea),
@@ -47,6 +84,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
         "has_vat": true, "has_tax_id": true, "tax_rules": tax_rules(&page, Some(table.home.country())),
         "has_eu_rules": table.one_stop_shop || table.is_in_eu(&table.home, true),
         "lacks_vies": table.is_in_eu(&table.home, true) && !page.call.app.tax.has_vies(),
+        "missing": missing,
         "charged": charged, "others": others, "left_out": table.rates.len().saturating_sub(MAX_SHOWN),
     });
     Ok(page.show("settings/tax.html", content))
@@ -63,10 +101,11 @@ pub async fn save(page: Page, form: Form) -> Response {
             form.call.execute(SetTax { table: None }, form.fingerprint).await?;
             return Ok(done(&form.call.path, "deleted"));
         }
-        let table = match &current {
+        let mut table = match &current {
             Some(current) => changed(&form, current)?,
             None => first(&form)?,
         };
+        fill(&form, &mut table, current.as_ref()).await?;
         if table.vat_id != current.and_then(|current| current.vat_id) {
             check_tax_id(&form, "vat_id", table.home.country())?;
         }

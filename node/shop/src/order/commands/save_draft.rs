@@ -7,6 +7,7 @@ use crate::ctx::Ctx;
 use crate::ids::DraftId;
 use crate::order::drafts::{self, DraftContent, DraftOrder, Drafts, MAX_DRAFTS};
 use crate::outcome::Outcome;
+use crate::pricing::tax;
 use crate::rejection::{Halt, Rejection};
 use crate::{order, user};
 
@@ -35,6 +36,13 @@ impl Execute for SaveDraft {
             let detail = format!("there is no customer {customer}");
             return Err(Rejection::at(Code::NotFound, "/customer_id", detail).into());
         }
+        tax::check_categories(
+            &*ctx.tx,
+            ctx.active_version,
+            self.content.agreement.lines.iter().map(|line| line.tax_category.as_ref()),
+            std::iter::empty(),
+            |at| format!("/lines/{at}/tax_category"),
+        )?;
         let draft = DraftOrder { content: (*self.content).clone(), revision, updated_at: ctx.now };
         ctx.tx.put::<Drafts>(&id, &draft)?;
         Ok(Outcome::Order(order::Outcome::Draft { id, revision }))

@@ -5,7 +5,7 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::outcome::Outcome;
 use crate::pricing::shipping::{Shipping, ShippingTable};
-use crate::pricing::{check_areas, rules};
+use crate::pricing::{check_areas, rules, tax};
 use crate::providers::connection;
 use crate::rejection::Halt;
 use crate::{Code, Rejection, detail};
@@ -27,6 +27,13 @@ impl Execute for SetShipping {
             for (at, method) in table.methods.iter().enumerate() {
                 check_areas(ctx, format_args!("/methods/{at}/zone"), &method.zone, &stored)?;
             }
+            tax::check_categories(
+                &*ctx.tx,
+                ctx.active_version,
+                table.methods.iter().map(|method| method.tax_category.as_ref()),
+                before.methods.iter().filter_map(|method| method.tax_category.as_ref()),
+                |at| format!("/methods/{at}/tax_category"),
+            )?;
             ctx.tx.put::<Shipping>(&(), &table)?;
             rules::changed(ctx)?;
         }

@@ -1,7 +1,7 @@
 //! What a new tax table begins with. The node copies it into the command, so a later release changes no shop's rates.
 //!
-//! The territory follows articles 6 and 7 of Directive 2006/112/EC. Reduced rates are left to the merchant, because each
-//! country has them for other goods. `corrections.rs` has the rates that only local sellers may charge.
+//! The territory follows articles 6 and 7 of Directive 2006/112/EC. Each country has reduced rates for other goods, so
+//! `presets.rs` only offers some. `corrections.rs` has the rates that only local sellers may charge.
 
 use super::{ShippingTax, TaxRate, VatTerritory};
 use crate::pricing::Area;

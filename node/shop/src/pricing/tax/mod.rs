@@ -4,16 +4,20 @@ mod amounts;
 mod corrections;
 mod customs;
 mod defaults;
+mod gaps;
 mod id;
 mod model;
 mod outside;
 mod place;
+mod presets;
 pub mod problems;
 mod system;
 pub mod transactions;
 
 pub use corrections::Correction;
 pub use customs::needs_customs;
+pub(crate) use gaps::check_categories;
+pub use gaps::{Gaps, list_areas};
 pub use id::{TaxId, TaxIdKind};
 pub use model::{
     Exemption, Registration, ShippingTax, Tax, TaxLine, TaxProvider, TaxRate, TaxReason, TaxTable, VatCheck,
@@ -21,6 +25,7 @@ pub use model::{
 };
 pub use outside::{ExternalTax, TaxRequest, Taxable};
 pub use place::vat_country;
+pub use presets::Preset;
 pub use system::TaxSystem;
 
 use self::amounts::Part;

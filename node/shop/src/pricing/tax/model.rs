@@ -96,8 +96,8 @@ pub struct Registration {
 #[serde(deny_unknown_fields)]
 pub struct TaxRate {
     pub area: Area,
-    /// The product tax category. Null for the standard rate, which also applies to categories that have no
-    /// rate.
+    /// The product tax category. Null for the standard rate. A category needs a rate wherever the shop
+    /// charges tax.
     pub category: Option<Slug>,
     /// The name of the tax on invoices.
     pub name: String,

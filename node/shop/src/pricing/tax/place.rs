@@ -134,7 +134,7 @@ impl TaxTable {
     }
 
     /// Returns whether a place is outside the VAT area of its country.
-    fn is_outside(&self, place: &Place<'_>, is_goods: bool) -> bool {
+    pub(super) fn is_outside(&self, place: &Place<'_>, is_goods: bool) -> bool {
         place.outside_territory(is_goods).is_some() || place.is_in(&self.eu.except)
     }
 
@@ -147,7 +147,7 @@ impl TaxTable {
         self.taxes_in_country("CH") || self.taxes_in_country("LI")
     }
 
-    /// Returns the rates of a category at a place, or else the standard rates.
+    /// Returns the rates of a category at a place, or else the standard rates: see `gaps.rs`.
     pub(super) fn rates(
         &self,
         now: Timestamp,
