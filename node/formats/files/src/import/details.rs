@@ -1,7 +1,7 @@
 //! Shopify's columns with details. An unreadable cell causes a warning, and the product is still
 //! imported.
 
-use shop::catalog::{ProductDetails, QuantityRule, VariantDetails};
+use shop::catalog::{ProductDetails, QuantityRule, Slug, VariantDetails};
 use shop::money::{Currency, Money};
 use shop::settings::WeightUnit;
 use shop::{Detail, detail};
@@ -12,13 +12,15 @@ use super::group::Numbers;
 use super::woocommerce::SALE_LIST;
 use super::{sale_rules, truth};
 
-pub(super) const COLUMNS: [Column; 7] = [
+pub(super) const COLUMNS: [Column; 8] = [
     Column::MaxQuantity,
     Column::Grams,
     Column::Barcode,
     Column::CompareAt,
     Column::Cost,
     Column::RequiresShipping,
+    // A variant that is not taxable is exempt, whatever its category, so that column comes last.
+    Column::TaxCategory,
     Column::Taxable,
 ];
 
@@ -60,6 +62,9 @@ pub(super) fn read(
         Column::CompareAt => details.compare_at = vec![money()?],
         Column::Cost => details.cost = Some(money()?),
         Column::RequiresShipping => details.needs_shipping = is_true()?,
+        Column::TaxCategory => {
+            details.tax_category = Some(text.parse::<Slug>().map_err(|error| error.to_string())?);
+        }
         Column::Taxable if !is_true()? => details.tax_category = EXEMPT.parse().ok(),
         Column::MaxQuantity => {
             let max_quantity = Some(sale_rules::quantity(text, numbers.decimal)?);
@@ -119,6 +124,10 @@ pub(super) fn merge(
     }
     if columns.has(Column::RequiresShipping) {
         merged.needs_shipping = said.needs_shipping;
+    }
+    let is_exempt = known.tax_category.as_ref().is_some_and(|category| category.as_str() == EXEMPT);
+    if columns.has(Column::TaxCategory) && !is_exempt {
+        merged.tax_category.clone_from(&said.tax_category);
     }
     if columns.has(Column::Taxable) {
         merged.tax_category =

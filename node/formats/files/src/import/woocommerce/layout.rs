@@ -34,7 +34,7 @@ fields! {
     SaleStarts: "Date sale price starts" at 10 => [];
     SaleEnds: "Date sale price ends" at 11 => [];
     TaxStatus: "Tax status" at 12 => [Taxable];
-    TaxClass: "Tax class" at 13 => [];
+    TaxClass: "Tax class" at 13 => [TaxCategory];
     InStock: "In stock?" at 14 => [VariantInventoryTracker, VariantInventoryQty];
     Stock: "Stock" at 15 => [VariantInventoryTracker, VariantInventoryQty];
     Backorders: "Backorders allowed?" at 17 => [VariantInventoryPolicy];

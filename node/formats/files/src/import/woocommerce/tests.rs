@@ -59,6 +59,24 @@ fn products_keep_their_variations_prices_and_stock() {
 }
 
 #[test]
+fn tax_classes_become_categories() {
+    let file =
+        "ID,Type,SKU,Name,Tax status,Tax class,Regular price,Parent,Attribute 1 name,Attribute 1 value(s)
+1,simple,MUG,Mug,taxable,,1,,,
+2,simple,MAP,Map,taxable,zero-rate,1,,,
+3,simple,FEE,Fee,none,reduced-rate,1,,,
+4,variable,BOOK,Book,taxable,reduced-rate,,,Kind,\"Paper, Boxed\"
+5,variation,BOOK-1,Book,taxable,parent,1,BOOK,Kind,Paper
+6,variation,BOOK-2,Book,taxable,,1,BOOK,Kind,Boxed
+";
+    let import = parse(file.as_bytes(), Currency::EUR);
+    assert!(import.errors.is_empty(), "{import:#?}");
+    let variants = import.products.iter().flat_map(|product| &product.variants);
+    let categories = variants.map(|it| it.details.tax_category.as_ref().map_or("", |slug| slug.as_str()));
+    assert_eq!(Vec::from_iter(categories), ["", "zero", "exempt", "reduced-rate", ""]);
+}
+
+#[test]
 fn columns_in_another_language_are_found_by_position() {
     let header = "ID,Typ,Artikelnummer,GTIN,Name,Veröffentlicht,a,b,c,Beschreibung,d,e,f,g,Vorrätig?,Lager,Geringer Bestand,h,i,\
                   Gewicht (g),Länge (cm),Breite (cm),Höhe (cm),j,k,Angebotspreis,Regulärer Preis,Kategorien,l,m,n,o,p,Übergeordnet,q,r,s,t,u,v,\

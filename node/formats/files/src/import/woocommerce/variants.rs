@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use shop::catalog::MAX_VARIANTS;
+use shop::catalog::{MAX_VARIANTS, Slug};
 use shop::detail;
 use shop::input::refused;
 
@@ -118,13 +118,6 @@ impl Converted {
     ) -> Cells {
         let line = variant.line;
         let holder = |field: Field| if line.has(field) { line } else { product };
-        let tax_class = Some(line.text(Field::TaxClass)).filter(|class| *class != "parent");
-        if !["", "standard"].contains(&tax_class.unwrap_or(product.text(Field::TaxClass))) {
-            let detail = detail!(
-                "tax classes are not imported: give the variant a tax category, or the standard rate applies"
-            );
-            self.warn(line, Field::TaxClass, detail);
-        }
         if line.is("downloadable") {
             let detail = detail!(
                 "the product is imported without its files, and is a draft while it has none: upload them as downloads, and attach them to its variants"
@@ -141,6 +134,7 @@ impl Converted {
             (Column::Cost, holder(Field::Cost).amount(Field::Cost)),
             (Column::Grams, holder(Field::Weight).grams()),
             (Column::RequiresShipping, (!line.is("virtual")).to_string()),
+            (Column::TaxCategory, tax_category(product, line)),
             (Column::Taxable, is_taxable.to_string()),
         ];
         if truth(product.text(Field::Single)) == Some(true) {
@@ -156,5 +150,17 @@ impl Converted {
             cells.extend(line.list(Field::Images).into_iter().take(1).map(|url| (Column::VariantImage, url)));
         }
         cells
+    }
+}
+
+/// A tax class becomes the category with its name. Its rates are not in the export, so the shop asks for them.
+fn tax_category(product: &Line<'_>, variation: &Line<'_>) -> String {
+    let holder = if variation.text(Field::TaxClass) == "parent" { product } else { variation };
+    let class = holder.text(Field::TaxClass);
+    let name = Slug::derive(class).map_or_else(|| class.to_owned(), |slug| slug.to_string());
+    match name.as_str() {
+        "standard" | "parent" => String::new(),
+        "zero-rate" => "zero".to_owned(),
+        _ => name,
     }
 }
