@@ -1,15 +1,18 @@
 //! Changes the storefront's settings, its content pages and its redirects.
 
 use serde_json::Value;
-use shop::Code;
 use shop::catalog::Slug;
+use shop::pricing::tax::Tax;
+use shop::settings::{SetupStep, settings};
 use shop::storefront::{Access, DeletePage, PageContent, PutPage, page, pages, storefront};
+use shop::{Code, detail};
 use shopnode_api_types::storefront::{
     ContentPageSummary, ContentPageView, ContentQuery, RedirectChanges, RedirectsPatch, StorefrontView,
     patch_storefront, read_page, storefront_images,
 };
 use shopnode_api_types::{IfMatch, Page};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revision};
+use storage::{Read, View};
 
 use crate::catalog::images::confirm_urls;
 
@@ -20,7 +23,7 @@ pub fn page_not_found() -> Problem {
 /// Updates the settings with a merge patch, and returns them. The request must have `If-Match`.
 ///
 /// # Errors
-/// `invalid_value`, `precondition_failed`, `no_quorum`, and as [`Call::execute`].
+/// `invalid_value`, `conflict` without a decision on tax, `precondition_failed`, `no_quorum`, and as [`Call::execute`].
 pub async fn update_storefront(
     call: &Call,
     patch: Value,
@@ -36,6 +39,9 @@ pub async fn update_storefront(
                       configuration of every node to use the built-in one";
         return Err(Problem::at(Code::InvalidValue, "/access", detail));
     }
+    if current.settings.access == Access::Password && command.settings.access != Access::Password {
+        call.read_records(check_tax_is_decided).await?;
+    }
     if command.settings.languages != current.settings.languages {
         crate::languages::check_offered(call, &command.settings.languages).await?;
     }
@@ -45,6 +51,17 @@ pub async fn update_storefront(
     let done = call.execute(command, keys.hash(&format!("{fingerprint:?}"))).await?;
     let seen = call.read_after(done.index, |view| Ok(StorefrontView::from(storefront(view)?))).await?;
     Ok((done, seen.value))
+}
+
+/// Without its password, a shop sells to the public, also through the store API if the storefront is off.
+fn check_tax_is_decided(view: &View<'_>) -> Result<(), Problem> {
+    if view.contains::<Tax>(&())? || settings(view)?.skipped_setup_steps.contains(&SetupStep::Tax) {
+        return Ok(());
+    }
+    let detail = detail!(
+        "the shop cannot open without a decision on tax: set it up or choose to charge none, in the tax settings, or with `shopctl tax set` or `shopctl settings set skipped_setup_steps+=tax`"
+    );
+    Err(Problem::at(Code::Conflict, "/access", detail))
 }
 
 /// Lists the pages, including hidden ones.

@@ -87,10 +87,23 @@ async fn a_country_sets_the_defaults_until_the_shop_trades() {
 
     stock(&harness).await;
     patch(&harness, "settings", json!({"manual_payments": true, "offline_methods": [transfer()]})).await;
+    patch(&harness, "settings", json!({"skipped_setup_steps": ["tax"]})).await;
     patch(&harness, "storefront", json!({"access": "open"})).await;
     order(&harness, "USD").await;
     assert_eq!(patch(&harness, "settings", json!({"country": "GB"})).await["country"], "GB");
     assert_eq!(state().await, json!(["USD", "Europe/Paris", ["fr"], "on"]));
+}
+
+#[tokio::test]
+async fn a_shop_does_not_open_without_a_decision_on_tax() {
+    let harness = texan_shop().await;
+    for access in ["open", "off"] {
+        let body = json!({"access": access}).to_string();
+        let problem = harness.admin("PATCH /admin/v1/storefront", &["if-match: *"], &body).await.expect(409);
+        assert_eq!(problem["errors"][0]["pointer"], "/access");
+    }
+    patch(&harness, "settings", json!({"skipped_setup_steps": ["tax"]})).await;
+    assert_eq!(patch(&harness, "storefront", json!({"access": "open"})).await["access"], "open");
 }
 
 #[tokio::test]

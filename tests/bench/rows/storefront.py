@@ -49,8 +49,8 @@ def fill(shop: Shop) -> bytes:
     def euros(amount: int) -> dict[str, object]:
         return {"amount": amount, "currency": "EUR"}
 
-    shop.call("PATCH", "/admin/v1/storefront", {"access": "open", "languages": ["en", "de"]}, {"If-Match": "*"})
     shop.call("PUT", "/admin/v1/tax", {"home": "DE", "prices_include_tax": True})
+    shop.call("PATCH", "/admin/v1/storefront", {"access": "open", "languages": ["en", "de"]}, {"If-Match": "*"})
     shop.call("PUT", "/admin/v1/shipping", {"methods": [{"name": "post", "zone": ["DE"], "price": euros(490), "max_days": 3}]})
     for number in range(6):
         shop.call("POST", "/admin/v1/categories", {"title": f"Collection {number}"})

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use shop::catalog::Slug;
 use shop::pricing::tax::{Preset, Registration, ShippingTax, Tax, TaxRate, TaxSystem, TaxTable, list_areas};
 use shop::pricing::{Area, SetTax};
+use shop::settings::SetupStep;
 use shop::storefront::storefront;
 use shop::{Code, Detail, detail};
 use shopnode_api_types::country::Country;
@@ -68,6 +69,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
         let known = country.and_then(|code| Country::read(code).ok());
         let content = json!({
             "missing": missing,
+            "sells_without_tax": page.settings.skipped_setup_steps.contains(&SetupStep::Tax),
             "table": null, "country": country, "region": region, "vat_id": identity.vat_id,
             "has_tax_id": known.is_none_or(Country::expects_invoices), "tax_rules": tax_rules(&page, country),
             "has_vat": known.is_none_or(Country::prices_include_tax), "has_eu_rules": known.is_none_or(|it| it.is_in_eea),
