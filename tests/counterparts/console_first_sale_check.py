@@ -211,7 +211,7 @@ def go_on(merchant: Merchant, shopper: Page) -> None:
 def change_course(merchant: Merchant) -> None:
     """The French seller gives up the VAT ID, and makes English the default language."""
     merchant.page.goto(f"{SHOP}/console/settings/tax")
-    merchant.sees("cannot check their VAT IDs")
+    expect(merchant.page.locator("main")).not_to_contain_text("cannot check their VAT IDs")
     api("DELETE", "/admin/v1/tax")
     merchant.page.goto(f"{SHOP}/console/settings/invoices")
     merchant.fill({"VAT ID": ""})

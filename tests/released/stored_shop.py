@@ -132,6 +132,8 @@ def running(programs: Path, data: Path, environment: dict[str, str], token: str,
         "SHOPNODE_HTTP__LISTEN": f"127.0.0.1:{node.port}",
         "SHOPNODE_CLUSTER__LISTEN": f"127.0.0.1:{free_port(socket.SOCK_DGRAM)}",
         "SHOPNODE_WORKERS__ENABLED": "false",
+        # The stored configuration names no VIES, so the node would ask the real one.
+        "SHOPNODE_CLUSTER__IGNORE_CONFIG": "tax.vies_url",
     }
     log = data.with_name("log")
     with log.open("wb") as output:

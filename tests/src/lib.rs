@@ -37,5 +37,7 @@ pub use node::Node;
 
 /// Keeps a node from resolving or requesting the URLs of imported images.
 const NO_OUTBOUND: (&str, &str) = ("SHOPNODE_OUTBOUND__ENABLED", "false");
+/// Keeps a node that shares this machine's network from asking the real VIES, which is the default.
+const NO_VIES: (&str, &str) = ("SHOPNODE_CLUSTER__IGNORE_CONFIG", "tax.vies_url");
 /// The port for Kafka stays closed, because another test could take it while a node is down.
 const NO_KAFKA: (&str, &str) = ("SHOPNODE_KAFKA__LISTEN", "");

@@ -53,7 +53,7 @@ impl Node {
             .arg("run")
             .arg("--data")
             .arg(&data)
-            .envs([crate::NO_OUTBOUND])
+            .envs([crate::NO_OUTBOUND, crate::NO_VIES])
             .envs(environment.iter().map(|(name, value)| (*name, value.as_str())))
             .stdin(Stdio::null())
             .stdout(log.try_clone()?)

@@ -73,6 +73,8 @@ impl Running {
 
     /// Starts `command` and waits until it logs this message with its address.
     pub fn spawn_until(mut command: Command, message: &str) -> Running {
+        // By default, a node asks the real VIES.
+        command.env("SHOPNODE_CLUSTER__IGNORE_CONFIG", "tax.vies_url");
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let (line_sender, lines) = channel();
         let mut out = child.stdout.take().unwrap();

@@ -22,6 +22,8 @@ from harness.network import LOOPBACK, Host
 SCOPES = ["catalog:read", "catalog:write", "stock:write", "orders:place"]
 #: A node begins to write changes to its state's files within this time: `flush_every` in raft/src/config.rs.
 FLUSH_S = 5.0
+#: A reserved name (RFC 2606) takes the place of the real VIES. The node still loads the CA certificates, as it does by default.
+NO_VIES = {"SHOPNODE_TAX__VIES_URL": "https://vies.invalid/"}
 
 
 class Node(TypedDict):
@@ -144,7 +146,7 @@ class Shop:
         pause = 0.005 if node["host"] == LOOPBACK else 0.1
         node["process"] = processes.start(
             [*node["host"].prefix, self.program, "run", "--data", node["data"]],
-            self.directory / f"node-{node['http']}.log", {**inherited(), **self.environment})
+            self.directory / f"node-{node['http']}.log", {**inherited(), **NO_VIES, **self.environment})
         processes.until("a node to be ready", lambda: self._is_ready(node), within, node["process"], pause)
         return time.monotonic() - began
 

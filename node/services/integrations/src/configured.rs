@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use reqwest::Url;
 use secrecy::SecretString;
 use shopnode_base::config::{
-    Config, Mail as MailSettings, MailOAuth, SecretFile, SignIn, Sms as SmsSettings, SmtpTls,
+    Config, Mail as MailSettings, MailOAuth, SecretFile, SignIn, Sms as SmsSettings, SmtpTls, VIES_URL,
 };
 
 use crate::email::{MailerConfig, OAuthConfig, Security};
@@ -67,7 +67,15 @@ fn account(config: &Config, name: &str, base_url: &Url, key: SecretString) -> St
 /// # Errors
 /// When the URL is invalid.
 pub fn tax(config: &Config) -> Result<TaxServices> {
-    let vies = config.tax.vies_url.clone().map(Vies::new).transpose().context("tax.vies_url")?;
+    let is_default = config.tax.vies_url.as_ref().is_some_and(|url| url.as_str() == VIES_URL);
+    let vies = match config.tax.vies_url.clone().map(Vies::new).transpose() {
+        // A machine without CA certificates must still start, because nobody has asked for VIES there.
+        Err(error) if is_default => {
+            tracing::warn!(%error, "VAT IDs are not checked: install the package ca-certificates");
+            None
+        }
+        vies => vies.context("tax.vies_url")?,
+    };
     Ok(TaxServices::new(vies, Duration::from_millis(config.tax.timeout_ms)))
 }
 

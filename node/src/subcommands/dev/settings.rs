@@ -68,6 +68,9 @@ impl Settings<'_> {
         if !text.lines().any(|line| line == "[marketing]") {
             text += "\n[marketing]\nmeta_base_url = \"\"\n";
         }
+        if !text.lines().any(|line| line == "[tax]") {
+            text += "\n[tax]\nvies_url = \"\"\n";
+        }
         // Stripe is the sandbox too, unless the operator has chosen the real one.
         if text.contains("https://api.stripe.com\"") {
             settings.retain(|(key, _)| *key != "payments.stripe.base_url");
@@ -88,6 +91,8 @@ impl Settings<'_> {
             ("mail.smtp_url", Value::from(format!("smtp://{}", self.smtp))),
             ("sms.base_url", Value::from(self.sms_url.as_str())),
             ("shipping.sendcloud_base_url", Value::from(self.sendcloud_url.as_str())),
+            // The sandbox has no such path, so a VAT ID stays unchecked and never reaches the real VIES.
+            ("tax.vies_url", Value::from(format!("{}/vies", self.sandbox_url.trim_end_matches('/')))),
             ("marketing.meta_base_url", Value::from(self.meta_url.as_str())),
         ])
     }

@@ -71,7 +71,7 @@ pub use server::{Cluster, Http, Node, is_loopback};
 pub use shipped::{SHIPPED, text_with};
 pub use shipping::Shipping;
 pub use sign_in::{SignIn, StaffSignIn};
-pub use tax::Tax;
+pub use tax::{Tax, VIES_URL};
 pub use telemetry::{LogFormat, Telemetry};
 pub use tls::Tls;
 pub use upgrade::Upgrade;

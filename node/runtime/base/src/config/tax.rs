@@ -7,6 +7,9 @@ use super::problems::Problems;
 use super::server::check_url;
 use super::unset;
 
+/// The European Commission's service. A cluster has it unless it stores another.
+pub const VIES_URL: &str = "https://ec.europa.eu/taxation_customs/vies/rest-api/check-vat-number";
+
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Tax {

@@ -5,8 +5,14 @@
 
 use shop::cluster::{ConfigChanges, SharedConfig, SharedValue};
 
-const SAFE_DEFAULTS: [(&str, &str); 3] =
-    [("alerts.owners", "true"), ("alerts.urgent_only", "true"), ("telemetry.notify_after_s", "30")];
+use crate::config::VIES_URL;
+
+const SAFE_DEFAULTS: [(&str, &str); 4] = [
+    ("alerts.owners", "true"),
+    ("alerts.urgent_only", "true"),
+    ("tax.vies_url", VIES_URL),
+    ("telemetry.notify_after_s", "30"),
+];
 
 /// Returns the cluster's configuration with the safe defaults for the keys that it lacks.
 pub(in crate::config) fn with_safe_defaults(stored: &SharedConfig) -> SharedConfig {

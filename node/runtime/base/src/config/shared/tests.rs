@@ -71,6 +71,16 @@ fn a_shop_that_never_chose_alerts_its_owners_and_a_choice_is_kept() {
 }
 
 #[test]
+fn a_node_checks_vat_ids_unless_it_is_told_otherwise() {
+    let url = |file: &str| node(file, &SharedConfig::default()).tax.vies_url.map(String::from);
+    assert_eq!(url(SHIPPED).as_deref(), Some(crate::config::VIES_URL));
+    assert_eq!(url("tax.vies_url = 'http://127.0.0.1:9/'").as_deref(), Some("http://127.0.0.1:9/"));
+    assert_eq!(url("cluster.ignore_config = ['tax.vies_url']"), None);
+    let rehearsal = ConfigFile::parse(SHIPPED, Path::new("FILE"), []).unwrap().for_rehearsal().unwrap();
+    assert_eq!(rehearsal.tax.vies_url, None);
+}
+
+#[test]
 fn a_file_that_relies_on_the_cluster_also_works_without_it() {
     let shared =
         stored("http.public_url=https://a.example http.tls.acme.enabled=true backup.passphrase_file=x");
