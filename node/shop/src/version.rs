@@ -192,6 +192,8 @@ pub const GUEST_LIMITS_SINCE: u32 = 12;
 pub const DEFAULT_METHOD_SINCE: u32 = 12;
 /// A variant, a shipping method or a draft cannot get a tax category that has no rates.
 pub const TAX_GAPS_SINCE: u32 = 12;
+/// Items that an edit adds are exempt if a certificate or a proof of export has exempted their order.
+pub const KEPT_EXEMPTION_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

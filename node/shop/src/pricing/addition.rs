@@ -4,15 +4,16 @@ use storage::{Fault, Read, ReadBytes};
 
 use super::promotion::{Candidate, Promotion, PromotionStatus, Promotions};
 use super::quote::Labels;
+use super::tax::{Exemption, TaxReason};
 use super::{
-    Basket, Breakdown, Checkout, Item, Occasion, Priced, PricedLine, Rules, Shopper, price, requote,
+    Area, Basket, Breakdown, Checkout, Item, Occasion, Priced, PricedLine, Rules, Shopper, price, requote,
 };
 use crate::catalog::SkuRecord;
 use crate::codes::Code;
 use crate::detail;
 use crate::order::{Line, LineRequest, Order, totals};
 use crate::rejection::{Halt, Rejection};
-use crate::version::REQUOTE_SINCE;
+use crate::version::{KEPT_EXEMPTION_SINCE, REQUOTE_SINCE};
 
 /// Adds the lines to the order's totals and breakdown, and returns their amounts. The caller appends the lines themselves.
 pub(crate) fn add_lines(
@@ -68,6 +69,8 @@ pub(crate) fn add_lines(
             tags,
         }
     });
+    let correction = corrected_as(order).filter(|_| occasion.active_version >= KEPT_EXEMPTION_SINCE);
+    let everywhere = [Exemption { area: Area::default(), certificate: None, until: None }];
     let checkout = Checkout { vat_check: stored.vat_check.clone(), ..Checkout::default() };
     let basket = Basket {
         now: occasion.now,
@@ -78,12 +81,12 @@ pub(crate) fn add_lines(
         // Pricing falls back to the destination, but the buyer does not live at a place of pickup.
         residence: billing.as_ref().or(pickup.and(shipping.as_ref())),
         group: stored.group.as_ref(),
-        exemptions: &terms.tax_exemptions,
+        exemptions: if correction.is_some() { &everywhere[..] } else { &terms.tax_exemptions[..] },
         checkout: &checkout,
     };
     let candidates = Vec::from_iter(promotions.iter().map(|promotion| Candidate { promotion, barred: None }));
     let without_shipping = Rules { tax: rules.tax.clone(), kept: rules.kept.clone(), ..Rules::default() };
-    let Priced { totals: added, breakdown, obstacles, tax_question, .. } =
+    let Priced { totals: added, mut breakdown, obstacles, tax_question, .. } =
         price(&basket, &without_shipping, &candidates).map_err(|refused| refused.of_lines_in("/add"))?;
     // The provider has one calculation for each order, and its reports would lack these lines.
     if stored.tax_calculation.is_some() || tax_question.is_some() {
@@ -92,6 +95,9 @@ pub(crate) fn add_lines(
         ));
     }
     obstacles.into_iter().next().map_or(Ok(()), Err)?;
+    for line in breakdown.lines.iter_mut().filter(|line| line.tax_reason == Some(TaxReason::ExemptCustomer)) {
+        line.tax_reason = correction.or(line.tax_reason);
+    }
     let has_tax = |pricing: &Breakdown| pricing.lines.iter().any(|line| line.tax_reason.is_some());
     if has_tax(&stored) && has_tax(&breakdown) && stored.prices_include_tax != breakdown.prices_include_tax {
         return refuse("the shop has switched between gross and net prices since: place a separate order");
@@ -100,6 +106,14 @@ pub(crate) fn add_lines(
     let priced = merge(&mut stored, breakdown);
     order.pricing = stored.for_order();
     Ok(priced)
+}
+
+/// Returns why staff have freed the order from tax. A VAT ID is left out, because the order keeps its check.
+fn corrected_as(order: &Order) -> Option<TaxReason> {
+    let exemptions = order.adjustments.iter().flat_map(|adjustment| &adjustment.exemptions);
+    exemptions
+        .map(|(_, reason)| *reason)
+        .find(|reason| matches!(reason, TaxReason::ExemptCustomer | TaxReason::Export))
 }
 
 /// Returns the breakdown that an order leaves out if no rule had a say.

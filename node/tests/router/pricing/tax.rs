@@ -242,3 +242,19 @@ async fn store_tax(shop: &Shop, table: Value) {
     let deadline = Instant::now() + Duration::from_secs(60);
     assert!(app.submit_as(Actor::System, app.fresh_request().unwrap(), command, deadline).await.is_ok());
 }
+
+#[tokio::test]
+async fn an_edit_keeps_the_exemption_of_its_order() {
+    for (proof, reason) in [("certificate", "exempt_customer"), ("export", "export")] {
+        let shop = Shop::with(&[(11_900, 1), (2380, 1)]).await;
+        shop.tax(json!({})).await;
+        let order = shop.order(json!({"lines": [shop.lines[0]]})).await;
+        let path = format!("/admin/v1/orders/{}", id(&order));
+        let correction = json!({"reason": "tax_correction", "proof": proof});
+        shop.change(&format!("POST {path}/adjustments"), correction).await;
+        shop.change(&format!("POST {path}/edits"), json!({"add": [shop.lines[1]]})).await;
+        let edited = shop.get(&path).await;
+        assert_eq!(due(&edited["lines"][1]), (0, 2000), "{proof}");
+        assert_eq!(edited["pricing"]["lines"][1]["tax_reason"], reason);
+    }
+}
