@@ -3,6 +3,7 @@
 Arguments: the shop's URL, its admin key, the port on which the shop expects VIES, and optionally the path of `verapdf`.
 """
 
+import datetime
 import http.server
 import io
 import json
@@ -144,7 +145,8 @@ assert "Чайник «Ёлка» 中" in exported
 
 # UK VAT on an invoice that is paid by transfer; then a return with a fee, and a replacement.
 admin("PUT", "tax", {"home": "DE", "prices_include_tax": False, "rates": RATES + ABROAD, "registrations": [{"area": "GB", "number": "GB123456789"}]})
-admin("PATCH", "invoice-settings", {"exchange_rates": [{"currency": "EUR", "tax_currency": "GBP", "rate": "0.85", "valid_from": "2020-01-01"}]})
+month = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-01")
+admin("PATCH", "invoice-settings", {"exchange_rates": [{"currency": "EUR", "tax_currency": "GBP", "rate": "0.85", "valid_from": month}]})
 account = {"holder": "Tern & Field GmbH", "iban": "DE02120300000000202051", "bic": "BYLADEM1001"}
 admin("PATCH", "settings", {"offline_methods": [{"id": "invoice", "kind": "invoice", "title": "Invoice", "account": account}]})
 british = place({"MUG": 2}, shipping_address=LONDON, details={"purchase_order": "PO-7"}, payment={"provider": "manual", "method": "invoice"})

@@ -264,6 +264,7 @@ registry! {
         5 => email::pre_orders::PreOrdersListed;
         6 => invoice::FontsTable;
         7 => storefront::EditedTextsTable;
+        8 => invoice::WaitingInvoices;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

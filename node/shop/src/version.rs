@@ -194,6 +194,8 @@ pub const DEFAULT_METHOD_SINCE: u32 = 12;
 pub const TAX_GAPS_SINCE: u32 = 12;
 /// Items that an edit adds are exempt if a certificate or a proof of export has exempted their order.
 pub const KEPT_EXEMPTION_SINCE: u32 = 12;
+/// An invoice waits for the exchange rate of its month.
+pub const WAITING_INVOICES_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

@@ -46,6 +46,7 @@ const URGENT: &[&str] = &[
     "sms_waits",
     "stripe_refused",
     "tax_rate_missing",
+    "invoices_wait",
 ];
 /// The time for maintenance, or to catch up.
 const MAINTENANCE_MS: u64 = 15 * 60_000;

@@ -1,6 +1,7 @@
-//! Findings about tax rates, Stripe Tax and VIES.
+//! Findings about tax rates, exchange rates, Stripe Tax and VIES.
 
 use shop::Timestamp;
+use shop::invoice::{MissingRate, WaitingInvoices};
 use shop::order::Orders;
 use shop::pricing::tax::problems::{self, TaxProblem, TaxProblemKind};
 use shop::pricing::tax::transactions::TaxCalls;
@@ -19,7 +20,25 @@ const MAX_COUNTED: usize = 500;
 const MAX_GAPS: usize = 20;
 
 pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fault> {
-    Ok(problems::recent(read, now)?.iter().map(problem).chain(waiting(read, now)?).collect())
+    let mut findings = Vec::from_iter(problems::recent(read, now)?.iter().map(problem));
+    findings.extend(waiting(read, now)?);
+    findings.extend(waiting_invoices(read)?);
+    Ok(findings)
+}
+
+fn waiting_invoices(read: &dyn ReadBytes) -> Result<Option<FindingView>, Fault> {
+    let waiting =
+        read.scan::<WaitingInvoices>(Span::all()).take(MAX_COUNTED).collect::<Result<Vec<_>, _>>()?;
+    let Some((id, missing)) = waiting.iter().min_by_key(|(_, missing)| missing.date) else { return Ok(None) };
+    let MissingRate { currency, tax_currency, date } = missing;
+    let cause = format!(
+        "invoices wait for an exchange rate; orders affected: at least {}, and {} needs the rate from {currency} to {tax_currency} for {date}",
+        waiting.len(),
+        read.get::<Orders>(id)?.map_or(0, |order| order.number),
+    );
+    let command =
+        format!("shopctl invoice rate {currency} {tax_currency} RATE --from {}", missing.first_day());
+    Ok(Some(finding("invoices_wait", None, cause, command)))
 }
 
 /// Finds the categories in use that are taxed at the standard rate because they have no rate.

@@ -4,8 +4,8 @@ use serde_json::Value;
 use shop::calendar::{Date, UtcOffsets};
 use shop::ids::OrderId;
 use shop::invoice::{
-    Buyer, Fonts, Invoice, Kind, Line, LineKind, Note, Rendering, Series, SetUtcOffsets, Tax, TaxGroup,
-    add_local_tax, invoicing, next_number, seller,
+    Buyer, Fonts, Invoice, IssueOn, IssueWaitingInvoices, Kind, Line, LineKind, Note, Rendering, Series,
+    SetUtcOffsets, Tax, TaxGroup, WaitingInvoices, add_local_tax, invoicing, next_number, seller,
 };
 use shop::payment::Provider;
 use shop::pricing::tax::{self, TaxReason};
@@ -15,7 +15,7 @@ use shop::{Private, Timestamp};
 use shopnode_api_types::invoice::{InvoiceSettingsView, patch_invoice_settings, utc_offsets};
 use shopnode_api_types::settings::time_zone;
 use shopnode_gateway::{Call, CommandResult, File, Problem, ReadResult, expected_revision};
-use storage::{Read, View};
+use storage::{Read, Span, View};
 
 use super::files::pdf_of;
 
@@ -44,8 +44,33 @@ pub async fn update_invoice_settings(
     store_offsets(call, true).await?;
     let done = call.execute(command, fingerprint).await?;
     let now = done.at;
+    issue_waiting(call, done.index).await?;
     let seen = call.read_after(done.index, move |view| Ok(InvoiceSettingsView::read(view, now)?)).await?;
     Ok((done, seen.value))
+}
+
+/// Issues the invoices that the settings at `index` no longer keep waiting.
+async fn issue_waiting(call: &Call, index: u64) -> Result<(), Problem> {
+    let ready = call.read_after(index, |view| {
+        let own = invoicing(view)?.settings;
+        let mut ready = Vec::new();
+        for entry in view.scan::<WaitingInvoices>(Span::all()) {
+            let (order, missing) = entry?;
+            if own.issue_on == IssueOn::Never || missing.is_among(&own.exchange_rates) {
+                ready.push(order);
+            }
+        }
+        Ok(ready)
+    });
+    let ready: Vec<OrderId> = ready.await?.value;
+    for orders in ready.chunks(IssueWaitingInvoices::MAX_ORDERS) {
+        if call.execute_further(IssueWaitingInvoices { orders: orders.to_vec() }).await.is_err() {
+            // The settings are stored, so the request has succeeded. The finding stays until they are saved again.
+            tracing::warn!("failed to issue the invoices that waited for an exchange rate");
+            break;
+        }
+    }
+    Ok(())
 }
 
 /// Makes the dates of future invoices and of pre-orders follow the shop's time zone. Call it after each change of the shop's settings.

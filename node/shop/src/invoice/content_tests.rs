@@ -1,10 +1,14 @@
 //! What documents say from active version 10.
 
 use serde_json::{Value, from_value, json};
+use storage::Read;
 
 use super::testing::{address, settings};
 use super::tests::{german_tax, shop, to_berlin};
-use super::{IssueInvoice, IssueOn, LineKind, Note, NumberKind, PaymentMeans, Warning};
+use super::{
+    IssueInvoice, IssueOn, IssueWaitingInvoices, LineKind, Note, NumberKind, PaymentMeans, WaitingInvoices,
+    Warning,
+};
 use crate::catalog::CreateProduct;
 use crate::catalog::commands::fixtures::tea;
 use crate::codes::Code;
@@ -15,7 +19,7 @@ use crate::payment::{CaptureMode, Operation, PaymentStatus};
 use crate::pricing::SetShipping;
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
 use crate::storefront::{StorefrontSettings, UpdateStorefront};
-use crate::version::{INVOICE_DETAILS_SINCE, TAX_SYSTEMS_SINCE};
+use crate::version::{INVOICE_DETAILS_SINCE, TAX_SYSTEMS_SINCE, WAITING_INVOICES_SINCE};
 
 const DAY: u64 = 86_400_000;
 
@@ -131,6 +135,27 @@ fn an_invoice_warns_of_a_missing_number_or_rate_only_where_it_needs_one() {
     check("GB", "SW1A 1AA", &[Warning::MissingRegistrationNumber, Warning::MissingExchangeRate]);
     check("PL", "00-001", &[]);
     check("CH", "8001", &[]);
+}
+
+#[test]
+fn an_invoice_waits_for_the_rate_of_its_month_and_uses_no_number() {
+    let registrations = json!([{"area": "GB", "number": "GB123456789"}]);
+    let mut desk = open(json!({"home": "DE", "prices_include_tax": false, "registrations": registrations}));
+    desk.harness.active_version = WAITING_INVOICES_SINCE;
+    let order = sell_to(&mut desk, "GB", "SW1A 1AA");
+    let waiting = |desk: &Desk| desk.harness.view().get::<WaitingInvoices>(&order).unwrap();
+    let missing = waiting(&desk).unwrap();
+    assert_eq!(desk.harness.refused(IssueInvoice { order, replace: false }).code, Code::Conflict);
+
+    set_rate(&mut desk, "0.7", "2020-01-01");
+    desk.harness.ok(IssueWaitingInvoices { orders: vec![order] });
+    assert_eq!((desk.documents(order).len(), waiting(&desk)), (0, Some(missing)));
+
+    set_rate(&mut desk, "0.85", &missing.first_day().to_string());
+    desk.harness.ok(IssueWaitingInvoices { orders: vec![order] });
+    let invoice = desk.documents(order).remove(0);
+    assert!(invoice.number.ends_with("-000001") && invoice.warnings.is_empty(), "{invoice:?}");
+    assert_eq!((invoice.local_tax().unwrap().amount, waiting(&desk)), (253, None));
 }
 
 #[test]

@@ -10,14 +10,17 @@ use crate::ids::{InvoiceId, OrderId};
 use crate::invoice::billable::billable;
 use crate::invoice::{
     Event, Fonts, Invoice, InvoiceSettings, Invoiced, Invoices, InvoicesByNumber, InvoicingTable, IssueOn,
-    Issued, Kind, Ledgers, LineKind, Reference, Rendering, Series, content, local_tax, retention, settings,
+    Issued, Kind, Ledgers, LineKind, MissingRate, Reference, Rendering, Series, WaitingInvoices, content,
+    local_tax, retention, settings,
 };
 use crate::ledger::{self, Posting, Reason, Subject};
 use crate::order::{Order, Status};
 use crate::payment::receivable::invoice_due_at;
 use crate::storefront::{invoice_language, invoice_texts};
 use crate::time::Timestamp;
-use crate::version::{INVOICE_DETAILS_SINCE, INVOICES_SINCE, LEDGER_SINCE, PROMPT_INVOICES_SINCE};
+use crate::version::{
+    INVOICE_DETAILS_SINCE, INVOICES_SINCE, LEDGER_SINCE, PROMPT_INVOICES_SINCE, WAITING_INVOICES_SINCE,
+};
 
 /// Issues what a change of an order calls for. It never rejects, because the change may be a fact, such as a payment.
 pub(crate) fn reconcile(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Result<(), Fault> {
@@ -39,7 +42,16 @@ pub(crate) fn reconcile(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) -> Re
     if is_confirmed && (is_due || cannot_wait) {
         invoiced.whole_lines = order.lines.len() as u16;
     }
-    Issuer { id, order, settings }.catch_up(ctx, &mut invoiced)
+    match (Issuer { id, order, settings }).catch_up(ctx, &mut invoiced)? {
+        Some(missing) => ctx.tx.put::<WaitingInvoices>(&id, &missing)?,
+        None if ctx.active_version >= WAITING_INVOICES_SINCE
+            && ctx.tx.contains::<WaitingInvoices>(&id)? =>
+        {
+            ctx.tx.delete::<WaitingInvoices>(&id)?;
+        }
+        None => {}
+    }
+    Ok(())
 }
 
 /// Returns whether invoiced items were removed while added ones have no invoice. Their money has paid for those, so a credit
@@ -65,7 +77,12 @@ pub(super) struct Issuer<'a> {
 }
 
 impl Issuer<'_> {
-    pub fn catch_up(&self, ctx: &mut Ctx<'_, '_>, invoiced: &mut Invoiced) -> Result<(), Fault> {
+    /// Issues what is due, or returns the exchange rate that it has to wait for.
+    pub fn catch_up(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        invoiced: &mut Invoiced,
+    ) -> Result<Option<MissingRate>, Fault> {
         // Tax is owed as long as an invoice shows it (Directive 2006/112/EC, Article 203), so a tax correction replaces that.
         if invoiced
             .postings
@@ -94,13 +111,14 @@ impl Issuer<'_> {
         ctx: &mut Ctx<'_, '_>,
         invoiced: &mut Invoiced,
         target: Vec<Posting>,
-    ) -> Result<(), Fault> {
+    ) -> Result<Option<MissingRate>, Fault> {
         let changes = ledger::difference(&invoiced.postings, target);
         let has_ledger = ctx.active_version >= LEDGER_SINCE;
         if has_ledger && !invoiced.documents.is_empty() && only_names_items(&changes) {
             changes.iter().for_each(|posting| ledger::post(&mut invoiced.postings, posting, 1));
             invoiced.refunds = self.order.refunds.len() as u8;
-            return ctx.tx.put::<Ledgers>(&self.id, invoiced);
+            ctx.tx.put::<Ledgers>(&self.id, invoiced)?;
+            return Ok(None);
         }
         let (goodwill, sales): (Vec<_>, Vec<_>) =
             changes.into_iter().partition(|posting| posting.subject == Subject::Goodwill);
@@ -123,18 +141,22 @@ impl Issuer<'_> {
         let others = ledger::total(&invoiced.postings) + ledger::total(&credited);
         for (kind, postings) in [(Kind::Invoice, added), (Kind::CreditNote, credited)] {
             // Free items wait for a document that has an amount.
-            if postings.iter().any(|posting| posting.total() != 0 || (has_ledger && posting.has_amount())) {
-                self.issue(ctx, invoiced, kind, &postings, others)?;
+            let is_due =
+                postings.iter().any(|posting| posting.total() != 0 || (has_ledger && posting.has_amount()));
+            // The credit note may refer to the invoice, so it waits too.
+            if is_due && let Some(missing) = self.issue(ctx, invoiced, kind, &postings, others)? {
+                return Ok(Some(missing));
             }
         }
         if invoiced.documents.len() > count {
             invoiced.refunds = self.order.refunds.len() as u8;
             ctx.tx.put::<Ledgers>(&self.id, invoiced)?;
         }
-        Ok(())
+        Ok(None)
     }
 
-    /// `others` is what the order's other documents add up to.
+    /// `others` is what the order's other documents add up to. If an invoice lacks its exchange rate, this changes nothing, and
+    /// returns that rate.
     fn issue(
         &self,
         ctx: &mut Ctx<'_, '_>,
@@ -142,7 +164,7 @@ impl Issuer<'_> {
         kind: Kind,
         changes: &[Posting],
         others: i64,
-    ) -> Result<(), Fault> {
+    ) -> Result<Option<MissingRate>, Fault> {
         let order = self.order;
         let earlier = invoices(&*ctx.tx, invoiced)?;
         let last = earlier.last().map(|(_, invoice)| invoice);
@@ -151,7 +173,7 @@ impl Issuer<'_> {
             .ok()
             .or_else(|| last.map(|last| (last.seller.clone(), last.language.clone())))
         else {
-            return Ok(());
+            return Ok(None);
         };
         let personal = order.personal.as_ref().map(|personal| personal.reveal());
         // A credit note goes to the buyer of its invoice, even if the order's address has changed since.
@@ -186,7 +208,7 @@ impl Issuer<'_> {
         }
         let mut invoice = Invoice {
             kind,
-            number: Series::of(self.settings, kind, date, invoiced.is_test).take(ctx)?,
+            number: String::new(),
             is_test: invoiced.is_test,
             issued_at: ctx.now,
             date,
@@ -265,10 +287,15 @@ impl Issuer<'_> {
             invoice.language = invoice_language(&*ctx.tx, &invoice.language)?;
             invoice.texts = invoice_texts(&*ctx.tx, &invoice.language)?;
             let rules = ctx.rules.get(&*ctx.tx)?;
-            local_tax::add(&mut invoice, original, rules.tax.as_ref(), &self.settings.exchange_rates);
+            let missing =
+                local_tax::add(&mut invoice, original, rules.tax.as_ref(), &self.settings.exchange_rates);
+            if missing.is_some() && kind == Kind::Invoice && ctx.active_version >= WAITING_INVOICES_SINCE {
+                return Ok(missing);
+            }
             let is_business = invoice.buyer.as_ref().is_some_and(|buyer| buyer.reveal().is_business());
             invoice.add_national(is_business, || content::supply(&*ctx.tx, order, changes))?;
         }
+        invoice.number = Series::of(self.settings, kind, date, invoiced.is_test).take(ctx)?;
 
         changes.iter().for_each(|posting| ledger::post(&mut invoiced.postings, posting, 1));
         for change in ledger::difference(&invoiced.services, ledger::services(order, &invoiced.postings)) {
@@ -294,7 +321,7 @@ impl Issuer<'_> {
             number: invoice.number,
         };
         ctx.emit(crate::Event::Invoice(Event::Issued(issued)));
-        Ok(())
+        Ok(None)
     }
 }
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::calendar::Date;
-use crate::invoice::{Invoice, Kind};
+use crate::invoice::{Invoice, Kind, MissingRate};
 use crate::money::{Currency, Money};
 use crate::pricing::Area;
 use crate::pricing::tax::{Registration, TaxTable, vat_country};
@@ -62,31 +62,33 @@ pub struct LocalNumber {
 #[schema(as = InvoiceWarning)]
 pub enum Warning {
     MissingRegistrationNumber,
+    /// Only before active version 12. Since then, such an invoice waits.
     MissingExchangeRate,
-    /// The rate is from an earlier month than the sale.
+    /// The rate is from an earlier month than the sale. Only before active version 12.
     StaleExchangeRate,
     /// The seller's country requires its company number on an invoice for a business.
     MissingCompanyNumber,
 }
 
 /// Adds the numbers and the exchange rate. `original` is the latest invoice that the document corrects or replaces.
+/// Returns the rate that the document lacks.
 pub fn add(
     invoice: &mut Invoice,
     original: Option<&Invoice>,
     table: Option<&TaxTable>,
     rates: &[ExchangeRate],
-) {
+) -> Option<MissingRate> {
     if let Some(original) = original.filter(|_| invoice.kind == Kind::CreditNote) {
         invoice.seller.registrations.clone_from(&original.seller.registrations);
         invoice.exchange_rate.clone_from(&original.exchange_rate);
-        return;
+        return None;
     }
     invoice.seller.registrations.clear();
     let areas = Vec::from_iter(invoice.groups.iter().flat_map(|group| &group.taxes).map(|tax| &tax.area));
-    let Some((table, first)) = table.zip(areas.first()) else { return };
+    let (table, first) = table.zip(areas.first())?;
     let country = state(if first.is_everywhere() { &table.home } else { first });
     if is_one_stop_shop(invoice, table, country) {
-        return;
+        return None;
     }
     for Registration { area, number, from } in &table.registrations {
         let is_here = area.region().is_empty() || areas.iter().any(|taxed| taxed.region() == area.region());
@@ -104,14 +106,17 @@ pub fn add(
     }
     let at_home = invoice.tax_system().filter(|system| system.country == country);
     let required = at_home.map_or_else(|| tax_currency(country), |system| system.tax_currency);
-    if let Some(currency) = required.filter(|local| *local != invoice.currency.as_str() && invoice.tax() != 0)
-    {
-        add_rate(invoice, original, currency, rates);
-    }
+    let currency = required.filter(|local| *local != invoice.currency.as_str() && invoice.tax() != 0)?;
+    add_rate(invoice, original, currency, rates)
 }
 
 /// Tax becomes chargeable with the supply, or with an earlier invoice, and is converted at the rate of that day.
-fn add_rate(invoice: &mut Invoice, original: Option<&Invoice>, currency: &str, rates: &[ExchangeRate]) {
+fn add_rate(
+    invoice: &mut Invoice,
+    original: Option<&Invoice>,
+    currency: &str,
+    rates: &[ExchangeRate],
+) -> Option<MissingRate> {
     let invoiced_on =
         original.map_or(invoice.date, |it| it.replaces.last().map_or(it.date, |first| first.date));
     let date = invoice.supplied_on.map_or(invoiced_on, |supplied_on| supplied_on.min(invoiced_on));
@@ -122,11 +127,14 @@ fn add_rate(invoice: &mut Invoice, original: Option<&Invoice>, currency: &str, r
         .filter(|rate| (rate.currency, rate.tax_currency.as_str()) == (invoice.currency, currency))
         .filter(|rate| rate.valid_from <= day)
         .max_by(|a, b| a.valid_from.cmp(&b.valid_from));
-    invoice.warnings.extend(match rate {
+    let warning = match rate {
         None => Some(Warning::MissingExchangeRate),
         Some(rate) => (rate.valid_from < month).then_some(Warning::StaleExchangeRate),
-    });
+    };
+    invoice.warnings.extend(warning);
     invoice.exchange_rate = rate.cloned();
+    let tax_currency = currency.parse().ok()?;
+    warning.map(|_| MissingRate { currency: invoice.currency, tax_currency, date })
 }
 
 /// Such a sale is invoiced under the shop's own number, and its tax is converted at the end of the quarter.

@@ -27,6 +27,7 @@ mod settings;
 pub mod testing;
 #[cfg(test)]
 pub(crate) mod tests;
+mod waiting;
 
 pub use commands::*;
 pub use event::{Event, Issued, Outcome};
@@ -44,3 +45,4 @@ pub use retention::InvoicesToErase;
 pub(crate) use retention::erase_later;
 pub(crate) use settings::check_seller;
 pub use settings::{InvoiceSettings, Invoicing, InvoicingTable, IssueOn, invoicing, seller};
+pub use waiting::{MissingRate, WaitingInvoices};

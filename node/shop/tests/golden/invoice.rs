@@ -2,8 +2,8 @@ use shop::calendar::{Date, UtcOffsets};
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{
     Buyer, Company, Counter, Event, ExchangeRate, Font, Fonts, Invoice, InvoiceSettings, Invoiced, Invoicing,
-    IssueOn, Issued, Kind, Line, LineKind, LocalNumber, Note, NumberKind, Outcome, PaymentMeans, Reference,
-    Rendering, Seller, Tax, TaxGroup, Warning,
+    IssueOn, Issued, Kind, Line, LineKind, LocalNumber, MissingRate, Note, NumberKind, Outcome, PaymentMeans,
+    Reference, Rendering, Seller, Tax, TaxGroup, Warning,
 };
 use shop::ledger::{Class, Posting, Reason, Subject};
 use shop::payment::Provider;
@@ -145,6 +145,7 @@ fn invoice() {
         rate: "0.85".into(),
         valid_from: "2026-03-01".into(),
     };
+    let missing_rate = MissingRate { currency: rate.currency, tax_currency: rate.tax_currency, date: day(2) };
     let with_rates = InvoiceSettings { exchange_rates: vec![rate.clone()], ..InvoiceSettings::default() };
     let mut detailed = Invoice {
         authorized: 90,
@@ -212,6 +213,7 @@ fn invoice() {
         value("Invoice with fonts", &Invoice { fonts: vec![font.hash], ..credit_note() }),
         value("Fonts", &Fonts(vec![font])),
         part("subjects", &[Subject::Item(1), Subject::Shipping, Subject::Goodwill]),
+        value("MissingRate", &missing_rate),
     ];
     check("invoice", found);
 }

@@ -83,6 +83,7 @@ mod subscribers;
 mod tax_transactions;
 mod upgrade;
 mod void;
+mod waiting_invoices;
 mod webhooks;
 mod withdrawals;
 
@@ -159,6 +160,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_fields", fields::play),
     ("from7_private_files", private_files::play),
     ("from7_fonts", fonts::play),
+    ("from7_waiting_invoices", waiting_invoices::play),
     ("from7_findings", findings::play),
     ("from7_preferred_zones", preferred_zones::play),
     ("from7_shared_config", shared_config::play),

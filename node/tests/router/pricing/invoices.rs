@@ -213,3 +213,20 @@ async fn the_buyer_hears_of_a_reduction_and_a_tax_correction_but_not_of_a_write_
         ["price of order 1001 reduced + K000001", "tax of order 1001 corrected + K000002 + R/000002"];
     assert_eq!(attached(&shop)[2..], expected);
 }
+
+#[tokio::test]
+async fn saving_an_exchange_rate_issues_the_invoices_that_waited_for_it() {
+    let shop = open("shipment").await;
+    shop.tax(json!({"registrations": [{"area": "GB", "number": "GB123456789"}]})).await;
+    let order = shop.placed(super::to("GB")).await;
+    shop.act(&order, "fulfilments", json!({})).await;
+    assert_eq!(shop.get("/admin/v1/invoices").await["data"], json!([]));
+    let findings = shop.get("/admin/v1/cluster/findings").await;
+    let waiting =
+        findings["data"].as_array().unwrap().iter().find(|it| it["code"] == "invoices_wait").unwrap();
+    let day = waiting["command"].as_str().unwrap().rsplit(' ').next().unwrap();
+
+    let rate = json!({"currency": "EUR", "tax_currency": "GBP", "rate": "0.85", "valid_from": day});
+    shop.change(SETTINGS, json!({"exchange_rates": [rate]})).await;
+    assert_eq!(each(&shop.get("/admin/v1/invoices").await["data"], "/exchange_rate/rate"), json!(["0.85"]));
+}

@@ -395,4 +395,9 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "A tax category has no rate in a place where the shop charges tax",
         "Buyers there pay the standard rate, which may be too much. Decide under Settings > Tax > Missing rates, or with `shopctl tax fill CATEGORY=books`. Instead of `books`, choose `food` for the rates of most foods, or `standard` to confirm the standard rate. You can also add rates of your own.",
     ),
+    page(
+        "invoices_wait",
+        "Invoices wait for an exchange rate",
+        "They must state their tax in the currency of the country that levies it. Add that month's rate in the invoice settings, or with `shopctl invoice rate`. Saving the settings issues the invoices. If some still wait although their rate is there, save the settings again.",
+    ),
 ];

@@ -72,7 +72,9 @@ impl Execute for IssueInvoice {
         } else {
             invoiced.whole_lines = order.lines.len() as u16;
         }
-        issuer.catch_up(ctx, &mut invoiced)?;
+        if let Some(missing) = issuer.catch_up(ctx, &mut invoiced)? {
+            return Err(missing.rejection().into());
+        }
         let issued = invoiced.documents.split_off(first);
         if issued.is_empty() {
             return conflict(detail!(

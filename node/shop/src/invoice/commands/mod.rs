@@ -1,6 +1,7 @@
 mod add_font;
 mod erase_buyers;
 mod issue;
+mod issue_waiting;
 mod remove_font;
 mod set_utc_offsets;
 mod update_settings;
@@ -13,4 +14,5 @@ crate::commands! {
     "erase_buyers" => erase_buyers::EraseBuyers { adds_data: false, audited: false, restore: Repeat, erases: true, since: 9, summary: "erased buyers from invoices" },
     "add_font" => add_font::AddFont { adds_data: true, audited: true, restore: Discard, since: 11, summary: "added a font for invoices" },
     "remove_font" => remove_font::RemoveFont { adds_data: false, audited: true, restore: Discard, since: 11, summary: "removed a font from invoices" },
+    "issue_waiting" => issue_waiting::IssueWaitingInvoices { adds_data: true, audited: false, restore: Discard, since: 12 },
 }

@@ -6,8 +6,9 @@ use anyhow::{Context, Result, anyhow};
 use futures::future::try_join_all;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use shop::calendar::UtcOffsets;
 use shop::pricing::tax::TaxTable;
-use shop::{Command, Rejection, VERSIONS};
+use shop::{Command, Rejection, Timestamp, VERSIONS};
 use shopnode_api_types::invoice::patch_invoice_settings;
 use shopnode_api_types::pricing::{set_shipping, set_tax};
 use shopnode_api_types::settings::patch_settings;
@@ -19,6 +20,7 @@ use crate::subcommands::dev::api::{Api, text};
 
 /// The collection whose products are picked by hand.
 const PICKED: &str = "favourites";
+const RATE_MONTHS: usize = 16;
 
 /// The bodies of the requests.
 #[derive(Deserialize)]
@@ -46,7 +48,8 @@ fn bodies() -> Result<Bodies> {
 
 /// Returns the commands that the first order needs, in their order. They are checked as the API would check them.
 pub(super) fn before_first_order(view: &View<'_>) -> Result<Vec<Command>> {
-    let Bodies { settings, tax, shipping, storefront, invoices, .. } = bodies()?;
+    let Bodies { settings, tax, shipping, storefront, mut invoices, .. } = bodies()?;
+    invoices["exchange_rates"] = exchange_rates(shop::settings::settings(view)?.updated_at);
     let seller = json!({"identity": storefront["identity"]});
     let commands: [Result<Command, Rejection>; 5] = [
         patch_settings(&shop::settings::settings(view)?, settings).map(Into::into),
@@ -57,6 +60,17 @@ pub(super) fn before_first_order(view: &View<'_>) -> Result<Vec<Command>> {
         patch_invoice_settings(&shop::invoice::invoicing(view)?, invoices).map(Into::into),
     ];
     commands.into_iter().map(|command| command.map_err(|wrong| anyhow!("shop.toml: {wrong:?}"))).collect()
+}
+
+/// An invoice in pounds needs the rate of its month. These cover the demo's history and about a year after it.
+fn exchange_rates(founded: Timestamp) -> Value {
+    let first = UtcOffsets::default().date(founded);
+    let months = (u16::from(first.month) - 1..).take(RATE_MONTHS);
+    let rates = months.map(|month| {
+        let day = format!("{}-{:02}-01", first.year + month / 12, month % 12 + 1);
+        json!({"currency": "GBP", "tax_currency": "EUR", "rate": "1.15", "valid_from": day})
+    });
+    rates.collect()
 }
 
 /// Sends the other requests. It can be repeated after a failure.
