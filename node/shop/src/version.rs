@@ -196,6 +196,8 @@ pub const TAX_GAPS_SINCE: u32 = 12;
 pub const KEPT_EXEMPTION_SINCE: u32 = 12;
 /// An invoice waits for the exchange rate of its month.
 pub const WAITING_INVOICES_SINCE: u32 = 12;
+/// Pricing reads exchange rates, so a change of them ends the cached rules.
+pub const PARCEL_LIMIT_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use shop::catalog::Slug;
 use shop::pricing::Area;
-use shop::pricing::tax::{Correction, Preset, Registration, TaxProvider, TaxRate, TaxTable};
+use shop::pricing::tax::{Correction, Importer, Preset, Registration, TaxProvider, TaxRate, TaxTable};
 use shop::{Currency, Timestamp};
 use shopnode_api_types::country::Country;
 use shopnode_api_types::pricing::SimulationInput;
@@ -88,6 +88,8 @@ arguments! {
         --vat_id "ID": Option<String>,
         /// Who calculates tax: own, outside (Stripe Tax) or outside_or_own
         --provider: Option<TaxProvider> = word,
+        /// Who pays VAT at the border on a parcel above 135 GBP to Great Britain: buyer or seller
+        --uk_importer "WHO": Option<Importer> = word,
     }
 }
 
@@ -287,9 +289,10 @@ fn tables(context: &Context, table: &TaxTable) -> Vec<Table> {
         ("provider", Cell::word(&table.provider)),
     ];
     let net = table.net_currencies.iter().map(|currency| ("net prices in", Cell::of(currency)));
+    let importer = table.uk_importer.iter().map(|importer| ("UK importer", Cell::word(importer)));
     let registered = table.registrations.iter().map(|at| ("registered in", Cell::of(&at.area)));
     vec![
-        Table::details(settings.into_iter().chain(net).chain(registered)),
+        Table::details(settings.into_iter().chain(net).chain(registered).chain(importer)),
         view::rules(context, &table.rates),
     ]
 }

@@ -47,6 +47,7 @@ const URGENT: &[&str] = &[
     "stripe_refused",
     "tax_rate_missing",
     "invoices_wait",
+    "uk_parcels_undecided",
 ];
 /// The time for maintenance, or to catch up.
 const MAINTENANCE_MS: u64 = 15 * 60_000;

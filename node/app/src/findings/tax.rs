@@ -1,11 +1,14 @@
 //! Findings about tax rates, exchange rates, Stripe Tax and VIES.
 
-use shop::Timestamp;
-use shop::invoice::{MissingRate, WaitingInvoices};
+use shop::calendar::UtcOffsets;
+use shop::invoice::{MissingRate, WaitingInvoices, invoicing};
 use shop::order::Orders;
 use shop::pricing::tax::problems::{self, TaxProblem, TaxProblemKind};
 use shop::pricing::tax::transactions::TaxCalls;
-use shop::pricing::tax::{Tax, list_areas};
+use shop::pricing::tax::{Importer, Tax, TaxTable, list_areas};
+use shop::settings::settings;
+use shop::storefront::storefront;
+use shop::{Currency, Timestamp};
 use shopnode_api_types::cluster::FindingView;
 use shopnode_gateway::{App, Problem};
 use storage::{Fault, Read, ReadBytes, Span};
@@ -23,7 +26,38 @@ pub fn find(read: &dyn ReadBytes, now: Timestamp) -> Result<Vec<FindingView>, Fa
     let mut findings = Vec::from_iter(problems::recent(read, now)?.iter().map(problem));
     findings.extend(waiting(read, now)?);
     findings.extend(waiting_invoices(read)?);
+    findings.extend(british_parcels(read, now)?);
     Ok(findings)
+}
+
+/// Finds what the shop lacks to tell whether a parcel to Great Britain bears VAT.
+fn british_parcels(read: &dyn ReadBytes, now: Timestamp) -> Result<Option<FindingView>, Fault> {
+    let Some(table) = read.get::<Tax>(&())?.filter(TaxTable::sends_parcels_to_britain) else {
+        return Ok(None);
+    };
+    let (cause, command) = match table.uk_importer {
+        Some(Importer::Seller) => return Ok(None),
+        None => (
+            "the shop charges VAT on parcels above 135 GBP to Great Britain, so a buyer who imports one pays it twice".to_owned(),
+            "shopctl explain uk_parcels_undecided".to_owned(),
+        ),
+        Some(Importer::Buyer) => {
+            let rates = invoicing(read)?.settings.exchange_rates;
+            let today = UtcOffsets::default().date(now).to_string();
+            let has_rate = |currency: Currency| {
+                let mut to_pounds = rates.iter().filter(|rate| rate.tax_currency.as_str() == "GBP");
+                currency.as_str() == "GBP" || to_pounds.any(|rate| rate.currency == currency && rate.valid_from <= today)
+            };
+            let mut currencies = storefront(read)?.settings.currencies;
+            currencies.insert(0, settings(read)?.currency);
+            let Some(currency) = currencies.into_iter().find(|currency| !has_rate(*currency)) else { return Ok(None) };
+            (
+                format!("larger orders in {currency} to Great Britain are rejected, because their value in GBP is unknown"),
+                format!("shopctl invoice rate {currency} GBP RATE --from {today}"),
+            )
+        }
+    };
+    Ok(Some(finding("uk_parcels_undecided", None, cause, command)))
 }
 
 fn waiting_invoices(read: &dyn ReadBytes) -> Result<Option<FindingView>, Fault> {

@@ -4,13 +4,14 @@ use storage::{Fault, Read, ReadBytes};
 
 use super::promotion::{Candidate, Promotion, PromotionStatus, Promotions};
 use super::quote::Labels;
-use super::tax::{Exemption, TaxReason};
+use super::tax::{Exemption, TaxReason, parcel};
 use super::{
     Area, Basket, Breakdown, Checkout, Item, Occasion, Priced, PricedLine, Rules, Shopper, price, requote,
 };
 use crate::catalog::SkuRecord;
 use crate::codes::Code;
 use crate::detail;
+use crate::money::Money;
 use crate::order::{Line, LineRequest, Order, totals};
 use crate::rejection::{Halt, Rejection};
 use crate::version::{KEPT_EXEMPTION_SINCE, REQUOTE_SINCE};
@@ -85,7 +86,13 @@ pub(crate) fn add_lines(
         checkout: &checkout,
     };
     let candidates = Vec::from_iter(promotions.iter().map(|promotion| Candidate { promotion, barred: None }));
-    let without_shipping = Rules { tax: rules.tax.clone(), kept: rules.kept.clone(), ..Rules::default() };
+    let is_imported = is_export(order, &stored);
+    let without_shipping = Rules {
+        tax: rules.tax.clone(),
+        kept: rules.kept.clone(),
+        is_imported: Some(is_imported),
+        ..Rules::default()
+    };
     let Priced { totals: added, mut breakdown, obstacles, tax_question, .. } =
         price(&basket, &without_shipping, &candidates).map_err(|refused| refused.of_lines_in("/add"))?;
     // The provider has one calculation for each order, and its reports would lack these lines.
@@ -98,6 +105,20 @@ pub(crate) fn add_lines(
     for line in breakdown.lines.iter_mut().filter(|line| line.tax_reason == Some(TaxReason::ExemptCustomer)) {
         line.tax_reason = correction.or(line.tax_reason);
     }
+    if has_goods
+        && pickup.is_none()
+        && rules.tax.as_ref().is_some_and(|table| table.has_parcel_limit(&basket))
+    {
+        let goods =
+            lines.iter().zip(&breakdown.lines).filter(|((_, record), _)| record.details.needs_shipping);
+        let added_value: i64 = goods.map(|(_, line)| line.total - line.tax).sum();
+        let value = Money::new(value_of_goods(order) + added_value, order.currency);
+        if parcel::is_above_limit(value, &rules.exchange_rates, occasion.now)? != is_imported {
+            return refuse(detail!(
+                "the parcel would cross the UK's limit of 135 GBP, which changes its VAT: place a separate order"
+            ));
+        }
+    }
     let has_tax = |pricing: &Breakdown| pricing.lines.iter().any(|line| line.tax_reason.is_some());
     if has_tax(&stored) && has_tax(&breakdown) && stored.prices_include_tax != breakdown.prices_include_tax {
         return refuse("the shop has switched between gross and net prices since: place a separate order");
@@ -106,6 +127,18 @@ pub(crate) fn add_lines(
     let priced = merge(&mut stored, breakdown);
     order.pricing = stored.for_order();
     Ok(priced)
+}
+
+fn is_export(order: &Order, pricing: &Breakdown) -> bool {
+    let mut lines = order.lines.iter().zip(&pricing.lines);
+    lines.any(|(line, priced)| !line.is_service && priced.tax_reason == Some(TaxReason::Export))
+}
+
+/// Returns what the goods that stay in the order cost without tax.
+fn value_of_goods(order: &Order) -> i64 {
+    let goods = (0..=u16::MAX).zip(&order.lines).filter(|(_, line)| !line.is_service && !line.is_gift_card());
+    let values = goods.map(|(position, line)| order.charged_for(position, order.priced_units(line), 0));
+    values.map(|value| value.total - value.tax).sum()
 }
 
 /// Returns why staff have freed the order from tax. A VAT ID is left out, because the order keeps its check.

@@ -65,7 +65,7 @@ impl Member {
         let mut priced = Priced::default();
         priced.breakdown.lines.push(PricedLine { total: price.amount, ..PricedLine::default() });
         if let Some(table) = &self.rules.tax {
-            tax::apply(table, &self.basket(goods, price, 1), None, &mut priced);
+            tax::charge(table, &self.basket(goods, price, 1), None, false, &mut priced);
         }
         let line = &priced.breakdown.lines[0];
         let is_gross = priced.breakdown.prices_include_tax;

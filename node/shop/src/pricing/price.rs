@@ -156,7 +156,7 @@ pub fn price(basket: &Basket<'_>, rules: &Rules, candidates: &[Candidate<'_>]) -
     priced.shipping_options = delivery.options(goods);
     priced.breakdown.shipping = delivery.charge(goods, shipping_discount);
     if let Some(table) = &rules.tax {
-        tax::apply(table, basket, delivery.chosen(goods), &mut priced);
+        tax::parcel::apply(rules, table, basket, delivery.chosen(goods), &mut priced);
         kept::round_as_paid(&rules.kept, &mut priced.breakdown);
     }
     advised.record(rules, &mut priced);

@@ -59,6 +59,8 @@ fn priced(lines: &[(i64, u32)], promotions: &[Promotion], flags: [bool; 4], plac
         kept: Default::default(),
         advisers: Vec::new(),
         expects_live_rates: false,
+        exchange_rates: Vec::new(),
+        is_imported: None,
         collections: Default::default(),
         tax: from_value(tax).unwrap(),
         shipping: from_value(shipping).unwrap(),

@@ -12,12 +12,13 @@ use super::tax::{Tax, TaxTable};
 use super::{Checkout, KeptPrice, LazyCollections};
 use crate::advice::Adviser;
 use crate::ctx::Ctx;
+use crate::invoice::{ExchangeRate, invoicing};
 use crate::providers::{Connection, connections};
 use crate::table;
 use crate::time::Timestamp;
 
 table!(
-    /// The last change of promotions, collections, tax, shipping, or an extension that gives advice.
+    /// The last change of promotions, collections, tax, shipping, exchange rates, or an extension that gives advice.
     RulesChanged: () => RulesStamp,
     audit: None, secrets: None, files: None, personal: None;
 );
@@ -43,6 +44,10 @@ pub struct Rules {
     pub advisers: Vec<Adviser>,
     /// Whether an extension offers rates, or did until it was switched off. An empty table is then no free shipping.
     pub expects_live_rates: bool,
+    /// The rates of the invoice settings, by which a parcel is valued.
+    pub exchange_rates: Vec<ExchangeRate>,
+    /// Whether the buyer imports the order that an edit adds lines to. The shop's own rules leave that to the cart's value.
+    pub is_imported: Option<bool>,
 }
 
 impl Rules {
@@ -90,6 +95,8 @@ impl Rules {
             automatic,
             collections: LazyCollections::default(),
             kept: BTreeMap::new(),
+            exchange_rates: invoicing(read)?.settings.exchange_rates,
+            is_imported: None,
             expects_live_rates: connections.iter().any(Connection::has_offered_rates),
             advisers: connections.into_iter().filter_map(Adviser::of).collect(),
         })

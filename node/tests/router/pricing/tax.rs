@@ -258,3 +258,39 @@ async fn an_edit_keeps_the_exemption_of_its_order() {
         assert_eq!(edited["pricing"]["lines"][1]["tax_reason"], reason);
     }
 }
+
+#[tokio::test]
+async fn the_buyer_pays_vat_on_a_dear_parcel_at_the_british_border() {
+    let shop = Shop::with(&[(15_000, 1), (100, 1)]).await;
+    let table = json!({"home": "DE", "prices_include_tax": false, "registrations": [{"area": "GB"}]});
+    shop.tax(table.clone()).await;
+    shop.ship_for(1000).await;
+    shop.refuses(to("GB"), "conflict").await;
+    let rate = json!({"currency": "EUR", "tax_currency": "GBP", "rate": "0.9", "valid_from": "2020-01-01"});
+    shop.change("PATCH /admin/v1/invoice-settings", json!({"exchange_rates": [rate]})).await;
+
+    let at_limit = shop.order(merge_patch(to("GB"), json!({"lines": [shop.lines[0]]}))).await;
+    let above = shop.order(to("GB")).await;
+    assert_eq!([due(&at_limit), due(&above)], [(3200, 19_200), (0, 16_100)]);
+    assert_eq!(due(&shop.order(to("GB/BT1 1AA")).await).0, 3220);
+
+    let edits = |order: &Value| format!("POST /admin/v1/orders/{}/edits", id(order));
+    let more = json!({"add": [shop.lines[1]]});
+    shop.send(&edits(&at_limit), more.clone()).await.expect(409);
+    shop.change(&edits(&above), more).await;
+    assert_eq!(due(&shop.get(&format!("/admin/v1/orders/{}", id(&above))).await), (0, 16_200));
+
+    shop.tax(merge_patch(table.clone(), json!({"uk_importer": "seller"}))).await;
+    shop.tax(table).await;
+    assert_eq!(due(&shop.order(to("GB")).await).0, 3220);
+}
+
+#[tokio::test]
+async fn a_shop_that_was_registered_in_britain_is_asked_who_imports() {
+    let shop = Shop::with(&[(20_000, 1)]).await;
+    let table = json!({"home": "DE", "prices_include_tax": false, "registrations": [{"area": "GB"}]});
+    store_tax(&shop, table.clone()).await;
+    shop.tax(table).await;
+    assert_eq!(due(&shop.order(to("GB")).await).0, 4000);
+    assert!(shop.get("/admin/v1/cluster/findings").await.to_string().contains("uk_parcels_undecided"));
+}

@@ -400,4 +400,9 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Invoices wait for an exchange rate",
         "They must state their tax in the currency of the country that levies it. Add that month's rate in the invoice settings, or with `shopctl invoice rate`. Saving the settings issues the invoices. If some still wait although their rate is there, save the settings again.",
     ),
+    page(
+        "uk_parcels_undecided",
+        "The shop cannot tell whether a parcel to Great Britain bears VAT",
+        "Above 135 GBP, whoever imports a parcel pays VAT at the border. Say who that is under Settings > Tax, or with `shopctl tax set --uk-importer buyer` or `seller`. This needs active version 12. With `buyer`, each of your currencies needs an exchange rate to GBP: add it with `shopctl invoice rate`.",
+    ),
 ];

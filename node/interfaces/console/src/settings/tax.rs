@@ -87,6 +87,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
         "has_eu_rules": table.one_stop_shop || table.is_in_eu(&table.home, true),
         "lacks_vies": table.is_in_eu(&table.home, true) && !page.call.app.tax.has_vies(),
         "missing": missing,
+        "sends_parcels_to_britain": table.sends_parcels_to_britain(),
         "charged": charged, "others": others, "left_out": table.rates.len().saturating_sub(MAX_SHOWN),
     });
     Ok(page.show("settings/tax.html", content))

@@ -12,6 +12,7 @@ use crate::invoice::{
 use crate::outcome::Outcome;
 use crate::rejection::{Halt, Rejection};
 use crate::storefront::storefront;
+use crate::version::PARCEL_LIMIT_SINCE;
 
 /// Replaces the settings of invoices.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,6 +65,11 @@ impl Execute for UpdateInvoiceSettings {
             revision: before.revision + 1,
         };
         ctx.tx.put::<InvoicingTable>(&(), &after)?;
+        if ctx.active_version >= PARCEL_LIMIT_SINCE
+            && before.settings.exchange_rates != self.settings.exchange_rates
+        {
+            crate::pricing::rules_changed(ctx)?;
+        }
         check_seller(&*ctx.tx)?;
         ctx.emit(crate::Event::Invoice(Event::SettingsUpdated { revision: after.revision }));
         Ok(Outcome::Done)

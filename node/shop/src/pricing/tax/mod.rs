@@ -8,6 +8,7 @@ mod gaps;
 mod id;
 mod model;
 mod outside;
+pub(super) mod parcel;
 mod place;
 mod presets;
 pub mod problems;
@@ -20,8 +21,8 @@ pub(crate) use gaps::check_categories;
 pub use gaps::{Gaps, list_areas};
 pub use id::{TaxId, TaxIdKind};
 pub use model::{
-    Exemption, Registration, ShippingTax, Tax, TaxLine, TaxProvider, TaxRate, TaxReason, TaxTable, VatCheck,
-    VatResult, VatTerritory,
+    Exemption, Importer, Registration, ShippingTax, Tax, TaxLine, TaxProvider, TaxRate, TaxReason, TaxTable,
+    VatCheck, VatResult, VatTerritory,
 };
 pub use outside::{ExternalTax, TaxRequest, Taxable};
 pub use place::vat_country;
@@ -52,21 +53,24 @@ struct Treatments<'a> {
     table: &'a TaxTable,
     basket: &'a Basket<'a>,
     pickup_at: Option<&'a Area>,
+    /// Whether the buyer pays the tax on goods at the border.
+    is_imported: bool,
     found: Vec<Treatment<'a>>,
 }
 
 /// Adds tax to the lines and to shipping.
-pub(super) fn apply(
+pub(super) fn charge(
     table: &TaxTable,
     basket: &Basket<'_>,
     method: Option<&ShippingMethod>,
+    is_imported: bool,
     priced: &mut Priced,
 ) {
     let is_gross = table.prices_include_tax && !table.net_currencies.contains(&basket.currency);
     priced.breakdown.prices_include_tax = is_gross;
     priced.breakdown.vat_check.clone_from(&basket.checkout.vat_check);
     let pickup_at = method.and_then(|method| method.pickup_at.as_ref());
-    let mut treatments = Treatments { table, basket, pickup_at, found: Vec::new() };
+    let mut treatments = Treatments { table, basket, pickup_at, is_imported, found: Vec::new() };
 
     let mut parts = Vec::with_capacity(basket.items.len() * 2);
     for (at, (item, line)) in basket.items.iter().zip(&priced.breakdown.lines).enumerate() {
@@ -128,6 +132,7 @@ impl<'a> Treatments<'a> {
         let mut reason = match category.map(Slug::as_str) {
             Some("exempt") => TaxReason::ExemptGoods,
             Some("zero") => TaxReason::ZeroRated,
+            _ if is_goods && self.is_imported => TaxReason::Export,
             _ => table.reason(self.basket, &place, is_goods),
         };
         let (charged, keeps_net) = match reason {

@@ -55,9 +55,23 @@ pub struct TaxTable {
     /// The EU VAT territory. Defaults to the current territory.
     #[serde(default = "defaults::eu")]
     pub eu: VatTerritory,
+    /// Who pays VAT at the border on a parcel above 135 GBP from abroad to Great Britain. An update without it keeps
+    /// the current value, and a new registration there starts with `buyer`. Until it is set, the shop charges VAT.
+    #[serde(default, with = "storage::Since::<12>", skip_serializing_if = "storage::since::is_omitted")]
+    pub uk_importer: Option<Importer>,
 }
 
 storage::versioned!(TaxTable, 1);
+
+/// Who imports a parcel.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Importer {
+    /// The shop charges no VAT at the checkout.
+    Buyer,
+    /// The shop delivers with duty paid, or from stock in the country, and charges VAT at the checkout.
+    Seller,
+}
 
 /// The VAT territory of the EU.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
