@@ -79,7 +79,7 @@ fn indexed(db: &Connection, scopes: Scopes, text: &str, limit: Limit) -> Result<
     let mut found = Indexed::default();
     let q = || Some(Private(text.to_owned()));
     let limit = Some(limit);
-    if scopes.allows(Scope::OrdersRead) {
+    if scopes.allows(Scope::OrdersView) {
         let page = lists::orders(db, &OrdersQuery { q: q(), limit, ..OrdersQuery::default() })?;
         found.has_more.extend(page.next_cursor.map(|_| MatchType::Order));
         found.orders = page.data;
@@ -101,7 +101,7 @@ fn indexed(db: &Connection, scopes: Scopes, text: &str, limit: Limit) -> Result<
 /// Returns what the state's own indexes find. The read model's first page might not have these.
 fn exact(view: &View<'_>, scopes: Scopes, text: &str) -> Result<Vec<Match>, Fault> {
     let mut named = Indexed::default();
-    if scopes.allows(Scope::OrdersRead) {
+    if scopes.allows(Scope::OrdersView) {
         named.orders = OrderId::named(view, text)?;
         for id in InvoiceId::named(view, text)? {
             named.orders.extend(shop::invoice::queries::invoice(view, id)?.map(|invoice| invoice.order));

@@ -9,7 +9,7 @@ use shopnode_gateway::{Call, CommandResult, Problem};
 /// Returns the scopes that read and change the views of a list.
 fn scopes(list: &str) -> Result<(Scope, Scope), Problem> {
     Ok(match list {
-        "orders" => (Scope::OrdersRead, Scope::OrdersWrite),
+        "orders" => (Scope::OrdersView, Scope::OrdersEdit),
         "products" => (Scope::CatalogRead, Scope::CatalogWrite),
         "customers" => (Scope::CustomersRead, Scope::CustomersWrite),
         "sql" => (Scope::SqlRead, Scope::SqlRead),

@@ -35,7 +35,7 @@ pub async fn declare(
         return Err(Problem::new(Code::Conflict, "the shop has switched `withdrawal_function` off"));
     }
     let contract = match input.order_id {
-        Some(order) => Contract::Order(order, caller(call, order, Scope::OrdersWrite).await?),
+        Some(order) => Contract::Order(order, caller(call, order, Scope::OrdersEdit).await?),
         None => {
             // An API client relays the forms of many shoppers.
             if call.principal.client().is_none() && !call.principal.is_staff() {

@@ -203,6 +203,9 @@ impl Shop {
         }
 
         let Executed { outcome, mut batch, raised } = self.execute(tx, entry, envelope, counters)?;
+        if let (Some(authority), Some(batch)) = (&envelope.authority, &batch) {
+            authority.check_money(&*tx, &envelope.command, &batch.events)?;
+        }
         store_events(tx, counters, envelope, batch.as_mut(), &outcome)?;
         if let Some(slot) = slot {
             store_reply(tx, entry, slot, counters, batch.as_ref(), &outcome)?;

@@ -1,6 +1,8 @@
 //! The credentials of a request, and the rights that they had on the node that took it. That node may not have applied a
 //! revocation yet. So they travel in the envelope, and apply checks them again in the step that makes the change.
 
+mod money;
+
 use serde::{Deserialize, Serialize};
 use storage::{Fault, ReadBytes};
 

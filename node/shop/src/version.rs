@@ -198,6 +198,8 @@ pub const KEPT_EXEMPTION_SINCE: u32 = 12;
 pub const WAITING_INVOICES_SINCE: u32 = 12;
 /// Pricing reads exchange rates, so a change of them ends the cached rules.
 pub const PARCEL_LIMIT_SINCE: u32 = 12;
+/// Keys, clients, grants and roles can have the scopes that are parts of others, such as `orders:ship`.
+pub const NARROW_SCOPES_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

@@ -41,6 +41,8 @@ async fn a_report_needs_the_scopes_of_its_data() {
     let accountant = "catalog:read orders:read payments:read customers:read";
     for (scopes, expected) in [
         (accountant, [200, 200, 403]),
+        ("reports:read", [200, 200, 403]),
+        ("orders:view payments:view", [403; 3]),
         ("stock:read", [403; 3]),
         ("stock:read catalog:read", [403, 403, 200]),
     ] {

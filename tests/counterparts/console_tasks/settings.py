@@ -116,7 +116,7 @@ def give_a_program_a_key_and_revoke_it(merchant: Merchant) -> None:
     name = f"Books {uuid.uuid4().hex[:8]}"
     for control in ("Settings", "API clients", "Add a client"):
         merchant.click(control)
-    merchant.send("Create client", {"Name": name, "View orders and reports": True})
+    merchant.send("Create client", {"Name": name, "View and export orders and reports": True})
     card = merchant.page.locator("section").filter(has=merchant.page.get_by_role("heading", name=name, exact=True))
     merchant.click("Add a key", card)
     merchant.send("Create key", {"Name": "Nightly export"})

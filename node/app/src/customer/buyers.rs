@@ -69,9 +69,9 @@ pub async fn update_customer(
 /// Adds what each customer has bought.
 ///
 /// # Errors
-/// `forbidden` without the scope `orders:read`, and as [`Call::query`].
+/// `forbidden` without the scope `orders:view`, and as [`Call::query`].
 pub async fn add_purchases(call: &Call, customers: &mut [CustomerView]) -> Result<(), Problem> {
-    call.require(Scope::OrdersRead)?;
+    call.require(Scope::OrdersView)?;
     let ids = Vec::from_iter(customers.iter().map(|customer| customer.id));
     let sums = call.query(Lane::Quick, move |db| {
         ids.into_iter().map(|id| lists::purchases(db, id)).collect::<Result<Vec<_>, _>>()
@@ -87,7 +87,7 @@ pub async fn add_purchases(call: &Call, customers: &mut [CustomerView]) -> Resul
 /// # Errors
 /// `invalid_parameter`, and as [`add_purchases`].
 pub async fn list_guests(call: &Call, query: GuestsQuery) -> Result<ReadResult<Page<GuestView>>, Problem> {
-    call.require(Scope::OrdersRead)?;
+    call.require(Scope::OrdersView)?;
     let GuestsQuery { q, email } = query;
     if q.is_some() && email.is_some() {
         return Err(Problem::new(Code::InvalidParameter, "q: use either q or email"));

@@ -151,13 +151,13 @@ fn invoices_of(view: &View<'_>, orders: &[OrderView]) -> Result<Vec<InvoiceView>
 /// Returns all data about a customer, with one page of their orders.
 ///
 /// # Errors
-/// `forbidden` without the scope `orders:read`, `not_found`, and as [`Call::read`].
+/// `forbidden` without the scope `orders:view`, `not_found`, and as [`Call::read`].
 pub async fn export_customer(
     call: &Call,
     id: CustomerId,
     query: ExportQuery,
 ) -> Result<ReadResult<CustomerExport>, Problem> {
-    call.require(Scope::OrdersRead)?;
+    call.require(Scope::OrdersView)?;
     let after: Option<OwnedKey> = query.cursor.as_ref().map(Cursor::key).transpose()?;
     let limit = query.limit.unwrap_or_default().get();
     let now = call.app.clock.now();

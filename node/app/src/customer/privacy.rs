@@ -63,12 +63,12 @@ impl Records {
 /// Returns all data under an email address.
 ///
 /// # Errors
-/// `forbidden` without the scope `orders:read`, `invalid_value`, `limit_reached`, and as [`Call::query`].
+/// `forbidden` without the scope `orders:view`, `invalid_value`, `limit_reached`, and as [`Call::query`].
 pub async fn export_person(
     call: &Call,
     request: PrivacyRequest,
 ) -> Result<ReadResult<PrivacyExport>, Problem> {
-    call.require(Scope::OrdersRead)?;
+    call.require(Scope::OrdersView)?;
     let records = Records::find(call, request).await?;
     let mentions = Mentions::find(call, &records.email, MAX_ORDERS).await?;
     export(call, records, mentions).await
@@ -106,7 +106,7 @@ async fn export(
             match table {
                 OfAddress::Orders => {
                     add_guest_orders(&mut export, view, &guest_orders, now)?;
-                    let card_owners = if asking.principal.has(Scope::PaymentsRead) { &ids[..] } else { &[] };
+                    let card_owners = if asking.principal.has(Scope::PaymentsView) { &ids[..] } else { &[] };
                     add_notes(&mut export, view, card_owners)?;
                 }
                 OfAddress::Drafts => {

@@ -88,7 +88,7 @@ pub async fn own_invoices(
     call: &Call,
     id: OrderId,
 ) -> Result<ReadResult<Vec<(InvoiceId, Invoice)>>, Problem> {
-    let caller = caller(call, id, Scope::OrdersRead).await?;
+    let caller = caller(call, id, Scope::OrdersView).await?;
     call.read(move |view| documents_for(view, id, caller)).await
 }
 

@@ -57,7 +57,7 @@ pub fn downloads_of(
 /// # Errors
 /// `not_found`, and as [`Call::read`].
 pub async fn own_downloads(call: &Call, id: OrderId) -> Result<ReadResult<Vec<DownloadView>>, Problem> {
-    list_downloads(call, id, caller(call, id, Scope::OrdersRead).await?).await
+    list_downloads(call, id, caller(call, id, Scope::OrdersView).await?).await
 }
 
 /// As [`own_downloads`], for a caller who is known. Staff get no links: the right to read orders is no right to the files.

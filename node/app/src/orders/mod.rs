@@ -123,7 +123,7 @@ pub struct VisibleOrder {
 /// # Errors
 /// `not_found`, and as [`Call::read`].
 pub async fn find_order(call: &Call, id: OrderId) -> Result<VisibleOrder, Problem> {
-    let caller = caller(call, id, Scope::OrdersRead).await?;
+    let caller = caller(call, id, Scope::OrdersView).await?;
     let mut seen = call.read_records(|view| visible(view, id, caller)).await?;
     let awaits_provider_library =
         matches!(caller, Caller::Shopper(_)) && client_library::is_awaited(&seen.value);
@@ -138,7 +138,7 @@ pub async fn find_order(call: &Call, id: OrderId) -> Result<VisibleOrder, Proble
 /// # Errors
 /// As [`find_order`].
 pub async fn check_own_order(call: &Call, id: OrderId) -> Result<(), Problem> {
-    let caller = caller(call, id, Scope::OrdersRead).await?;
+    let caller = caller(call, id, Scope::OrdersView).await?;
     call.read_records(|view| visible(view, id, caller)).await.map(drop)
 }
 
@@ -205,7 +205,7 @@ pub async fn cancel_order(
     order: OrderId,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
-    let caller = caller(call, order, Scope::OrdersWrite).await?;
+    let caller = caller(call, order, Scope::OrdersEdit).await?;
     let change = LimitedCommand::Cancel(CancelOrder { order, caller });
     execute_refund(call, change, fingerprint).await
 }

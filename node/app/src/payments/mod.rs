@@ -94,8 +94,8 @@ pub async fn preview_refund(
 }
 
 async fn refund_command(call: &Call, id: OrderId, input: OrderRefundInput) -> Result<IssueRefund, Problem> {
-    if (input.unshipped.is_some() || input.restock.is_some()) && !call.principal.has(Scope::OrdersWrite) {
-        let detail = "`unshipped` and `restock` require the scope orders:write";
+    if (input.unshipped.is_some() || input.restock.is_some()) && !call.principal.has(Scope::OrdersEdit) {
+        let detail = "`unshipped` and `restock` require the scope orders:edit";
         return Err(Problem::new(Code::Forbidden, detail));
     }
     let missing = || Problem::new(Code::NotFound, format!("order {id} not found"));

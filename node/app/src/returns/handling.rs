@@ -87,6 +87,10 @@ struct Prepared {
 
 impl Prepared {
     async fn of(call: &Call, step: ReturnStep) -> Result<Self, Problem> {
+        // The console has one page for receiving and closing.
+        if !matches!(step, ReturnStep::Receive(..)) {
+            call.require(Scope::OrdersEdit)?;
+        }
         let (id, refund) = step.order_and_refund();
         if let Some(refund) = refund {
             call.require(Scope::PaymentsWrite)?;
@@ -169,8 +173,8 @@ pub async fn preview_return(call: &Call, step: ReturnStep) -> Result<ReadResult<
 /// Enters, receives or closes a return.
 ///
 /// # Errors
-/// `forbidden` for a refund without `payments:write` or an exchange without `orders:place`, `not_found`, `invalid_value`,
-/// `conflict`, and as [`execute_refund`].
+/// `forbidden` for entering or closing without `orders:edit`, a refund without `payments:write` or an exchange without
+/// `orders:place`, `not_found`, `invalid_value`, `conflict`, and as [`execute_refund`].
 pub async fn handle_return(
     call: &Call,
     step: ReturnStep,

@@ -91,7 +91,7 @@ pub async fn find_return(call: &Call, id: ReturnId) -> Result<ReadResult<ReturnV
 /// # Errors
 /// `not_found`, and as [`Call::read`].
 pub async fn find_order_returns(call: &Call, id: OrderId) -> Result<ReadResult<OrderReturns>, Problem> {
-    let caller = caller(call, id, Scope::OrdersRead).await?;
+    let caller = caller(call, id, Scope::OrdersView).await?;
     let now = call.app.clock.now();
     call.read(move |view| {
         let order = orders::get(view, id)?.filter(|order| caller.may_touch(order.owner));
@@ -121,7 +121,7 @@ pub async fn request_return(
     input: RequestReturnInput,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, ReturnView), Problem> {
-    let caller = caller(call, order, Scope::OrdersWrite).await?;
+    let caller = caller(call, order, Scope::OrdersEdit).await?;
     let command = RequestReturn { order, caller, lines: read_return_lines(input.lines)? };
     with_return(call, call.execute(command, fingerprint).await?).await
 }
@@ -164,7 +164,7 @@ pub async fn cancel_return(
     input: ReturnMessageInput,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, ReturnView), Problem> {
-    let caller = caller(call, id.order(), Scope::OrdersWrite).await?;
+    let caller = caller(call, id.order(), Scope::OrdersEdit).await?;
     let message = read_message(input.message.filter(|_| caller == Caller::Staff))?;
     with_return(call, call.execute(CancelReturn { id, caller, message }, fingerprint).await?).await
 }

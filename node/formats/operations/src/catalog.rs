@@ -2,7 +2,7 @@
 
 use shop::catalog::{FieldDefinition, Slug};
 use shop::ids::ProductId;
-use shop::user::Scope::{CatalogRead, CatalogWrite, CustomersRead, OrdersRead};
+use shop::user::Scope::{CatalogRead, CatalogWrite, CustomersRead, OrdersView};
 use shopnode_api_types::catalog::{
     CategoriesQuery, CategoryInput, CategoryPatch, CategoryView, ImageBytes, ImageQuery, ImageView,
     MAX_IMAGE_BYTES, ProductChanged, ProductChanges, ProductInput, ProductView, ProductsQuery, SearchQuery,
@@ -184,7 +184,7 @@ operations! {
     "orders":
 
     /// Lists the orders with this value in their metadata.
-    FindOrdersByMetadata: GET "/admin/v1/metadata/orders", Policy::only(OrdersRead),
+    FindOrdersByMetadata: GET "/admin/v1/metadata/orders", Policy::only(OrdersView),
         (Query<MetadataQuery>) -> 200 "Orders": List<OrderView>;
 
     "customers":

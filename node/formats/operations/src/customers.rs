@@ -39,7 +39,7 @@ operations! {
 
     /// Exports all data that the shop stores about a customer, for a data subject access request.
     ///
-    /// The export includes the internal details of the customer and the orders. Also requires the scope `orders:read`.
+    /// The export includes the internal details of the customer and the orders. Also requires the scope `orders:view`.
     ExportCustomer: GET "/admin/v1/customers/{id}/export", Policy::staff(CustomersRead),
         (Named<CustomerId>, Query<ExportQuery>) -> 200 "The customer and one page of their orders": CustomerExport;
 
@@ -80,13 +80,13 @@ operations! {
 
     /// Lists or searches buyers without an account.
     ///
-    /// Returns up to 20 guests of the latest 500 orders that match. Also requires the scope `orders:read`.
+    /// Returns up to 20 guests of the latest 500 orders that match. Also requires the scope `orders:view`.
     ListGuests: GET "/admin/v1/guests", Policy::staff(CustomersRead).whole_list(),
         (Query<GuestsQuery>) -> 200 "Guests, in one page": List<GuestView>;
 
     /// Exports all data under an email address: customers, their orders, orders placed as a guest, and drafts.
     ///
-    /// Also requires the scope `orders:read`.
+    /// Also requires the scope `orders:view`.
     ExportPerson: GET "/admin/v1/privacy/export", Policy::staff(CustomersRead),
         (Query<PrivacyRequest>) -> 200 "The data": PrivacyExport;
 

@@ -1,7 +1,7 @@
 //! The files that orders have bought.
 
 use shop::ids::OrderId;
-use shop::user::Scope::{OrdersPlace, OrdersRead};
+use shop::user::Scope::{OrdersPlace, OrdersView};
 use shopnode_api_types::Problem;
 use shopnode_api_types::order::DownloadView;
 use shopnode_api_types::private_file::PrivateFileBytes;
@@ -15,7 +15,7 @@ operations! {
     "orders":
 
     /// Lists the lines of an order that have files, and whether the buyer can download them.
-    ListOrderDownloads: GET "/admin/v1/orders/{id}/downloads", Policy::only(OrdersRead).whole_list(),
+    ListOrderDownloads: GET "/admin/v1/orders/{id}/downloads", Policy::only(OrdersView).whole_list(),
         (Named<OrderId>) -> 200 "The lines in one page, without links": List<DownloadView>;
 
     "store":

@@ -1,7 +1,7 @@
 //! Gift cards.
 
 use shop::ids::GiftCardId;
-use shop::user::Scope::{OrdersPlace, PaymentsRead, PaymentsWrite};
+use shop::user::Scope::{OrdersPlace, PaymentsView, PaymentsWrite};
 use shopnode_api_types::Empty;
 use shopnode_api_types::payment::gift_card::{
     GiftBalanceView, GiftCardInput, GiftCardView, GiftCardsQuery, GiftCodeInput, GiftDetailsInput,
@@ -37,11 +37,11 @@ operations! {
     /// Lists the gift cards.
     ///
     /// With `ending`, a page can be empty and still have a next page.
-    ListGiftCards: GET "/admin/v1/gift-cards", Policy::only(PaymentsRead),
+    ListGiftCards: GET "/admin/v1/gift-cards", Policy::only(PaymentsView),
         (Query<GiftCardsQuery>) -> 200 "Gift cards": List<GiftCardView>;
 
     /// Returns a gift card.
-    GetGiftCard: GET "/admin/v1/gift-cards/{id}", Policy::only(PaymentsRead),
+    GetGiftCard: GET "/admin/v1/gift-cards/{id}", Policy::only(PaymentsView),
         (Id<GiftCardId>) -> 200 "The card": GiftCardView;
 
     /// Replaces the customer and the note of a gift card.

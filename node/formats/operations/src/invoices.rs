@@ -2,7 +2,7 @@
 
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::MAX_FONT_BYTES;
-use shop::user::Scope::{OrdersPlace, OrdersRead, OrdersWrite, SettingsWrite};
+use shop::user::Scope::{OrdersEdit, OrdersPlace, OrdersRead, OrdersView, SettingsWrite};
 use shopnode_api_types::invoice::{InvoiceSettingsView, InvoiceView, InvoicesQuery, IssueInvoiceInput};
 use shopnode_api_types::invoice_font::InvoiceFontView;
 use shopnode_api_types::private_file::PrivateFileBytes;
@@ -20,19 +20,19 @@ operations! {
     /// Lists invoices and credit notes, newest first.
     ///
     /// With `kind`, a page can be short or empty and still have a next page.
-    ListInvoices: GET "/admin/v1/invoices", Policy::only(OrdersRead),
+    ListInvoices: GET "/admin/v1/invoices", Policy::only(OrdersView),
         (Query<InvoicesQuery>) -> 200 "Invoices and credit notes": List<InvoiceView>;
 
     /// Returns an invoice or a credit note.
-    GetInvoice: GET "/admin/v1/invoices/{id}", Policy::only(OrdersRead),
+    GetInvoice: GET "/admin/v1/invoices/{id}", Policy::only(OrdersView),
         (Named<InvoiceId>) -> 200 "The document": InvoiceView;
 
     /// Returns an invoice or a credit note as PDF/A-3 with embedded Factur-X data.
-    GetInvoicePdf: GET "/admin/v1/invoices/{id}/pdf", Policy::only(OrdersRead).download(),
+    GetInvoicePdf: GET "/admin/v1/invoices/{id}/pdf", Policy::only(OrdersView).download(),
         (Named<InvoiceId>) -> 200 "The file": String as PDF;
 
     /// Returns an invoice or a credit note as a Cross Industry Invoice (EN 16931).
-    GetInvoiceXml: GET "/admin/v1/invoices/{id}/xml", Policy::only(OrdersRead).download(),
+    GetInvoiceXml: GET "/admin/v1/invoices/{id}/xml", Policy::only(OrdersView).download(),
         (Named<InvoiceId>)
         -> 200 "The file": String as XML, 409 "EN 16931 cannot express this document": Problem as PROBLEM;
 
@@ -47,11 +47,11 @@ operations! {
     ///
     /// Use it for an order from before invoices were switched on, for a buyer who pays against an invoice, or with `replace` after
     /// correcting the billing address.
-    IssueInvoice: POST "/admin/v1/orders/{id}/invoices", Policy::only(OrdersWrite).key_required(),
+    IssueInvoice: POST "/admin/v1/orders/{id}/invoices", Policy::only(OrdersEdit).key_required(),
         (Named<OrderId>, MaybeJson<IssueInvoiceInput>) -> 201 "The new documents, oldest first": List<InvoiceView>;
 
     /// Emails an invoice or a credit note to the address that its order has now.
-    ResendInvoice: POST "/admin/v1/invoices/{id}/resend", Policy::only(OrdersWrite).key_required(),
+    ResendInvoice: POST "/admin/v1/invoices/{id}/resend", Policy::only(OrdersEdit).key_required(),
         (Named<InvoiceId>, MaybeJson<Empty>) -> 204 "The email is queued";
 
     /// Returns the settings of invoices, and the next numbers.

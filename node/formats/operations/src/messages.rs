@@ -1,6 +1,6 @@
 //! Emails and SMS messages.
 
-use shop::user::Scope::{OrdersRead, OrdersWrite};
+use shop::user::Scope::{OrdersEdit, OrdersView};
 use shopnode_api_types::Empty;
 use shopnode_api_types::email::{NotificationText, NotificationView, NotificationsQuery};
 use shopnode_api_types::sms::{SmsQuery, SmsView};
@@ -14,26 +14,26 @@ operations! {
     "notifications":
 
     /// Lists email notifications, newest event first.
-    ListNotifications: GET "/admin/v1/notifications", Policy::only(OrdersRead),
+    ListNotifications: GET "/admin/v1/notifications", Policy::only(OrdersView),
         (Query<NotificationsQuery>) -> 200 "Notifications": List<NotificationView>;
 
     /// Returns the text of an email, without its links.
     ///
     /// The shop does not store what it sent. The text is composed from the order and the theme as they are now.
-    GetNotificationText: GET "/admin/v1/notifications/{id}/text", Policy::only(OrdersRead),
+    GetNotificationText: GET "/admin/v1/notifications/{id}/text", Policy::only(OrdersView),
         (Id<u64> = "The notification's `cause_seq`") -> 200 "The email": NotificationText;
 
     /// Retries a failed email, with the attempt count reset.
-    RetryNotification: POST "/admin/v1/notifications/{id}/retry", Policy::only(OrdersWrite),
+    RetryNotification: POST "/admin/v1/notifications/{id}/retry", Policy::only(OrdersEdit),
         (Id<u64> = "The notification's `cause_seq`", MaybeJson<Empty>) -> 204 "The email is queued again";
 
     /// Lists SMS messages, newest event first.
-    ListSms: GET "/admin/v1/sms", Policy::only(OrdersRead),
+    ListSms: GET "/admin/v1/sms", Policy::only(OrdersView),
         (Query<SmsQuery>) -> 200 "SMS messages": List<SmsView>;
 
     /// Retries a failed SMS message, with the attempt count reset.
     ///
     /// If it is unknown whether the message was sent, it may arrive twice.
-    RetrySms: POST "/admin/v1/sms/{id}/retry", Policy::only(OrdersWrite),
+    RetrySms: POST "/admin/v1/sms/{id}/retry", Policy::only(OrdersEdit),
         (Id<u64> = "The SMS message's `cause_seq`", MaybeJson<Empty>) -> 204 "The message is queued again";
 }

@@ -1,7 +1,7 @@
 //! Payments, refunds and the providers' webhooks.
 
 use shop::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
-use shop::user::Scope::{OrdersRead, OrdersWrite, PaymentsRead, PaymentsWrite};
+use shop::user::Scope::{OrdersEdit, OrdersView, PaymentsView, PaymentsWrite};
 use shopnode_api_types::order::{MarkPaidInput, OrderView};
 use shopnode_api_types::payment::{
     AttemptView, CaptureInput, ClassifyRefundInput, OnlineMethodView, OnlineMethodsQuery, OrderRefundInput,
@@ -21,15 +21,15 @@ operations! {
     /// Lists payment attempts, newest order first.
     ///
     /// The limit counts orders: a page contains all attempts of each order.
-    ListPayments: GET "/admin/v1/payments", Policy::only(PaymentsRead),
+    ListPayments: GET "/admin/v1/payments", Policy::only(PaymentsView),
         (Query<PaymentsQuery>) -> 200 "Attempts": List<AttemptView>;
 
     /// Lists provider payments and refunds that do not match any order.
-    ListUnmatchedPayments: GET "/admin/v1/payments/unmatched", Policy::only(PaymentsRead),
+    ListUnmatchedPayments: GET "/admin/v1/payments/unmatched", Policy::only(PaymentsView),
         (Query<PageQuery>) -> 200 "Unmatched payments and refunds": List<UnmatchedView>;
 
     /// Returns a payment attempt.
-    GetPayment: GET "/admin/v1/payments/{id}", Policy::only(PaymentsRead),
+    GetPayment: GET "/admin/v1/payments/{id}", Policy::only(PaymentsView),
         (Named<PaymentId>) -> 200 "The attempt": AttemptView;
 
     /// Captures all or part of an authorised payment.
@@ -71,11 +71,11 @@ operations! {
     /// Lists the orders whose manual payment is overdue, oldest first.
     ///
     /// A page can be short or empty and still have a `next_cursor`.
-    ListOverdueOrders: GET "/admin/v1/orders/overdue", Policy::only(OrdersRead),
+    ListOverdueOrders: GET "/admin/v1/orders/overdue", Policy::only(OrdersView),
         (Query<PageQuery>) -> 200 "Overdue orders": List<OverdueView>;
 
     /// Reminds the customer of an overdue payment, by email.
-    SendPaymentReminder: POST "/admin/v1/orders/{id}/remind", Policy::only(OrdersWrite).key_required(),
+    SendPaymentReminder: POST "/admin/v1/orders/{id}/remind", Policy::only(OrdersEdit).key_required(),
         (Named<OrderId>, MaybeJson<Empty>) -> 204 "The reminder is queued";
 
     /// Records that staff have sent the refund of a manual payment, or the money of a failed refund.

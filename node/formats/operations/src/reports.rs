@@ -1,6 +1,6 @@
 //! Reports, the books and SQL.
 
-use shop::user::Scope::{OrdersRead, PaymentsRead, SqlRead, StockRead};
+use shop::user::Scope::{PaymentsRead, ReportsRead, SqlRead, StockRead};
 use shopnode_api_types::books::{
     BooksExportQuery, BooksQuery, BooksReport, OneStopShopQuery, OneStopShopReport,
 };
@@ -34,23 +34,23 @@ operations! {
     /// Reports a quarter's VAT for other EU member states, by state and rate.
     ///
     /// It includes every commit, whatever `Consistency` asks for.
-    ReportOneStopShop: GET "/admin/v1/reports/one-stop-shop", Policy::only(OrdersRead),
+    ReportOneStopShop: GET "/admin/v1/reports/one-stop-shop", Policy::only(ReportsRead),
         (Query<OneStopShopQuery>) -> 200 "The report": OneStopShopReport | String as CSV;
 
     /// Reports sales by day, product, country or promotion.
     ///
     /// A sale counts on the day on which its order was placed, and a refund on the day of the refund.
-    ReportSales: GET "/admin/v1/reports/sales", Policy::only(OrdersRead),
+    ReportSales: GET "/admin/v1/reports/sales", Policy::only(ReportsRead),
         (Query<SalesReportQuery>) -> 200 "The report": SalesReport | String as CSV;
 
     /// Reports tax by country and rate, net of refunds.
-    ReportTax: GET "/admin/v1/reports/tax", Policy::only(OrdersRead),
+    ReportTax: GET "/admin/v1/reports/tax", Policy::only(ReportsRead),
         (Query<TaxReportQuery>) -> 200 "The report": TaxReport | String as CSV;
 
     /// Reports the storefront's visits, carts, checkouts and orders by source and campaign.
     ///
     /// Each node keeps its own counts for 400 days. `missing` names the nodes whose counts are not included.
-    ReportTraffic: GET "/admin/v1/reports/traffic", Policy::only(OrdersRead),
+    ReportTraffic: GET "/admin/v1/reports/traffic", Policy::only(ReportsRead),
         (Query<TrafficReportQuery>) -> 200 "The report": TrafficReport | String as CSV;
 
     /// Reports the units on hand and their value.

@@ -2,7 +2,7 @@
 
 use shop::ids::{OrderId, ReturnId};
 use shop::returns::ReturnSettings;
-use shop::user::Scope::{OrdersPlace, OrdersRead, OrdersWrite, SettingsWrite};
+use shop::user::Scope::{OrdersEdit, OrdersPlace, OrdersShip, OrdersView, SettingsWrite};
 use shopnode_api_types::returns::{
     CloseReturnInput, CreateReturnInput, OrderReturns, ReceiveReturnInput, RequestReturnInput,
     ReturnMessageInput, ReturnPreview, ReturnSettingsView, ReturnView, ReturnsQuery,
@@ -17,59 +17,59 @@ operations! {
     "orders":
 
     /// Lists returns, newest first.
-    ListReturns: GET "/admin/v1/returns", Policy::only(OrdersRead),
+    ListReturns: GET "/admin/v1/returns", Policy::only(OrdersView),
         (Query<ReturnsQuery>) -> 200 "Returns": List<ReturnView>;
 
     /// Returns a return.
-    GetReturn: GET "/admin/v1/returns/{id}", Policy::only(OrdersRead),
+    GetReturn: GET "/admin/v1/returns/{id}", Policy::only(OrdersView),
         (Named<ReturnId>) -> 200 "The return": ReturnView;
 
     /// Lists the returns of an order, and the units that can still be returned.
-    ListOrderReturns: GET "/admin/v1/orders/{id}/returns", Policy::only(OrdersRead).whole_list(),
+    ListOrderReturns: GET "/admin/v1/orders/{id}/returns", Policy::only(OrdersView).whole_list(),
         (Named<OrderId>) -> 200 "The returns": OrderReturns;
 
     /// Enters a return, which is approved at once. It can be received, refunded and exchanged in the same request.
     ///
     /// The return window does not apply.
-    CreateReturn: POST "/admin/v1/orders/{id}/returns", Policy::only(OrdersWrite).key_required(),
+    CreateReturn: POST "/admin/v1/orders/{id}/returns", Policy::only(OrdersEdit).key_required(),
         (Named<OrderId>, Json<CreateReturnInput>) -> 201 "The return": ReturnView;
 
     /// Returns what entering this return would refund, and changes nothing.
-    PreviewCreateReturn: POST "/admin/v1/orders/{id}/returns/preview", Policy::only(OrdersWrite).changes_nothing(),
+    PreviewCreateReturn: POST "/admin/v1/orders/{id}/returns/preview", Policy::only(OrdersEdit).changes_nothing(),
         (Named<OrderId>, Json<CreateReturnInput>) -> 200 "The amounts": ReturnPreview;
 
     /// Approves a requested return.
-    ApproveReturn: POST "/admin/v1/returns/{id}/approve", Policy::only(OrdersWrite),
+    ApproveReturn: POST "/admin/v1/returns/{id}/approve", Policy::only(OrdersEdit),
         (Named<ReturnId>, MaybeJson<ReturnMessageInput>) -> 200 "The return": ReturnView;
 
     /// Rejects a return that has not arrived. A withdrawal cannot be rejected.
-    RejectReturn: POST "/admin/v1/returns/{id}/reject", Policy::only(OrdersWrite),
+    RejectReturn: POST "/admin/v1/returns/{id}/reject", Policy::only(OrdersEdit),
         (Named<ReturnId>, MaybeJson<ReturnMessageInput>) -> 200 "The return": ReturnView;
 
     /// Cancels a return that has not arrived.
-    CancelReturn: POST "/admin/v1/returns/{id}/cancel", Policy::only(OrdersWrite),
+    CancelReturn: POST "/admin/v1/returns/{id}/cancel", Policy::only(OrdersEdit),
         (Named<ReturnId>, MaybeJson<ReturnMessageInput>) -> 200 "The return": ReturnView;
 
     /// Records which units have arrived, and restocks them. With `refund`, it also refunds and closes the return.
-    ReceiveReturn: POST "/admin/v1/returns/{id}/receive", Policy::only(OrdersWrite).key_required(),
+    ReceiveReturn: POST "/admin/v1/returns/{id}/receive", Policy::only(OrdersShip).key_required(),
         (Named<ReturnId>, MaybeJson<ReceiveReturnInput>) -> 200 "The return": ReturnView;
 
     /// Returns what receiving this return would refund, and changes nothing.
-    PreviewReceiveReturn: POST "/admin/v1/returns/{id}/receive/preview", Policy::only(OrdersWrite).changes_nothing(),
+    PreviewReceiveReturn: POST "/admin/v1/returns/{id}/receive/preview", Policy::only(OrdersShip).changes_nothing(),
         (Named<ReturnId>, Json<ReceiveReturnInput>) -> 200 "The amounts": ReturnPreview;
 
     /// Closes a received return, with or without a refund.
-    CloseReturn: POST "/admin/v1/returns/{id}/close", Policy::only(OrdersWrite).key_required(),
+    CloseReturn: POST "/admin/v1/returns/{id}/close", Policy::only(OrdersEdit).key_required(),
         (Named<ReturnId>, MaybeJson<CloseReturnInput>) -> 200 "The return": ReturnView;
 
     /// Returns what closing this return would refund, and changes nothing.
-    PreviewCloseReturn: POST "/admin/v1/returns/{id}/close/preview", Policy::only(OrdersWrite).changes_nothing(),
+    PreviewCloseReturn: POST "/admin/v1/returns/{id}/close/preview", Policy::only(OrdersEdit).changes_nothing(),
         (Named<ReturnId>, Json<CloseReturnInput>) -> 200 "The amounts": ReturnPreview;
 
     "settings":
 
     /// Returns the return policy.
-    GetReturnSettings: GET "/admin/v1/return-settings", Policy::only(OrdersRead),
+    GetReturnSettings: GET "/admin/v1/return-settings", Policy::only(OrdersView),
         () -> 200 "The policy": ReturnSettingsView, 304 "Not modified";
 
     /// Updates the return policy with a JSON merge patch (RFC 7396).

@@ -1,7 +1,7 @@
 //! Saved views. An operation has one scope, so each list has its own operations.
 
 use shop::user::Scope::{
-    CatalogRead, CatalogWrite, CustomersRead, CustomersWrite, OrdersRead, OrdersWrite, SqlRead,
+    CatalogRead, CatalogWrite, CustomersRead, CustomersWrite, OrdersEdit, OrdersView, SqlRead,
 };
 use shopnode_api_types::views::{SavedView, SavedViewInput};
 
@@ -14,15 +14,15 @@ operations! {
     "views":
 
     /// Lists saved views by name.
-    ListOrdersViews: GET "/admin/v1/views/orders", Policy::only(OrdersRead).whole_list(),
+    ListOrdersViews: GET "/admin/v1/views/orders", Policy::only(OrdersView).whole_list(),
         () -> 200 "The views, in one page": List<SavedView>;
 
     /// Creates or replaces a saved view.
-    SaveOrdersView: PUT "/admin/v1/views/orders/{name}", Policy::only(OrdersWrite),
+    SaveOrdersView: PUT "/admin/v1/views/orders/{name}", Policy::only(OrdersEdit),
         (Id<String> = "1 to 60 characters", Json<SavedViewInput>) -> 204 "The view was saved";
 
     /// Deletes a saved view.
-    DeleteOrdersView: DELETE "/admin/v1/views/orders/{name}", Policy::only(OrdersWrite),
+    DeleteOrdersView: DELETE "/admin/v1/views/orders/{name}", Policy::only(OrdersEdit),
         (Id<String>) -> 204 "The view was deleted";
 
     /// Lists saved views by name.

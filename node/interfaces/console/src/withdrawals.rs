@@ -42,7 +42,7 @@ pub async fn waiting(page: &Page) -> Result<Value, Problem> {
 }
 
 async fn list(page: Page) -> Result<Screen, Problem> {
-    page.call.require(Scope::OrdersRead)?;
+    page.call.require(Scope::OrdersView)?;
     let query = WithdrawalsQuery {
         limit: Limit::new(PER_PAGE),
         cursor: page.parameter("cursor").map(Cursor::from_text),
@@ -77,7 +77,7 @@ async fn show(page: Page, PathId(id): PathId<WithdrawalId>) -> Result<Screen, Pr
 
 /// `number` is that of the order to which staff are about to match the withdrawal.
 async fn screen(page: Page, id: WithdrawalId, number: Option<String>) -> Result<Screen, Problem> {
-    page.call.require(Scope::OrdersRead)?;
+    page.call.require(Scope::OrdersView)?;
     let found = find_withdrawal(&page.call, id).await?.value;
     let sees_images = page.may(Scope::CatalogRead);
     let seen = page.call.read(move |view| {

@@ -5,6 +5,8 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use crate::version::NARROW_SCOPES_SINCE;
+
 macro_rules! scopes {
     ($($variant:ident, $text:literal;)*) => {
         /// One permission. Stored as a bit, by position: append only, at most 63.
@@ -52,7 +54,21 @@ scopes! {
     LogsRead, "logs:read";
     SqlRead, "sql:read";
     ThemesWrite, "themes:write";
+    OrdersView, "orders:view";
+    OrdersShip, "orders:ship";
+    OrdersEdit, "orders:edit";
+    PaymentsView, "payments:view";
+    ReportsRead, "reports:read";
 }
+
+/// The narrow scopes, each with the one scope that includes it.
+const PARTS: [(Scope, Scope); 5] = [
+    (Scope::OrdersView, Scope::OrdersRead),
+    (Scope::ReportsRead, Scope::OrdersRead),
+    (Scope::OrdersShip, Scope::OrdersWrite),
+    (Scope::OrdersEdit, Scope::OrdersWrite),
+    (Scope::PaymentsView, Scope::PaymentsRead),
+];
 
 impl fmt::Display for Scope {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -95,7 +111,7 @@ impl Scopes {
 
     /// Whether it allows what needs this scope.
     pub fn allows(self, scope: Scope) -> bool {
-        self.0 & (EVERY | 1 << scope as u64) != 0
+        self.with_parts().0 & (EVERY | 1 << scope as u64) != 0
     }
 
     /// Whether it has this scope by name. `*` does not name the others.
@@ -105,15 +121,15 @@ impl Scopes {
 
     /// Whether it allows all that `other` allows.
     pub fn covers(self, other: Self) -> bool {
-        self.0 & EVERY != 0 || other.0 & !self.0 == 0
+        self.0 & EVERY != 0 || other.0 & !self.with_parts().0 == 0
     }
 
-    /// Those in both: what a token gets of what it asked for.
+    /// Those that one names and the other allows: what a token gets of what it asked for.
     pub fn intersection(self, other: Self) -> Self {
         match (self.0 & EVERY != 0, other.0 & EVERY != 0) {
             (true, _) => other,
             (_, true) => self,
-            _ => Self(self.0 & other.0),
+            _ => Self((self.0 & other.with_parts().0) | (other.0 & self.with_parts().0)),
         }
     }
 
@@ -130,6 +146,12 @@ impl Scopes {
     /// Whether it allows nothing.
     pub fn is_empty(self) -> bool {
         self.0 == 0
+    }
+
+    /// Returns the set with the narrow scopes that its scopes include.
+    fn with_parts(self) -> Self {
+        let included = PARTS.iter().filter(|(_, whole)| self.names(*whole));
+        included.fold(self, |set, (part, _)| set.with(*part))
     }
 
     fn texts(self) -> impl Iterator<Item = &'static str> {
@@ -183,6 +205,10 @@ impl Serialize for Scopes {
         if serializer.is_human_readable() {
             serializer.collect_seq(self.texts())
         } else {
+            // An older node would read these bits, but compare them differently.
+            if PARTS.iter().any(|(part, _)| self.names(*part)) {
+                storage::since::note_written(NARROW_SCOPES_SINCE);
+            }
             self.0.serialize(serializer)
         }
     }
@@ -214,6 +240,24 @@ mod tests {
         assert_eq!(serde_json::to_string(&set).unwrap(), r#"["catalog:read","orders:place"]"#);
         assert_eq!(serde_json::from_str::<Scopes>(r#"["*"]"#).unwrap(), Scopes::EVERY);
         assert!("catalog:read everything".parse::<Scopes>().is_err());
+    }
+
+    #[test]
+    fn a_scope_includes_its_parts_and_no_parts_make_it() {
+        let set = |text: &str| text.parse::<Scopes>().unwrap();
+        let whole = set("orders:read orders:write payments:read");
+        let parts = set("orders:view orders:ship orders:edit payments:view reports:read");
+        assert!(whole.allows(Scope::OrdersShip) && whole.covers(parts));
+        assert!(!parts.allows(Scope::OrdersWrite) && !parts.covers(set("orders:read")));
+        assert_eq!(whole.intersection(parts), parts);
+        assert_eq!(parts.intersection(whole), parts);
+        assert_eq!(whole.intersection(set("orders:read stock:read")), set("orders:read"));
+    }
+
+    #[test]
+    fn a_narrow_scope_is_stored_only_from_version_12() {
+        let needed = |scope| storage::since::needed_version(&Scopes::of(&[scope]));
+        assert_eq!([Scope::OrdersWrite, Scope::OrdersShip].map(needed), [0, 12]);
     }
 
     #[test]

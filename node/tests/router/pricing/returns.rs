@@ -137,12 +137,13 @@ async fn only_its_buyer_requests_and_cancels_a_return_and_only_a_cashier_refunds
     assert_eq!(listed["data"][1]["lines"][0]["note"], "Torn");
     assert_eq!(each(&shop.get("/admin/v1/returns?status=open").await["data"], "/number"), json!(["1001-R2"]));
 
-    let packer = format!("authorization: Bearer {}", harness.key(None, "orders:write".parse().unwrap()));
+    let packer = format!("authorization: Bearer {}", harness.key(None, "orders:ship".parse().unwrap()));
     let receive = "POST /admin/v1/returns/1001-r2/receive";
     harness.call(receive, &[&packer, "idempotency-key: 3"], r#"{"refund": {}}"#).await.expect(403);
     harness.call(receive, &[&packer, "idempotency-key: 4"], "").await.expect(200);
+    let close = "POST /admin/v1/returns/1001-R2/close";
+    harness.call(close, &[&packer, "idempotency-key: 5"], "").await.expect(403);
     for _ in 0..2 {
-        let close = "POST /admin/v1/returns/1001-R2/close";
         let closed = harness.admin(close, &["idempotency-key: close"], r#"{"refund": {}}"#).await.expect(200);
         assert_eq!(closed["settlement"]["credit"], eur(1000));
     }

@@ -141,11 +141,11 @@ pub struct OrderRefundInput {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shipping: Option<Money>,
     /// The unshipped units to cancel and refund. If the order has no others, it is canceled. Requires the scope
-    /// `orders:write`.
+    /// `orders:edit`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 500)]
     pub unshipped: Option<Vec<FulfilmentLineInput>>,
-    /// Whether the units can be sold again. By default, only unshipped units can. Requires the scope `orders:write`.
+    /// Whether the units can be sold again. By default, only unshipped units can. Requires the scope `orders:edit`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restock: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

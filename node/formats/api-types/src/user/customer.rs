@@ -333,7 +333,7 @@ pub struct CustomersQuery {
     /// Whether to return the number of matches as `count`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count: Option<bool>,
-    /// Whether to return what each customer has bought. Requires the scope `orders:read`.
+    /// Whether to return what each customer has bought. Requires the scope `orders:view`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub purchases: Option<bool>,
 }

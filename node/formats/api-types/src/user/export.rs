@@ -112,7 +112,7 @@ pub struct PrivacyExport {
     /// The withdrawals from `guest_orders`, and others that were declared with this address.
     #[serde(default)]
     pub withdrawals: Vec<WithdrawalView>,
-    /// What staff have noted on these orders and, with the scope `payments:read`, on the customers' gift cards.
+    /// What staff have noted on these orders and, with the scope `payments:view`, on the customers' gift cards.
     pub notes: Vec<StaffNote>,
     /// What buyers have entered about the person as the recipient of a gift card, in orders, drafts and carts.
     #[serde(default)]

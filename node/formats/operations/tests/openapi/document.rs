@@ -371,9 +371,11 @@ const fn about(scope: Scope) -> &'static str {
         Scope::StockRead => "See stock, locations and movements",
         Scope::StockWrite => "Change stock and locations",
         Scope::OrdersPlace => "Place orders, and see and cancel one's own",
-        Scope::OrdersRead => "See all orders",
-        Scope::OrdersWrite => "Cancel and ship any order",
-        Scope::PaymentsRead => "See all payments",
+        Scope::OrdersRead => "`orders:view` and `reports:read`, and export orders and invoices",
+        Scope::OrdersWrite => {
+            "`orders:ship` and `orders:edit`, with the refunds that these cause, and import orders"
+        }
+        Scope::PaymentsRead => "`payments:view`, and export payments, gift cards and the books",
         Scope::PaymentsWrite => "Capture, void and refund payments, and issue gift cards",
         Scope::CustomersRead => "See customers: one's own record, or all customers for staff",
         Scope::CustomersWrite => "Change and erase customers: one's own record, or all customers for staff",
@@ -395,6 +397,11 @@ const fn about(scope: Scope) -> &'static str {
         Scope::LogsRead => "Search the logs and traces of all nodes",
         Scope::ThemesWrite => "Push, preview and publish themes of the storefront, except their scripts",
         Scope::SqlRead => "Run SQL queries on the tables that the other scopes allow",
+        Scope::OrdersView => "See all orders, with their labels, returns and invoices",
+        Scope::OrdersShip => "Ship orders, buy labels, write notes and receive returns",
+        Scope::OrdersEdit => "Change and cancel orders, drafts, invoices and returns, unless money goes back",
+        Scope::PaymentsView => "See all payments and gift cards",
+        Scope::ReportsRead => "See the reports of sales, tax and traffic",
         Scope::AuditRead => "See what staff and API clients have changed",
     }
 }

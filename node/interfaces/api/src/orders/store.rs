@@ -59,8 +59,8 @@ pub fn routes(api: &mut Api) {
 async fn list(call: Call, query: OwnOrdersQuery) -> Result<Response, Problem> {
     let owner = call.principal.client();
     // Without a client, the list has the orders of all customers.
-    if owner.is_none() && !call.principal.has(Scope::OrdersRead) {
-        return Err(Problem::new(Code::Forbidden, "these credentials lack the scope orders:read"));
+    if owner.is_none() && !call.principal.has(Scope::OrdersView) {
+        return Err(Problem::new(Code::Forbidden, "these credentials lack the scope orders:view"));
     }
     let newest_first = query.sort.unwrap_or_default() == Sort::NewestFirst;
     let after: Option<OwnedKey> = query.cursor.as_ref().map(Cursor::key).transpose()?;

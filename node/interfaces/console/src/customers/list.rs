@@ -25,7 +25,7 @@ pub async fn customers(page: Page) -> Result<Screen, Problem> {
         let query = CustomersQuery { limit: asked.limit.or(Limit::new(ROWS)), count, ..asked };
         let mut customers = list_customers(&page.call, query).await?.value;
         let has_sums =
-            page.may(Scope::OrdersRead) && add_purchases(&page.call, &mut customers.data).await.is_ok();
+            page.may(Scope::OrdersView) && add_purchases(&page.call, &mut customers.data).await.is_ok();
         let guests = match words.filter(|_| is_first && has_sums) {
             Some(words) => {
                 list_guests(&page.call, GuestsQuery { q: Some(words), email: None }).await?.value.data

@@ -35,7 +35,7 @@ async fn screen(page: &Page, typed: &str) -> Result<Screen, Problem> {
 }
 
 async fn found(page: &Page, email: String) -> Result<Value, Problem> {
-    let sees_orders = page.may(Scope::OrdersRead);
+    let sees_orders = page.may(Scope::OrdersView);
     let query = CustomersQuery {
         email: Some(Private(email.clone())),
         purchases: Some(sees_orders),

@@ -40,7 +40,7 @@ pub async fn show(page: Page, PathId(id): PathId<CustomerId>) -> Result<Screen, 
     let mut orders = Value::Null;
     let mut past = None;
     let mut guest = None;
-    if page.may(Scope::OrdersRead) {
+    if page.may(Scope::OrdersView) {
         let query =
             OrdersQuery { customer_id: Some(id), limit: Limit::new(LATEST_ORDERS), ..OrdersQuery::default() };
         orders = json!(list_orders(&page.call, query).await?.value);

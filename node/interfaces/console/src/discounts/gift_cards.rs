@@ -104,7 +104,7 @@ pub async fn show(page: Page, PathId(id): PathId<GiftCardId>) -> Result<Screen, 
 }
 
 pub async fn screen(page: &Page, card: &GiftCardView) -> Result<Screen, Problem> {
-    let count = if sees_all(page, Scope::OrdersRead) { ORDERS } else { 0 };
+    let count = if sees_all(page, Scope::OrdersView) { ORDERS } else { 0 };
     let ids = Vec::from_iter(card.orders.iter().rev().copied().take(count));
     let orders = page.call.app.read_local(move |view| {
         let mut orders = Vec::new();

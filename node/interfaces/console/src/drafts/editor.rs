@@ -177,7 +177,7 @@ async fn stored(page: &Page, id: Option<DraftId>) -> Result<(DraftInput, Option<
     let unknown = |name: &str| Problem::new(Code::NotFound, format!("there is no such {name}"));
     if let Some(id) = page.parameter("customer") {
         address_to(page, &mut draft, id.parse().map_err(|_| unknown("customer"))?).await?;
-    } else if let Some(id) = page.parameter("order").filter(|_| page.may(Scope::OrdersRead)) {
+    } else if let Some(id) = page.parameter("order").filter(|_| page.may(Scope::OrdersView)) {
         let id: OrderId = id.parse().map_err(|_| unknown("order"))?;
         let order =
             page.call.read_records(|view| shop::order::queries::get(view, id)?.ok_or_else(order_not_found));

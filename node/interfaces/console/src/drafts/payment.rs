@@ -65,7 +65,7 @@ pub async fn show_link(page: Page, PathId(id): PathId<OrderId>) -> Result<Screen
     let order =
         page.call.read_records(|view| shop::order::queries::get(view, id)?.ok_or_else(order_not_found));
     let order = order.await?.value;
-    let buyer = order.personal.as_ref().filter(|_| page.may(Scope::OrdersRead));
+    let buyer = order.personal.as_ref().filter(|_| page.may(Scope::OrdersView));
     let content = json!({
         "id": id, "number": order.number, "due": shop::Money::new(order.due(), order.currency),
         "email": buyer.map(|buyer| &buyer.reveal().email), "payment_link": link, "why_not": why_not,

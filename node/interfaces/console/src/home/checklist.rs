@@ -29,7 +29,7 @@ pub async fn steps(page: &Page) -> Result<Vec<Value>, Problem> {
     steps.retain(|step| match step.step {
         SetupStep::Product | SetupStep::LegalPages => page.may(Scope::CatalogWrite),
         SetupStep::Backups => page.may(Scope::ClusterRead),
-        SetupStep::Order => page.may(Scope::OrdersRead),
+        SetupStep::Order => page.may(Scope::OrdersView),
         _ => true,
     });
     if steps.iter().all(|step| step.status != SetupStatus::Incomplete) {

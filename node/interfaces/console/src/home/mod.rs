@@ -37,8 +37,8 @@ async fn settings(page: Page) -> Screen {
 }
 
 async fn show(page: Page) -> Result<Screen, Problem> {
-    let count = |view| part(&page, Scope::OrdersRead, orders::count(&page, view));
-    let withdrawals = part(&page, Scope::OrdersRead, crate::withdrawals::waiting(&page));
+    let count = |view| part(&page, Scope::OrdersView, orders::count(&page, view));
+    let withdrawals = part(&page, Scope::OrdersView, crate::withdrawals::waiting(&page));
     let (
         has_applications,
         withdrawals,
@@ -59,11 +59,11 @@ async fn show(page: Page) -> Result<Screen, Problem> {
         count("to_ship"),
         count("unpaid"),
         count("payment_problems"),
-        part(&page, Scope::OrdersRead, labels::count_to_check(&page.call)),
-        part(&page, Scope::OrdersRead, returns::to_do(&page)),
+        part(&page, Scope::OrdersView, labels::count_to_check(&page.call)),
+        part(&page, Scope::OrdersView, returns::to_do(&page)),
         part(&page, Scope::StockRead, stock::low_count(&page)),
-        part(&page, Scope::OrdersRead, sales(&page)),
-        part(&page, Scope::OrdersRead, newest_orders(&page)),
+        part(&page, Scope::ReportsRead, sales(&page)),
+        part(&page, Scope::OrdersView, newest_orders(&page)),
         part(&page, Scope::ClusterRead, findings::find(&page.call.app)),
         part(&page, Scope::SettingsWrite, checklist::steps(&page)),
         part(&page, Scope::SettingsWrite, checklist::sample(&page)),

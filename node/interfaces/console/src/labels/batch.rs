@@ -24,7 +24,7 @@ pub async fn review(page: Page) -> Result<Screen, Problem> {
 }
 
 async fn screen(page: &Page, ids: Vec<OrderId>) -> Result<Screen, Problem> {
-    page.call.require(Scope::OrdersRead)?;
+    page.call.require(Scope::OrdersView)?;
     let now = page.call.app.clock.now();
     let version = page.call.app.health.active_version();
     let drafts = page
@@ -40,7 +40,7 @@ async fn screen(page: &Page, ids: Vec<OrderId>) -> Result<Screen, Problem> {
 
 pub async fn buy(page: Page, form: Form) -> Response {
     let bought = async {
-        page.call.require(Scope::OrdersRead)?;
+        page.call.require(Scope::OrdersView)?;
         let ticked = Vec::from_iter(form.all("orders")).join(",");
         let inputs = inputs(&form, named(&page, &ticked).await?).await?;
         let results = buy_labels(&form.call, inputs, form.fingerprint).await?;

@@ -75,7 +75,7 @@ pub(super) fn draft(
 }
 
 pub async fn review(page: Page, PathId(id): PathId<OrderId>) -> Result<Screen, Problem> {
-    page.call.require(Scope::OrdersRead)?;
+    page.call.require(Scope::OrdersView)?;
     let now = page.call.app.clock.now();
     let version = page.call.app.health.active_version();
     let draft = page.call.read(move |view| draft(view, id, &get(view, id)?, now, version)).await?.value;

@@ -39,8 +39,8 @@ async fn price(page: Page, PathId(id): PathId<OrderId>) -> Result<Screen, Proble
 }
 
 pub async fn read_order(page: &Page, id: OrderId) -> Result<Order, Problem> {
-    if !page.may(Scope::OrdersRead) {
-        return Err(Problem::new(Code::Forbidden, "this page requires the scope orders:read"));
+    if !page.may(Scope::OrdersView) {
+        return Err(Problem::new(Code::Forbidden, "this page requires the scope orders:view"));
     }
     let missing = || Problem::new(Code::NotFound, "order not found");
     Ok(page.call.read_records(|view| queries::get(view, id)?.ok_or_else(missing)).await?.value)

@@ -73,7 +73,7 @@ fn refundable_units(page: &Page, order: &Order) -> [Vec<(u16, u32)>; 2] {
             (0..=u16::MAX).zip(&order.lines).map(|(position, line)| (position, units(position, line)));
         Vec::from_iter(lines.filter(|(_, units)| *units > 0))
     };
-    let may_cancel = order.status == Status::Open && !order.cancel_wanted && page.may(Scope::OrdersWrite);
+    let may_cancel = order.status == Status::Open && !order.cancel_wanted && page.may(Scope::OrdersEdit);
     [
         of_lines(&|position, line| line.shipped().saturating_sub(order.refunded_units(position))),
         of_lines(&|_, line| if may_cancel { line.outstanding() } else { 0 }),

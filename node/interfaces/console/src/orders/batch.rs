@@ -74,7 +74,7 @@ pub async fn review(page: Page) -> Result<Screen, Problem> {
 }
 
 async fn screen(page: &Page, ids: Vec<OrderId>) -> Result<Screen, Problem> {
-    page.call.require(Scope::OrdersRead)?;
+    page.call.require(Scope::OrdersView)?;
     let content = page.call.read(move |view| {
         let mut orders = Vec::new();
         let mut withdrawn = Vec::new();

@@ -73,9 +73,9 @@ pub async fn show(page: Page, PathId(order): PathId<Reference<OrderId>>) -> Resu
 
 /// Returns the page of an order.
 pub async fn order_screen(page: Page, id: OrderId) -> Result<Screen, Problem> {
-    page.call.require(Scope::OrdersRead)?;
+    page.call.require(Scope::OrdersView)?;
     let sees_images = page.may(Scope::CatalogRead);
-    let sees_cards = page.may(Scope::PaymentsRead);
+    let sees_cards = page.may(Scope::PaymentsView);
     let sends_email = page.call.app.sends_email();
     let has_order_pages = has_order_pages(&page.call)?;
     let now = page.call.app.clock.now();

@@ -80,7 +80,7 @@ pub async fn change_view(page: Page, form: Form) -> Response {
         Ok(done(format!("/console/orders?{query}"), "saved"))
     };
     let screen = async {
-        page.call.require(Scope::OrdersRead)?;
+        page.call.require(Scope::OrdersView)?;
         show(page).await
     };
     form.submit(changed, screen).await

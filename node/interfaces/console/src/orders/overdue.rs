@@ -9,7 +9,7 @@ use shopnode_gateway::Problem;
 use crate::kit::{Form, Page, Screen, done};
 
 pub async fn list(page: Page) -> Result<Screen, Problem> {
-    page.call.require(Scope::OrdersRead)?;
+    page.call.require(Scope::OrdersView)?;
     let query = page.query(&[])?;
     let orders = list_overdue(&page.call, query).await?.value;
     Ok(page.show("orders/overdue.html", json!({"orders": orders})))

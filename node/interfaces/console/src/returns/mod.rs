@@ -78,7 +78,7 @@ async fn show(page: Page, PathId(id): PathId<Reference<ReturnId>>) -> Result<Scr
 }
 
 async fn screen(page: &Page, id: ReturnId) -> Result<Screen, Problem> {
-    page.call.require(Scope::OrdersRead)?;
+    page.call.require(Scope::OrdersView)?;
     let reader = page.clone();
     let seen = page.call.read(move |view| {
         let order = queries::get(view, id)?.ok_or_else(return_not_found)?;

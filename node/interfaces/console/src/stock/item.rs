@@ -26,7 +26,7 @@ pub async fn show(page: Page) -> Result<Screen, Problem> {
     let location = locations.iter().find(|location| is_asked(location.id)).or(locations.first()).cloned();
     let sku = query.sku.clone();
     let sees_products = page.may(Scope::CatalogRead);
-    let sees_orders = page.may(Scope::OrdersRead);
+    let sees_orders = page.may(Scope::OrdersView);
     let movements = list_movements(&page.call, query).await?.value;
     let read = page.call.read(move |view| {
         let rows = stock_of(view, &sku)?;

@@ -49,11 +49,13 @@ async fn a_new_address_for_gift_cards_requires_what_resending_does() {
     let warehouse = session_of_role(&shop.harness, "warehouse").await;
     let support = session_of_role(&shop.harness, "support").await;
     let key = key_with(&shop, "orders:read orders:write");
+    let editor = key_with(&shop, "orders:edit");
     for (sender, sku, quantity, email, status) in [
-        (&warehouse, "GIFT", 1, "eve@example.com", 403),
+        (&warehouse, "TEA", 1, "eve@example.com", 403),
+        (&editor, "GIFT", 1, "eve@example.com", 403),
         (&key, "GIFT", 1, "eve@example.com", 403),
-        (&warehouse, "GIFT", 1, "ada@example.com", 204),
-        (&warehouse, "TEA", 1, "eve@example.com", 204),
+        (&editor, "GIFT", 1, "ada@example.com", 204),
+        (&editor, "TEA", 1, "eve@example.com", 204),
         (&support, "GIFT", 5, "eve@example.com", 403),
         (&support, "GIFT", 4, "eve@example.com", 204),
     ] {

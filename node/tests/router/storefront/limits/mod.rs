@@ -6,6 +6,7 @@ mod guest_holds;
 mod import_stock;
 mod order_link;
 mod quantities;
+mod roles;
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
