@@ -34,6 +34,9 @@ pub async fn change(page: Page, form: Form) -> Result<Response, Problem> {
     if matches!(form.action(), "invite" | "reset") {
         let invited = async {
             let (_, invited) = match form.action() {
+                "invite" if form.text("role").is_empty() => {
+                    return Err(Problem::at(shop::Code::InvalidValue, "/role", detail!("choose a role")));
+                }
                 "invite" => invite_member(call, form.read()?, fingerprint).await?,
                 _ => reset_member(call, form.parse("_id")?, fingerprint).await?,
             };

@@ -70,3 +70,11 @@ async fn changing_an_order_refunds_only_with_the_right_to_do_so() {
         .await
         .expect(200);
 }
+
+#[tokio::test]
+async fn an_invitation_preselects_no_role() {
+    let shop = Shop::open().await;
+    let (mut owner, _) = member(&shop.harness, "ada@example.com", "owner").await;
+    let page = owner.page("/console/settings/staff").await;
+    assert!(page.contains("<option value=\"\" selected>Choose a role</option>"), "{page}");
+}
