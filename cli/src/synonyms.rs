@@ -9,14 +9,13 @@ use clap::{Arg, Command};
 const PAIRS: [[&str; 2]; 3] = [["get", "show"], ["create", "add"], ["delete", "remove"]];
 
 /// A noun, one of its verbs, and the standard verb that means the same.
-const STANDARD: [(&str, &str, &str); 15] = [
+const STANDARD: [(&str, &str, &str); 14] = [
     ("client", "revoke", "delete"),
     ("customer", "erase", "delete"),
     ("file", "upload", "set"),
     ("gift-card", "issue", "create"),
     ("guard", "add", "set"),
     ("guard", "list", "get"),
-    ("role", "create", "set"),
     ("settings", "show", "list"),
     ("shipping", "show", "list"),
     ("staff", "invite", "create"),

@@ -202,6 +202,7 @@ fn a_guessed_verb_destroys_nothing_that_it_does_not_name() {
     product["variants"] = json!([product["variants"][0], product["variants"][0]]);
     for (command, response, words) in [
         ("page add about --title New", json!({}), "already exists"),
+        ("role create packer --scope orders:ship", page(json!({"name": "packer"})), "already exists"),
         ("redirect add /Old/ /b", page(json!({"from": "/old", "to": "/a"})), "already exists"),
         ("language add de -", json!({}), "already exists"),
         ("product remove RING-S", product, "several variants"),
