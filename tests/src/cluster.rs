@@ -111,6 +111,11 @@ impl Cluster {
         member.id = 1;
         self.members.push(member);
         self.ready(0).await?;
+        // As in a headless shop, guests can then use the store API.
+        crate::orders::set(&self.members[0].api, &serde_json::json!({"skipped_setup_steps": ["tax"]}))
+            .await?;
+        let off = serde_json::json!({"access": "off"});
+        crate::orders::patch(&self.members[0].api, "/admin/v1/storefront", &off).await?;
         // Nodes become voters at once, so that no test waits for that.
         let mut autopilot = self.members[0].api.get("/admin/v1/cluster/autopilot").await?.expect(200)?;
         autopilot["stable_ms"] = 500.into();

@@ -190,6 +190,8 @@ pub const CHOSEN_FAILURE_SINCE: u32 = 12;
 pub const GUEST_LIMITS_SINCE: u32 = 12;
 /// A shopper who pays later without naming a method gets one of the shop's methods, with its limits.
 pub const DEFAULT_METHOD_SINCE: u32 = 12;
+/// Closing the storefront, or changing a closed one's password, also closes the store API.
+pub const LOCKED_API_SINCE: u32 = 12;
 /// A variant, a shipping method or a draft cannot get a tax category that has no rates.
 pub const TAX_GAPS_SINCE: u32 = 12;
 /// Items that an edit adds are exempt if a certificate or a proof of export has exempted their order.

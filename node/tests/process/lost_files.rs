@@ -10,7 +10,7 @@ use std::process::Command;
 use shopnode_api_types::explain::{FAULT_CODES, START_CODES};
 
 use crate::cluster::Founder;
-use crate::shopnode::{Running, command, get, init, output, post};
+use crate::shopnode::{Running, command, init, output, post, request};
 
 fn told(data: &Path, parts: &[&str]) {
     let done = output(command(&["run", "--data", data.to_str().unwrap()]));
@@ -41,7 +41,7 @@ fn sell(node: &Running, admin: &str, slug: &str) {
 fn sells_on(data: &Path, admin: &str, had: &str, takes: &str) -> String {
     let node = Running::start(data);
     node.until_ready();
-    assert_eq!(get(node.http, &format!("/store/v1/products/{had}")).0, 200, "{had}");
+    assert_eq!(request(node.http, "GET", &format!("/store/v1/products/{had}"), admin, "").0, 200, "{had}");
     sell(&node, admin, takes);
     stop(node)
 }
@@ -123,7 +123,7 @@ fn a_directory_without_its_format_is_not_taken_for_an_empty_one() {
         assert!(Command::new("sh").args(["-c", &mend]).status().unwrap().success());
         let node = Running::start(data);
         node.until_ready();
-        assert_eq!(get(node.http, "/store/v1/products/before").0, 200);
+        assert_eq!(request(node.http, "GET", "/store/v1/products/before", &admin, "").0, 200);
         stop(node);
     }
     // Where its disk is not mounted there is nothing.

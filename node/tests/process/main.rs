@@ -92,7 +92,7 @@ fn it_serves_and_ends_cleanly() {
 #[test]
 fn balancers_hear_of_the_end_before_it_comes() {
     let home = tempfile::tempdir().unwrap();
-    init(home.path());
+    let key = init(home.path());
     let mut run = command(&["run", "--data", home.path().to_str().unwrap()]);
     run.env("SHOPNODE_HTTP__STOP_DELAY_MS", "4000");
     let node = Running::spawn(run);
@@ -103,7 +103,7 @@ fn balancers_hear_of_the_end_before_it_comes() {
         (status == 503).then_some(answer)
     });
     assert!(refusal.contains("shutting down"), "{refusal}");
-    assert_eq!(get(node.http, "/store/v1/products").0, 200, "it still answers");
+    assert_eq!(request(node.http, "GET", "/store/v1/products", key.trim(), "").0, 200, "it still answers");
     assert_eq!(node.end(0).code, Some(0));
 }
 
@@ -291,7 +291,7 @@ fn a_full_disk_ends_the_node_with_a_reason() {
     let node = Running::start(home.path());
     node.until_ready();
     assert!(acknowledged > 10, "{acknowledged}");
-    assert_eq!(get(node.http, &format!("/store/v1/products/t-{acknowledged}")).0, 200);
+    assert_eq!(request(node.http, "GET", &format!("/store/v1/products/t-{acknowledged}"), &token, "").0, 200);
     assert_eq!(node.end(libc::SIGTERM).code, Some(0));
 }
 

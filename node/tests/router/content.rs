@@ -59,6 +59,9 @@ async fn settings_are_patched_and_their_secrets_stay_hidden() {
     harness.admin(STOREFRONT, &["if-match: \"r1\""], &accent).await.expect(200);
     let hash = harness.app.read_now(|view| Ok(storefront(view)?.password)).unwrap().value.unwrap();
     assert!(harness.app.keys.storefront.is_password(&hash, "open sesame"));
+    public(&harness, "storefront").await.expect(401);
+    change(&harness, "PATCH /admin/v1/settings", json!({"skipped_setup_steps": ["tax"]})).await.expect(200);
+    change(&harness, STOREFRONT, json!({"access": "off"})).await.expect(200);
     let shown = public(&harness, "storefront").await;
     assert!(!shown.text.contains("ada@") && !shown.text.contains("password"), "{}", shown.text);
     let identity = shown.expect(200)["identity"].clone();

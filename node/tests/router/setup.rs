@@ -194,6 +194,8 @@ async fn a_new_currency_lists_what_has_no_price_and_converts_it_once() {
         assert_eq!(done, json!({"product_count": changed, "next_cursor": null}));
     }
     assert_eq!(missing().await, json!([0, null, null, null]));
+    patch(&harness, "settings", json!({"skipped_setup_steps": ["tax"]})).await;
+    patch(&harness, "storefront", json!({"access": "open"})).await;
     assert_eq!(order(&harness, "CAD").await["total"], money(3_600 + 750 - 300, "CAD"));
 }
 

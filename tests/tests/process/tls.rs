@@ -72,25 +72,26 @@ async fn a_certificate_is_replaced_while_clients_use_it() -> Result<()> {
     )
     .await?;
 
-    let path = "/store/v1/products?limit=1";
-    let products = format!("{public}{path}");
-    let answer = get(&products, &[&old]).await?;
+    // The password of a new shop does not cover this path.
+    let path = "/store/v1/payment-methods?amount=100&currency=EUR";
+    let methods = format!("{public}{path}");
+    let answer = get(&methods, &[&old]).await?;
     ensure!(answer.status() == 200 && answer.version() == Version::HTTP_2, "{answer:?}");
     ensure!(answer.headers()[STRICT_TRANSPORT_SECURITY] == "max-age=86400", "{answer:?}");
     let sent_on = get(&format!("http://127.0.0.1:{plain}{path}"), &[&old]).await?;
-    ensure!(sent_on.status() == 308 && sent_on.headers()[LOCATION] == *products, "{sent_on:?}");
+    ensure!(sent_on.status() == 308 && sent_on.headers()[LOCATION] == *methods, "{sent_on:?}");
 
     // Clients come all the time, and trust both.
     let is_over = Arc::new(AtomicBool::new(false));
     let clients = tokio::spawn({
-        let products = products.clone();
+        let methods = methods.clone();
         let is_over = Arc::clone(&is_over);
         let old = old.clone();
         let new = new.clone();
         async move {
             let mut answered = 0;
             while !is_over.load(Ordering::Relaxed) {
-                get(&products, &[&old, &new]).await?.error_for_status()?;
+                get(&methods, &[&old, &new]).await?.error_for_status()?;
                 answered += 1;
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
@@ -98,9 +99,9 @@ async fn a_certificate_is_replaced_while_clients_use_it() -> Result<()> {
         }
     });
     put(files.path(), &second)?;
-    let taken = wait::until("the new certificate", TAKEN_WITHIN, async || get(&products, &[&new]).await.ok());
+    let taken = wait::until("the new certificate", TAKEN_WITHIN, async || get(&methods, &[&new]).await.ok());
     taken.await.with_context(|| node.output())?;
-    ensure!(get(&products, &[&old]).await.is_err(), "the old one is gone");
+    ensure!(get(&methods, &[&old]).await.is_err(), "the old one is gone");
 
     // What cannot be used changes nothing.
     fs::write(files.path().join("cert.pem"), "nothing\n")?;

@@ -44,6 +44,7 @@ const URGENT: &[&str] = &[
     "shop_rolled_back",
     "shop_runs_twice",
     "sms_waits",
+    "store_api_open",
     "stripe_refused",
     "tax_rate_missing",
     "invoices_wait",

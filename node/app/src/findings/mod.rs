@@ -11,6 +11,7 @@ mod pricing;
 mod private_files;
 pub mod references;
 mod rules;
+mod store_api;
 mod stripe;
 mod tax;
 mod test_key;
@@ -61,6 +62,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let version = app.health.active_version();
     let of_guests = app.read_local(move |view| Ok(pricing::promotion_open_to_guests(view, now, version)?));
     findings.extend(of_guests.await?.value);
+    findings.extend(app.read_now(|view| Ok(store_api::find(app, view)?))?.value);
     findings.extend(private_files::find(app).await?);
     if app.providers().stripe {
         findings.extend(app.read_local(move |view| Ok(stripe::find(view, now)?)).await?.value);

@@ -45,13 +45,13 @@ pub use state::private_files::PrivateFileStore;
 pub use steps::authenticate::{has_staff_pass, signed_in_customer, signed_in_member};
 pub use steps::authorize::{RECENT_S, recent_sign_in, recent_staff, unauthenticated};
 pub use steps::balance::{Balance, ForPeers, serve_peers};
+pub use steps::closed_shop::storefront_access;
 pub use steps::console_host::is_console_host;
 pub use steps::guard::{Countries, Guard};
 pub use steps::hygiene::ClientAddress;
 pub use steps::limits::MAX_CONCURRENT_REQUESTS;
 pub use steps::observe::REQUEST_ID;
 pub use steps::rate_limit::exchange as exchange_limits;
-pub use steps::rehearsal::storefront_access;
 pub use steps::route::{Routes, refuse_unknown};
 pub use steps::verify;
 pub use steps::waiting_room::{

@@ -6,7 +6,6 @@ use axum::extract::{Request, State};
 use axum::response::{IntoResponse, Response};
 use http::header::{CONNECTION, CONTENT_LENGTH, HeaderValue, SET_COOKIE};
 use http::{Method, StatusCode, Version};
-use shopnode_auth::Principal;
 use tower::ServiceExt;
 
 use crate::cache::Found;
@@ -17,8 +16,8 @@ use crate::steps::cors::Sharing;
 use crate::steps::local_cookies::LocalCookies;
 use crate::steps::route::RefusedCaller;
 use crate::steps::{
-    authenticate, cache, challenge, console_host, guard, https, hygiene, limits, observe, policy_host,
-    rate_limit, rehearsal, waiting_room,
+    authenticate, cache, challenge, closed_shop, console_host, guard, https, hygiene, limits, observe,
+    policy_host, rate_limit, waiting_room,
 };
 use crate::traffic::Landing;
 use crate::upstream;
@@ -65,8 +64,8 @@ impl Pipeline {
         let is_large = is_large(request.body());
         let channel = request.extensions().get::<Channel>().copied();
         let sharing = Sharing::of(&self.app, request.uri().path(), request.headers()).await;
-        let is_closed = rehearsal::closes(&self.app, request.uri().path());
-        let mut answer = match cache::find(&self.app, &request) {
+        let is_closed = closed_shop::closes(&self.app, &request);
+        let mut answer = match cache::find(&self.app, &request).filter(|_| !is_closed) {
             Some(found) if cache::is_for_caller(&self.app, request.headers(), request.uri().path()).await => {
                 self.answer_from_cache(request, found).await
             }
@@ -74,9 +73,7 @@ impl Pipeline {
             _ => Box::pin(self.answer_anew(request, &sharing)).await,
         };
         sharing.mark(answer.headers_mut());
-        if rehearsal::is_on(&self.app) {
-            rehearsal::mark(is_closed, answer.headers_mut());
-        }
+        closed_shop::mark(&self.app, is_closed, answer.headers_mut());
         if let Some(token) = design_token {
             crate::visit::keep_design_token(&token, answer.headers_mut());
         }
@@ -185,10 +182,8 @@ impl Pipeline {
             }
             Err(problem) => return Err(problem),
         };
-        if rehearsal::closes(&self.app, request.uri().path())
-            && request.extensions().get::<Principal>().is_none_or(Principal::is_guest)
-        {
-            Box::pin(rehearsal::admit_guest(&self.app, request.headers())).await?;
+        if closed_shop::is_public(&request) && closed_shop::closes(&self.app, &request) {
+            Box::pin(closed_shop::admit(&self.app, request.headers())).await?;
         }
         waiting_room::admit_with_token(&self.app, &request)?;
         let mut response = if upstream::has_error_page(&self.app, request.uri().path()) {

@@ -29,6 +29,10 @@ pub struct Storefront {
     pub updated_at: Timestamp,
     /// Counts the changes; 0: never set.
     pub revision: u64,
+    /// Since when the current password covers the store API too. `None` unless the access is [`Access::Password`], and also if
+    /// both are from before active version 12: such a shop may be selling through the API.
+    #[serde(default, with = "storage::Since::<12>")]
+    pub locked_at: Option<Timestamp>,
 }
 
 storage::versioned!(Storefront, 1);

@@ -2,7 +2,7 @@ use storage::Read;
 
 use super::*;
 use crate::testing::Harness;
-use crate::version::STOREFRONT_SINCE;
+use crate::version::{LOCKED_API_SINCE, STOREFRONT_SINCE};
 
 fn harness() -> Harness {
     let mut harness = Harness::new();
@@ -36,6 +36,26 @@ fn settings_get_a_revision_for_each_change() {
     let stored = storefront(&harness.view()).unwrap();
     assert_eq!((stored.settings.access, stored.password, stored.revision), (Access::Open, Some([1; 32]), 2));
     assert_eq!(harness.event_kinds(), ["shopnode.storefront.updated.v1"; 2]);
+}
+
+#[test]
+fn only_a_new_password_or_a_new_closing_locks_the_store_api() {
+    let is_locked_after = |harness: &mut Harness, access, password: u8, announcement: &str| {
+        let announcement = Some(announcement.to_owned());
+        let settings = Box::new(StorefrontSettings { access, announcement, ..StorefrontSettings::default() });
+        harness.ok(UpdateStorefront { if_revision: None, settings, password: Some([password; 32]) });
+        storefront(&harness.view()).unwrap().locked_at.is_some()
+    };
+    let mut harness = harness();
+    harness.active_version = LOCKED_API_SINCE - 1;
+    assert!(!is_locked_after(&mut harness, Access::Password, 1, "Soon"));
+    harness.active_version = LOCKED_API_SINCE;
+    assert!(!is_locked_after(&mut harness, Access::Password, 1, "Tomorrow"));
+    assert!(is_locked_after(&mut harness, Access::Password, 2, "Tomorrow"));
+    assert!(is_locked_after(&mut harness, Access::Password, 2, "Today"));
+    assert!(!is_locked_after(&mut harness, Access::Off, 2, "Today"));
+    assert!(is_locked_after(&mut harness, Access::Password, 2, "Today"));
+    assert!(!is_locked_after(&mut harness, Access::Open, 2, "Today"));
 }
 
 #[test]

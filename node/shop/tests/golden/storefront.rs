@@ -93,7 +93,13 @@ fn storefront() {
         part("outcome storefront.theme", &shop::Outcome::Storefront(Outcome::Theme { number: 3 })),
         value(
             "Storefront",
-            &Storefront { settings: settings(), password: Some([7; 32]), updated_at: AT, revision: 2 },
+            &Storefront {
+                settings: settings(),
+                password: Some([7; 32]),
+                updated_at: AT,
+                revision: 2,
+                locked_at: None,
+            },
         ),
         value("Page", &Page { content, created_at: AT, updated_at: LATER, revision: 2 }),
         value("Target", &Target { url: "/pages/about".into() }),
@@ -108,6 +114,7 @@ fn storefront() {
             "Storefront with the guarantee notice",
             &Storefront { settings: with_notice, ..Storefront::default() },
         ),
+        value("Storefront that is locked", &Storefront { locked_at: Some(AT), ..Storefront::default() }),
     ];
     check("storefront", found);
 }

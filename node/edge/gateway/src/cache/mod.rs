@@ -36,6 +36,7 @@ use shopnode_telemetry::Metrics;
 
 use self::memory::Memory;
 use self::outside::Outside;
+use crate::steps::closed_shop::KnownOpen;
 
 /// The largest body that is kept. A page of products has at most some hundred kilobytes.
 pub const MAX_BODY_BYTES: u64 = 1 << 20;
@@ -57,6 +58,7 @@ pub struct Cache {
     pub lines: Parts,
     /// The checkout's fields while they are empty.
     pub address_forms: Parts,
+    pub(crate) known_open: KnownOpen,
     /// Lets one answer be compressed at a time, so that most of the CPU is left for requests.
     compressing: Arc<Semaphore>,
     memory_bytes: usize,
@@ -84,6 +86,7 @@ impl Cache {
             cards: Parts::new(MAX_CARDS),
             lines: Parts::new(MAX_LINES),
             address_forms: Parts::new(MAX_ADDRESS_FORMS),
+            known_open: KnownOpen::default(),
             compressing: Arc::new(Semaphore::new(1)),
             memory_bytes,
             metrics,

@@ -26,7 +26,7 @@ use shopnode_base::clock::fresh_request_id;
 use super::balance::NODE;
 use super::observe::{Arrival, REQUEST_ID, proxy_request_id};
 use super::route::{CONSISTENCY, MIN_INDEX, RouteName, min_index};
-use super::{authenticate, console_host, guard, https, hygiene, limits, rate_limit, rehearsal};
+use super::{authenticate, console_host, guard, https, hygiene, limits, rate_limit};
 use crate::cache::{CACHE_STATUS, Entry, Found, MAX_BODY_BYTES, MadeAt, SURROGATE_KEY};
 use crate::handler::conditional::tagged;
 use crate::handler::problem::Problem;
@@ -55,7 +55,6 @@ pub fn find(app: &App, request: &Request) -> Option<Found> {
         && request.body().is_end_stream()
         && !PARTICULAR.iter().any(|name| headers.contains_key(name))
         && !console_host::is_misdirected(&app.http, request)
-        && !rehearsal::closes(app, request.uri().path())
         && https::redirect(app, request).is_none();
     if is_plain { app.response_cache.find(&*app.core, &key(request)?) } else { None }
 }

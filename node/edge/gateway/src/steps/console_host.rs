@@ -15,7 +15,7 @@ use shopnode_base::config::Http;
 use shopnode_theme::format::encoded;
 
 use super::authenticate::signed_in_member;
-use super::rehearsal::storefront_access;
+use super::closed_shop::storefront_access;
 use crate::handler::cookies::{self, FETCH_SITE, cookie, set_cookie};
 use crate::handler::problem::{OwnErrorBody, Problem};
 use crate::handler::response::url_value;

@@ -1,5 +1,5 @@
 //! The steps that a request passes: `cors`, `cache`, `observe`, `limits`, `hygiene`, `challenge`, `https`, `guard`,
-//! `waiting_room`, `rate_limit`, `console_host`, `authenticate` and `route`. `route` runs `authorize`, `idempotency`, `cache` and `balance`, and
+//! `waiting_room`, `rate_limit`, `console_host`, `authenticate`, `closed_shop` and `route`. `route` runs `authorize`, `idempotency`, `cache` and `balance`, and
 //! calls the handler.
 
 /// Authenticates the caller.
@@ -12,6 +12,8 @@ pub mod balance;
 pub mod cache;
 /// Answers a certificate authority that checks the shop's names.
 pub(crate) mod challenge;
+/// Keeps the public out of a shop that is behind its password, or is a rehearsal.
+pub(crate) mod closed_shop;
 /// Keeps the console and the storefront on their own hosts.
 pub(crate) mod console_host;
 /// Lets pages of apps read answers in a browser.
@@ -44,8 +46,6 @@ pub mod policy_host;
 pub(crate) mod proxy_credentials;
 /// Counts requests by client or address, and refuses those over the limit.
 pub(crate) mod rate_limit;
-/// Closes a rehearsal to the public.
-pub(crate) mod rehearsal;
 /// Routes the request, and checks what the OpenAPI document says of the route.
 pub mod route;
 /// Routes the storefront's paths below the prefix of a language.

@@ -240,6 +240,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Submit evidence or accept the dispute at the payment provider before its deadline. Do not refund by other means: the customer gets the money back if the dispute is lost.",
     ),
     page(
+        "store_api_open",
+        "The storefront is behind a password, but the store API is open to anybody",
+        "The password is from before active version 12, when it covered only the pages. If your shoppers use the store API, run `shopctl storefront close --off`: the API stays open. Otherwise finalize the upgrade, and run `shopctl storefront password --generate`: the new password covers the API too.",
+    ),
+    page(
         "stripe_test_key",
         "The storefront is open, but Stripe has a test key",
         "Connect Stripe with a live key, or protect the storefront with a password while you test. Do not ship orders that are marked as tests.",

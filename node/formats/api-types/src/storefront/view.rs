@@ -61,7 +61,7 @@ pub struct StorefrontView {
 }
 
 impl From<Storefront> for StorefrontView {
-    fn from(Storefront { settings, password, updated_at, revision }: Storefront) -> Self {
+    fn from(Storefront { settings, password, updated_at, revision, .. }: Storefront) -> Self {
         let StorefrontSettings {
             access,
             languages,

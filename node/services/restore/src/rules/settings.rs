@@ -93,7 +93,7 @@ fn restrict_payers(settings: &mut Settings, payers: Option<ManualPayers>, groups
 
 impl Revocable for Storefront {
     fn keep_revocations(&mut self, later: &Self) {
-        decide! { let Self { settings, password } = later; discard: updated_at, revision }
+        decide! { let Self { settings, password } = later; discard: updated_at, revision, locked_at }
         self.settings.keep_revocations(settings);
         if self.password.is_some() || self.settings.access == Access::Password {
             self.password = password.or(self.password);

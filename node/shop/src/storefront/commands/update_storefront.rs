@@ -2,8 +2,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::Execute;
 use crate::rejection::check_revision;
-use crate::storefront::{Event, Storefront, StorefrontSettings, StorefrontTable, storefront};
-use crate::version::DESIGN_SINCE;
+use crate::storefront::{Access, Event, Storefront, StorefrontSettings, StorefrontTable, storefront};
+use crate::version::{DESIGN_SINCE, LOCKED_API_SINCE};
 use crate::{Ctx, Halt, Outcome};
 
 /// Replaces the storefront's settings and its password.
@@ -22,7 +22,14 @@ impl Execute for UpdateStorefront {
         if before.settings != *self.settings || before.password != self.password {
             let settings = (*self.settings).clone();
             let revision = before.revision + 1;
-            let after = Storefront { settings, password: self.password, updated_at: ctx.now, revision };
+            let is_new_lock = before.settings.access != Access::Password || before.password != self.password;
+            let locked_at = match settings.access {
+                Access::Password if is_new_lock && ctx.active_version >= LOCKED_API_SINCE => Some(ctx.now),
+                Access::Password => before.locked_at,
+                Access::Off | Access::Open => None,
+            };
+            let after =
+                Storefront { settings, password: self.password, updated_at: ctx.now, revision, locked_at };
             ctx.tx.put::<StorefrontTable>(&(), &after)?;
             crate::invoice::check_seller(&*ctx.tx)?;
             if ctx.active_version >= DESIGN_SINCE {

@@ -231,7 +231,9 @@ async fn closing_the_storefront_is_independent_of_hiding() {
     let mut guest = shop.browser();
     let member = customer_in(&shop, "trade").await;
     shop.admin("PATCH /admin/v1/storefront", json!({"access": "password", "password": "open sesame"})).await;
-    has(&ask(&guest, API, &[], "").await.text, &["73193"]);
+    for browser in [&guest, &member] {
+        assert_eq!(ask(browser, API, &[], "").await.status, 401);
+    }
     hide(&shop, "products").await;
     for browser in [&guest, &member] {
         assert!(ask(browser, PAGE, &[], "").await.header("location").starts_with("/password"));
