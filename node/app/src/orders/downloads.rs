@@ -9,6 +9,7 @@ use shop::ids::{CustomerId, OrderId};
 use shop::order::downloads::{self, Access, Download};
 use shop::order::{Order, queries};
 use shop::private::Private;
+use shop::storefront::storefront;
 use shop::user::Scope;
 use shopnode_api_types::order::{DownloadFileView, DownloadView};
 use shopnode_auth::DownloadToken;
@@ -48,8 +49,19 @@ pub fn downloads_of(
     };
     // Most orders have no files, and need not read the providers.
     let is_test_mode = order.paid_lines > 0 && app.providers().is_test_mode();
-    let found = downloads::of_order(view, order, app.clock.now(), is_test_mode)?;
+    let allows_test = is_test_mode && is_private(app, view, order)?;
+    let found = downloads::of_order(view, order, app.clock.now(), allows_test)?;
     Ok(found.into_iter().map(shown).collect())
+}
+
+/// Returns whether the public cannot have placed the order. Everybody knows the numbers of test cards.
+fn is_private(app: &App, view: &View<'_>, order: &Order) -> Result<bool, Fault> {
+    if app.is_trial() {
+        return Ok(true);
+    }
+    // The password does not cover the merchant's own storefront.
+    let locked_at = storefront(view)?.locked_at.filter(|_| app.storefront.is_none());
+    Ok(locked_at.is_some_and(|locked_at| locked_at < order.created_at))
 }
 
 /// Returns the downloads of an order that the caller may see.
@@ -111,8 +123,8 @@ pub async fn open_download(call: &Call, token: &str) -> Result<PrivateFile, Prob
     let is_test_mode = app.providers().is_test_mode();
     let found = call.read_records(|view| {
         let order = queries::get(view, token.order)?.ok_or_else(unknown)?;
-        let download =
-            downloads::of_line(view, &order, token.line, now, is_test_mode)?.ok_or_else(unknown)?;
+        let allows_test = is_test_mode && is_private(app, view, &order)?;
+        let download = downloads::of_line(view, &order, token.line, now, allows_test)?.ok_or_else(unknown)?;
         let mut files = download.files.into_iter();
         let file = files.find(|(key, _)| app.keys.guests.opens_download(&token, order.link_generation, key));
         Ok((download.access, file.ok_or_else(unknown)?.1))

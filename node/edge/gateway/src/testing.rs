@@ -426,6 +426,8 @@ impl<S: Site> Harness<S> {
         // A test that has a Stripe of its own, but no key, enters one.
         let stripe = &config.payments.stripe;
         let has_stripe = stripe.key_file.is_some() || *stripe == Config::default().payments.stripe;
+        // A test of a real shop names the sandbox without enabling it.
+        let sandbox = config.payments.sandbox.enabled || config.payments.sandbox.base_url.is_none();
         let applied = core.clone();
         let replica = shopnode_sql::Replica {
             store: core.store.clone(),
@@ -457,7 +459,7 @@ impl<S: Site> Harness<S> {
             rate_limit: config.rate_limit,
             balance: config.balance,
             cache: config.cache,
-            configured_providers: Providers { sandbox: true, stripe: has_stripe, ..Providers::default() },
+            configured_providers: Providers { sandbox, stripe: has_stripe, ..Providers::default() },
             configured_payments: payments,
             backups: Arc::new(backups),
             outside_provider,

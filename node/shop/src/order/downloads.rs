@@ -37,7 +37,7 @@ pub enum Access {
     Withdrawn,
     /// The order's personal data was erased.
     Erased,
-    /// The order was paid with test money, and the shop is no longer in test mode.
+    /// The order was paid with test money, and the shop is no longer in test mode, or was open to the public.
     TestOrder,
     /// The variant no longer has a file.
     NoFile,
@@ -205,15 +205,15 @@ pub(super) fn is_grant_due(order: &Order) -> bool {
         && order.unpaid() <= 0
 }
 
-/// Returns the lines that have files. `is_test_mode` says whether the shop takes test payments now.
+/// Returns the lines that have files. `allows_test` says whether test money pays for them.
 pub fn of_order(
     read: &dyn ReadBytes,
     order: &Order,
     now: Timestamp,
-    is_test_mode: bool,
+    allows_test: bool,
 ) -> Result<Vec<Download>, Fault> {
     let positions = (0..).take(order.lines.len());
-    positions.filter_map(|position| of_line(read, order, position, now, is_test_mode).transpose()).collect()
+    positions.filter_map(|position| of_line(read, order, position, now, allows_test).transpose()).collect()
 }
 
 /// Returns the files that the line's variant has today. If it is deleted, they are those that were ordered.
@@ -222,7 +222,7 @@ pub fn of_line(
     order: &Order,
     position: u16,
     now: Timestamp,
-    is_test_mode: bool,
+    allows_test: bool,
 ) -> Result<Option<Download>, Fault> {
     let Some(line) = order.lines.get(usize::from(position)).filter(|line| line.may_have_files()) else {
         return Ok(None);
@@ -241,7 +241,7 @@ pub fn of_line(
     let available_on = release::expected_on(read, line, now)?;
     let access = match order.download_access(position) {
         Access::Granted if is_exchange_of_lost_payment(read, order)? => Access::DisputeLost,
-        Access::Granted if order.is_test() && !is_test_mode => Access::TestOrder,
+        Access::Granted if order.is_test() && !allows_test => Access::TestOrder,
         Access::Granted if available_on.is_some() => Access::PreOrder,
         Access::Granted if files.is_empty() => Access::NoFile,
         access => access,

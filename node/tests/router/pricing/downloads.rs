@@ -278,6 +278,26 @@ async fn test_money_buys_nothing_once_the_shop_is_live() {
 }
 
 #[tokio::test]
+async fn test_money_buys_files_only_behind_the_password() {
+    let mut shop = Shop::with_test_key().await;
+    shop.upload("guide", "text").await;
+    shop.add(600, 1, json!({"needs_shipping": false, "downloads": ["guide"]})).await;
+    let of_stranger = shop.paid_with_test_money().await;
+    assert_eq!(shop.access(&of_stranger).await, json!(["test_order"]));
+
+    shop.change("PATCH /admin/v1/storefront", json!({"access": "password"})).await;
+    tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+    let of_merchant = shop.paid_with_test_money().await;
+    let link = shop.links(&of_merchant).await.remove(0);
+    assert_eq!(shop.fetch(&link).await, "text");
+    assert_eq!(shop.access(&of_stranger).await, json!(["test_order"]));
+
+    shop.tax(json!({})).await;
+    shop.change("PATCH /admin/v1/storefront", json!({"access": "open"})).await;
+    assert_eq!(shop.fetch(&link).await, "download_unavailable");
+}
+
+#[tokio::test]
 async fn a_link_allows_many_ranges_and_no_more() {
     let (shop, _) = Shop::with_e_book().await;
     let link = shop.links(&shop.paid_by_card().await).await.remove(0);

@@ -37,6 +37,7 @@ mod shipping;
 mod strangers;
 mod stripe_tax;
 mod tax;
+mod test_orders;
 mod time_zone;
 mod vies;
 

@@ -50,6 +50,11 @@ impl App {
         }
     }
 
+    /// Returns whether the shop runs with the sandbox, as under `shopnode dev`. Nothing that it sells is real.
+    pub fn is_trial(&self) -> bool {
+        self.configured_providers.sandbox
+    }
+
     /// Returns a provider by the name that orders carry.
     pub fn payment_provider(&self, name: &str) -> Option<Arc<dyn PaymentProvider>> {
         match self.configured_payments.get(name) {

@@ -1,0 +1,33 @@
+//! What test money buys in a real shop, which has no sandbox.
+
+use serde_json::json;
+use shop::actor::Caller;
+use shop::payment::{Choice, OpenAttempt, PaymentStatus, Provider};
+use shopnode_base::config::SecretFile;
+
+use super::Shop;
+use crate::pages::harness_with;
+
+impl Shop {
+    /// Opens an empty shop without the sandbox, in the test mode of Stripe.
+    pub(super) async fn with_test_key() -> Self {
+        let key = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&key, "sk_test_1").unwrap();
+        let harness = harness_with(|config| {
+            config.payments.sandbox.base_url = "http://127.0.0.1:1".parse().ok();
+            config.payments.stripe.base_url = "http://127.0.0.1:1".parse().ok();
+            config.payments.stripe.key_file = key.path().to_str().map(SecretFile::new);
+        });
+        Shop::open(harness, "EUR", &[]).await
+    }
+
+    /// Returns the path of a paid test order.
+    pub(super) async fn paid_with_test_money(&self) -> String {
+        let path = self.placed(json!({"payment": null})).await;
+        let order = path.rsplit('/').next().unwrap().parse().unwrap();
+        let choice = Choice { provider: Provider::Sandbox, method: "card".into(), capture: None };
+        self.harness.run(OpenAttempt { order, caller: Caller::Staff, choice });
+        self.card_is(&path, PaymentStatus::Captured).await;
+        path
+    }
+}
