@@ -80,6 +80,8 @@ pub const NOUN: Verb = noun! {
         --ignore_pickup_point: bool => "orders.0.label.ignore_pickup_point",
         /// Allow a carrier in test mode for real orders
         --allow_test_label: bool => "orders.0.label.allow_test_label",
+        /// Allow a live carrier for orders that were paid with test money
+        --allow_test_order: bool => "orders.0.label.allow_test_order",
         /// Do not wait for the carrier
         --no_wait: bool,
         /// Buy without confirmation, even if a payment is disputed or not captured

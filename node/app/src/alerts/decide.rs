@@ -25,6 +25,7 @@ const URGENT: &[&str] = &[
     "clocks_apart",
     "commits_stalled",
     "connection_failing",
+    "connection_test_mode",
     "crash_loop",
     "digests_differ",
     "disk_low",
@@ -32,6 +33,7 @@ const URGENT: &[&str] = &[
     "floating_address_failing",
     "floating_address_unassigned",
     "follower_stuck",
+    "invoices_wait",
     "mail_failed",
     "mail_waits",
     "node_not_ready",
@@ -46,8 +48,8 @@ const URGENT: &[&str] = &[
     "sms_waits",
     "store_api_open",
     "stripe_refused",
+    "stripe_test_key",
     "tax_rate_missing",
-    "invoices_wait",
     "uk_parcels_undecided",
 ];
 /// The time for maintenance, or to catch up.

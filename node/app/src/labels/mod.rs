@@ -36,14 +36,32 @@ pub async fn buy_label(
     input: LabelInput,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, LabelView), Problem> {
-    request(call, input.command(order)?, fingerprint).await
+    request(call, order, input, None, fingerprint).await
+}
+
+/// Rejects a live carrier's label for a test order. Other rejections are left to the command.
+async fn check_not_for_test(call: &Call, command: &RequestLabel) -> Result<(), Problem> {
+    let now = call.app.clock.now();
+    let version = call.app.health.active_version();
+    let is_live_for_test = call.read_records(|view| {
+        let Some(order) = queries::get(view, command.order)? else { return Ok(false) };
+        Ok(order.is_test() && command.plan(view, &order, now, version).is_ok_and(|label| !label.is_test))
+    });
+    if is_live_for_test.await?.value { Err(orders::shipments::test_order_refused()) } else { Ok(()) }
 }
 
 async fn request(
     call: &Call,
-    command: RequestLabel,
+    order: OrderId,
+    input: LabelInput,
+    batch: Option<String>,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, LabelView), Problem> {
+    let refuses_test = !input.allow_test_order && !call.app.is_trial();
+    let command = RequestLabel { batch, ..input.command(order)? };
+    if refuses_test {
+        check_not_for_test(call, &command).await?;
+    }
     let done = call.execute(command, fingerprint).await?;
     let (id, order) = orders::order_of(&done)?;
     let id = LabelId::of(id, order.labels.len() as u8);
@@ -86,8 +104,7 @@ pub async fn buy_labels(
 async fn request_in(call: &Call, batch: &str, input: &OrderLabelInput, fingerprint: [u8; 32]) -> LabelResult {
     let requested = async {
         let order = resolve(call, input.order.clone(), Place::Path).await?;
-        let command = RequestLabel { batch: Some(batch.to_owned()), ..input.label.clone().command(order)? };
-        request(&call.for_item(order)?, command, fingerprint).await
+        request(&call.for_item(order)?, order, input.label.clone(), Some(batch.to_owned()), fingerprint).await
     };
     let (label, error) = match requested.await {
         Ok((_, label)) => (Some(label), None),

@@ -1,14 +1,46 @@
-//! Ships many orders at once.
+//! Ships one order, or many at once.
 
 use futures::future::join_all;
+use shop::ids::OrderId;
+use shop::order::queries;
+use shop::{Code, detail};
 use shopnode_api_types::order::{FulfilmentInput, MAX_BATCH, ShipmentError, ShipmentInput, ShipmentResult};
 use shopnode_api_types::{Checks, item};
-use shopnode_gateway::{Call, Problem};
+use shopnode_gateway::{Call, CommandResult, Problem};
 
 use crate::names::{Place, resolve};
 
 /// Commands that are proposed together share a write to the log.
 const BATCH_SIZE: usize = 50;
+
+/// Ships units of an order.
+///
+/// # Errors
+/// `invalid_value`, also for a test order that the input does not allow, and as [`Call::execute`].
+pub async fn ship_order(
+    call: &Call,
+    order: OrderId,
+    input: FulfilmentInput,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let refuses_test = !input.allow_test_order && !call.app.is_trial();
+    let command = input.command(order)?;
+    if refuses_test {
+        let found = call.read_records(|view| Ok(queries::get(view, order)?)).await?.value;
+        if found.is_some_and(|found| found.is_test()) {
+            return Err(test_order_refused());
+        }
+    }
+    call.execute(command, fingerprint).await
+}
+
+/// Everybody knows the numbers of test cards, so real goods leave for them only on request.
+pub(crate) fn test_order_refused() -> Problem {
+    let detail = detail!(
+        "this is a test order, so no money has arrived: cancel it, or ship it on its own and confirm that you want to"
+    );
+    Problem::at(Code::InvalidValue, "/allow_test_order", detail)
+}
 
 /// Ships all that is left of each order, and returns their results in the same order. One failure does not stop the others.
 ///
@@ -43,6 +75,6 @@ pub async fn ship_orders(
 
 async fn ship(call: &Call, shipment: &ShipmentInput, fingerprint: [u8; 32]) -> Result<(), Problem> {
     let order = resolve(call, shipment.order.clone(), Place::Path).await?;
-    let command = FulfilmentInput { lines: None, tracking: shipment.tracking.clone() }.command(order)?;
-    call.for_item(&shipment.order)?.execute(command, fingerprint).await.map(drop)
+    let input = FulfilmentInput { tracking: shipment.tracking.clone(), ..FulfilmentInput::default() };
+    ship_order(&call.for_item(&shipment.order)?, order, input, fingerprint).await.map(drop)
 }

@@ -33,6 +33,8 @@ pub struct LabelInput {
     pub ignore_pickup_point: bool,
     /// Allows a carrier in test mode for an order that is not a test. The customer is told that it has shipped.
     pub allow_test_label: bool,
+    /// Allows a live carrier, which bills the label, for an order that was paid with test money.
+    pub allow_test_order: bool,
 }
 
 impl LabelInput {

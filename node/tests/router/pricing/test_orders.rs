@@ -31,3 +31,16 @@ impl Shop {
         path
     }
 }
+
+#[tokio::test]
+async fn a_test_order_ships_only_on_request() {
+    let mut shop = Shop::with_test_key().await;
+    shop.add(600, 1, json!({})).await;
+    let order = shop.paid_with_test_money().await;
+    let line = format!("POST {order}/fulfilments");
+    let refused = shop.send(&line, json!({})).await.expect(422);
+    assert_eq!(refused["errors"][0]["pointer"], "/allow_test_order");
+    let batch = shop.send("POST /admin/v1/fulfilments", json!({"orders": [{"order": "1001"}]})).await;
+    assert!(batch.text.contains("this is a test order"), "{}", batch.text);
+    shop.send(&line, json!({"allow_test_order": true})).await.expect(201);
+}

@@ -17,6 +17,9 @@ pub struct FulfilmentInput {
     pub lines: Option<Vec<FulfilmentLineInput>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tracking: Option<Tracking>,
+    /// Ships the order although it was paid with test money.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_test_order: bool,
 }
 
 /// A quantity of one order line.

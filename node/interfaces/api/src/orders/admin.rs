@@ -5,6 +5,7 @@ use shop::order::{DeliverFulfilment, queries};
 use shopnode_api_types::Page;
 use shopnode_api_types::order::OrderView;
 use shopnode_app::lists::list_orders;
+use shopnode_app::orders::shipments::ship_order;
 use shopnode_app::orders::{erase_order, history, order_not_found, order_of, update_order};
 use shopnode_app::payments::execute_refund;
 use shopnode_operations as op;
@@ -35,8 +36,7 @@ pub fn routes(api: &mut Api) {
         done.answer(StatusCode::OK, &OrderView::of(id, order))
     });
     api.add(op::FulfilOrder, async |call, (order, body)| {
-        let command = body.value.unwrap_or_default().command(order)?;
-        let done = call.execute(command, body.fingerprint).await?;
+        let done = ship_order(&call, order, body.value.unwrap_or_default(), body.fingerprint).await?;
         let (id, order) = order_of(&done)?;
         done.created(&format!("/admin/v1/orders/{id}"), &OrderView::of(id, order))
     });

@@ -79,6 +79,7 @@ async fn inputs(form: &Form, ids: Vec<OrderId>) -> Result<Vec<OrderLabelInput>, 
             let mut label: LabelInput =
                 rows.get(&number).cloned().map(from_value).transpose()?.unwrap_or_default();
             label.allow_test_label = shared.allow_test_label;
+            label.allow_test_order = shared.allow_test_order;
             label.weight_grams =
                 label.weight_grams.or(shared.weight_grams.filter(|_| known.weight_grams.is_none()));
             if known.service.is_none() {

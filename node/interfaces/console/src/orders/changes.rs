@@ -9,6 +9,7 @@ use shop::{Code, detail};
 use shopnode_api_types::from_value;
 use shopnode_api_types::order::{FulfilmentInput, FulfilmentLineInput, NoteInput, OrderView, TrackingInput};
 use shopnode_app::orders::corrections::correct_contact;
+use shopnode_app::orders::shipments::ship_order;
 use shopnode_gateway::{PathId, Problem, expected_revision};
 
 use super::detail::{current, submit};
@@ -65,8 +66,9 @@ pub async fn ship(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Respon
         let input = FulfilmentInput {
             lines: Some(lines.clone()),
             tracking: tracking(&form, form.text("tracking/url"))?,
+            allow_test_order: !form.text("allow_test_order").is_empty(),
         };
-        let executed = async { form.call.execute(input.command(id)?, form.fingerprint).await };
+        let executed = ship_order(&form.call, id, input, form.fingerprint);
         executed.await.map_err(|problem| at_typed_line(problem, &lines))?;
         Ok("shipped")
     };
