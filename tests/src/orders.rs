@@ -89,7 +89,7 @@ pub async fn told(admin: &Api, id: &str) -> Result<Vec<String>> {
 
 /// Allows payments by hand (invoice, cash on delivery).
 pub async fn enable_manual(admin: &Api) -> Result<()> {
-    set(admin, &json!({"manual_payments": true})).await
+    set(admin, &json!({"manual_payments": true, "manual_payments_for": "everyone"})).await
 }
 
 /// Changes the shop's settings.

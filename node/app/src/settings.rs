@@ -3,6 +3,7 @@
 use serde_json::Value;
 use shop::broker::Outcome;
 use shop::order::queries::{Filter, list};
+use shop::payment::ManualPayers;
 use shop::settings::{Settings, settings};
 use shop::storefront::{Access, Storefront, UpdateStorefront, storefront};
 use shopnode_api_types::country::Country;
@@ -29,6 +30,10 @@ pub async fn update_settings(
         country.apply(&mut current, &mut front.settings);
     }
     let mut command = patch_settings(&current, patch)?;
+    // A bank transfer in advance needs this switch too. Giving strangers credit is a decision of its own.
+    if command.settings.manual_payments && !current.manual_payments {
+        command.settings.manual_payments_for.get_or_insert(ManualPayers::Clients);
+    }
     // The state machine compares the revision. A repeated request therefore gets its first response, whatever the
     // revision is now.
     command.if_revision = Some(expected.revision(revision));

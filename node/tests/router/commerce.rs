@@ -25,7 +25,11 @@ pub(super) async fn selling() -> Harness {
     let stock = r#"{"sku": "TEA-1", "on_hand": 10}"#;
     harness.admin("POST /admin/v1/stock/set", &["idempotency-key: stock"], stock).await.expect(200);
     harness
-        .admin("PATCH /admin/v1/settings", &["if-match: *"], r#"{"manual_payments": true}"#)
+        .admin(
+            "PATCH /admin/v1/settings",
+            &["if-match: *"],
+            r#"{"manual_payments": true, "manual_payments_for": "everyone"}"#,
+        )
         .await
         .expect(200);
     harness

@@ -83,7 +83,7 @@ async fn reports_compare_with_the_previous_period() {
     harness.core.behind_ms.store(10 * DAY_MS, Ordering::Relaxed);
     let variant = json!({"sku": "TEA", "prices": [{"amount": 1_000, "currency": "EUR"}]});
     for (line, body) in [
-        ("PATCH /admin/v1/settings", json!({"manual_payments": true})),
+        ("PATCH /admin/v1/settings", json!({"manual_payments": true, "manual_payments_for": "everyone"})),
         ("POST /admin/v1/locations", json!({"name": "Main"})),
         ("POST /admin/v1/products", json!({"title": "Tea", "status": "published", "variants": [variant]})),
         ("POST /admin/v1/stock/set", json!({"sku": "TEA", "on_hand": 10})),

@@ -20,7 +20,12 @@ async fn an_amount_in_francs_is_translated_and_the_api_keeps_its_text() {
     let variant = json!({"sku": "TEA", "prices": [{"amount": 123_450, "currency": "CHF"}]});
     let product = json!({"title": "Tea", "slug": "tea", "status": "published", "variants": [variant]});
     api(&harness, "POST /admin/v1/products", product).await;
-    api(&harness, "PATCH /admin/v1/settings", json!({"manual_payments": true, "currency": "CHF"})).await;
+    api(
+        &harness,
+        "PATCH /admin/v1/settings",
+        json!({"manual_payments": true, "manual_payments_for": "everyone", "currency": "CHF"}),
+    )
+    .await;
     api(&harness, "POST /admin/v1/stock/set", json!({"sku": "TEA", "on_hand": 10})).await;
     let order = json!({
         "currency": "CHF", "email": "eve@example.com", "payment": {"provider": "manual"},

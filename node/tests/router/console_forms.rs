@@ -73,7 +73,12 @@ async fn product(harness: &Harness, description: &str) -> String {
 /// Returns the page of a paid order of 239.40 EUR.
 async fn order(harness: &Harness) -> String {
     product(harness, "").await;
-    api(harness, "PATCH /admin/v1/settings", json!({"manual_payments": true})).await;
+    api(
+        harness,
+        "PATCH /admin/v1/settings",
+        json!({"manual_payments": true, "manual_payments_for": "everyone"}),
+    )
+    .await;
     api(harness, "POST /admin/v1/stock/set", json!({"sku": "TEA", "on_hand": 10})).await;
     let order = json!({
         "currency": "EUR", "email": "eve@example.com", "payment": {"provider": "manual"},

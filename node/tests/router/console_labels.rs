@@ -41,7 +41,7 @@ async fn shop(streets: &[&str]) -> (Harness, Handle, Vec<String>) {
     let variant = json!({"sku": "TEA", "prices": [price], "details": {"weight_grams": 250}});
     let method = json!({"name": "post", "zone": ["DE"], "price": price, "service": {"connection": "sendcloud", "code": HOME}});
     for (line, body) in [
-        ("PATCH /admin/v1/settings", json!({"manual_payments": true})),
+        ("PATCH /admin/v1/settings", json!({"manual_payments": true, "manual_payments_for": "everyone"})),
         ("PATCH /admin/v1/storefront", json!({"identity": {"address": address("Kai 7")}})),
         ("PUT /admin/v1/providers/sendcloud", json!({"public_key": PUBLIC_KEY, "secret_key": SECRET_KEY})),
         ("PUT /admin/v1/shipping", json!({"methods": [method]})),

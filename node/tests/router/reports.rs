@@ -15,7 +15,11 @@ pub async fn shop() -> Harness {
         "payment": {"provider": "manual"},
     });
     for (line, body, status) in [
-        ("PATCH /admin/v1/settings", json!({"manual_payments": true, "time_zone": "Asia/Tokyo"}), 200),
+        (
+            "PATCH /admin/v1/settings",
+            json!({"manual_payments": true, "manual_payments_for": "everyone", "time_zone": "Asia/Tokyo"}),
+            200,
+        ),
         ("POST /admin/v1/locations", json!({"name": "Main"}), 201),
         (
             "POST /admin/v1/products",

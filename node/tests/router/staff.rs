@@ -283,7 +283,7 @@ async fn an_old_session_refunds_up_to_the_limit_and_gets_stored_answers() {
     let newest = sign_in(&harness, &ada.sign_in(&harness)).await.expect(201);
     let recent = format!("authorization: Bearer {}", newest["session_token"].as_str().unwrap());
 
-    let settings = r#"{"manual_payments": true}"#;
+    let settings = r#"{"manual_payments": true, "manual_payments_for": "everyone"}"#;
     harness.admin("PATCH /admin/v1/settings", &["if-match: *"], settings).await.expect(200);
     let limit = r#"{"refund_limit_minor": 500}"#;
     assert_eq!(harness.admin("PUT /admin/v1/staff/settings", &[], limit).await.status, 204);

@@ -89,7 +89,7 @@ class Shop:
             self.join()
         # The number of voters is odd, so one of four nodes stays a learner.
         self.voters(nodes if nodes % 2 else nodes - 1)
-        self.call("PATCH", "/admin/v1/settings", {"manual_payments": True, "skipped_setup_steps": ["tax"]}, {"If-Match": "*"})
+        self.call("PATCH", "/admin/v1/settings", {"manual_payments": True, "manual_payments_for": "everyone", "skipped_setup_steps": ["tax"]}, {"If-Match": "*"})
         # As in a headless shop, guests can then use the store API.
         self.call("PATCH", "/admin/v1/storefront", {"access": "off"}, {"If-Match": "*"})
         self.client = self.call("POST", "/admin/v1/clients", {"name": "bench", "scopes": SCOPES})

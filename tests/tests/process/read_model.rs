@@ -87,7 +87,11 @@ impl Trader {
         }
         let hour: i32 = now.get(11..13).context("a time")?.parse()?;
         let zone = if hour == 12 { "UTC".to_owned() } else { format!("Etc/GMT{:+}", hour - 12) };
-        orders::set(&admin, &json!({"manual_payments": true, "time_zone": zone})).await?;
+        orders::set(
+            &admin,
+            &json!({"manual_payments": true, "manual_payments_for": "everyone", "time_zone": zone}),
+        )
+        .await?;
         let rates = json!([
             {"area": "DE", "name": "VAT", "percent": "19"}, {"area": "DE", "name": "VAT", "percent": "7", "category": "books"},
             {"area": "FR", "name": "TVA", "percent": "20"}, {"area": "FR", "name": "TVA", "percent": "5.5", "category": "books"},

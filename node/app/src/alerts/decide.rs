@@ -37,6 +37,7 @@ const URGENT: &[&str] = &[
     "mail_failed",
     "mail_waits",
     "node_not_ready",
+    "pay_later_open",
     "payment_unmatched",
     "payments_wait",
     "promotion_open_to_guests",

@@ -233,6 +233,9 @@ async fn the_merchant_chooses_who_may_pay_later() {
     let set = async |settings| shop.change("PATCH /admin/v1/settings", settings).await;
     set(json!({"manual_payments_for": null})).await;
     assert_eq!((statuses().await, shop.finding_codes().await), (vec![201; 3], json!(["pay_later_open"])));
+    set(json!({"manual_payments": false})).await;
+    set(json!({"manual_payments": true})).await;
+    assert_eq!((statuses().await, shop.finding_codes().await), (vec![422, 422, 201], json!([])));
     set(json!({"manual_payments_for": "everyone"})).await;
     assert_eq!((statuses().await, shop.finding_codes().await), (vec![201; 3], json!([])));
     set(json!({"manual_payments_for": "clients"})).await;

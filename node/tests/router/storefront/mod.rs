@@ -93,7 +93,7 @@ impl Shop {
         let transfer = json!({"id": "transfer", "kind": "prepayment", "title": "Bank transfer", "account": account, "days": 7});
         shop.admin(
             "PATCH /admin/v1/settings",
-            json!({"manual_payments": true, "offline_methods": [transfer]}),
+            json!({"manual_payments": true, "manual_payments_for": "everyone", "offline_methods": [transfer]}),
         )
         .await;
         shop.admin("PUT /admin/v1/tax", json!({"home": "DE", "prices_include_tax": true})).await;

@@ -215,7 +215,7 @@ impl<P: Platform> Scenario<P> {
         self.trade.history.borrow_mut().separates_test_orders = is_separate;
         let address = json!({"name": "Tea", "line1": "Weg 1", "postal_code": "10115", "city": "Berlin", "country": "DE"});
         for (path, patch) in [
-            ("/admin/v1/settings", json!({"manual_payments": true})),
+            ("/admin/v1/settings", json!({"manual_payments": true, "manual_payments_for": "everyone"})),
             ("/admin/v1/storefront", json!({"access": "open", "identity": {"address": address}})),
             (
                 "/admin/v1/invoice-settings",

@@ -77,8 +77,6 @@ pub async fn add(page: Page, form: Form) -> Response {
         if !settings.manual_payments && taken.is_empty() {
             // The first method switches them on, without letting anybody order who has not paid.
             patch["manual_payments"] = json!(true);
-            patch["manual_payments_for"] =
-                settings.manual_payments_for.map_or(json!("clients"), |set| json!(set));
         }
         update_settings(&form.call, patch, form.fingerprint).await?;
         Ok(done(PAYMENTS, "saved"))
