@@ -148,7 +148,8 @@ pub fn preview(call: &Call, path: &str) -> Result<ThemePreview, Problem> {
             "expected a path of the storefront, such as /pages/about",
         ));
     }
-    let token = call.app.keys.storefront.design_preview(expires_at);
+    let keys = &call.app.keys.storefront;
+    let token = call.app.read_now(|view| Ok(keys.design_preview(view, &call.principal, expires_at)?))?.value;
     Ok(ThemePreview { url: with_design_token(&format!("{base}{path}"), &token), expires_at })
 }
 

@@ -141,7 +141,9 @@ pub async fn roll_back(call: &Call, number: u32) -> Result<(CommandResult, Theme
 /// `not_found`, `forbidden` for a new script, and `conflict` with `edge.upstream`.
 pub async fn preview(call: &Call, number: u32) -> Result<ReadResult<ThemePreview>, Problem> {
     let expires_at = preview_expiry(call)?;
-    let token = call.app.keys.storefront.preview(number, expires_at);
+    let keys = &call.app.keys.storefront;
+    let token =
+        call.read_records(|view| Ok(keys.preview(view, number, &call.principal, expires_at)?)).await?.value;
     let url = format!("{}/?preview={token}", call.app.public_base.trim_end_matches('/'));
     let scopes = call.principal.scopes();
     let link = call.read(move |view| {

@@ -57,7 +57,7 @@ pub enum Credential {
 
 impl Credential {
     /// Returns the most that the credentials allow, or `None` if they were revoked.
-    fn scopes(self, read: &dyn ReadBytes) -> Result<Option<Scopes>, Fault> {
+    pub fn scopes(self, read: &dyn ReadBytes) -> Result<Option<Scopes>, Fault> {
         match self {
             Self::Client(id) => of_client(read, id),
             Self::ApiKey(id) => of_key(read, id),

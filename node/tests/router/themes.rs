@@ -37,11 +37,9 @@ async fn a_theme_is_pushed_previewed_published_and_rolled_back() {
         let link = act(&harness, &format!("{name}/preview")).await.expect(200);
         let (_, token) = link["url"].as_str().unwrap().split_once("/?preview=").unwrap();
         let after_days = |days: u64| {
-            harness
-                .app
-                .keys
-                .storefront
-                .previewed(token, harness.app.clock.now().plus_millis(days * 86_400_000))
+            let app = &harness.app;
+            let then = app.clock.now().plus_millis(days * 86_400_000);
+            app.read_now(|view| Ok(app.keys.storefront.previewed(view, token, then)?)).unwrap().value
         };
         assert_eq!([after_days(6), after_days(8)], [Some(number), None]);
     }

@@ -3,8 +3,13 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use shop::Timestamp;
+use shop::authority::Credential;
 use shop::ids::StaffSessionId;
+use shop::storefront::storefront;
 use shopnode_base::secrets::{DerivedKey, Purpose, SealError, SealKey};
+use storage::{Fault, ReadBytes};
+
+use crate::Principal;
 
 #[derive(Debug, Clone)]
 pub struct StorefrontKeys(DerivedKey);
@@ -52,31 +57,85 @@ impl StorefrontKeys {
         session.parse().ok().filter(|_| self.verify(&format!("staff {session}"), tag))
     }
 
-    /// Returns a token that shows the storefront in a theme, even if the storefront is not open.
-    pub fn preview(&self, theme: u32, expires_at: Timestamp) -> String {
-        let claim = format!("{theme}.{}", expires_at.millis());
-        format!("{claim}.{}", self.sign(&format!("preview {claim}")))
+    /// Returns a token that shows the storefront in a theme, even if the storefront is not open. It ends early with a new
+    /// password, or when its issuer loses access.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn preview(
+        &self,
+        read: &dyn ReadBytes,
+        theme: u32,
+        issuer: &Principal,
+        expires_at: Timestamp,
+    ) -> Result<String, Fault> {
+        Ok(format!("{theme}.{}", self.link(read, &format!("theme {theme}"), issuer, expires_at)?))
     }
 
     /// Returns the theme of a valid token.
-    pub fn previewed(&self, token: &str, now: Timestamp) -> Option<u32> {
-        let (claim, tag) = token.rsplit_once('.')?;
-        let (theme, expires_at) = claim.split_once('.')?;
-        let is_valid =
-            self.verify(&format!("preview {claim}"), tag) && now.millis() < expires_at.parse().ok()?;
-        theme.parse().ok().filter(|_| is_valid)
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn previewed(&self, read: &dyn ReadBytes, token: &str, now: Timestamp) -> Result<Option<u32>, Fault> {
+        let Some((theme, link)) = token.split_once('.') else { return Ok(None) };
+        let is_valid = self.is_link(read, &format!("theme {theme}"), link, now)?;
+        Ok(theme.parse().ok().filter(|_| is_valid))
     }
 
-    /// Returns a token that shows the storefront with the draft of its design, even if the storefront is not open.
-    pub fn design_preview(&self, expires_at: Timestamp) -> String {
-        format!("{}.{}", expires_at.millis(), self.sign(&format!("design {}", expires_at.millis())))
+    /// As [`StorefrontKeys::preview`], for the draft of the design.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn design_preview(
+        &self,
+        read: &dyn ReadBytes,
+        issuer: &Principal,
+        expires_at: Timestamp,
+    ) -> Result<String, Fault> {
+        self.link(read, "design", issuer, expires_at)
     }
 
-    pub fn is_design_preview(&self, token: &str, now: Timestamp) -> bool {
-        token.split_once('.').is_some_and(|(expires_at, tag)| {
-            self.verify(&format!("design {expires_at}"), tag)
-                && expires_at.parse().is_ok_and(|end| now.millis() < end)
-        })
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn is_design_preview(
+        &self,
+        read: &dyn ReadBytes,
+        token: &str,
+        now: Timestamp,
+    ) -> Result<bool, Fault> {
+        self.is_link(read, "design", token, now)
+    }
+
+    fn link(
+        &self,
+        read: &dyn ReadBytes,
+        subject: &str,
+        issuer: &Principal,
+        expires_at: Timestamp,
+    ) -> Result<String, Fault> {
+        // A member's link outlives the session in which it was made.
+        let issuer = match issuer {
+            Principal::Staff { id, .. } => id.to_string(),
+            Principal::ApiKey { id, .. } => id.to_string(),
+            Principal::Client { id, .. } => id.to_string(),
+            Principal::Guest | Principal::Customer { .. } | Principal::CustomerApp { .. } => String::new(),
+        };
+        let claim = format!("{}.{issuer}", expires_at.millis());
+        Ok(format!("{claim}.{}", self.sign(&link_text(read, subject, &claim)?)))
+    }
+
+    fn is_link(
+        &self,
+        read: &dyn ReadBytes,
+        subject: &str,
+        link: &str,
+        now: Timestamp,
+    ) -> Result<bool, Fault> {
+        let Some((claim, tag)) = link.rsplit_once('.') else { return Ok(false) };
+        let Some((expires_at, issuer)) = claim.split_once('.') else { return Ok(false) };
+        Ok(expires_at.parse().is_ok_and(|end: u64| now.millis() < end)
+            && self.verify(&link_text(read, subject, claim)?, tag)
+            && has_access(read, issuer)?)
     }
 
     fn sign(&self, text: &str) -> String {
@@ -85,5 +144,22 @@ impl StorefrontKeys {
 
     fn verify(&self, text: &str, tag: &str) -> bool {
         URL_SAFE_NO_PAD.decode(tag).is_ok_and(|tag| self.0.verify(text.as_bytes(), &tag))
+    }
+}
+
+/// Returns what the tag of a preview link signs.
+fn link_text(read: &dyn ReadBytes, subject: &str, claim: &str) -> Result<String, Fault> {
+    let password = storefront(read)?.password.unwrap_or_default();
+    Ok(format!("preview of {subject} {claim} {}", URL_SAFE_NO_PAD.encode(password)))
+}
+
+/// Returns whether the member, key or client with this id can still use the shop.
+fn has_access(read: &dyn ReadBytes, issuer: &str) -> Result<bool, Fault> {
+    if let Ok(member) = issuer.parse() {
+        return Ok(shop::staff::rights(read, member)?.is_some());
+    }
+    match issuer.parse().map(Credential::ApiKey).or_else(|_| issuer.parse().map(Credential::Client)) {
+        Ok(credential) => Ok(credential.scopes(read)?.is_some()),
+        Err(_) => Ok(false),
     }
 }

@@ -93,9 +93,33 @@ async fn only_a_preview_shows_the_draft() {
     shop.admin(STOREFRONT, json!({"access": "password"})).await;
     has(&browser.page(&shop.preview_path("/de/search?q=tea").await).await, &["Secret sale"]);
     assert_eq!(browser.get(&path.replace('=', "=1")).await.status, 303);
-    let now = shop.harness.app.clock.now();
-    let expired = shop.harness.app.keys.storefront.design_preview(now);
-    assert_eq!(browser.get(&format!("/?design_preview={expired}")).await.status, 303);
+    let app = &shop.harness.app;
+    let (_, token) = path.split_once("design_preview=").unwrap();
+    let is_valid_after = |days: u64| {
+        let then = app.clock.now().plus_millis(days * 86_400_000);
+        app.read_now(|view| Ok(app.keys.storefront.is_design_preview(view, token, then)?)).unwrap().value
+    };
+    assert_eq!([is_valid_after(6), is_valid_after(8)], [true, false]);
+}
+
+#[tokio::test]
+async fn a_preview_link_ends_with_the_password_and_with_its_issuer() {
+    let shop = Shop::open().await;
+    let mut browser = shop.browser();
+    shop.admin(STOREFRONT, json!({"access": "password", "password": "open sesame"})).await;
+    let path = shop.preview_path("/").await;
+    browser.page(&path).await;
+    shop.admin(STOREFRONT, json!({"password": "another one"})).await;
+    assert_eq!(browser.get(&path).await.status, 303);
+
+    let key = shop.harness.key(None, "*".parse().unwrap());
+    let designer = format!("authorization: Bearer {key}");
+    let link = shop.harness.call("POST /admin/v1/design/preview", &[&designer], "{}").await.expect(200);
+    let path = link["url"].as_str().unwrap().strip_prefix("https://shop.example").unwrap();
+    browser.page(path).await;
+    let revoke = format!("DELETE /admin/v1/keys/{}", crate::Harness::key_id(&key));
+    assert!(shop.harness.admin(&revoke, &[], "").await.status.is_success());
+    assert_eq!(browser.get(path).await.status, 303);
 }
 
 #[tokio::test]

@@ -16,8 +16,12 @@ pub struct DraftPreview {
 impl DraftPreview {
     /// Returns the preview that a request has a valid token for.
     pub fn of(app: &App, uri: &Uri, headers: &HeaderMap) -> Option<DraftPreview> {
-        let token = design_token(uri)
-            .filter(|token| app.keys.storefront.is_design_preview(token, app.clock.now()))?;
+        let token = design_token(uri)?;
+        let is_valid =
+            app.read_now(|view| Ok(app.keys.storefront.is_design_preview(view, token, app.clock.now())?));
+        if !is_valid.ok()?.value {
+            return None;
+        }
         // Over plain HTTP, browsers do not say where they show a page.
         let is_framed = headers.get("sec-fetch-dest").is_some_and(|place| place == "iframe");
         Some(DraftPreview { token: token.to_owned(), is_framed })

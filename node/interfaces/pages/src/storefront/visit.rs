@@ -206,8 +206,7 @@ impl Visit {
         let linked = parameter(uri, "currency").and_then(|code| code.parse().ok());
         let locale = Locale { language, currency: linked.or_else(|| currency(headers)) };
         let now = app.clock.now();
-        let previewed =
-            cookie(headers, cookies::PREVIEW).and_then(|token| app.keys.storefront.previewed(token, now));
+        let previewed = cookie(headers, cookies::PREVIEW).and_then(|token| previewed_theme(app, token, now));
         let draft = DraftPreview::of(app, uri, headers);
         let reuse = Reuse::begin(app, now);
         let index = app.read_now(|_| Ok(()))?.index;
@@ -277,7 +276,7 @@ impl Visit {
     /// Returns where the visitor has to go instead of the page.
     pub async fn diversion(&self, uri: &Uri, headers: &HeaderMap) -> Result<Option<Response>, Problem> {
         if let Some(token) = parameter(uri, "preview")
-            && self.app.keys.storefront.previewed(&token, self.now).is_some()
+            && previewed_theme(&self.app, &token, self.now).is_some()
         {
             let mut response = see_other(&self.frame.link("/"));
             response.headers_mut().append(SET_COOKIE, set_cookie(cookies::PREVIEW, &token, PREVIEW_S)?);
@@ -455,6 +454,11 @@ fn head(frame: &Frame, path: &str) -> Head {
     };
     let alternates = frame.languages.iter().map(|language| (*language, translated(*language))).collect();
     Head { path: translated(frame.language), alternates, ..Head::default() }
+}
+
+/// Returns the theme of a valid preview token.
+fn previewed_theme(app: &App, token: &str, now: Timestamp) -> Option<u32> {
+    app.read_now(|view| Ok(app.keys.storefront.previewed(view, token, now)?)).ok()?.value
 }
 
 fn preview(app: &App, view: &View<'_>, number: u32) -> Result<Option<Arc<Theme>>, Fault> {
