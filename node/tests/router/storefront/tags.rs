@@ -1,7 +1,11 @@
 //! Third-party services and consent. `tests/counterparts/tags_check.py` runs the script.
 
 use serde_json::{Value, json};
+use shop::actor::Caller;
+use shop::payment::{Choice, Observe, OpenAttempt, PaymentReport, PaymentStatus, Provider, Report, Source};
 use shop::storefront::PublishTheme;
+use shop::{Currency, Money};
+use shopnode_gateway::cookies::PURCHASE;
 use shopnode_gateway::testing::TestResponse;
 
 use super::{Browser, Shop, between, has};
@@ -95,6 +99,59 @@ async fn a_theme_s_own_layout_gets_the_banner_and_may_have_a_video() {
     assert_eq!(page.header("content-security-policy"), format!("{STRICT}; media-src 'self'"));
     set(&shop, &[meta()]).await.expect(200);
     has(&shop.browser().page("/de").await, &["Alle ablehnen", "Datenschutzeinstellungen"]);
+}
+
+/// Returns the id of an order that the sandbox has paid.
+async fn test_order(shop: &Shop) -> shop::ids::OrderId {
+    let address =
+        json!({"name": "Ada", "line1": "Weg 3", "postal_code": "10115", "city": "Berlin", "country": "DE"});
+    let lines = [json!({"sku": "TEA", "quantity": 1})];
+    let body =
+        json!({"currency": "EUR", "email": "ada@example.com", "lines": lines, "shipping_address": address});
+    let placed = shop
+        .harness
+        .admin("POST /store/v1/orders", &["idempotency-key: a"], &body.to_string())
+        .await
+        .expect(201);
+    let order = placed["id"].as_str().unwrap().parse().unwrap();
+    let choice = Choice { provider: Provider::Sandbox, method: "card".into(), capture: None };
+    shop.harness.run(OpenAttempt { order, caller: Caller::Staff, choice });
+    let stored = shop.harness.admin(&format!("GET /admin/v1/orders/{order}"), &[], "").await.expect(200);
+    let amount = stored["total"]["amount"].as_i64().unwrap();
+    let report = Report::Payment(PaymentReport {
+        payment: stored["payment_attempt"]["id"].as_str().unwrap().parse().ok(),
+        object: "pi_1".into(),
+        status: PaymentStatus::Captured,
+        amount: Money::new(amount, Currency::EUR),
+        authorized: amount,
+        captured: amount,
+        next_action: None,
+        failure: None,
+        capture_before: None,
+        card_country: None,
+        is_test: true,
+    });
+    shop.harness.run(Observe { fence: None, provider: Provider::Sandbox, source: Source::Webhook, report });
+    order
+}
+
+#[tokio::test]
+async fn a_test_order_is_reported_only_in_a_trial() {
+    for is_trial in [true, false] {
+        let shop = Shop::with(|config| {
+            config.http.console_url = "https://admin.shop.example".parse().ok();
+            config.payments.sandbox.base_url = "http://127.0.0.1:1".parse().ok().filter(|_| !is_trial);
+        })
+        .await;
+        set(&shop, &[meta()]).await.expect(200);
+        let mut buyer = shop.browser();
+        agree(&mut buyer).await;
+        let order = test_order(&shop).await;
+        let link = format!("{order}.{}", shop.harness.app.keys.guests.for_link(order, 0));
+        buyer.cookies.insert(PURCHASE.to_owned(), link);
+        let thanks = buyer.get("/cart/thank-you").await;
+        assert_eq!(thanks.text.contains("data-report=\"purchase\""), is_trial);
+    }
 }
 
 #[tokio::test]

@@ -90,6 +90,7 @@ fn is_navigation(headers: &HeaderMap) -> bool {
 fn is_due(visit: &Visit, opened: &Opened) -> bool {
     // The order's page also polls for the payment, and such a response runs no script.
     is_navigation(&opened.call.headers)
+        && (!opened.order.is_test() || visit.app.is_trial())
         && matches!(opened.order.status, Status::Open | Status::Completed)
         && is_wanted(visit, opened)
 }
