@@ -51,8 +51,12 @@ pub const NOUN: Verb = noun! {
         /// File to write or replace (`-` for stdout)
         file: PathBuf,
     ) => download(op::DownloadFile);
-    /// Delete a file that no variant has. Its earlier buyers can no longer download it
-    "delete"(..KEY) => change(op::DeleteFile).says("deleted the file {$key}") via delete();
+    /// Delete a file that no variant has
+    "delete"(
+        ..KEY,
+        /// Delete it although buyers can still download it
+        --revoke_access: bool => "revoke_access",
+    ) => change(op::DeleteFile).says("deleted the file {$key}") via delete();
 };
 
 const LIST: Layout = table! {
@@ -78,9 +82,9 @@ const VARIANTS: Layout = table! {
 };
 
 async fn delete(request: Request<'_>) -> Result<(), Failure> {
-    let doubt = format!("buyers of {} can no longer download it once it is deleted", request.id());
-    request.context.doubt(&doubt, "Delete it?").await?;
-    request.finish().await
+    let client = &request.context.client;
+    let answer = client.change_with(&request.target()?, &request.fields, Payload::Nothing).await?;
+    request.report(&answer)
 }
 
 async fn upload(mut request: Request<'_>, path: PathBuf, name: Option<String>) -> Result<(), Failure> {

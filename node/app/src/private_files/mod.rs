@@ -4,6 +4,7 @@ pub mod replicate;
 pub mod upload;
 
 use shop::catalog::{DeleteFile, PrivateFile, PrivateFiles, Skus, Slug, private_file};
+use shop::order::{Orders, downloads};
 use shop::pagination::{Found, MAX_LIMIT};
 use shop::{Code, detail};
 use shopnode_api_types::private_file::{FileVariant, PrivateFileView};
@@ -13,6 +14,9 @@ use storage::{Read, Span};
 
 /// Commits wait for an open view, so SKUs are searched in steps.
 const SKUS_PER_READ: usize = 1_000;
+const ORDERS_PER_READ: usize = 500;
+/// A shop with more orders than this many steps read is assumed to have a buyer of the file.
+const MAX_ORDER_READS: usize = 200;
 
 /// Lists the files whose key or name contains `text`.
 pub async fn list_files(
@@ -49,15 +53,50 @@ pub async fn describe_file(call: &Call, key: Slug) -> Result<ReadResult<PrivateF
 }
 
 /// # Errors
-/// `not_found`, and `conflict` while a variant has the file.
-pub async fn delete_file(call: &Call, key: Slug) -> Result<CommandResult, Problem> {
+/// `not_found`, and `conflict` while a variant has the file, or while a buyer has it and `revoke_access` is not set.
+pub async fn delete_file(call: &Call, key: Slug, revoke_access: bool) -> Result<CommandResult, Problem> {
     call.linearizable().catch_up().await?;
     if let Some(variant) = variants_with(&call.app, &key).await?.first() {
         let detail =
             detail!("the variant {sku} has this file: remove it there first", sku = variant.sku.as_str());
         return Err(Problem::new(Code::Conflict, detail));
     }
+    if !revoke_access && may_have_buyer(&call.app, &key).await? {
+        let detail = detail!("buyers may still download this file: keep it, or confirm that they lose it");
+        return Err(Problem::at(Code::Conflict, "/revoke_access", detail));
+    }
     call.execute(DeleteFile { key }, call.no_body()).await
+}
+
+/// Returns whether an order may still give access to the file.
+async fn may_have_buyer(app: &App, key: &Slug) -> Result<bool, Problem> {
+    let now = app.clock.now();
+    let is_trial = app.is_trial();
+    let mut after = None;
+    for _ in 0..MAX_ORDER_READS {
+        let key = key.clone();
+        let read = app.read_local(move |view| {
+            let mut last = None;
+            for record in
+                view.scan::<Orders>(after.as_ref().map_or_else(Span::all, Span::after)).take(ORDERS_PER_READ)
+            {
+                let (id, order) = record?;
+                let mut bought = downloads::of_order(view, &order, now, is_trial)?;
+                bought.retain(|download| download.access.has_links());
+                if bought.iter().flat_map(|download| &download.files).any(|(file, _)| *file == key) {
+                    return Ok((true, None));
+                }
+                last = Some(id);
+            }
+            Ok((false, last))
+        });
+        let (has_buyer, last) = read.await?.value;
+        if last.is_none() {
+            return Ok(has_buyer);
+        }
+        after = last;
+    }
+    Ok(true)
 }
 
 async fn variants_with(app: &App, key: &Slug) -> Result<Vec<FileVariant>, Problem> {

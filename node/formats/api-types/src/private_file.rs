@@ -121,6 +121,13 @@ pub struct PutFileQuery {
     pub name: String,
 }
 
+#[derive(Debug, Clone, Serialize, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct DeleteFileQuery {
+    /// Deletes the file although buyers can still download it.
+    pub revoke_access: Option<bool>,
+}
+
 /// The raw bytes of a private file, or of a part.
 #[derive(Debug, ToSchema)]
 #[schema(value_type = String, format = Binary)]

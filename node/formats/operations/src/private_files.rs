@@ -5,7 +5,8 @@ use shop::ids::UploadId;
 use shop::user::Scope::{CatalogRead, CatalogWrite};
 use shopnode_api_types::PageQuery;
 use shopnode_api_types::private_file::{
-    PrivateFileBytes, PrivateFileView, PutFileQuery, UploadCompletion, UploadInput, UploadView,
+    DeleteFileQuery, PrivateFileBytes, PrivateFileView, PutFileQuery, UploadCompletion, UploadInput,
+    UploadView,
 };
 
 use crate::declare::operations;
@@ -33,9 +34,9 @@ operations! {
 
     /// Deletes a private file from all nodes.
     ///
-    /// No variant may have it. Its earlier buyers can no longer download it.
+    /// No variant may have it. While buyers can download it, the request needs `revoke_access`.
     DeleteFile: DELETE "/admin/v1/files/{key}", Policy::only(CatalogWrite),
-        (Id<Slug, String>) -> 204 "The file was deleted";
+        (Id<Slug, String>, Query<DeleteFileQuery>) -> 204 "The file was deleted";
 
     /// Downloads a private file.
     ///

@@ -247,7 +247,14 @@ async fn a_link_follows_the_catalog_and_opens_one_file() {
     shop.change(&patch, json!({"status": "archived"})).await;
     assert!(shop.harness.admin(&format!("DELETE {product}"), &["if-match: *"], "").await.status.is_success());
     assert_eq!(shop.harness.call(&other, &["range: bytes=7-"], "").await.text, "edition");
-    assert!(shop.harness.admin("DELETE /admin/v1/files/guide", &[], "").await.status.is_success());
+    shop.harness.admin("DELETE /admin/v1/files/guide", &[], "").await.expect(409);
+    assert!(
+        shop.harness
+            .admin("DELETE /admin/v1/files/guide?revoke_access=true", &[], "")
+            .await
+            .status
+            .is_success()
+    );
     assert_eq!(shop.access(&earlier).await, json!(["no_file"]));
 }
 
@@ -263,7 +270,13 @@ async fn buyers_get_a_replacement_but_no_new_file_under_a_deleted_file_s_key() {
     shop.upload("guide", "second edition").await;
     assert_eq!(shop.fetch(&link).await, "second edition");
 
-    assert!(shop.harness.admin("DELETE /admin/v1/files/guide", &[], "").await.status.is_success());
+    assert!(
+        shop.harness
+            .admin("DELETE /admin/v1/files/guide?revoke_access=true", &[], "")
+            .await
+            .status
+            .is_success()
+    );
     shop.upload("guide", "another book").await;
     assert_eq!(shop.fetch(&link).await, "not_found");
     assert_eq!(shop.access(&order).await, json!(["no_file"]));

@@ -22,7 +22,9 @@ pub fn routes(api: &mut Api) {
         let input = UploadInput { key: Some(key), name: query.name, bytes, replace: true };
         upload_whole(&call, input, body).await?.answer()
     });
-    api.add(op::DeleteFile, async |call, key| Ok(delete_file(&call, key).await?.no_content()));
+    api.add(op::DeleteFile, async |call, (key, query)| {
+        Ok(delete_file(&call, key, query.revoke_access.unwrap_or(false)).await?.no_content())
+    });
     api.add(op::DownloadFile, async |call, key| {
         send_private_file(&call, find_file(&call, &key).await?.value).await
     });

@@ -78,7 +78,9 @@ async fn replace(page: Page, key: PathId<Slug>, form: Form) -> Response {
 }
 
 async fn delete(page: Page, PathId(key): PathId<Slug>, form: Form) -> Response {
-    let deleted = async { delete_file(&form.call, key.clone()).await.map(|_| done(LIST, "deleted")) };
+    let revoke_access = !form.text("revoke_access").is_empty();
+    let deleted =
+        async { delete_file(&form.call, key.clone(), revoke_access).await.map(|_| done(LIST, "deleted")) };
     form.submit(deleted, show(page, PathId(key.clone()))).await
 }
 
