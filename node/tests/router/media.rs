@@ -95,6 +95,12 @@ async fn the_content_decides_what_a_file_is() {
     assert_eq!(upload(&harness, "images", &mp4(b"frame")).await.json()["code"], "invalid_value");
 }
 
+#[tokio::test]
+async fn a_quicktime_film_is_refused_with_the_way_out() {
+    let refused = upload(&Harness::new(), "media", b"\0\0\0\x10ftypqt  \0\0\0\0").await.expect(422);
+    assert!(refused["detail"].as_str().unwrap().contains("export it as MP4"), "{refused}");
+}
+
 #[test]
 fn a_video_is_an_upload_or_a_link() {
     let [video, font] = ["mp4", "otf"].map(|ending| format!("/store/v1/media/{}.{ending}", "0".repeat(64)));

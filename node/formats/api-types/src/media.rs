@@ -67,6 +67,10 @@ pub fn media_format(name: &str, file: &[u8], wanted: Option<MediaKind>) -> Resul
     let format = format.ok_or_else(|| match wanted {
         Some(MediaKind::Font) => detail!("{name} is not a WOFF2, WOFF, TTF or OTF font", name),
         Some(MediaKind::Video) => detail!("{name} is not an MP4 or WebM video: export it as MP4", name),
+        // The brand of Apple's QuickTime File Format, in which iPhones record.
+        None if file.get(4..12) == Some(b"ftypqt  ") => {
+            detail!("{name} is not an MP4 or WebM video: export it as MP4", name)
+        }
         None => format!("{name} is neither an MP4 or WebM video nor a WOFF2, WOFF, TTF or OTF font").into(),
     })?;
     let most = if format.kind() == MediaKind::Video { MAX_VIDEO_BYTES } else { MAX_FONT_BYTES };
