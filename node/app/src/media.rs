@@ -11,6 +11,7 @@ use std::io;
 use std::ops::Range;
 
 use bytes::Bytes;
+use futures::TryStreamExt;
 use futures::stream::BoxStream;
 use shop::Code;
 use shopnode_api_types::media::{MediaFormat, MediaKind, MediaName, MediaView};
@@ -29,6 +30,13 @@ fn header(format: MediaFormat) -> Vec<u8> {
     format!("media 1 {}\n", format.as_str()).into_bytes()
 }
 
+fn list_of(format: MediaFormat, length: u64, pieces: &[BlobHash]) -> Vec<u8> {
+    let mut list = header(format);
+    list.extend(length.to_be_bytes());
+    list.extend(pieces.iter().flat_map(|piece| piece.0));
+    list
+}
+
 /// Stores a font, or a video without its metadata, on a majority of the nodes. The caller holds an
 /// [`upload_permit`](crate::catalog::images::upload_permit).
 ///
@@ -42,15 +50,72 @@ pub async fn store_media(app: &App, file: Bytes, format: MediaFormat) -> Result<
         MediaKind::Video => accept_video(file).await.map_err(|why| Problem::new(Code::InvalidValue, why))?,
         MediaKind::Font => file,
     };
-    let mut list = header(format);
     let bytes = file.len() as u64;
-    list.extend(bytes.to_be_bytes());
+    let mut pieces = Vec::new();
     for piece in file.chunks(PIECE_BYTES as usize) {
-        list.extend(app.images.keep(file.slice_ref(piece)).await?.0);
+        pieces.push(app.images.keep(file.slice_ref(piece)).await?);
     }
+    let list = list_of(format, bytes, &pieces);
     // The list comes last, so a URL never names a partial upload.
     let name = MediaName { hash: app.images.keep(list.into()).await?, format };
     Ok(MediaView { url: name.url(), content_type: format.as_str().to_owned(), bytes })
+}
+
+/// Returns the name of what visitors get for a stored file. The videos of earlier releases were stored with their metadata,
+/// so each video is checked at its first request. `None` if there is no such file, or if it is too damaged for that.
+///
+/// # Errors
+/// `not_ready` and `no_quorum`, and when the copy cannot be stored.
+pub async fn shown_name(app: &App, name: MediaName) -> Result<Option<MediaName>, Problem> {
+    if name.format.kind() == MediaKind::Font {
+        return Ok(Some(name));
+    }
+    let known = app.stripped_videos.read().await.get(&name.hash).copied();
+    let hash = match known {
+        Some(hash) => hash,
+        None => check_video(app, name).await?,
+    };
+    Ok(hash.map(|hash| MediaName { hash, ..name }))
+}
+
+async fn check_video(app: &App, name: MediaName) -> Result<Option<BlobHash>, Problem> {
+    let Some(file) = StoredMedia::find(app, name).await? else { return Ok(None) };
+    let turn = app.video_checks.clone().acquire_owned().await.map_err(|_| Unavailable::NotReady)?;
+    let known = app.stripped_videos.read().await.get(&name.hash).copied();
+    if let Some(hash) = known {
+        return Ok(hash);
+    }
+    let app = app.clone();
+    // The work can outlast its request. The next request must not have to start again.
+    let checked = tokio::spawn(async move {
+        let _turn = turn;
+        let hash = strip_video(&app, name, file).await?;
+        app.stripped_videos.write().await.insert(name.hash, hash);
+        Ok::<_, Problem>(hash)
+    });
+    checked.await.map_err(|_| Unavailable::NotReady)?
+}
+
+/// Stores a video without its metadata on this node. Nothing moves in the file, so most pieces are shared with the original.
+async fn strip_video(app: &App, name: MediaName, file: StoredMedia) -> Result<Option<BlobHash>, Problem> {
+    let length = file.length;
+    let mut chunks = file.read(app, 0..length);
+    let mut stored = Vec::new();
+    while let Some(chunk) = chunks.try_next().await.map_err(|_| Unavailable::NotReady)? {
+        stored.extend_from_slice(&chunk);
+    }
+    let stored = Bytes::from(stored);
+    let Ok(stripped) = accept_video(stored.clone()).await else { return Ok(None) };
+    if stripped == stored {
+        return Ok(Some(name.hash));
+    }
+    let store = app.images.blobs().clone();
+    let kept = tokio::task::spawn_blocking(move || {
+        let pieces = stripped.chunks(PIECE_BYTES as usize).map(|piece| store.put(piece));
+        let pieces = pieces.collect::<Result<Vec<_>, _>>()?;
+        store.put(&list_of(name.format, stripped.len() as u64, &pieces))
+    });
+    Ok(Some(kept.await.map_err(|_| Unavailable::NotReady)??))
 }
 
 pub struct StoredMedia {

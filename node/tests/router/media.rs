@@ -69,6 +69,24 @@ async fn a_video_loses_its_place_or_is_refused() {
 }
 
 #[tokio::test]
+async fn a_video_of_an_earlier_release_is_served_without_its_place() {
+    let harness = Harness::new();
+    let get = async |file: &[u8]| {
+        let store = harness.app.images.blobs();
+        let length = (file.len() as u64).to_be_bytes();
+        let list = [&b"media 1 video/mp4\n"[..], &length, &store.put(file).unwrap().0].concat();
+        let url = format!("/store/v1/media/{}.mp4", store.put(&list).unwrap());
+        let request = Request::get(url).header("host", "shop.example");
+        harness.send_for_bytes(request.body(Body::empty()).unwrap()).await
+    };
+    let file = [mp4(b"frame"), boxed(b"udta", &[b"+52.5+13"])].concat();
+    for _ in 0..2 {
+        assert_eq!(get(&file).await.2, [mp4(b"frame"), boxed(b"free", &[&[0; 8]])].concat());
+        assert_eq!(get(&file[..60]).await.0, 404);
+    }
+}
+
+#[tokio::test]
 async fn the_content_decides_what_a_file_is() {
     let harness = Harness::new();
     let known: [(&[u8], _); 5] = [

@@ -1,6 +1,7 @@
 //! The data that all requests share: the node behind the traits of `core.rs`, the configuration, the keys, and what
 //! the gateway keeps between requests. All of it is bounded.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -146,6 +147,10 @@ pub struct Shared {
     pub reads: Arc<Semaphore>,
     /// Limits the images that are uploaded at once.
     pub uploads: Semaphore,
+    /// For each stored video that was requested, its copy without metadata; `None` if it is too damaged for that.
+    pub stripped_videos: tokio::sync::RwLock<BTreeMap<storage::BlobHash, Option<storage::BlobHash>>>,
+    /// Has one place, because a video is held in memory while its metadata is removed.
+    pub video_checks: Arc<Semaphore>,
     /// Has one place, because a pushed theme can keep a thread busy.
     pub theme_checks: Arc<Semaphore>,
     pub csv_exports: Arc<Semaphore>,
@@ -199,6 +204,8 @@ impl App {
             origins: Origins::default(),
             reads: Arc::new(Semaphore::new(MAX_CONCURRENT_READS)),
             uploads: Semaphore::new(MAX_CONCURRENT_UPLOADS),
+            stripped_videos: tokio::sync::RwLock::default(),
+            video_checks: Arc::new(Semaphore::new(1)),
             theme_checks: Arc::new(Semaphore::new(1)),
             csv_exports: Arc::new(Semaphore::new(MAX_CONCURRENT_EXPORTS)),
             sqlite_exports: Arc::new(Semaphore::new(1)),

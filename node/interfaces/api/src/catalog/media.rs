@@ -6,7 +6,7 @@ use http::StatusCode;
 use shop::Code;
 use shopnode_api_types::media::{MediaName, media_format};
 use shopnode_app::catalog::images::upload_permit;
-use shopnode_app::media::{StoredMedia, store_media};
+use shopnode_app::media::{StoredMedia, shown_name, store_media};
 use shopnode_gateway::{Call, FileBody, Problem, json};
 use shopnode_operations as op;
 
@@ -27,8 +27,9 @@ async fn create(call: Call, request: Request) -> Result<Response, Problem> {
 }
 
 async fn get(call: Call, name: MediaName) -> Result<Response, Problem> {
-    let file = StoredMedia::find(&call.app, name).await?;
-    let file = file.ok_or_else(|| Problem::new(Code::NotFound, "file not found"))?;
+    let missing = || Problem::new(Code::NotFound, "file not found");
+    let name = shown_name(&call.app, name).await?.ok_or_else(missing)?;
+    let file = StoredMedia::find(&call.app, name).await?.ok_or_else(missing)?;
     let length = file.length;
     send(&call, name.hash, name.format.as_str(), Source::Pieces(file), length, FOR_EVER).await
 }
