@@ -285,6 +285,13 @@ impl BlobStore {
         removal.marked.len()
     }
 
+    /// As [`BlobStore::mark_unused`], for those of these blobs that the store has.
+    pub fn mark(&self, unwanted: &BTreeSet<BlobHash>) -> usize {
+        let mut removal = self.removal();
+        removal.marked = &*self.present() & unwanted;
+        removal.marked.len()
+    }
+
     /// Removes the marked blobs, except those that are `used` or held, or were stored or claimed since. Returns their number.
     ///
     /// # Errors

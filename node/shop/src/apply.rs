@@ -24,7 +24,7 @@ use crate::rejection::{Halt, Rejection};
 use crate::settings::Settings;
 use crate::storefront::execute_recording_edits;
 use crate::time::Timestamp;
-use crate::version::{AUDITED_SINCE, ERROR_ARGUMENTS_SINCE, MORE_KEYS_SINCE};
+use crate::version::{AUDITED_SINCE, ERROR_ARGUMENTS_SINCE, IMAGE_REMOVAL_SINCE, MORE_KEYS_SINCE};
 use crate::{Actor, audit, staff};
 
 /// How long the shop keeps the response to an idempotency key, in log time: 7 days.
@@ -213,6 +213,9 @@ impl Shop {
         check_size(tx, entry.active_version)?;
         if entry.active_version >= AUDITED_SINCE && audit::is_recorded(envelope.actor, &envelope.command) {
             audit::record(tx, entry.index, entry.now(), envelope)?;
+        }
+        if entry.active_version >= IMAGE_REMOVAL_SINCE {
+            crate::catalog::renew_named_images(tx, entry.now())?;
         }
         self.remember(batch, raised);
         Ok(entry.reply(Ok(outcome)))

@@ -265,6 +265,8 @@ registry! {
         6 => invoice::FontsTable;
         7 => storefront::EditedTextsTable;
         8 => invoice::WaitingInvoices;
+        9 => catalog::DeletedImages;
+        10 => catalog::NewImages;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

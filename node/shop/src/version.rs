@@ -202,6 +202,8 @@ pub const WAITING_INVOICES_SINCE: u32 = 12;
 pub const PARCEL_LIMIT_SINCE: u32 = 12;
 /// Keys, clients, grants and roles can have the scopes that are parts of others, such as `orders:ship`.
 pub const NARROW_SCOPES_SINCE: u32 = 12;
+/// Uploads of images are recorded, and a write that names one renews it.
+pub const IMAGE_REMOVAL_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

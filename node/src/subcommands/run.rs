@@ -390,6 +390,10 @@ async fn serve_until_shutdown(node: &Arc<Node>, app: App, clients: ClientListene
     let blobs = [&node.blobs, &node.files]
         .map(|blobs| AbortOnDropHandle::new(tokio::spawn(blobs.clone().follow(node.config.storage.clone()))));
     let images = AbortOnDropHandle::new(tokio::spawn(shopnode_app::catalog::lost_images::watch(app.clone())));
+    let removals = [
+        AbortOnDropHandle::new(tokio::spawn(shopnode_app::catalog::deleted_images::follow(app.clone()))),
+        AbortOnDropHandle::new(tokio::spawn(shopnode_app::catalog::unused_images::watch(app.clone()))),
+    ];
     let files =
         AbortOnDropHandle::new(tokio::spawn(shopnode_app::private_files::replicate::follow(app.clone())));
     let archive = archiving(node, &app).map(|archiving| archive::follow(archiving, node.metrics.clone()));
@@ -418,7 +422,7 @@ async fn serve_until_shutdown(node: &Arc<Node>, app: App, clients: ClientListene
     let stopping = OptionFuture::from(workers.map(|workers| async move { workers.stop().await }));
     let (served, worked) = tokio::join!(serving, tokio::time::timeout(drain, stopping));
     exchange.abort();
-    drop((reads, clock_watch, watchdog, reserve, consumers, blobs, images, files));
+    drop((reads, clock_watch, watchdog, reserve, consumers, blobs, images, removals, files));
     // These tasks hold the state. Closing the state waits for the piece that they are working on.
     if !compaction.is_finished() && tokio::time::timeout(drain, compaction).await.is_err() {
         tracing::warn!("a compaction was still writing new files; the next start removes them");

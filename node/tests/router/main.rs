@@ -34,6 +34,7 @@ mod findings;
 mod guard;
 mod idempotency;
 mod image_copies;
+mod image_removal;
 mod images;
 mod import_archives;
 mod import_files;

@@ -36,6 +36,11 @@ async fn upload(api: &Api, image: &[u8]) -> Result<String> {
     Ok(made["url"].as_str().context("a URL")?.to_owned())
 }
 
+/// An upload is recorded in the log, so it is repeated while the nodes elect a leader.
+async fn upload_after_election(api: &Api, image: &[u8]) -> Result<String> {
+    wait::until("an upload after an election", LIMIT, || async { upload(api, image).await.ok() }).await
+}
+
 async fn shows(api: &Api, url: &str, image: &[u8]) -> Result<()> {
     let answer = api.request(Method::GET, url).send().await?;
     let status = answer.status();
@@ -100,7 +105,7 @@ fn images_outlive_the_node_that_took_them() -> Result<()> {
             shows(&cluster.admin(place), &second, &small).await.map_err(|error| cluster.explain(&error))?;
         }
         let third = jpeg(3, 300_000);
-        let urls = [url, second, upload(&cluster.admin(1), &third).await?];
+        let urls = [url, second, upload_after_election(&cluster.admin(1), &third).await?];
 
         // A node that joins later gets all images by itself.
         let late = cluster.join().await?;
@@ -127,7 +132,7 @@ fn images_outlive_the_node_that_took_them() -> Result<()> {
         // An image from that time is copied to a majority before a product can name it.
         cluster.start_again(2)?;
         cluster.ready(2).await?;
-        let url = upload(&cluster.admin(1), &fourth).await?;
+        let url = upload_after_election(&cluster.admin(1), &fourth).await?;
         wait::until("the two to agree on a leader", LIMIT, || async {
             product(&cluster.admin(1), "mate", &[&url]).await.ok()?.expect(201).ok()
         })

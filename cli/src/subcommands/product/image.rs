@@ -1,8 +1,8 @@
-//! `shopctl product image`: uploads an image to the shop.
+//! `shopctl product image` and `delete-image`: upload an image to the shop, and delete it.
 
 use std::path::{Path, PathBuf};
 
-use shop::catalog::image_in;
+use shop::catalog::{hashes_in, image_in};
 use shopnode_api_types::catalog::{ImageView, MAX_IMAGE_BYTES, upload_format};
 use shopnode_operations::{self as op, Operation};
 
@@ -23,6 +23,22 @@ pub const IMAGE: Verb = verb! {
         files "FILE": Vec<PathBuf> [Required],
     ) => change(op::UploadImage).shows(&[UPLOADED]) via upload(files)
 };
+
+pub const DELETE_IMAGE: Verb = verb! {
+    /// Delete an image that no product or page shows, with its original and its smaller copies
+    "delete-image"(
+        /// URL or hash of the image
+        image: String => path,
+    ) => change(op::DeleteImage) via delete()
+};
+
+async fn delete(mut request: Request<'_>) -> Result<(), Failure> {
+    let Some(hash) = hashes_in(request.id().as_bytes()).first().copied() else {
+        return Err(Failure::Usage("expected the URL of an uploaded image, or its hash".to_owned()));
+    };
+    request.ids = vec![hash.to_string()];
+    request.context.ended(&request.send().await?, &format!("deleted the image {hash}"))
+}
 
 async fn upload(mut request: Request<'_>, files: Vec<PathBuf>) -> Result<(), Failure> {
     for file in &files {

@@ -39,6 +39,7 @@ pub const NOUN: Verb = noun! {
 
     ..import::IMPORT;
     ..image::IMAGE;
+    ..image::DELETE_IMAGE;
     ..create::CREATE;
     ..set::SET;
     ..quantities::QUANTITIES;

@@ -4,19 +4,23 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use shop::catalog::{Content, ImageSize, ImageType, RecordImageSize, image_in, image_size, image_url};
+use shop::catalog::{
+    Content, ImageSize, ImageType, RecordImageSize, RecordImageUpload, image_in, image_size, image_url,
+};
 use shop::rejection::At;
-use shop::{Code, Rejection};
+use shop::version::IMAGE_REMOVAL_SINCE;
+use shop::{Code, Command, Rejection};
 use shopnode_api_types::catalog::ImageView;
 use shopnode_api_types::media::MediaName;
 use shopnode_api_types::{item, member};
 use shopnode_base::terms::SUBMIT_TIMEOUT;
 use shopnode_base::unavailable::Unavailable;
-use shopnode_gateway::{Call, CommandResult, Problem};
+use shopnode_gateway::{App, Call, CommandResult, Problem};
 use shopnode_images::{Accepted, accept};
 use storage::{BlobHash, MAX_BLOB_BYTES};
 use tokio::sync::SemaphorePermit;
 
+use super::deleted_images::is_deleted;
 use crate::media::confirm_media;
 
 /// How long an upload waits for a free slot. Uploads are held in memory.
@@ -51,21 +55,47 @@ pub async fn store_image(call: &Call, uploaded: Bytes, format: ImageType) -> Res
     let format = ImageType::of(&sent).unwrap_or(format);
     let length = sent.len() as u64;
     let is_as_sent = bytes == sent;
-    let shown = call.app.images.keep(bytes).await?;
+    let shown = keep(call, bytes, None).await?;
     // A client may make the address of its file itself, or compare the hash. That address is served stripped too.
-    let hash = if is_as_sent { shown } else { call.app.images.keep(sent).await? };
+    let hash = if is_as_sent { shown } else { keep(call, sent, Some(shown)).await? };
     if let Some(size) = size {
         record_size(call, shown, size).await?;
     }
     Ok(ImageView { url: image_url(shown), size, ..ImageView::of(hash, format, length) })
 }
 
+async fn keep(call: &Call, bytes: Bytes, copy: Option<BlobHash>) -> Result<BlobHash, Problem> {
+    if let Some(command) = upload_record(&call.app, bytes.clone(), copy).await? {
+        submit(call, command.into()).await?;
+    }
+    Ok(call.app.images.keep(bytes).await?)
+}
+
+/// Returns the command that must be committed before these bytes are stored. Otherwise a node could still remove them as
+/// those of a deleted image.
+pub(crate) async fn upload_record(
+    app: &App,
+    bytes: Bytes,
+    copy: Option<BlobHash>,
+) -> Result<Option<RecordImageUpload>, Problem> {
+    if app.health.active_version() < IMAGE_REMOVAL_SINCE {
+        return Ok(None);
+    }
+    let hash = tokio::task::spawn_blocking(move || BlobHash::of(&bytes)).await;
+    let hash = hash.map_err(|_| Unavailable::NotReady)?;
+    let is_new = !app.images.blobs().contains(hash);
+    Ok(Some(RecordImageUpload { hash: hash.0, copy: copy.map(|copy| copy.0), is_new }))
+}
+
 async fn record_size(call: &Call, hash: BlobHash, size: ImageSize) -> Result<(), Problem> {
     if call.app.read_now(|view| Ok(image_size(view, &image_url(hash))?))?.value == Some(size) {
         return Ok(());
     }
+    submit(call, RecordImageSize { hash: hash.0, size }.into()).await
+}
+
+async fn submit(call: &Call, command: Command) -> Result<(), Problem> {
     // An import stores images long after the deadline of its request.
-    let command = RecordImageSize { hash: hash.0, size };
     let deadline = Instant::now() + SUBMIT_TIMEOUT;
     CommandResult::of(call.app.submit_as(call.principal.actor(), call.request, command, deadline).await?)
         .map(drop)
@@ -101,12 +131,27 @@ pub(crate) async fn confirm_urls(call: &Call, urls: Vec<(String, &str)>) -> Resu
         return Ok(());
     }
     let hashes: BTreeSet<BlobHash> = named.iter().map(|(_, hash)| *hash).collect();
-    let missing = call.app.images.confirm(hashes.into_iter().collect()).await?;
+    let missing = Box::pin(missing_images(&call.app, hashes.into_iter().collect())).await?;
     let errors = named.into_iter().filter(|(_, hash)| missing.contains(hash)).map(|(at, _)| missing_at(at));
     match Rejection::of_all(Code::InvalidValue, "an image does not exist", errors.collect()) {
         Some(rejection) => Err(rejection.into()),
         None => Ok(()),
     }
+}
+
+/// Copies these images until a majority of the voters has them. Returns those that are deleted, or that no node has.
+pub(crate) async fn missing_images(app: &App, hashes: Vec<BlobHash>) -> Result<Vec<BlobHash>, Problem> {
+    let mut missing = Vec::new();
+    let mut others = Vec::new();
+    for hash in hashes {
+        if is_deleted(app, hash).await? {
+            missing.push(hash);
+        } else {
+            others.push(hash);
+        }
+    }
+    missing.extend(app.images.confirm(others).await?);
+    Ok(missing)
 }
 
 /// Returns the error for a product that names a missing image.

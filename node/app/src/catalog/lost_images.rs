@@ -2,6 +2,7 @@
 //! background, and the findings show its last result.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use serde::Serialize;
@@ -24,8 +25,10 @@ const PAUSE_FACTOR: u32 = 25;
 /// Commits wait for an open view, so records are read in steps.
 const RECORDS_PER_READ: usize = 100;
 
-/// The blobs that this node lacks, by the product or page that shows them.
-type Lacking = BTreeMap<String, BTreeSet<BlobHash>>;
+/// Blobs, by the product or page that shows them.
+type Found = BTreeMap<String, BTreeSet<BlobHash>>;
+/// Returns the blobs of interest in the content of a product or a page.
+type Pick = Arc<dyn Fn(&Value) -> Vec<BlobHash> + Send + Sync>;
 /// The names of products or pages, each with its content.
 type Places = Vec<(String, Value)>;
 
@@ -60,33 +63,8 @@ pub async fn watch(app: App) {
 
 /// Notes what is lost for the findings. Returns whether this node itself has all that the shop shows.
 pub async fn search(app: &App) -> Result<bool, Problem> {
-    let mut lacking = Lacking::new();
-    for table in Public::ALL {
-        match table {
-            Public::Products => scan::<Products>(app, &mut lacking, |_, it| of_product(it)).await?,
-            Public::Categories => {
-                scan::<Categories>(app, &mut lacking, |slug, it| place(format!("category {slug}"), it))
-                    .await?
-            }
-            Public::Pages => {
-                scan::<Pages>(app, &mut lacking, |slug, it| place(format!("page {slug}"), it)).await?
-            }
-            Public::Articles => {
-                scan::<Articles>(app, &mut lacking, |(blog, slug), it| {
-                    place(format!("article {blog}/{slug}"), it)
-                })
-                .await?
-            }
-            Public::StorefrontTable => {
-                scan::<StorefrontTable>(app, &mut lacking, |(), it| place("storefront".into(), it)).await?
-            }
-            Public::LiveDesign => scan::<LiveDesign>(app, &mut lacking, |(), it| of_design(it)).await?,
-            // Visitors do not see these.
-            Public::Skus | Public::ImageSizes | Public::DesignStateTable | Public::EarlierDesigns => {}
-            // It is unknown whether anything still uses these.
-            Public::ThemeFiles | Public::Redirects => {}
-        }
-    }
+    let store = app.images.blobs().clone();
+    let mut lacking = places_with(app, Arc::new(move |content: &Value| lacking_in(content, &store))).await?;
     let has_all = lacking.is_empty();
     let hashes = lacking.values().flatten().copied().collect();
     let lost = app.images.lost(hashes).await?;
@@ -94,6 +72,39 @@ pub async fn search(app: &App) -> Result<bool, Problem> {
     lacking.retain(|_, hashes| !hashes.is_empty());
     app.files.missing().images = lacking;
     Ok(has_all)
+}
+
+/// Returns the products and pages in whose content `pick` finds something.
+pub(super) async fn places_with(app: &App, pick: Pick) -> Result<Found, Problem> {
+    let mut found = Found::new();
+    for table in Public::ALL {
+        match table {
+            Public::Products => scan::<Products>(app, &pick, &mut found, |_, it| of_product(it)).await?,
+            Public::Categories => {
+                scan::<Categories>(app, &pick, &mut found, |slug, it| place(format!("category {slug}"), it))
+                    .await?
+            }
+            Public::Pages => {
+                scan::<Pages>(app, &pick, &mut found, |slug, it| place(format!("page {slug}"), it)).await?
+            }
+            Public::Articles => {
+                scan::<Articles>(app, &pick, &mut found, |(blog, slug), it| {
+                    place(format!("article {blog}/{slug}"), it)
+                })
+                .await?
+            }
+            Public::StorefrontTable => {
+                scan::<StorefrontTable>(app, &pick, &mut found, |(), it| place("storefront".into(), it))
+                    .await?
+            }
+            Public::LiveDesign => scan::<LiveDesign>(app, &pick, &mut found, |(), it| of_design(it)).await?,
+            // Visitors do not see these.
+            Public::Skus | Public::ImageSizes | Public::DesignStateTable | Public::EarlierDesigns => {}
+            // It is unknown whether anything still uses these.
+            Public::ThemeFiles | Public::Redirects => {}
+        }
+    }
+    Ok(found)
 }
 
 fn place(name: String, content: &impl Serialize) -> Places {
@@ -113,23 +124,24 @@ fn of_design(design: &Design) -> Places {
 
 async fn scan<T: Table<Key: Send>>(
     app: &App,
-    lacking: &mut Lacking,
+    pick: &Pick,
+    all: &mut Found,
     places: fn(&T::Key, &T::Value) -> Places,
 ) -> Result<(), Problem> {
     let mut after: Option<T::Key> = None;
     loop {
-        let store = app.images.blobs().clone();
+        let pick = Arc::clone(pick);
         let began = Instant::now();
         let read = app.read_local(move |view| {
             let records = view.scan::<T>(after.as_ref().map_or_else(Span::all, Span::after));
             let records = records.take(RECORDS_PER_READ).collect::<Result<Vec<_>, _>>()?;
             let found = records.iter().flat_map(|(key, record)| places(key, record));
-            let found = Vec::from_iter(found.map(|(place, content)| (place, lacking_in(&content, &store))));
+            let found = Vec::from_iter(found.map(|(place, content)| (place, pick(&content))));
             Ok((found, records.into_iter().nth(RECORDS_PER_READ - 1).map(|(key, _)| key)))
         });
         let (found, last) = read.await?.value;
         for (place, hashes) in found.into_iter().filter(|(_, hashes)| !hashes.is_empty()) {
-            lacking.entry(place).or_default().extend(hashes);
+            all.entry(place).or_default().extend(hashes);
         }
         if last.is_none() {
             return Ok(());

@@ -29,7 +29,7 @@ use super::merge::{self, Compared, Matched, Merged};
 use super::read::{Batch, batches};
 use super::recorder::Recorder;
 use super::summary::{Source, Summary};
-use crate::catalog::images::image_not_found;
+use crate::catalog::images::{image_not_found, missing_images};
 use crate::jobs::{JobResult, RunningJob};
 
 /// The number of commands in flight that set stock: one fsync serves many.
@@ -459,7 +459,7 @@ impl Run {
         let mut tries = 1;
         // Within this time, a node that restarts is back.
         let missing = loop {
-            match self.job.app.images.confirm(named.clone()).await {
+            match missing_images(&self.job.app, named.clone()).await {
                 Err(_) if tries < ASK_FOR_IMAGES => tokio::time::sleep(ASK_AGAIN).await,
                 answer => break answer?,
             }

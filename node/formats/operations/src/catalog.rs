@@ -92,6 +92,13 @@ operations! {
         (Unread<ImageBytes> as IMAGES = "At most 25 MiB, in the format specified by Content-Type")
         -> 201 "The image, even if it was already uploaded": ImageView;
 
+    /// Deletes an image with its original and its scaled copies.
+    ///
+    /// It is a `conflict` while a product, a collection, a page, an article or the live design shows the image. The same
+    /// file can be uploaded again.
+    DeleteImage: DELETE "/admin/v1/images/{hash}", Policy::only(CatalogWrite),
+        (Id<BlobHash, String> = "The hash in the image's `url`, or the `hash` of its upload") -> 204 "The image was deleted";
+
     /// Uploads a video (MP4 or WebM) or a font (WOFF2, WOFF, TTF or OTF).
     ///
     /// The format is detected from the content. A video keeps only its picture and sound, so that it does not reveal where

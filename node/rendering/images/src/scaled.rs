@@ -1,7 +1,7 @@
 //! The scaled images of this node. Each is a file that the node can make again, so other nodes and backups do not have
 //! it. The name of a file has the hash of its bytes: a damaged file is noticed and made again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -200,6 +200,14 @@ impl ScaledImages {
         stripped.await.map_err(io::Error::other)?
     }
 
+    /// Removes all copies of these uploaded images.
+    pub async fn forget(&self, images: BTreeSet<BlobHash>) {
+        let shared = self.0.clone();
+        if let Err(error) = spawn_blocking(move || shared.forget(&images)).await {
+            tracing::warn!(%error, "the copies of deleted images could not be removed");
+        }
+    }
+
     /// Scales an image for browsers before one requests it.
     pub(super) async fn prepare(&self, hash: BlobHash, width: u32, uploaded: Bytes) {
         let key = (hash, width, Encoding::Webp);
@@ -312,6 +320,15 @@ impl Shared {
         }
         let format = ImageType::of(&bytes).unwrap_or(ImageType::Jpeg);
         Rendition::Scaled { bytes: bytes.into(), hash, format }
+    }
+
+    fn forget(&self, images: &BTreeSet<BlobHash>) {
+        let gone = Vec::from_iter(self.entries().extract_if(.., |key, _| images.contains(&key.0)));
+        for (key, entry) in gone {
+            if let Some(scaled) = entry.scaled {
+                remove(&self.path(key, scaled));
+            }
+        }
     }
 
     /// Adds an image, and removes others if they need too much space.

@@ -29,10 +29,23 @@ impl Later {
         }
         self.compare_staff(then, end)?;
         self.compare_settings(then, end)?;
+        self.compare_images(then, end)?;
         if lineage == Lineage::Same {
             self.find_deleted(then, end)?;
         }
         self.compare_signing_keys(then, end)
+    }
+
+    fn compare_images(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        for record in end.scan::<catalog::DeletedImages>(Span::all()) {
+            let (hash, deletion) = record?;
+            if deletion != catalog::ImageDeletion::Expired
+                && !then.contains::<catalog::DeletedImages>(&hash)?
+            {
+                self.add(catalog::DeleteImage { hashes: vec![hash] });
+            }
+        }
+        Ok(())
     }
 
     fn compare_staff(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {

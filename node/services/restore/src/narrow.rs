@@ -135,6 +135,14 @@ pub fn still_holds(command: &mut Command, then: &View<'_>, end: &View<'_>) -> Re
             }
             true
         }
+        Command::Catalog(catalog::Command::DeleteImage(delete)) => {
+            for hash in std::mem::take(&mut delete.hashes) {
+                if end.contains::<catalog::DeletedImages>(&hash)? {
+                    delete.hashes.push(hash);
+                }
+            }
+            !delete.hashes.is_empty()
+        }
         Command::Storefront(storefront::Command::SetServices(set)) => {
             set.list = storefront::services(end)?.list;
             true

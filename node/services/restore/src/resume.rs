@@ -136,6 +136,9 @@ fn subject(command: &Command) -> Option<String> {
         Command::Catalog(shop::catalog::Command::PutField(put)) => {
             format!("custom field {}", put.definition.key)
         }
+        Command::Catalog(shop::catalog::Command::DeleteImage(delete)) => {
+            shop::catalog::image_url(storage::BlobHash(*delete.hashes.first()?))
+        }
         Command::Order(shop::order::Command::CorrectContact(correct)) => correct.order.to_string(),
         Command::Pricing(shop::pricing::Command::PutPromotion(put)) => {
             format!("discount {}", put.promotion.name)

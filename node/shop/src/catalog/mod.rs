@@ -12,6 +12,7 @@ mod field;
 mod file_size;
 mod fold;
 mod image;
+mod image_removal;
 mod line_field;
 mod line_field_value;
 pub mod membership;
@@ -41,6 +42,8 @@ pub use field::{
 pub use file_size::{FileSize, SizeUnit};
 pub use fold::fold;
 pub use image::{ImageSize, ImageSizes, ImageType, image_in, image_size, image_url};
+pub(crate) use image_removal::renew_named_images;
+pub use image_removal::{DeletedImages, ImageDeletion, NewImage, NewImages, hashes_in, removed_images};
 pub use line_field::{Filled, LineField, LineFieldCause, LineFieldError, LineFieldType, LineFields};
 pub use line_field_value::{FilledField, LineFieldValue, LineFieldValues};
 pub use outcome::{Change, Outcome, Upserted};

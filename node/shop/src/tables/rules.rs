@@ -86,7 +86,7 @@ pub enum Secrets<V> {
 /// The files that a record names. Their bytes bypass the log.
 pub enum Files<V> {
     None,
-    /// Images, videos or fonts, which anybody can fetch and nodes never delete.
+    /// Images, videos or fonts, which anybody can fetch.
     Public(Public),
     /// The hashes of private pieces. Nodes, backups and restores keep exactly the pieces that records name.
     Private(fn(V) -> Vec<[u8; 32]>),

@@ -19,6 +19,7 @@ mod coverage;
 mod fields;
 mod frame;
 mod grant;
+mod images;
 mod import;
 mod inventory;
 mod invoice;

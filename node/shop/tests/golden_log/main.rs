@@ -36,6 +36,7 @@ mod guard;
 mod guests;
 mod hidden;
 mod hosted;
+mod images;
 mod imports;
 mod indexes;
 mod invoices;
@@ -160,6 +161,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_fields", fields::play),
     ("from7_private_files", private_files::play),
     ("from7_fonts", fonts::play),
+    ("from7_images", images::play),
     ("from7_waiting_invoices", waiting_invoices::play),
     ("from7_findings", findings::play),
     ("from7_preferred_zones", preferred_zones::play),

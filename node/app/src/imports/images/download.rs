@@ -12,6 +12,7 @@ use shopnode_images::{Accepted, accept};
 use shopnode_integrations::guarded::RequestError;
 use tokio::sync::Mutex;
 
+use crate::catalog::images::upload_record;
 use crate::jobs::RunningJob;
 
 const TIME_LIMIT: Duration = Duration::from_secs(60);
@@ -47,6 +48,9 @@ impl Downloads {
             Ok(image) => image,
             Err(why) => return Ok(Err(why)),
         };
+        if let Some(command) = upload_record(&job.app, bytes.clone(), None).await? {
+            job.submit(command).await??;
+        }
         let hash = job.app.images.keep(bytes).await?;
         if let Some(size) = size {
             job.submit(RecordImageSize { hash: hash.0, size }).await??;

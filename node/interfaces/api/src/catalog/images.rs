@@ -12,6 +12,7 @@ use http::{HeaderMap, StatusCode};
 use shop::Code;
 use shop::catalog::ImageType;
 use shopnode_api_types::catalog::{ImageQuery, ImageWidth, upload_format};
+use shopnode_app::catalog::deleted_images::{delete_image, is_deleted};
 use shopnode_app::catalog::images::{store_image, upload_permit};
 use shopnode_app::media::StoredMedia;
 use shopnode_cluster::replica::images::Image;
@@ -33,6 +34,7 @@ const FOR_NOW: HeaderValue = HeaderValue::from_static("no-store");
 
 pub fn routes(api: &mut Api) {
     api.add(op::UploadImage, create);
+    api.add(op::DeleteImage, async |call, hash| Ok(delete_image(&call, hash).await?.no_content()));
     api.add(op::GetStoreImage, |call, (hash, query)| get(call, hash, query));
 }
 
@@ -55,6 +57,9 @@ async fn create(call: Call, request: Request) -> Result<Response, Problem> {
 }
 
 async fn get(call: Call, hash: BlobHash, query: ImageQuery) -> Result<Response, Problem> {
+    if is_deleted(&call.app, hash).await? {
+        return Err(missing());
+    }
     let Some(width) = query.width.map(ImageWidth::pixels) else {
         return send_full_size(&call, hash, FOR_EVER).await;
     };

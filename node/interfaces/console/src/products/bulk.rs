@@ -11,7 +11,7 @@ use shopnode_gateway::Problem;
 use shopnode_pages::see_other;
 use shopnode_theme::format::encoded;
 
-use super::{choices, list, put, wrong};
+use super::{choices, images, list, put, wrong};
 use crate::history::undo_parameter;
 use crate::kit::{Form, Page, Screen, done, with_keyed};
 
@@ -19,6 +19,9 @@ const MAX_PREVIEWED_PRICES: usize = 500;
 
 /// Takes a button of the list. Those that need more input lead to a page.
 pub async fn act(page: Page, form: Form) -> Response {
+    if form.text("_form") == "delete-image" {
+        return images::delete(page, form).await;
+    }
     if form.text("_form") != "products" {
         return list::change_view(page, form).await;
     }

@@ -1,9 +1,14 @@
-//! The images of a product or a collection that are uploaded but not saved yet.
+//! The images of a product or a collection that are uploaded but not saved yet, and the deletion of an image.
 
+use axum::response::Response;
 use serde_json::json;
+use shop::catalog::hashes_in;
+use shop::{Code, detail};
+use shopnode_app::catalog::deleted_images::delete_image;
 use shopnode_gateway::Problem;
 
-use crate::kit::{Form, Page, Screen, keyed};
+use super::{list, wrong};
+use crate::kit::{Form, Page, Screen, done, keyed};
 
 /// The images that a form has uploaded and not saved yet. A refused form shows them, because a browser forgets its files.
 pub(super) struct Uploads {
@@ -27,6 +32,22 @@ impl Uploads {
 
     pub fn all_stored(self) -> Result<Vec<String>, Problem> {
         self.problem.map_or(Ok(self.urls), Err)
+    }
+}
+
+pub async fn delete(page: Page, form: Form) -> Response {
+    form.submit(delete_named(&form), list::show(page)).await
+}
+
+async fn delete_named(form: &Form) -> Result<String, Problem> {
+    let hash = hashes_in(form.text("address").as_bytes()).first().copied();
+    let hash = hash.ok_or_else(|| wrong("address", detail!("the shop has no image with this address")))?;
+    match delete_image(&form.call, hash).await {
+        Ok(_) => Ok(done("/console/products", "deleted")),
+        Err(problem) if [Code::NotFound, Code::Conflict].contains(&problem.code()) => {
+            Err(wrong("address", problem.detail().clone()))
+        }
+        Err(problem) => Err(problem),
     }
 }
 

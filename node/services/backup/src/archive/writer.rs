@@ -175,7 +175,7 @@ impl ArchiveWriter {
         Ok(point)
     }
 
-    /// Removes the backups, the log and the private files that have expired. Images stay, as they do in the shop.
+    /// Removes the backups, the log and the private files that have expired. Images stay, because an earlier moment may show a deleted one.
     pub fn prune(&self, now: Timestamp, go_on: impl Fn() -> bool) -> Result<(), BackupError> {
         let timeline = &self.timeline;
         let mut backups = timeline.backups()?;

@@ -180,13 +180,22 @@ impl Peers {
 }
 
 impl BlobServer {
-    /// Returns the blobs that the cluster must keep, or `None` if it keeps all.
+    /// Returns the blobs that the cluster must keep, or `None` if it keeps all but the [removed](Self::removed) ones.
     pub(super) async fn named(&self) -> Result<Option<BTreeSet<BlobHash>>, String> {
         if self.class == BlobClass::Images {
             return Ok(None);
         }
         let state = self.state.clone();
         blocking(move || named_pieces(&state.view().in_scope(STORE)).map(Some)).await
+    }
+
+    /// Returns the blobs that no node copies, although some may still have them.
+    pub(super) async fn removed(&self) -> Result<BTreeSet<BlobHash>, String> {
+        if self.class != BlobClass::Images {
+            return Ok(BTreeSet::new());
+        }
+        let state = self.state.clone();
+        blocking(move || shop::catalog::removed_images(&state.view().in_scope(STORE))).await
     }
 
     /// Returns the lock that is held while a blob arrives, so that a slow link does not carry it twice.

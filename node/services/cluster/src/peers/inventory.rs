@@ -67,6 +67,7 @@ impl Peers {
         urgency: Urgency,
     ) -> Result<Inventory, String> {
         let named = server.named().await?;
+        let removed = server.removed().await?;
         let own = server.store.list(None, usize::MAX);
         let mut asked = Vec::new();
         for node in nodes.iter().copied().filter(|node| *node != self.node()) {
@@ -80,6 +81,7 @@ impl Peers {
         let mut inventory = Inventory(BTreeMap::new());
         for (node, mut held) in answers.into_iter().flatten().chain([(self.node(), own)]) {
             held.retain(|hash| named.as_ref().is_none_or(|named| named.contains(hash)));
+            held.retain(|hash| !removed.contains(hash));
             inventory.0.insert(node, BTreeSet::from_iter(held));
         }
         let lacking = inventory.0.keys().map(|node| (*node, inventory.lacking(*node).len()));

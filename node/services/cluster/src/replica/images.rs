@@ -2,7 +2,7 @@
 //! product or a file names it, and every node has it soon after.
 //!
 //! Blobs do not go through the log. The name of a blob is its hash. So its origin does not matter, and sending it
-//! twice does no harm. Images are never removed, so a node copies all that the others have. For pieces, it follows the state.
+//! twice does no harm. A node copies all images that the others have, except deleted ones. For pieces, it follows the state.
 
 mod catch_up;
 

@@ -177,6 +177,21 @@ fn a_private_field_and_a_storefront_that_an_undo_has_closed_stay_so() {
 }
 
 #[test]
+fn a_deleted_image_stays_so_unless_it_was_uploaded_again() {
+    restore(
+        |_| (),
+        |desk, ()| {
+            desk.harness.ok(catalog::DeleteImage { hashes: vec![[1; 32], [2; 32]] });
+            desk.harness.ok(catalog::RecordImageUpload { hash: [2; 32], copy: None, is_new: false });
+        },
+        |desk, (), _| {
+            let removed = catalog::removed_images(&desk.harness.view()).unwrap();
+            assert_eq!(Vec::from_iter(removed), [storage::BlobHash([1; 32])]);
+        },
+    );
+}
+
+#[test]
 fn a_page_that_is_published_again_is_reported() {
     let put = |desk: &mut Desk, hidden| {
         let content = PageContent { hidden, ..PageContent::default() };

@@ -9,12 +9,16 @@ mod create_product;
 mod delete_category;
 mod delete_field;
 mod delete_file;
+mod delete_image;
+mod delete_originals;
 mod delete_product;
 mod edit_variants;
+mod expire_images;
 #[cfg(any(test, feature = "testing"))]
 pub mod fixtures;
 mod put_field;
 mod record_image_size;
+mod record_image_upload;
 mod save_product;
 #[cfg(test)]
 mod stock_tests;
@@ -43,4 +47,8 @@ crate::commands! {
     "complete_upload" => complete_upload::CompleteUpload { adds_data: false, audited: true, restore: Discard, since: 10, summary: "uploaded a file" },
     "cancel_upload" => cancel_upload::CancelUpload { adds_data: false, audited: false, restore: Discard, since: 10 },
     "delete_file" => delete_file::DeleteFile { adds_data: false, audited: true, restore: Discard, since: 10, summary: "deleted a file" },
+    "record_image_upload" => record_image_upload::RecordImageUpload { adds_data: true, audited: false, restore: Discard, since: 12 },
+    "delete_image" => delete_image::DeleteImage { adds_data: false, audited: true, restore: Repeat, since: 12, summary: "deleted an image" },
+    "delete_originals" => delete_originals::DeleteOriginals { adds_data: false, audited: false, restore: Discard, since: 12 },
+    "expire_images" => expire_images::ExpireImages { adds_data: false, audited: false, restore: Discard, since: 12 },
 }
