@@ -18,16 +18,19 @@ use anyhow::{Context, Result, bail};
 use net::Isolated;
 use shop::restore::RecordRestore;
 use shop::{Command, Timestamp};
+use shopnode_backup::archive::{Point, Run, Timeline};
+use shopnode_backup::{BackupError, BackupService};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::{Config, Storage};
 use shopnode_base::data_dir::{DataDir, make_directory, write_private};
 use shopnode_base::identity::Identity;
 use shopnode_base::node_info::node_info;
 use shopnode_base::peers_file::PeersFile;
+use shopnode_base::secrets::SealKey;
 use shopnode_cluster::enrolment::Credentials;
 use shopnode_cluster::replica::compaction::segments::open_state;
 use shopnode_cluster::replica::{Replica, first_commands, fresh_copy};
-use shopnode_restore::begin;
+use shopnode_restore::{begin, skip_numbers, start_new_series};
 use shopnode_telemetry::Metrics;
 use storage::Store;
 use tokio::time::timeout;
@@ -44,14 +47,14 @@ const OLD: &str = "before-recovery";
 /// mean.
 ///
 /// # Errors
-/// Without `--yes`, when the node was the only voter anyway, or when its files cannot be used.
+/// Without `--yes`, when the node was the only voter anyway, when the archive has later changes, or when its files cannot be used.
 pub fn recover(arguments: &RecoverArguments) -> Result<()> {
     let (root, config) = load_config(Some(&arguments.data), arguments.config.as_deref())?;
     let directory = DataDir::open(&root)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().worker_threads(1).build()?;
     let recovery =
         Recovery { mark: root.join(RECOVERY_FILE), new: root.join("state.new"), root, config, directory };
-    runtime.block_on(recovery.run(arguments.yes))
+    runtime.block_on(recovery.run(arguments))
 }
 
 struct Recovery {
@@ -63,14 +66,14 @@ struct Recovery {
 }
 
 impl Recovery {
-    async fn run(self, is_confirmed: bool) -> Result<()> {
+    async fn run(self, arguments: &RecoverArguments) -> Result<()> {
         let (mut step, mut moment) = self.step()?;
         if step == 0 {
-            moment = Some(self.explain(is_confirmed).await?);
+            moment = Some(self.explain(arguments).await?);
             step = self.save_step(1, moment)?;
         }
         if step == 1 {
-            self.copy_shop().await?;
+            self.copy_shop(arguments.margin).await?;
             step = self.save_step(2, moment)?;
         }
         if step == 2 {
@@ -119,7 +122,7 @@ impl Recovery {
     }
 
     /// Prints what the node has and what may be missing. Returns the time of its last known commit.
-    async fn explain(&self, is_confirmed: bool) -> Result<Timestamp> {
+    async fn explain(&self, arguments: &RecoverArguments) -> Result<Timestamp> {
         let state = self.directory.state();
         let wal = self.directory.wal();
         let cache_bytes = self.config.storage.cache_mb * 1024 * 1024;
@@ -144,6 +147,9 @@ impl Recovery {
                 self.root.join(OLD).display()
             );
         }
+        if !arguments.ignore_archive {
+            self.check_archive(last).await?;
+        }
         let others: Vec<_> = voters.iter().filter(|voter| **voter != node).map(u64::to_string).collect();
         eprintln!(
             "node {node} has {applied} committed changes, the last one from {}",
@@ -161,7 +167,7 @@ impl Recovery {
              data is lost that way. After a recovery, the other machines must never serve again: both \
              shops would charge cards and send email"
         );
-        if !is_confirmed {
+        if !arguments.yes {
             bail!(
                 "nothing was changed: run the command again with --yes to make node {node} the first node \
                  of a new cluster"
@@ -170,8 +176,29 @@ impl Recovery {
         Ok(Timestamp::from_millis(applied_at_ms))
     }
 
+    /// Refuses if a restore would lose less. `last` is the end of this node's log.
+    async fn check_archive(&self, last: u64) -> Result<()> {
+        let identity = Identity::load(&self.root)?;
+        let cluster_id = identity.cluster.map(|cluster| cluster.to_string()).unwrap_or_default();
+        let seal = SealKey::load(self.config.node.seal_key_file.as_ref(), &self.directory.secrets())?;
+        let backups =
+            BackupService::new(&self.config, &self.root, Arc::new(seal), cluster_id, identity.node)?;
+        match tokio::task::spawn_blocking(move || end_of_archive(&backups)).await? {
+            Ok(Some(end)) if end.index > last => bail!(
+                "the archive goes on until {end}, but this node ends at index {last}: restore from the \
+                 archive with `shopnode restore`, which loses less. If you cannot, add --ignore-archive"
+            ),
+            Ok(_) | Err(BackupError::NotConfigured(_)) => {}
+            // The destination may have been lost with the other machines.
+            Err(error) => eprintln!(
+                "warning: cannot tell whether the archive has later changes than this node: {error}"
+            ),
+        }
+        Ok(())
+    }
+
     /// Applies the whole log, and copies the shop's records.
-    async fn copy_shop(&self) -> Result<()> {
+    async fn copy_shop(&self, margin: u64) -> Result<()> {
         let identity = Identity::load(&self.root)?;
         let node = identity.node;
         let info = node_info(&self.config);
@@ -200,7 +227,7 @@ impl Recovery {
             let store = replica.store.clone();
             let new = self.new.clone();
             let settings = self.config.storage.clone();
-            tokio::task::spawn_blocking(move || copy(&store, &new, &settings, info)).await?
+            tokio::task::spawn_blocking(move || copy(&store, &new, &settings, info, margin)).await?
         };
         let copied = copied.await;
         replica.close().await;
@@ -235,8 +262,23 @@ impl Recovery {
     }
 }
 
-/// Has the payments since `moment` compared with the card processor's, as after a restore.
+/// Returns the last point that this cluster has archived. It needs only the names of files. The call blocks.
+fn end_of_archive(backups: &BackupService) -> Result<Option<Point>, BackupError> {
+    let mut end = None;
+    for timeline in Timeline::all(&backups.open_store()?)? {
+        if timeline.is_of(&backups.cluster_id) {
+            end = end.max(timeline.runs()?.last().map(Run::end));
+        }
+    }
+    Ok(end)
+}
+
+/// Starts new series of invoices, and has the payments since `moment` compared with the card processor's, as after a
+/// restore.
 async fn record(replica: &Replica, moment: Option<Timestamp>) -> Result<()> {
+    if let Some(prefix) = start_new_series(replica).await? {
+        eprintln!("invoices continue in the new series {prefix}");
+    }
     let command = moment.map(|moment| {
         let report = format!("recovered from one surviving node: changes after {moment} may be lost");
         Command::from(RecordRestore { moment, report })
@@ -249,7 +291,7 @@ async fn record(replica: &Replica, moment: Option<Timestamp>) -> Result<()> {
     Ok(())
 }
 
-fn copy(store: &Store, new: &Path, settings: &Storage, info: raft::NodeInfo) -> Result<()> {
+fn copy(store: &Store, new: &Path, settings: &Storage, info: raft::NodeInfo, margin: u64) -> Result<()> {
     // An interrupted copy starts again.
     if new.exists() {
         std::fs::remove_dir_all(new).with_context(|| format!("cannot remove {}", new.display()))?;
@@ -265,5 +307,6 @@ fn copy(store: &Store, new: &Path, settings: &Storage, info: raft::NodeInfo) -> 
         incoming.push(&frame)?;
     }
     raft::restore_as_new_group(&into, incoming.finish()?, index, Identity::FIRST.node, info)?;
+    skip_numbers(&into, index, margin)?;
     Ok(into.flush()?)
 }

@@ -164,6 +164,9 @@ fn the_node_that_is_left_becomes_a_shop_of_its_own() -> Result<()> {
         let recorded = cluster.admin(left).get("/admin/v1/backups/last-restore").await?;
         ensure!(recorded.text.contains("surviving node"), "{recorded:?}");
         let order = ordered(&cluster, left).await?;
+        // The lost machines may have given out the next numbers.
+        let placed = cluster.admin(left).get(&format!("/admin/v1/orders/{order}")).await?.expect(200)?;
+        ensure!(placed["number"].as_u64() > Some(11_000), "{placed}");
 
         let joined = cluster.join().await?;
         is_kept(&cluster, joined, &order).await?;

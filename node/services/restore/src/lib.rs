@@ -289,15 +289,7 @@ impl Restoring {
         let received = backup.receive(store, Some(blobs), shop::restore::is_kept, each).map_err(with_code)?;
         let shopnode_backup::Manifest { cluster, index, created_at, node, .. } = backup.manifest;
         raft::restore_as_new_group(store, received, index, Identity::FIRST.node, node_info(config))?;
-        let clock = SystemClock::start();
-        let stamp = (fresh_request_id(&clock)?, clock.now());
-        change(store, |tx| {
-            // A consumer may have read beyond the file's last event, and must still find the announcement ahead of it.
-            let mut next = shop::apply::read_counters(&*tx)?;
-            next.next_seq += margin * EVENTS_PER_ORDER;
-            next.next_order_number += margin;
-            shop::restore::continue_at(tx, next, index, index, stamp)
-        })?;
+        skip_numbers(store, index, margin)?;
         let root = self.root.display();
         Ok(Prepared {
             seal: SealKey::from_bytes(backup.seal_key),
@@ -404,6 +396,32 @@ fn open_file(source: &Source, passphrase: &Passphrase) -> Result<(OpenBackup, Op
         )
     })?;
     Ok((backup, plan))
+}
+
+/// Skips the numbers that `margin` orders after `index` may have used, and announces the restore. No host runs on the state.
+///
+/// # Errors
+/// A fault of the store.
+pub fn skip_numbers(store: &Store, index: u64, margin: u64) -> Result<()> {
+    let clock = SystemClock::start();
+    let stamp = (fresh_request_id(&clock)?, clock.now());
+    change(store, |tx| {
+        // A consumer may have read beyond the state's last event, and must still find the announcement ahead of it.
+        let mut next = shop::apply::read_counters(&*tx)?;
+        next.next_seq += margin * EVENTS_PER_ORDER;
+        next.next_order_number += margin;
+        shop::restore::continue_at(tx, next, index, index, stamp)
+    })
+}
+
+/// Starts new series of invoices and credit notes in a shop whose later history is unknown. Returns the new prefix of
+/// invoices, if the shop issues any.
+///
+/// # Errors
+/// When the command fails.
+pub async fn start_new_series(replica: &Replica) -> Result<Option<String>> {
+    let mark = SeriesMark::Time(SystemClock::start().now());
+    resume::new_series(replica, &Later::default(), mark).await
 }
 
 /// Changes the shop's tables of a state on which no host runs.
