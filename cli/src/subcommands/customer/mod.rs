@@ -86,7 +86,7 @@ pub const NOUN: Verb = noun! {
     ) => read(op::ExportCustomer) via export(all);
     /// Erase a customer's personal data, also from their orders, and keep the orders
     ///
-    /// This cannot be undone, and unshipped units can no longer be delivered.
+    /// This cannot be undone. Ship or cancel paid orders first.
     "erase"(
         /// Email address or customer id
         id: Reference<CustomerId>,

@@ -131,7 +131,7 @@ pub const NOUN: Verb = noun! {
         via timeline();
     /// Erase the customer's details and address from an order, and keep the order
     ///
-    /// For guest orders. This cannot be undone, and unshipped units can no longer be delivered.
+    /// For guest orders. This cannot be undone. Ship or cancel a paid order first.
     "erase"(..ORDER) => change(op::EraseOrder) via erase();
 };
 

@@ -25,6 +25,7 @@ use shopnode_gateway::{Call, CommandResult, Problem, unexpected};
 
 use crate::imports::erasure::erase_previews;
 use crate::invoices::retention::{Erased, invoices_kept_until};
+use crate::orders::undelivered::check_delivered;
 
 /// The number of commands that one request sends at most. Each erases up to 100 orders.
 const ERASE_STEPS: usize = 64;
@@ -34,12 +35,16 @@ pub fn customer_not_found() -> Problem {
 }
 
 /// Erases a customer and the customer's orders, a bounded number at a time. `client` limits it to that client's
-/// customers. If it stops half-way, the client can repeat the request.
+/// customers. If it stops half-way, the client can repeat the request. It refuses while a paid order is still to be shipped.
 pub async fn erase_customer(
     call: &Call,
     id: CustomerId,
     client: Option<ClientId>,
 ) -> Result<Erased, Problem> {
+    // Another client must learn nothing about the customer's orders.
+    if call.read(move |view| Ok(customer(view, id, client)?)).await?.value.is_some() {
+        check_delivered(call, vec![id], Vec::new()).await?;
+    }
     let invoices_kept_until = invoices_kept_until(call, vec![id], Vec::new()).await?;
     let command = |orders_after| EraseCustomer { id, client, orders_after };
     let first = call.execute(command(None), call.no_body()).await?;

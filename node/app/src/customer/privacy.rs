@@ -25,6 +25,7 @@ use super::{erase_customer, load_customer, own_data};
 use crate::drafts::draft_view;
 use crate::imports::erasure::{erase_previews, personal_previews};
 use crate::invoices::retention::invoices_kept_until;
+use crate::orders::undelivered::check_delivered;
 use crate::withdrawals;
 
 /// The most orders of one guest or customer that a request handles.
@@ -254,9 +255,10 @@ async fn erase_carts(call: &Call, email: String) -> Result<(), Problem> {
 /// Erases all personal data under an email address. If it stops half-way, the same request erases the rest.
 ///
 /// # Errors
-/// `invalid_value`, and as [`Call::query`] and [`erase_customer`].
+/// `invalid_value`, `conflict` while a paid order is still to be shipped, and as [`Call::query`] and [`erase_customer`].
 pub async fn erase_person(call: &Call, request: PrivacyRequest) -> Result<Erasure, Problem> {
     let records = Records::find(call, request).await?;
+    check_delivered(call, records.customers.clone(), records.guest_orders.clone()).await?;
     let kept_until =
         invoices_kept_until(call, records.customers.clone(), records.guest_orders.clone()).await?;
     Ok(Erasure { invoices_kept_until: kept_until.map(|day| day.to_string()), ..erase(call, records).await? })

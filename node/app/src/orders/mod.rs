@@ -10,6 +10,7 @@ pub mod explanation;
 pub mod history;
 pub mod packing;
 pub mod shipments;
+pub(crate) mod undelivered;
 pub mod waiting;
 
 use serde_json::Value;
@@ -213,10 +214,11 @@ pub async fn cancel_order(
 /// Erases the personal data of an order, for staff.
 ///
 /// # Errors
-/// `not_found`, and as [`Call::execute`].
+/// `not_found`, `conflict` while it is paid and still to be shipped, and as [`Call::execute`].
 pub async fn erase_order(call: &Call, id: OrderId) -> Result<Erased, Problem> {
     // The command skips unknown orders, because it also erases many at once.
     call.read(move |view| queries::get(view, id)?.map(|_| ()).ok_or_else(order_not_found)).await?;
+    undelivered::check_delivered(call, Vec::new(), vec![id]).await?;
     let invoices_kept_until = invoices_kept_until(call, Vec::new(), vec![id]).await?;
     let done = call.execute(EraseOrders { orders: vec![id] }, call.no_body()).await?;
     Ok(Erased { done, invoices_kept_until })

@@ -213,3 +213,24 @@ async fn a_mere_recipient_is_found_and_erased() {
     assert!(page.text.contains("Erase personal data"), "{}", page.text);
     assert_eq!(shop.send(ERASE, json!({"email": GRACE})).await.expect(200)["other_records"], 1);
 }
+
+#[tokio::test]
+async fn a_paid_order_keeps_its_address_until_it_is_shipped() {
+    let shop = Shop::with(&[(1000, 1)]).await;
+    let customer = shop.send("POST /admin/v1/customers", json!({"email": ADA})).await.expect(201);
+    let order = shop.placed(json!({"email": ADA, "customer_id": customer["id"]})).await;
+    shop.act(&order, "mark-paid", json!({})).await;
+    for (line, body) in [
+        (format!("POST {order}/erase"), json!({})),
+        (format!("POST /admin/v1/customers/{}/erase", id(&customer)), json!({})),
+        (ERASE.to_owned(), json!({"email": ADA})),
+    ] {
+        let refused = shop.send(&line, body).await.expect(409);
+        assert!(refused.to_string().contains("order 1001 is paid"), "{line}: {refused}");
+    }
+    assert_eq!(shop.get(&order).await["email"], ADA);
+
+    shop.act(&order, "fulfilments", json!({})).await;
+    shop.change(ERASE, json!({"email": ADA})).await;
+    assert_eq!(shop.get(&order).await["email"], Value::Null);
+}

@@ -217,7 +217,9 @@ async fn a_request_claims_its_units_its_address_and_its_connection() {
     says(&refused["reason"], "does not know this house number");
     says(&shop.get("/admin/v1/privacy/export?email=ada@example.com").await, "Secret Lane");
     shop.request_label(json!({})).await.expect(201);
-    shop.change("POST /admin/v1/orders/1001/erase", json!({})).await;
+    // Staff cannot erase this paid order, but a restore may repeat an erasure.
+    let order = id(&shop.get("/admin/v1/orders/1001").await).parse().unwrap();
+    shop.harness.run(shop::order::EraseOrders { orders: vec![order] });
     assert_eq!((&shop.next_call().await["state"], fake.parcels().len()), (&json!("failed"), 1));
     for path in ["/admin/v1/labels", "/admin/v1/audit"] {
         assert!(!shop.get(path).await.to_string().contains("Secret"), "{path}");

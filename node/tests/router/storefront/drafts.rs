@@ -63,6 +63,8 @@ async fn a_privacy_request_covers_all_that_has_the_address_and_nothing_else() {
         let placed = shop.admin(&format!("POST {path}/place"), json!({"payment": "paid"})).await;
         let notes = format!("POST /admin/v1/orders/{}/notes", placed["order"]["number"]);
         shop.admin(&notes, json!({"text": "Rang twice"})).await;
+        let ship = format!("POST /admin/v1/orders/{}/fulfilments", placed["order"]["number"]);
+        shop.admin(&ship, json!({})).await;
     }
     draft(&shop, content("ada@example.com")).await;
     let customers = get(&shop, "/admin/v1/customers?purchases=true").await;
