@@ -53,8 +53,13 @@ after_removal() {
   if systemd_runs; then systemctl daemon-reload; fi
 }
 
-# Removes everything except the users, so that their UIDs are not reused.
+# Keeps the users, so that their UIDs are not reused, and a node's data, which may be the only copy of a shop.
 after_purge() {
-  rm -rf "$DATA" "$CONFIG"
+  if [ -e "$DATA/FORMAT" ]; then
+    echo "$DATA has the data of a shop, and was kept. To delete it for good, run: rm -rf $DATA" >&2
+  else
+    rm -rf "$DATA"
+  fi
+  rm -rf "$CONFIG"
   rm -f "/etc/systemd/system/multi-user.target.wants/$SERVICE" "/etc/systemd/system/multi-user.target.wants/$ADDRESS_SERVICE"
 }

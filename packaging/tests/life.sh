@@ -168,9 +168,11 @@ if [ "$format" = deb ]; then
   systemctl restart shopnode
   wait_for 'the first backup' is_saved
 
-  step 'a purge leaves the user and nothing else'
+  step 'a purge leaves the user and the data, and nothing else'
   dpkg -P shopnode
-  for gone in $DATA /etc/shopnode /etc/systemd/system/multi-user.target.wants/shopnode.service; do
+  [ -e $DATA/FORMAT ] || fail 'the data is gone'
+  rm -rf $DATA
+  for gone in /etc/shopnode /etc/systemd/system/multi-user.target.wants/shopnode.service; do
     [ ! -e $gone ] && [ ! -L $gone ] || fail "$gone is still there"
   done
   getent passwd shopnode >/dev/null || fail 'the user is gone'
