@@ -7,6 +7,7 @@ mod guard;
 mod import_keys;
 mod labels;
 mod meta;
+mod one_stop_shop;
 mod pricing;
 mod private_files;
 pub mod references;
@@ -53,6 +54,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(alerts::find(app));
     findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
     findings.extend(tax::gaps(app, now).await?);
+    findings.extend(one_stop_shop::find(app, now).await?);
     findings.extend(app.read_local(move |view| Ok(webhooks::find(view, now)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(import_keys::find(view, now)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(meta::find(view)?))?.value);

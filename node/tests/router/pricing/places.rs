@@ -242,3 +242,19 @@ async fn version_8_computes_as_it_did() {
         assert_eq!(totals, expected);
     }
 }
+
+#[tokio::test]
+async fn sales_near_the_threshold_of_the_one_stop_shop_are_a_finding() {
+    let shop = super::Shop::with(&[(1_000_000, 1)]).await;
+    shop.tax(json!({})).await;
+    for place in ["DE", "FR", "CH"] {
+        shop.order(super::to(place)).await;
+    }
+    // A report waits for the read model, and findings do not.
+    shop.get("/admin/v1/reports/tax").await;
+    let findings = async || shop.get("/admin/v1/cluster/findings").await.to_string();
+    let found = findings().await;
+    assert!(found.contains("sales of about 8403 EUR to other member states"), "{found}");
+    shop.tax(json!({"one_stop_shop": true})).await;
+    assert!(!findings().await.contains("one_stop_shop_threshold"));
+}

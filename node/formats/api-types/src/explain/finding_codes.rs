@@ -210,6 +210,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "It first makes a backup, or a copy on its own disk if it has no destination for backups. Repair the destination or free up space, and it tries again within ten minutes. `shopctl upgrade finalize` finalizes without a backup.",
     ),
     page(
+        "one_stop_shop_threshold",
+        "Sales to other EU member states are near or above 10,000 EUR a year",
+        "Once they exceed that in this or the last calendar year, consumers there owe their own country's VAT. Register for the one-stop shop with your tax office, and run `shopctl tax set --one-stop-shop true`. The figure is an estimate from this shop's orders, and is renewed every hour: add what you sell elsewhere.",
+    ),
+    page(
         "tax_rates_outdated",
         "The tax table has wrong or missing rates for a region",
         "`shopctl tax correct --dry-run` lists the corrections, and `shopctl tax correct` applies them. To keep a rate of your own for such a region, add it for that area. A shop with an establishment in Jungholz or Mittelberg keeps 19 % with `shopctl tax register AT/6691`.",

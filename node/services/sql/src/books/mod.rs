@@ -1,5 +1,6 @@
 //! The books of a period, from one snapshot, so that all their files agree. `docs/books.md` defines the figures.
 
+mod distance_sales;
 mod gift_cards;
 mod money;
 mod one_stop_shop;
@@ -16,6 +17,7 @@ use shop::{Currency, Timestamp};
 use shopnode_api_types::books::{BooksReport, BooksTotals, GiftCardBalance, Movement};
 use shopnode_api_types::report::Period;
 
+pub use distance_sales::distance_sales;
 pub use one_stop_shop::one_stop_shop;
 
 use crate::Error;
