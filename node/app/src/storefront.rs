@@ -15,6 +15,7 @@ use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revisi
 use storage::{Read, View};
 
 use crate::catalog::images::confirm_urls;
+use crate::setup::is_shipping_undecided;
 
 pub fn page_not_found() -> Problem {
     Problem::new(Code::NotFound, "page not found")
@@ -23,7 +24,7 @@ pub fn page_not_found() -> Problem {
 /// Updates the settings with a merge patch, and returns them. The request must have `If-Match`.
 ///
 /// # Errors
-/// `invalid_value`, `conflict` without a decision on tax, `precondition_failed`, `no_quorum`, and as [`Call::execute`].
+/// `invalid_value`, `conflict` without a decision on tax or shipping, `precondition_failed`, `no_quorum`, and as [`Call::execute`].
 pub async fn update_storefront(
     call: &Call,
     patch: Value,
@@ -41,6 +42,9 @@ pub async fn update_storefront(
     }
     if current.settings.access == Access::Password && command.settings.access != Access::Password {
         call.read_records(check_tax_is_decided).await?;
+    }
+    if current.settings.access == Access::Password && command.settings.access == Access::Open {
+        call.read_records(check_shipping_is_decided).await?;
     }
     if command.settings.languages != current.settings.languages {
         crate::languages::check_offered(call, &command.settings.languages).await?;
@@ -60,6 +64,16 @@ fn check_tax_is_decided(view: &View<'_>) -> Result<(), Problem> {
     }
     let detail = detail!(
         "the shop cannot open without a decision on tax: set it up or choose to charge none, in the tax settings, or with `shopctl tax set` or `shopctl settings set skipped_setup_steps+=tax`"
+    );
+    Err(Problem::at(Code::Conflict, "/access", detail))
+}
+
+fn check_shipping_is_decided(view: &View<'_>) -> Result<(), Problem> {
+    if !is_shipping_undecided(view)? {
+        return Ok(());
+    }
+    let detail = detail!(
+        "the shop would ship to every country for free: add a shipping method, which may cost nothing, or skip that step with `shopctl settings set skipped_setup_steps+=shipping`"
     );
     Err(Problem::at(Code::Conflict, "/access", detail))
 }

@@ -87,7 +87,7 @@ async fn a_country_sets_the_defaults_until_the_shop_trades() {
 
     stock(&harness).await;
     patch(&harness, "settings", json!({"manual_payments": true, "offline_methods": [transfer()]})).await;
-    patch(&harness, "settings", json!({"skipped_setup_steps": ["tax"]})).await;
+    patch(&harness, "settings", json!({"skipped_setup_steps": ["shipping", "tax"]})).await;
     patch(&harness, "storefront", json!({"access": "open"})).await;
     order(&harness, "USD").await;
     assert_eq!(patch(&harness, "settings", json!({"country": "GB"})).await["country"], "GB");
@@ -104,6 +104,28 @@ async fn a_shop_does_not_open_without_a_decision_on_tax() {
     }
     patch(&harness, "settings", json!({"skipped_setup_steps": ["tax"]})).await;
     assert_eq!(patch(&harness, "storefront", json!({"access": "open"})).await["access"], "open");
+}
+
+#[tokio::test]
+async fn a_shop_does_not_ship_for_free_unasked() {
+    let harness = texan_shop().await;
+    stock(&harness).await;
+    patch(&harness, "settings", json!({"skipped_setup_steps": ["tax"]})).await;
+    let open = json!({"access": "open"});
+    let refused =
+        harness.admin("PATCH /admin/v1/storefront", &["if-match: *"], &open.to_string()).await.expect(409);
+    assert!(refused.to_string().contains("every country for free"), "{refused}");
+
+    let method = json!({"name": "post", "zone": ["US"], "price": money(0, "USD")});
+    put(&harness, "shipping", json!({"methods": [method]})).await;
+    patch(&harness, "storefront", open).await;
+    let is_asked =
+        async || get(&harness, "cluster/findings").await.to_string().contains("shipping_undecided");
+    assert!(!is_asked().await);
+    put(&harness, "shipping", json!({"methods": []})).await;
+    assert!(is_asked().await);
+    patch(&harness, "settings", json!({"skipped_setup_steps": ["shipping", "tax"]})).await;
+    assert!(!is_asked().await);
 }
 
 #[tokio::test]

@@ -45,6 +45,7 @@ const URGENT: &[&str] = &[
     "read_model_failed",
     "refund_failed",
     "restore_unproven",
+    "shipping_undecided",
     "shop_rolled_back",
     "shop_runs_twice",
     "sms_waits",

@@ -16,6 +16,7 @@ mod store_api;
 mod stripe;
 mod tax;
 mod test_key;
+mod undecided;
 mod unmatched;
 mod upgrade;
 mod webhooks;
@@ -52,6 +53,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(upgrade::find(app, &cluster).await?);
     findings.extend(of_config?);
     findings.extend(alerts::find(app));
+    findings.extend(app.read_local(|view| Ok(undecided::shipping(view)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
     findings.extend(tax::gaps(app, now).await?);
     findings.extend(one_stop_shop::find(app, now).await?);

@@ -1,6 +1,7 @@
 //! The setup checklist. No progress is stored: each step is checked against the state, and `purchase.rs` tries those that a
 //! shopper needs.
 
+mod free_shipping;
 mod purchase;
 mod tax_ids;
 
@@ -21,6 +22,7 @@ use shopnode_gateway::{App, Call, Problem, ReadResult};
 use shopnode_theme::address::AddressFormat;
 use storage::{Fault, Read, View};
 
+pub(crate) use self::free_shipping::is_shipping_undecided;
 use self::purchase::Purchase;
 pub use self::purchase::{Sample, sample};
 use crate::findings::has_recent_backup;

@@ -36,7 +36,7 @@ pub struct Sample {
     pub path: String,
     sku: Sku,
     pub(crate) title: String,
-    needs_shipping: bool,
+    pub(super) needs_shipping: bool,
 }
 
 /// Looks among the first published products. It prefers goods that are shipped, because they test the most.

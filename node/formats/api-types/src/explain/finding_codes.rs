@@ -215,6 +215,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Once they exceed that in this or the last calendar year, consumers there owe their own country's VAT. Register for the one-stop shop with your tax office, and run `shopctl tax set --one-stop-shop true`. The figure is an estimate from this shop's orders, and is renewed every hour: add what you sell elsewhere.",
     ),
     page(
+        "shipping_undecided",
+        "The shop ships to every country for free",
+        "It sells goods, and has no shipping method. Add one under Settings > Shipping, or with `shopctl shipping import`. If free shipping to everywhere is what you want, run `shopctl settings set skipped_setup_steps+=shipping`.",
+    ),
+    page(
         "tax_rates_outdated",
         "The tax table has wrong or missing rates for a region",
         "`shopctl tax correct --dry-run` lists the corrections, and `shopctl tax correct` applies them. To keep a rate of your own for such a region, add it for that area. A shop with an establishment in Jungholz or Mittelberg keeps 19 % with `shopctl tax register AT/6691`.",
