@@ -53,6 +53,8 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(upgrade::find(app, &cluster).await?);
     findings.extend(of_config?);
     findings.extend(alerts::find(app));
+    let has_own_storefront = app.storefront.is_some();
+    findings.extend(app.read_local(move |view| Ok(undecided::tax(view, has_own_storefront)?)).await?.value);
     findings.extend(app.read_local(|view| Ok(undecided::shipping(view)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
     findings.extend(tax::gaps(app, now).await?);

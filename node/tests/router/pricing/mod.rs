@@ -99,7 +99,7 @@ impl Shop {
     async fn open(harness: Harness, currency: &'static str, lines: &[(i64, u32)]) -> Self {
         let mut shop = Self { harness, currency, lines: Vec::new(), requests: Cell::new(0) };
         shop.send("POST /admin/v1/locations", json!({"name": "Main"})).await.expect(201);
-        let settings = json!({"manual_payments": true, "manual_payments_for": "everyone"});
+        let settings = json!({"manual_payments": true, "manual_payments_for": "everyone", "skipped_setup_steps": ["tax"]});
         shop.send("PATCH /admin/v1/settings", settings).await.expect(200);
         for (price, quantity) in lines {
             shop.add(*price, *quantity, json!({})).await;

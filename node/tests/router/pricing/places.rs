@@ -258,3 +258,14 @@ async fn sales_near_the_threshold_of_the_one_stop_shop_are_a_finding() {
     shop.tax(json!({"one_stop_shop": true})).await;
     assert!(!findings().await.contains("one_stop_shop_threshold"));
 }
+
+#[tokio::test]
+async fn a_shop_with_real_orders_is_asked_about_tax() {
+    let shop = super::Shop::with(&[(1_000, 1)]).await;
+    shop.change("PATCH /admin/v1/settings", json!({"skipped_setup_steps": []})).await;
+    assert_eq!(shop.findings().await, json!([]));
+    shop.order(json!({})).await;
+    assert_eq!(each(&shop.findings().await, "/code"), json!(["tax_undecided"]));
+    shop.tax(json!({})).await;
+    assert_eq!(shop.findings().await, json!([]));
+}

@@ -220,6 +220,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "It sells goods, and has no shipping method. Add one under Settings > Shipping, or with `shopctl shipping import`. If free shipping to everywhere is what you want, run `shopctl settings set skipped_setup_steps+=shipping`.",
     ),
     page(
+        "tax_undecided",
+        "The shop charges no tax, and nobody has chosen that",
+        "It has real orders, or a storefront of your own. Set up tax under Settings > Tax, or with `shopctl tax set`. If you are not registered for tax, press Sell without tax there, or run `shopctl settings set skipped_setup_steps+=tax`.",
+    ),
+    page(
         "tax_rates_outdated",
         "The tax table has wrong or missing rates for a region",
         "`shopctl tax correct --dry-run` lists the corrections, and `shopctl tax correct` applies them. To keep a rate of your own for such a region, add it for that area. A shop with an establishment in Jungholz or Mittelberg keeps 19 % with `shopctl tax register AT/6691`.",
