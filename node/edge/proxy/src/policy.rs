@@ -67,7 +67,14 @@ pub fn is_storable(request: &HeaderMap, status: StatusCode, headers: &HeaderMap)
         return false;
     }
     // RFC 9111 allows it (section 7.3), but a visitor's session must never reach another visitor by mistake.
-    if headers.contains_key(SET_COOKIE) && !said.has("public") && !said.has("s-maxage") {
+    let is_public = said.has("public") || said.has("s-maxage");
+    if headers.contains_key(SET_COOKIE) && !is_public {
+        return false;
+    }
+    // A cookie may be a session, and many frameworks send a personal page without `private`.
+    let is_targeted = !Directives::of(headers, &CDN_CACHE_CONTROL).is_empty();
+    let varies_by_cookie = || varies(request, headers).iter().any(|(name, _)| *name == COOKIE);
+    if request.contains_key(COOKIE) && !is_public && !is_targeted && !varies_by_cookie() {
         return false;
     }
     if varies_always(headers) {

@@ -41,6 +41,11 @@ fn private_answers_are_never_stored() {
     check(&[], &[("cache-control", "no-store, max-age=60")], false);
     check(&[], &[("cache-control", "max-age=60"), ("vary", "accept, *")], false);
     check(&[], &[("cache-control", "max-age=60"), ("set-cookie", "session=1")], false);
+    check(&[("cookie", "session=1")], &[("cache-control", "max-age=60")], false);
+    check(&[("cookie", "session=1")], &[("last-modified", "Thu, 01 Jan 2026 00:00:00 GMT")], false);
+    check(&[("cookie", "session=1")], &[("cache-control", "max-age=60, public")], true);
+    check(&[("cookie", "session=1")], &[("cdn-cache-control", "max-age=60")], true);
+    check(&[("cookie", "session=1")], &[("cache-control", "max-age=60"), ("vary", "Cookie")], true);
     check(&[("authorization", "x")], &[("cache-control", "max-age=60")], false);
     check(&[("authorization", "x")], &[("cache-control", "max-age=60, public")], true);
     check(&[], &[("cache-control", "max-age=60"), ("cdn-cache-control", "no-store")], false);
