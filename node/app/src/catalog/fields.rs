@@ -1,8 +1,10 @@
 //! Saves the definitions of custom fields, and checks a product's values against them.
 
 use serde_json::{Value, json};
-use shop::catalog::{DeleteField, Field, FieldDefinition, Fields, Outcome, ProductDetails, PutField, Slug};
-use shop::{Code, Halt};
+use shop::catalog::{
+    DeleteField, DeletedFields, Field, FieldDefinition, Fields, Outcome, ProductDetails, PutField, Slug,
+};
+use shop::{Code, Halt, detail};
 use shopnode_api_types::catalog::{read_field, read_product_fields};
 use shopnode_api_types::{from_value, merge_patch};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, expected_revision, unexpected};
@@ -24,7 +26,18 @@ pub async fn create_field(
     definition: FieldDefinition,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, Field), Problem> {
-    saved(call.execute(PutField { replaces: None, definition: read_field(definition)? }, fingerprint).await?)
+    let definition = read_field(definition)?;
+    let key = &definition.key;
+    let was_deleted =
+        call.read_records(|view| Ok(view.contains::<DeletedFields>(key)? && !view.contains::<Fields>(key)?));
+    if was_deleted.await?.value && definition.is_public {
+        let detail = detail!(
+            "a deleted field had the key {key}, and products still have its values: create the field as private and check them before you make it public, or choose another key",
+            key
+        );
+        return Err(Problem::at(Code::InvalidValue, "/is_public", detail));
+    }
+    saved(call.execute(PutField { replaces: None, definition }, fingerprint).await?)
 }
 
 /// Updates a definition with a merge patch. The request must have `If-Match`.

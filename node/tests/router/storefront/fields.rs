@@ -213,3 +213,16 @@ async fn imported_attributes_stay_in_the_description_unless_the_page_shows_field
     shop.admin("PATCH /admin/v1/storefront", json!({"access": "off"})).await;
     assert!(is_described().await);
 }
+
+#[tokio::test]
+async fn a_new_field_does_not_publish_the_values_of_a_deleted_one() {
+    let shop = shop_with_fields().await;
+    let deleted = shop.harness.admin(&format!("DELETE {FIELDS}/supplier"), &["if-match: *"], "").await;
+    assert!(deleted.status.is_success(), "{}", deleted.text);
+    let field = |is_public: bool| json!({"key": "supplier", "label": "Made by", "is_public": is_public});
+    let create = format!("POST {FIELDS}");
+    let refused = shop.harness.admin(&create, &["idempotency-key: a"], &field(true).to_string()).await;
+    assert_eq!(refused.expect(422)["errors"][0]["pointer"], "/is_public");
+    shop.admin(&create, field(false)).await;
+    assert!(!shop.browser().page("/products/shirt").await.contains("Acme"));
+}
