@@ -53,6 +53,7 @@ const URGENT: &[&str] = &[
     "stripe_refused",
     "stripe_test_key",
     "tax_rate_missing",
+    "tax_rates_outdated",
     "tax_undecided",
     "uk_parcels_undecided",
 ];
