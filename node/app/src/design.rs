@@ -127,7 +127,7 @@ pub async fn publish(call: &Call, expected: Option<u64>) -> Changed {
 /// Undoes the latest publication, and returns the live design.
 ///
 /// # Errors
-/// `conflict` without an earlier design, and as [`discard`].
+/// `conflict` without an earlier design or with a draft, and as [`discard`].
 pub async fn roll_back(call: &Call, expected: Option<u64>) -> Changed {
     execute(call, RollBackDesign { if_revision: expected }.into(), call.no_body(), Version::Live).await
 }

@@ -190,6 +190,8 @@ pub const CHOSEN_FAILURE_SINCE: u32 = 12;
 pub const GUEST_LIMITS_SINCE: u32 = 12;
 /// A shopper who pays later without naming a method gets one of the shop's methods, with its limits.
 pub const DEFAULT_METHOD_SINCE: u32 = 12;
+/// A design is not rolled back while a draft would take the place of the live design.
+pub const ROLLBACK_KEEPS_DESIGN_SINCE: u32 = 12;
 /// Closing the storefront, or changing a closed one's password, also closes the store API.
 pub const LOCKED_API_SINCE: u32 = 12;
 /// A variant, a shipping method or a draft cannot get a tax category that has no rates.

@@ -56,7 +56,7 @@ operations! {
 
     /// Undoes the latest publication of a design. The last 10 can be undone.
     ///
-    /// The replaced design becomes the draft. If there is a draft already, that is kept instead.
+    /// The replaced design becomes the draft. If there is a draft already, discard it first.
     RollBackDesign: POST "/admin/v1/design/rollback", Policy::only(SettingsWrite),
         (MaybeJson<DesignRevisionInput>)
         -> 200 "The live design": DesignView, 412 "The design has another revision": Problem as PROBLEM;

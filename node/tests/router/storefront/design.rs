@@ -142,6 +142,10 @@ async fn each_look_has_its_own_style_sheet_and_ten_publications_can_be_undone() 
     let unknown = browser.get(&sheets[0].1.replace("/shop.css", "0/shop.css")).await;
     assert!(unknown.text.contains("--set-corners:20;") && unknown.header("cache-control") == "no-store");
     for (_, path) in sheets[..10].iter().rev() {
+        let refused = shop.harness.admin("POST /admin/v1/design/rollback", &[], "{}").await.expect(409);
+        has(&refused.to_string(), &["the live design would be lost"]);
+        let discarded = shop.harness.admin("DELETE /admin/v1/design/draft", &["if-match: *"], "").await;
+        assert_eq!(discarded.status, 204);
         assert_eq!(shop.design("rollback").await["has_draft"], true);
         assert_eq!(styles_of(&browser.page("/").await), path);
     }
