@@ -42,7 +42,7 @@ write_files:
         if [ -e /root/shopnode-token ]; then
           tries=0
           until runuser -u shopnode -- shopnode join "$(cat /root/shopnode-peer)" --data /var/lib/shopnode \
-            --token "$(cat /root/shopnode-token)"; do
+            </root/shopnode-token; do
             # Exit code 3: the peer is not reachable yet. Other errors are permanent.
             [ $? = 3 ] && [ $tries -lt 120 ] || exit 1
             tries=$((tries + 1))

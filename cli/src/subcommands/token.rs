@@ -35,7 +35,7 @@ const CREATED: Layout = details! {
     "id": text("id"),
     "token": text("token"),
     "expires": time("expires_at"),
-    "use": fixed("shopnode join HOST:PORT --data DIR --token TOKEN"),
+    "use": fixed("echo TOKEN | shopnode join HOST:PORT --data DIR"),
 };
 
 /// Reads a lifetime like `90s`, `30m` or `12h`, in seconds.

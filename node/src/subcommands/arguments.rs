@@ -287,8 +287,9 @@ pub struct JoinArguments {
     /// The cluster address of any node
     #[arg(value_name = "HOST:PORT")]
     pub peer: String,
-    /// A join token, from `shopnode init` or `shopctl token create`
-    #[arg(long, value_name = "TOKEN")]
+    /// A join token, from `shopnode init` or `shopctl token create`. `-` reads it from standard input, where other users of
+    /// this machine cannot see it
+    #[arg(long, value_name = "TOKEN", default_value = "-")]
     pub token: String,
     /// The data directory to create
     #[arg(long, value_name = "DIR", default_value = SERVICE_DATA)]

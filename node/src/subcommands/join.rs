@@ -6,6 +6,7 @@
 mod inherit;
 
 use std::collections::BTreeMap;
+use std::io::{BufRead, IsTerminal, Read};
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::time::{Duration, Instant};
 
@@ -76,6 +77,21 @@ pub fn join(arguments: &JoinArguments) -> Result<()> {
     Ok(())
 }
 
+/// `-` stands for the first line of standard input.
+fn read_token(argument: &str) -> Result<JoinTokenText> {
+    const MAX_BYTES: u64 = 4_096;
+    if argument != "-" {
+        return argument.parse().context("--token");
+    }
+    let input = std::io::stdin();
+    if input.is_terminal() {
+        eprint!("join token: ");
+    }
+    let mut line = String::new();
+    input.lock().take(MAX_BYTES).read_line(&mut line).context("cannot read the token")?;
+    line.trim().parse().context("the join token on standard input")
+}
+
 /// The node that this machine has become.
 #[derive(Debug)]
 pub struct Joined {
@@ -92,7 +108,7 @@ pub struct Joined {
 /// As [`join`].
 pub fn enrol_here(arguments: &JoinArguments) -> Result<Joined> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let token: JoinTokenText = arguments.token.parse().context("--token")?;
+    let token = read_token(&arguments.token)?;
     let root = &arguments.data;
     if DataDir::is_initialised(root) {
         return Err(DataDirError::AlreadyInitialised(root.clone()).into());

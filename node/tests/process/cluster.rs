@@ -206,7 +206,11 @@ fn other_tokens_are_refused_and_told_apart() {
     let failed = nobody.join("5", &token);
     refused(&failed, 3, "join_unreachable");
     assert!(failed.stderr.contains("UDP port"), "{}", failed.stderr);
-    let mut without_port = command(&["join", "node.invalid", "--token", &token]);
+    // Without `--token`, it comes from standard input.
+    let file = nobody.directory("token");
+    std::fs::write(&file, format!("{token}\n")).unwrap();
+    let mut without_port = command(&["join", "node.invalid"]);
+    without_port.stdin(std::fs::File::open(&file).unwrap());
     without_port.arg("--data").arg(nobody.directory("6"));
     let failed = output(without_port);
     refused(&failed, 3, "join_unreachable");

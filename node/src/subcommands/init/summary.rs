@@ -100,7 +100,8 @@ fn other_nodes(arguments: &InitArguments, founded: &Founded) -> String {
     let Founded { address, join_tokens, .. } = founded;
     let data =
         if arguments.data == Path::new(SERVICE_DATA) && !is_loopback(address) { "" } else { " --data DIR" };
-    let join = join_tokens.iter().map(|token| format!("shopnode join {address}{data} --token {token}"));
+    // `echo` is part of the shell, so the token is in no process's arguments.
+    let join = join_tokens.iter().map(|token| format!("echo {token} | shopnode join {address}{data}"));
     let join = Vec::from_iter(join).join("\n    ");
     let https = &arguments.https;
     if is_loopback(address) {
