@@ -133,7 +133,11 @@ pub static RESOURCES: &[Resource] = &[
         )
     },
     Resource {
-        omitted: &[("/next_invoice_number", LOCAL), ("/next_credit_note_number", LOCAL)],
+        omitted: &[
+            ("/next_invoice_number", LOCAL),
+            ("/next_credit_note_number", LOCAL),
+            ("/separate_test_orders", LOCAL),
+        ],
         ..Resource::new(
             "invoices",
             op::GetInvoiceSettings::ROUTE,
