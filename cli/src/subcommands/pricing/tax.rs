@@ -31,7 +31,7 @@ pub const NOUN: Verb = noun! {
 
     /// Show settings, registrations and rates
     "show" => run(show());
-    /// Set up tax with the standard rates of the EU, GB, CH, CA and JP, or change settings
+    /// Set up tax with the standard rates of the EU, GB, CH, CA, AU, NZ and JP, or change settings
     "set"(..settings: Settings) => run(set(settings));
     /// Replace all rates with those in a file, and optionally change settings
     "import"(..rates: Sheet, ..settings: Settings) => run(import(rates, settings));
