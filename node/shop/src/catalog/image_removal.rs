@@ -125,7 +125,7 @@ mod tests {
         let hash = BlobHash::of(b"image");
         for text in [
             hash.to_string(),
-            hash.to_string().to_uppercase(),
+            hash.to_string().to_ascii_uppercase(),
             format!("<img src=\"https://shop.example/store/v1/images/{hash}?width=160\">"),
             format!("%2Fimages%2F{hash}"),
             format!("{}/{hash}12345678901234567890", "0".repeat(99)),
