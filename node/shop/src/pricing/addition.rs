@@ -14,6 +14,7 @@ use crate::detail;
 use crate::money::Money;
 use crate::order::{Line, LineRequest, Order, totals};
 use crate::rejection::{Halt, Rejection};
+use crate::time::Timestamp;
 use crate::version::{KEPT_EXEMPTION_SINCE, REQUOTE_SINCE};
 
 /// Adds the lines to the order's totals and breakdown, and returns their amounts. The caller appends the lines themselves.
@@ -105,20 +106,6 @@ pub(crate) fn add_lines(
     for line in breakdown.lines.iter_mut().filter(|line| line.tax_reason == Some(TaxReason::ExemptCustomer)) {
         line.tax_reason = correction.or(line.tax_reason);
     }
-    if has_goods
-        && pickup.is_none()
-        && rules.tax.as_ref().is_some_and(|table| table.has_parcel_limit(&basket))
-    {
-        let goods =
-            lines.iter().zip(&breakdown.lines).filter(|((_, record), _)| record.details.needs_shipping);
-        let added_value: i64 = goods.map(|(_, line)| line.total - line.tax).sum();
-        let value = Money::new(value_of_goods(order) + added_value, order.currency);
-        if parcel::is_above_limit(value, &rules.exchange_rates, occasion.now)? != is_imported {
-            return refuse(detail!(
-                "the parcel would cross the UK's limit of 135 GBP, which changes its VAT: place a separate order"
-            ));
-        }
-    }
     let has_tax = |pricing: &Breakdown| pricing.lines.iter().any(|line| line.tax_reason.is_some());
     if has_tax(&stored) && has_tax(&breakdown) && stored.prices_include_tax != breakdown.prices_include_tax {
         return refuse("the shop has switched between gross and net prices since: place a separate order");
@@ -129,15 +116,56 @@ pub(crate) fn add_lines(
     Ok(priced)
 }
 
+/// Rejects an edit that takes a parcel to Great Britain across the limit that has decided its VAT.
+pub(crate) fn check_parcel(
+    rules: &Rules,
+    now: Timestamp,
+    before: &Order,
+    after: &Order,
+) -> Result<(), Rejection> {
+    let (Some(table), Some(pricing), Some(personal)) = (&rules.tax, &before.pricing, &before.personal) else {
+        return Ok(());
+    };
+    let [destination, _] = personal.reveal().places();
+    let is_pickup = pricing.shipping.as_ref().is_some_and(|charge| charge.is_pickup);
+    let is_imported = is_export(before, pricing);
+    let is_taxed = pricing.lines.iter().any(|line| line.tax_reason == Some(TaxReason::Destination));
+    let has_limit = destination.is_some_and(|area| table.limits_parcels_to(&area))
+        && (is_imported || is_taxed)
+        && !is_pickup
+        && corrected_as(before).is_none();
+    if !has_limit {
+        return Ok(());
+    }
+    let is_above = |order: &Order| {
+        parcel::is_above_limit(
+            Money::new(value_of_goods(order, before.lines.len()), order.currency),
+            &rules.exchange_rates,
+            now,
+        )
+    };
+    // The limit has not decided for an order from before the merchant's choice.
+    if is_above(before)? == is_imported && is_above(after)? != is_imported {
+        let detail = detail!(
+            "the parcel would cross the UK's limit of 135 GBP, which changes its VAT: place a separate order"
+        );
+        return Err(Rejection::new(Code::Conflict, detail));
+    }
+    Ok(())
+}
+
 fn is_export(order: &Order, pricing: &Breakdown) -> bool {
     let mut lines = order.lines.iter().zip(&pricing.lines);
     lines.any(|(line, priced)| !line.is_service && priced.tax_reason == Some(TaxReason::Export))
 }
 
-/// Returns what the goods that stay in the order cost without tax.
-fn value_of_goods(order: &Order) -> i64 {
+/// Returns what the goods that stay in the order cost without tax. The lines from `first_new` on have no stock yet.
+fn value_of_goods(order: &Order, first_new: usize) -> i64 {
     let goods = (0..=u16::MAX).zip(&order.lines).filter(|(_, line)| !line.is_service && !line.is_gift_card());
-    let values = goods.map(|(position, line)| order.charged_for(position, order.priced_units(line), 0));
+    let values = goods.map(|(position, line)| {
+        let units = if usize::from(position) < first_new { order.priced_units(line) } else { line.quantity };
+        order.charged_for(position, units, 0)
+    });
     values.map(|value| value.total - value.tax).sum()
 }
 

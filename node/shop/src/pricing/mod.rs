@@ -32,7 +32,7 @@ mod tests;
 mod unit_price;
 mod unmatched;
 
-pub(crate) use addition::add_lines;
+pub(crate) use addition::{add_lines, check_parcel};
 pub use area::Area;
 pub use arithmetic::{Percent, half_up, spread};
 pub use breakdown::{Breakdown, DiscountShare, PricedLine, TaxShare};

@@ -277,6 +277,7 @@ async fn the_buyer_pays_vat_on_a_dear_parcel_at_the_british_border() {
     let edits = |order: &Value| format!("POST /admin/v1/orders/{}/edits", id(order));
     let more = json!({"add": [shop.lines[1]]});
     shop.send(&edits(&at_limit), more.clone()).await.expect(409);
+    shop.send(&edits(&above), json!({"remove": [{"line": 0, "quantity": 1}]})).await.expect(409);
     shop.change(&edits(&above), more).await;
     assert_eq!(due(&shop.get(&format!("/admin/v1/orders/{}", id(&above))).await), (0, 16_200));
 
@@ -290,7 +291,15 @@ async fn a_shop_that_was_registered_in_britain_is_asked_who_imports() {
     let shop = Shop::with(&[(20_000, 1)]).await;
     let table = json!({"home": "DE", "prices_include_tax": false, "registrations": [{"area": "GB"}]});
     store_tax(&shop, table.clone()).await;
-    shop.tax(table).await;
-    assert_eq!(due(&shop.order(to("GB")).await).0, 4000);
+    shop.tax(table.clone()).await;
+    let earlier = shop.order(to("GB")).await;
+    assert_eq!(due(&earlier).0, 4000);
     assert!(shop.get("/admin/v1/cluster/findings").await.to_string().contains("uk_parcels_undecided"));
+
+    shop.tax(merge_patch(table, json!({"uk_importer": "buyer"}))).await;
+    let rate = json!({"currency": "EUR", "tax_currency": "GBP", "rate": "0.9", "valid_from": "2020-01-01"});
+    shop.change("PATCH /admin/v1/invoice-settings", json!({"exchange_rates": [rate]})).await;
+    let path = format!("/admin/v1/orders/{}", id(&earlier));
+    shop.change(&format!("POST {path}/edits"), json!({"add": [shop.lines[0]]})).await;
+    assert_eq!(due(&shop.get(&path).await).0, 8000);
 }

@@ -183,6 +183,7 @@ impl EditOrder {
             release::drop_past_dates(read, &mut order.lines[before.lines.len()..], occasion.now)?;
             order.mark_services(before.lines.len(), records.iter(), occasion.active_version);
         }
+        pricing::check_parcel(rules, now, before, &order)?;
         let mut edit =
             Edit { written_off: (-before.due()).max(0), ..Edit::of(before, occasion.now, &removed) };
         edit.added.end = order.lines.len() as u16;

@@ -26,16 +26,18 @@ impl TaxTable {
     }
 
     /// Returns whether the tax of the basket's goods depends on their value.
-    pub(in crate::pricing) fn has_parcel_limit(&self, basket: &Basket<'_>) -> bool {
+    fn has_parcel_limit(&self, basket: &Basket<'_>) -> bool {
         let is_taxed = |area: &Area| {
             self.reason(basket, &self.locate(area, basket.active_version), true) == TaxReason::Destination
         };
+        let area = basket.destination.or(basket.residence);
+        area.is_some_and(|area| self.limits_parcels_to(area) && is_taxed(area))
+    }
+
+    pub(in crate::pricing) fn limits_parcels_to(&self, area: &Area) -> bool {
         self.uk_importer == Some(Importer::Buyer)
             && self.sends_parcels_to_britain()
-            && basket
-                .destination
-                .or(basket.residence)
-                .is_some_and(|area| self.is_in_britain(area) && is_taxed(area))
+            && self.is_in_britain(area)
     }
 
     fn is_in_uk(&self, area: &Area) -> bool {
