@@ -286,6 +286,15 @@ async fn an_old_export_undoes_no_later_change_unless_its_stamps_are_cleared() {
 }
 
 #[tokio::test]
+async fn an_export_that_is_cut_down_to_skus_is_refused_while_it_has_stamps() {
+    let shop = empty_shop().await;
+    import(&shop, "", "Handle,Title,SKU,Price\nmug,Mug,MUG,9").await;
+    let file = format!("Variant SKU,Variant Price,{STAMP}\nMUG,7,s1-1");
+    let job = send(&shop, "", &file).await;
+    assert!(job["status"] == "failed" && job.to_string().contains("lacks the column Handle"), "{job}");
+}
+
+#[tokio::test]
 async fn an_old_export_brings_back_no_deleted_product() {
     let shop = empty_shop().await;
     import(&shop, "", "Handle,Title,SKU,Price\nmug,Mug,MUG,9").await;

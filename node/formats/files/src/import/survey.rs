@@ -89,6 +89,13 @@ impl Survey {
         {
             return Err(unreadable(0, refusal));
         }
+        let stamp = Column::Stamp.names()[0];
+        if self.columns.is_list && header.iter().any(|name| name.trim().eq_ignore_ascii_case(stamp)) {
+            let refusal = detail!(
+                "this export lacks the column Handle, so later changes in the shop would be overwritten: keep that column, or delete the column Shopnode Export Stamp too"
+            );
+            return Err(unreadable(0, refusal));
+        }
         let layout = foreign.map(Layout::of);
         if let Some(refusal) = layout.as_ref().and_then(Layout::refusal).filter(|_| !self.columns.is_list) {
             return Err(unreadable(0, refusal));
