@@ -37,6 +37,7 @@ const URGENT: &[&str] = &[
     "mail_failed",
     "mail_waits",
     "node_not_ready",
+    "offline_method_unnamed",
     "one_stop_shop_threshold",
     "pay_later_open",
     "payment_unmatched",

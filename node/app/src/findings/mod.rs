@@ -18,6 +18,7 @@ mod tax;
 mod test_key;
 mod undecided;
 mod unmatched;
+mod unnamed_method;
 mod upgrade;
 mod webhooks;
 
@@ -68,6 +69,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let version = app.health.active_version();
     let of_guests = app.read_local(move |view| Ok(pricing::promotion_open_to_guests(view, now, version)?));
     findings.extend(of_guests.await?.value);
+    findings.extend(app.read_local(move |view| Ok(unnamed_method::find(view, version)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(store_api::find(app, view)?))?.value);
     findings.extend(private_files::find(app).await?);
     if app.providers().stripe {

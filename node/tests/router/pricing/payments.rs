@@ -416,3 +416,14 @@ async fn a_dispute_is_never_acknowledged_and_dropped() {
     sandbox.shutdown().await;
     assert_eq!(status(&intent).await, 503);
 }
+
+#[tokio::test]
+async fn the_owners_are_asked_before_an_upgrade_limits_orders_without_a_method() {
+    let shop = Shop::with(&[(10_000, 1)]).await;
+    let invoice = json!({"id": "invoice", "kind": "invoice", "title": "Invoice"});
+    shop.change("PATCH /admin/v1/settings", json!({"offline_methods": [invoice]})).await;
+    shop.harness.core.active_version.store(11, std::sync::atomic::Ordering::Relaxed);
+    assert_eq!(shop.finding_codes().await, json!([]));
+    shop.order(json!({})).await;
+    assert_eq!(shop.finding_codes().await, json!(["offline_method_unnamed"]));
+}

@@ -210,6 +210,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "It first makes a backup, or a copy on its own disk if it has no destination for backups. Repair the destination or free up space, and it tries again within ten minutes. `shopctl upgrade finalize` finalizes without a backup.",
     ),
     page(
+        "offline_method_unnamed",
+        "Shoppers who pay later without naming a method will get the limits of one",
+        "Once the upgrade is finalized, a guest or customer who sends only the provider `manual` gets the first offline method that fits the order, and is rejected if none does. Check the countries and amounts of your methods, or add one without limits. For more time, run `shopctl upgrade hold`. Orders of staff and API clients are not affected.",
+    ),
+    page(
         "one_stop_shop_threshold",
         "Sales to other EU member states are near or above 10,000 EUR a year",
         "Once they exceed that in this or the last calendar year, consumers there owe their own country's VAT. Register for the one-stop shop with your tax office, and run `shopctl tax set --one-stop-shop true`. The figure is an estimate from this shop's orders, and is renewed every hour: add what you sell elsewhere.",
