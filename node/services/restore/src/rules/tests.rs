@@ -365,6 +365,8 @@ fn an_order_that_was_canceled_or_shipped_later_is_held_until_its_note_is_deleted
                 assert!(report.contains("on hold") && report.contains(lost), "{report}");
                 let refused = desk.harness.refused(ship(order));
                 assert!(refused.detail.to_string().contains("on hold"), "{refused:?}");
+                let refused = desk.harness.refused(CancelOrder { order, caller: Caller::Shopper(None) });
+                assert!(refused.detail.to_string().contains("on hold"), "{refused:?}");
                 desk.harness.ok(ship(untouched));
                 desk.harness.ok(DeleteNote { order, note: 1 });
                 desk.harness.ok(ship(order));

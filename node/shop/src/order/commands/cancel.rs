@@ -37,6 +37,11 @@ impl Execute for CancelOrder {
                 format!("the files of order {} are delivered: ask the shop to cancel it", self.order);
             return Err(Rejection::new(Code::Conflict, detail).into());
         }
+        // It may have shipped, or been paid, after the moment that was restored.
+        if self.caller != Caller::Staff && order::notes::hold(&*ctx.tx, self.order)?.is_some() {
+            let detail = format!("order {} is on hold: ask the shop to cancel it", self.order);
+            return Err(Rejection::new(Code::Conflict, detail).into());
+        }
         if draft.order.is_partly_delivered() {
             let how = if draft.order.any_goods_shipped() { "has shipped" } else { "is a delivered download" };
             let mut detail = format!("part of order {} {how}", self.order);
