@@ -196,6 +196,7 @@ impl Shop {
         // After the stored response, so that a retry never reports a command that was executed as refused.
         if let Some(authority) = &envelope.authority {
             authority.check(&*tx)?;
+            authority.check_hold(&*tx, &envelope.command)?;
         }
         check_actor(tx, envelope.actor)?;
         if let Some(precondition) = &envelope.precondition {

@@ -10,9 +10,9 @@ use crate::codes::Code;
 use crate::ids::{ApiKeyId, ClientId, GrantId, SessionId, StaffSessionId};
 use crate::oauth::{self, Person};
 use crate::rejection::{Halt, Rejection};
-use crate::staff;
 use crate::time::Timestamp;
-use crate::user::{self, Scopes};
+use crate::user::{self, Scope, Scopes};
+use crate::{Command, order, staff};
 
 /// A time at which nothing has expired. Expiry is left to the node that takes the request, because the time in the log stays
 /// ahead after a wrong clock.
@@ -37,6 +37,19 @@ impl Authority {
         };
         if !current.covers(self.scopes) {
             let detail = "these credentials have just lost a scope: send the request again";
+            return Err(Rejection::new(Code::Forbidden, detail).into());
+        }
+        Ok(())
+    }
+
+    /// Rejects with `forbidden` the deletion of a restore's hold by someone who cannot enter the lost changes again.
+    pub(crate) fn check_hold(&self, read: &dyn ReadBytes, command: &Command) -> Result<(), Halt> {
+        let Command::Order(order::Command::DeleteNote(delete)) = command else { return Ok(()) };
+        let notes = order::notes::notes(read, delete.order)?.notes;
+        let is_hold = notes.iter().any(|note| note.id == delete.note && note.is_hold);
+        if is_hold && !self.scopes.allows(Scope::OrdersEdit) {
+            let detail =
+                "this note holds the order, so deleting it requires the scope orders:edit: ask a manager";
             return Err(Rejection::new(Code::Forbidden, detail).into());
         }
         Ok(())
@@ -99,5 +112,35 @@ pub fn of_grant(read: &dyn ReadBytes, grant: &oauth::Grant) -> Result<Option<Sco
             let rights = staff::rights(read, member)?;
             Ok(rights.map(|rights| grant.scopes.intersection(rights.union(Scopes::OF_PEOPLE))))
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Authority, Credential};
+    use crate::ids::ApiKeyId;
+    use crate::order::notes::{OrderNotes, notes};
+    use crate::order::testing::{Desk, lines};
+    use crate::order::{AddNote, DeleteNote};
+    use crate::private::Private;
+
+    #[test]
+    fn a_packer_deletes_a_note_but_lifts_no_hold() {
+        let mut desk = Desk::new();
+        desk.harness.active_version = 12;
+        let order = desk.place(lines(&[("TEA-1", 1)]));
+        for _ in 0..2 {
+            desk.harness.ok(AddNote { order, text: Private("Call first".into()) });
+        }
+        let mut all = notes(&desk.harness.view(), order).unwrap();
+        all.notes[1].is_hold = true;
+        desk.write::<OrderNotes>(&order, &all);
+        let allows = |scopes: &str, note| {
+            let credential = Credential::ApiKey(ApiKeyId([1; 16]));
+            let authority = Authority { credential, scopes: scopes.parse().unwrap() };
+            authority.check_hold(&desk.harness.view(), &DeleteNote { order, note }.into()).is_ok()
+        };
+        assert!(allows("orders:ship", 1) && allows("orders:edit", 2));
+        assert!(!allows("orders:ship", 2));
     }
 }
