@@ -249,6 +249,11 @@ async fn an_order_with_cash_on_delivery_gets_no_label_until_it_is_paid() {
     assert_eq!(refused.expect(409)["code"], "conflict");
     api(&harness, "POST /admin/v1/orders/1001/mark-paid", json!({})).await;
     assert_eq!(form().await, [false, true]);
+    let order = harness.admin("GET /admin/v1/orders/1001", &[], "").await.expect(200);
+    let more = json!({"add": [{"sku": order["lines"][0]["sku"], "quantity": 1}]});
+    api(&harness, "POST /admin/v1/orders/1001/edits", more).await;
+    let refused = harness.admin("POST /admin/v1/orders/1001/labels", &["idempotency-key: more"], "{}").await;
+    assert!(refused.text.contains("cash on delivery"), "{}", refused.text);
 }
 
 #[tokio::test]

@@ -51,6 +51,17 @@ async fn an_edit_does_what_its_preview_says_once() {
 }
 
 #[tokio::test]
+async fn an_unpaid_edit_ships_only_on_request() {
+    let (harness, path) = paid_order().await;
+    let edit = r#"{"add": [{"sku": "TEA-1", "quantity": 1}]}"#;
+    harness.admin(&format!("POST {path}/edits"), &["idempotency-key: edit"], edit).await.expect(200);
+    let line = format!("POST {path}/fulfilments");
+    let refused = harness.admin(&line, &["idempotency-key: plain"], "{}").await.expect(422);
+    assert_eq!(refused["errors"][0]["pointer"], "/allow_unpaid");
+    harness.admin(&line, &["idempotency-key: allowed"], r#"{"allow_unpaid": true}"#).await.expect(201);
+}
+
+#[tokio::test]
 async fn changing_the_stock_with_a_refund_needs_the_scope_for_orders() {
     let (harness, path) = paid_order().await;
     let shipment = r#"{"lines": [{"line": 0, "quantity": 1}]}"#;

@@ -26,6 +26,8 @@ pub const SHIP: Verb = verb! {
         --tracking_url "URL": Option<String> [Requires("tracking_number")] => "tracking.url",
         /// Ship an order that was paid with test money
         --allow_test_order: bool => "allow_test_order",
+        /// Ship although an edit is unpaid, or the authorization has ended
+        --allow_unpaid: bool => "allow_unpaid",
         /// Ship without confirmation, even if the payment is disputed or not captured
         --yes: bool,
     ) => change(op::FulfilOrder).says("order {number} is {fulfilment_status}").shows(view::CHANGED) via ship()

@@ -58,9 +58,13 @@ async fn request(
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, LabelView), Problem> {
     let refuses_test = !input.allow_test_order && !call.app.is_trial();
+    let refuses_unpaid = !input.allow_unpaid;
     let command = RequestLabel { batch, ..input.command(order)? };
     if refuses_test {
         check_not_for_test(call, &command).await?;
+    }
+    if refuses_unpaid {
+        orders::shipments::check_paid(call, order).await?;
     }
     let done = call.execute(command, fingerprint).await?;
     let (id, order) = orders::order_of(&done)?;

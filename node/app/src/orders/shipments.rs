@@ -16,7 +16,7 @@ const BATCH_SIZE: usize = 50;
 /// Ships units of an order.
 ///
 /// # Errors
-/// `invalid_value`, also for a test order that the input does not allow, and as [`Call::execute`].
+/// `invalid_value`, also for a test order or an unpaid one that the input does not allow, and as [`Call::execute`].
 pub async fn ship_order(
     call: &Call,
     order: OrderId,
@@ -24,6 +24,7 @@ pub async fn ship_order(
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
     let refuses_test = !input.allow_test_order && !call.app.is_trial();
+    let refuses_unpaid = !input.allow_unpaid;
     let command = input.command(order)?;
     if refuses_test {
         let found = call.read_records(|view| Ok(queries::get(view, order)?)).await?.value;
@@ -31,7 +32,25 @@ pub async fn ship_order(
             return Err(test_order_refused());
         }
     }
+    if refuses_unpaid {
+        check_paid(call, order).await?;
+    }
     call.execute(command, fingerprint).await
+}
+
+/// Rejects an order whose goods would leave without their money. Other rejections are left to the command.
+pub(crate) async fn check_paid(call: &Call, id: OrderId) -> Result<(), Problem> {
+    let is_unpaid = call.read_records(|view| {
+        let Some(order) = queries::get(view, id)? else { return Ok(false) };
+        Ok(order.would_ship_unpaid(view, id)?)
+    });
+    if !is_unpaid.await?.value {
+        return Ok(());
+    }
+    let detail = detail!(
+        "the order is not fully paid, because items were added or its authorization has ended: collect the money, or ship it on its own and confirm that you want to"
+    );
+    Err(Problem::at(Code::InvalidValue, "/allow_unpaid", detail))
 }
 
 /// Everybody knows the numbers of test cards, so real goods leave for them only on request.

@@ -35,6 +35,8 @@ pub struct LabelInput {
     pub allow_test_label: bool,
     /// Allows a live carrier, which bills the label, for an order that was paid with test money.
     pub allow_test_order: bool,
+    /// Buys the label although an edit is unpaid, or the order's authorization has ended.
+    pub allow_unpaid: bool,
 }
 
 impl LabelInput {

@@ -12,6 +12,7 @@ mod card_limits;
 mod classification;
 mod commands;
 mod connected;
+mod credit;
 mod dispute;
 mod event;
 mod exchange;

@@ -108,6 +108,8 @@ async fn an_uncaptured_order_ships_with_a_warning_and_its_authorization_is_watch
     shop.report(&order, "canceled", json!({})).await;
     assert_eq!(shop.reread(&order).await["warnings"][0]["code"], "authorization_ended");
     assert_eq!(shop.finding_codes().await, json!(["authorization_ended"]));
+    let rest = shop.send(&format!("POST /admin/v1/orders/{}/fulfilments", id(&order)), json!({})).await;
+    assert_eq!(rest.expect(422)["errors"][0]["pointer"], "/allow_unpaid");
     shop.change(&format!("POST /admin/v1/orders/{}/mark-paid", id(&order)), json!({})).await;
     assert_eq!((shop.finding_codes().await, shop.reread(&order).await.get("warnings")), (json!([]), None));
 }

@@ -68,6 +68,7 @@ pub(super) fn draft(
         "lines": Vec::from_iter(lines.iter().map(|(line, quantity)| json!({"line": line, "quantity": quantity}))),
         "weight_grams": weight_grams,
         "street": street,
+        "would_ship_unpaid": order.would_ship_unpaid(view, id)?,
         "obstacle": obstacle.map(|it| keyed(&it.detail)),
         "is_withdrawn": shop::withdrawal::queries::of_order(view, id)?.iter().any(|(_, it)| it.is_open()),
         "refused": LabelView::all(id, order).last().filter(|it| it.state == State::Failed).map(shown),

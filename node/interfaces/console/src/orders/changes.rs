@@ -67,6 +67,7 @@ pub async fn ship(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Respon
             lines: Some(lines.clone()),
             tracking: tracking(&form, form.text("tracking/url"))?,
             allow_test_order: !form.text("allow_test_order").is_empty(),
+            allow_unpaid: !form.text("allow_unpaid").is_empty(),
         };
         let executed = ship_order(&form.call, id, input, form.fingerprint);
         executed.await.map_err(|problem| at_typed_line(problem, &lines))?;

@@ -123,6 +123,7 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
     let awaits_only_gift_cards = order.all_goods_shipped() && !order.all_shipped();
     let is_held = order.cancel_wanted
         || order.awaits_prepayment()
+        || order.lacks_payment(id)
         || awaits_only_gift_cards
         || order.has_refunded_goods_left();
     let states = [

@@ -12,7 +12,6 @@ use crate::label::{
 };
 use crate::order::Order;
 use crate::order::record::Draft;
-use crate::payment::offline::OfflineKind;
 use crate::providers::{Connection, connection};
 use crate::version::CASH_LABELS_SINCE;
 use crate::{Code, Ctx, Detail, Halt, Outcome, Private, Rejection, Timestamp, detail};
@@ -48,8 +47,7 @@ fn invalid(pointer: &str, detail: impl Into<Detail>) -> Halt {
 
 /// No connection can pass an amount to its carrier, so the parcel would be handed over for nothing.
 fn check_no_cash_due(order: &Order) -> Result<(), Rejection> {
-    let terms = order.open_attempt().and_then(|(_, attempt)| attempt.offline.as_ref());
-    if terms.is_some_and(|terms| terms.kind == OfflineKind::CashOnDelivery) {
+    if order.has_cash_due() {
         let detail = detail!(
             "this order is cash on delivery, and a label from the shop cannot tell the carrier to collect the money: buy it at the carrier with the amount, then ship the order with its tracking number"
         );

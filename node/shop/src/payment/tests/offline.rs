@@ -9,7 +9,10 @@ use crate::invoice::{IssueInvoice, IssueOn};
 use crate::lease::Fence;
 use crate::money::{Currency, Money};
 use crate::order::testing::{Desk, fence, lines};
-use crate::order::{CancelOrder, ExpireOrder, FulfilOrder, PlaceOrder, RecordPayment, SendReminder, Status};
+use crate::order::{
+    CancelOrder, EditOrder, ExpireOrder, FulfilOrder, LineRequest, PlaceOrder, RecordPayment, SendReminder,
+    Status,
+};
 use crate::payment::offline::{OfflineKind, OfflineMethod, offered};
 use crate::payment::receivable::list_overdue;
 use crate::payment::{Choice, ManualPayers, MarkPaid, OpenAttempt, Provider, is_to_send};
@@ -119,6 +122,27 @@ fn a_shopper_who_names_no_method_stays_within_the_limits() {
     desk.harness.actor = Actor::Guest;
     let prepaid = desk.place(tea(2, ""));
     assert!(desk.order(prepaid).awaits_prepayment());
+}
+
+#[test]
+fn added_items_are_on_credit_only_up_to_the_highest_total_of_the_method() {
+    let mut desk = desk();
+    for (method, expected) in [("invoice", true), ("cash", false)] {
+        let order = desk.place(tea(1, method));
+        let is_unpaid =
+            |desk: &Desk| desk.order(order).would_ship_unpaid(&desk.harness.view(), order).unwrap();
+        assert!(!is_unpaid(&desk));
+        let sku = "TEA-1".parse().unwrap();
+        let add = vec![LineRequest { sku, quantity: 1, recipient: None, fields: Default::default() }];
+        desk.harness.ok(EditOrder {
+            order,
+            add,
+            remove: Vec::new(),
+            expected_total: None,
+            if_revision: None,
+        });
+        assert_eq!(is_unpaid(&desk), expected, "{method}");
+    }
 }
 
 #[test]
