@@ -28,6 +28,7 @@ type Listed<T> = Result<ReadResult<CountedPage<T>>, Problem>;
 /// `invalid_parameter`, and as [`Call::query`].
 pub async fn list_orders(call: &Call, query: OrdersQuery) -> Listed<OrderView> {
     if query.needs_read_model() {
+        let query = with_held_tests(call, query);
         let ids = call.query(Lane::Quick, move |db| lists::orders(db, &query)).await?;
         let item = |view: &View<'_>, id| {
             Ok(order::queries::get(view, id)?.map(|order| OrderView::for_staff(id, &order)))
@@ -181,4 +182,9 @@ async fn load<K: Send + 'static, T: Send + 'static>(
         value: CountedPage { data: items.await?.value, next_cursor, count, count_capped },
         index,
     })
+}
+
+/// Only a trial ships test orders unasked, so only there are they to be shipped.
+pub(crate) fn with_held_tests(call: &Call, query: OrdersQuery) -> OrdersQuery {
+    OrdersQuery { holds_test_orders: !call.app.is_trial(), ..query }
 }

@@ -37,6 +37,7 @@ async fn a_test_order_ships_only_on_request() {
     let mut shop = Shop::with_test_key().await;
     shop.add(600, 1, json!({})).await;
     let order = shop.paid_with_test_money().await;
+    assert_eq!(shop.get("/admin/v1/orders?view=to_ship").await["data"], json!([]));
     let line = format!("POST {order}/fulfilments");
     let refused = shop.send(&line, json!({})).await.expect(422);
     assert_eq!(refused["errors"][0]["pointer"], "/allow_test_order");

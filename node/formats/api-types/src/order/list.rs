@@ -92,6 +92,9 @@ pub struct OrdersQuery {
     /// Whether to return the number of matches as `count`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count: Option<bool>,
+    /// Whether `to_ship` leaves out test orders. The node sets it.
+    #[serde(skip)]
+    pub holds_test_orders: bool,
 }
 
 /// Refuses `50.00`, which could mean 50 or 5000.

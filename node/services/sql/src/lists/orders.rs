@@ -13,7 +13,7 @@ use super::search::{Index, rowids, text_of};
 use super::{country, invalid, parse};
 use crate::Error;
 use crate::schema::json;
-use crate::tables::lists::{ON_HOLD, PAYMENT_PROBLEM, provider_mark, refund_mark, tracking_mark};
+use crate::tables::lists::{ON_HOLD, OPEN_TEST, PAYMENT_PROBLEM, provider_mark, refund_mark, tracking_mark};
 
 /// The indexes of `orders`, which are named by their position.
 const BY_CUSTOMER: &str = "orders_2";
@@ -86,8 +86,13 @@ fn list(db: &Connection, query: &OrdersQuery) -> Result<List, Error> {
             format!("(SELECT number AS at FROM order_marks INDEXED BY order_marks_0 WHERE mark = {mark})");
         list.filter(format!("+at IN {rows}"), joined(rows));
     }
-    if query.view == Some(OrdersView::ToShip) {
-        let mark = list.bind(ON_HOLD);
+    let holds: &[&'static str] = match query.view {
+        Some(OrdersView::ToShip) if query.holds_test_orders => &[ON_HOLD, OPEN_TEST],
+        Some(OrdersView::ToShip) => &[ON_HOLD],
+        _ => &[],
+    };
+    for hold in holds {
+        let mark = list.bind(*hold);
         let held = format!(
             "SELECT 1 FROM order_marks AS held INDEXED BY order_marks_0 WHERE mark = {mark} AND held.number = at"
         );

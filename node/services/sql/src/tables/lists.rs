@@ -53,6 +53,8 @@ table! {
 
 /// The mark of an open order that cannot be shipped yet.
 pub(crate) const ON_HOLD: &str = "on hold";
+/// The mark of an open order that is paid with test money.
+pub(crate) const OPEN_TEST: &str = "open test";
 pub(crate) const PAYMENT_PROBLEM: &str = "payment problem";
 
 pub(crate) fn refund_mark(refund: RefundFilter) -> &'static str {
@@ -132,6 +134,7 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
         (PAYMENT_PROBLEM, failed || to_send || Warning::all(id, order).iter().any(is_problem)),
         (PAYMENT_PROBLEM, order.attempts.iter().any(Attempt::awaits_merchant)),
         (ON_HOLD, order.status == Status::Open && is_held),
+        (OPEN_TEST, order.status == Status::Open && order.is_test()),
     ];
     marks.extend(states.into_iter().filter(|(_, applies)| *applies).map(|(mark, _)| mark.to_owned()));
     marks.into_iter().for_each(|mark| add_mark(rows, id, order, mark));
