@@ -117,7 +117,9 @@ fn count_orders(view: &View<'_>, counters: &mut Counters, last: u64, zone: &Time
             return Ok(last.min(first - 1));
         }
         for event in &batch.events {
-            if let Event::Order(order::Event::Confirmed(confirmed)) = event
+            if let Event::Order(
+                order::Event::Confirmed(confirmed) | order::Event::PrepaymentRequested(confirmed),
+            ) = event
                 && let Some(order) = order::queries::get(view, confirmed.order_id)?
                 && let Some(cart) = order.cart
                 && !(order.is_test() && invoicing(view)?.settings.separate_test_orders)

@@ -204,6 +204,8 @@ pub const WAITING_INVOICES_SINCE: u32 = 12;
 pub const PARCEL_LIMIT_SINCE: u32 = 12;
 /// Keys, clients, grants and roles can have the scopes that are parts of others, such as `orders:ship`.
 pub const NARROW_SCOPES_SINCE: u32 = 12;
+/// An order that awaits a prepayment has the event `order.confirmed` when it is paid.
+pub const PREPAID_CONFIRMATION_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.
 pub const IMAGE_REMOVAL_SINCE: u32 = 12;
 

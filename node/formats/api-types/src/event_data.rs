@@ -143,6 +143,8 @@ fn order(event: &shop::order::Event) -> Value {
         | Event::Expired(changed)
         | Event::Completed(changed)
         | Event::PaymentRequested(changed)
+        | Event::PrepaymentRequested(changed)
+        | Event::Prepaid(changed)
         | Event::Reopened(changed)
         | Event::Erased(changed) => serde_json::to_value(changed),
     };

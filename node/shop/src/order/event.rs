@@ -12,7 +12,7 @@ use crate::order::CancelReason;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Event {
     Placed(Placed),
-    /// The order is paid, needs no payment, or is paid later. It can be shipped, unless it awaits a prepayment.
+    /// The order is paid, needs no payment, or is paid later. It can be shipped. Before active version 12, it may await a prepayment.
     Confirmed(OrderChanged),
     /// The order is to be canceled, but a payment is in flight.
     CancelRequested(OrderChanged),
@@ -47,6 +47,10 @@ pub enum Event {
     Label(crate::label::Change, crate::label::Changed),
     /// The label of a shipment was canceled, so its units are to be shipped again.
     FulfilmentCanceled(Shipped),
+    /// The order is accepted, and cannot be shipped until the buyer has paid. It takes the place of `Confirmed`.
+    PrepaymentRequested(OrderChanged),
+    /// Such an order can now be shipped. Outside the shop, this is its confirmation.
+    Prepaid(OrderChanged),
 }
 
 /// An order was placed.
@@ -181,6 +185,8 @@ impl Event {
             | Self::Expired(changed)
             | Self::Completed(changed)
             | Self::PaymentRequested(changed)
+            | Self::PrepaymentRequested(changed)
+            | Self::Prepaid(changed)
             | Self::Reopened(changed)
             | Self::Erased(changed) => changed.order_id,
         }
@@ -191,7 +197,8 @@ impl Describe for Event {
     fn kind(&self) -> String {
         let kind = match self {
             Self::Placed(_) => "shopnode.order.placed.v1",
-            Self::Confirmed(_) => "shopnode.order.confirmed.v1",
+            Self::Confirmed(_) | Self::Prepaid(_) => "shopnode.order.confirmed.v1",
+            Self::PrepaymentRequested(_) => "shopnode.order.prepayment_requested.v1",
             Self::CancelRequested(_) => "shopnode.order.cancel_requested.v1",
             Self::Canceled(_) => "shopnode.order.canceled.v1",
             Self::Expired(_) => "shopnode.order.expired.v1",

@@ -3,18 +3,45 @@
 use crate::catalog::Skus;
 use crate::ctx::Ctx;
 use crate::event::Event;
+use crate::ids::OrderId;
 use crate::inventory::{self, Claim, Demand, Held, Outstanding, Reason};
 use crate::order::event::OrderChanged;
 use crate::order::record::Draft;
 use crate::order::{self, Hold, Order, Status, customer_units};
 use crate::pricing::promotion::uses;
 use crate::rejection::Halt;
+use crate::version::PREPAID_CONFIRMATION_SINCE;
 use storage::Read;
 
 /// Emits an event about the order.
 pub(crate) fn emit(ctx: &mut Ctx<'_, '_>, draft: &Draft, event: impl FnOnce(OrderChanged) -> order::Event) {
     let told = OrderChanged { order_id: draft.id, number: draft.order.number };
     ctx.emit(Event::Order(event(told)));
+}
+
+/// Emits that the order has become open. Warehouses ship what is confirmed, so a prepayment is not confirmed yet.
+pub(crate) fn emit_opened(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) {
+    order.is_confirmation_due = ctx.active_version >= PREPAID_CONFIRMATION_SINCE && order.awaits_prepayment();
+    let told = OrderChanged { order_id: id, number: order.number };
+    let event = if order.is_confirmation_due {
+        order::Event::PrepaymentRequested(told)
+    } else {
+        order::Event::Confirmed(told)
+    };
+    ctx.emit(Event::Order(event));
+}
+
+/// Emits the confirmation that has waited for a prepayment, once the order can be shipped.
+pub(crate) fn confirm_if_prepaid(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
+    let order = &mut draft.order;
+    if order.is_confirmation_due
+        && order.status == Status::Open
+        && !order.cancel_wanted
+        && !order.awaits_prepayment()
+    {
+        order.is_confirmation_due = false;
+        emit(ctx, draft, order::Event::Prepaid);
+    }
 }
 
 /// `pending_payment → open`: turns the held stock into committed stock.
@@ -24,7 +51,7 @@ pub(crate) fn confirm(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Ha
         draft.order.hold = Hold::Committed;
     }
     draft.order.status = Status::Open;
-    emit(ctx, draft, order::Event::Confirmed);
+    emit_opened(ctx, draft.id, &mut draft.order);
     complete_if_done(ctx, draft);
     Ok(())
 }
@@ -73,12 +100,13 @@ pub(crate) fn reopen(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<bool, H
     draft.order.hold = Hold::Committed;
     draft.order.status = Status::Open;
     emit(ctx, draft, order::Event::Reopened);
-    emit(ctx, draft, order::Event::Confirmed);
+    emit_opened(ctx, draft.id, &mut draft.order);
     Ok(true)
 }
 
 /// `open → completed`, when all units are shipped and the order is paid.
 pub(crate) fn complete_if_done(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
+    confirm_if_prepaid(ctx, draft);
     if draft.order.status == Status::Open && draft.order.all_shipped() && draft.order.is_paid() {
         draft.order.status = Status::Completed;
         emit(ctx, draft, order::Event::Completed);

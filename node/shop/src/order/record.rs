@@ -85,6 +85,7 @@ impl Draft {
     /// change that breaks a rule about the order's money. Returns the order without personal data, for the
     /// response.
     pub(crate) fn save(mut self, ctx: &mut Ctx<'_, '_>) -> Result<(OrderId, Order), Halt> {
+        super::lifecycle::confirm_if_prepaid(ctx, &mut self);
         super::downloads::grant(ctx, &mut self)?;
         let ends_withdrawal = crate::withdrawal::settle(ctx, self.id, &mut self.order)?;
         if ctx.active_version >= PAYMENT_CORRECTIONS_SINCE {

@@ -128,6 +128,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
         exchange_of: None,
         has_withdrawal: false,
         paid_lines: 0,
+        is_confirmation_due: false,
         withdrawal_waived_at: None,
         location_evidence: None,
         labels: Vec::new(),
@@ -271,6 +272,8 @@ fn orders() {
         part("outcome order", &shop::Outcome::Order(Outcome::Order(ORDER, open.clone()))),
         part("outcome claimed", &shop::Outcome::Order(Outcome::Claimed(vec![(ORDER, 1001, AT)]))),
         tell(Event::PaymentRequested(told())),
+        tell(Event::PrepaymentRequested(told())),
+        part("event of a prepaid order", &Event::Prepaid(told())),
         part(
             "outcome draft",
             &shop::Outcome::Order(Outcome::Draft { id: shop::ids::DraftId(sixteen(7)), revision: 2 }),

@@ -106,7 +106,9 @@ fn failed_refund(event: &Event) -> Option<FailedRefund> {
 /// Returns the notification that follows from one event.
 pub(super) fn notification(event: &Event) -> Option<(Kind, OrderId)> {
     match event {
-        Event::Order(order::Event::Confirmed(confirmed)) => Some((Kind::Confirmed, confirmed.order_id)),
+        Event::Order(order::Event::Confirmed(confirmed) | order::Event::PrepaymentRequested(confirmed)) => {
+            Some((Kind::Confirmed, confirmed.order_id))
+        }
         Event::Order(order::Event::Canceled(canceled)) => Some((Kind::Canceled, canceled.order_id)),
         Event::Order(order::Event::UnitsCanceled(canceled)) => {
             Some((Kind::PartlyCanceled, canceled.order_id))
@@ -244,5 +246,10 @@ fn was_confirmed(view: &View<'_>, id: OrderId, events: &[Event]) -> Result<bool,
     {
         return Ok(true);
     }
-    Ok(past.any(|recorded| matches!(recorded.event, Event::Order(order::Event::Confirmed(_)))))
+    Ok(past.any(|recorded| {
+        matches!(
+            recorded.event,
+            Event::Order(order::Event::Confirmed(_) | order::Event::PrepaymentRequested(_))
+        )
+    }))
 }

@@ -121,5 +121,11 @@ pub fn since(view: &View<'_>, seen: u64) -> Result<Candidates, Fault> {
 /// Such an order needs no provider.
 fn is_certain_from_the_beginning(batch: &Batch) -> bool {
     let last = batch.events.last_chunk();
-    matches!(last, Some([Event::Order(order::Event::Placed(_)), Event::Order(order::Event::Confirmed(_))]))
+    matches!(
+        last,
+        Some([
+            Event::Order(order::Event::Placed(_)),
+            Event::Order(order::Event::Confirmed(_) | order::Event::PrepaymentRequested(_))
+        ])
+    )
 }

@@ -12,7 +12,8 @@ pub const EVENT_TYPES: &[(&str, &str)] = &[
     (
         "order",
         "placed confirmed cancel_requested canceled cancel_options expired completed reopened corrected edited erased \
-         adjusted units_canceled email_resent payment_requested gift_cards_issued gift_cards_revoked gift_card_resent",
+         adjusted units_canceled email_resent payment_requested prepayment_requested \
+         gift_cards_issued gift_cards_revoked gift_card_resent",
     ),
     ("fulfilment", "shipped delivered tracking_changed canceled"),
     ("label", "requested bought failed cancel_requested cancel_queued cancel_refused canceled tracked"),

@@ -20,8 +20,7 @@ use crate::money::{Currency, Money};
 use crate::order::fields::FilledLines;
 use crate::order::record::{self, Draft};
 use crate::order::{
-    self, Agreement, Hold, Line, Order, OrderChanged, Personal, Placed, Recipient, Status, customer_units,
-    guest_holds,
+    self, Agreement, Hold, Line, Order, Personal, Placed, Recipient, Status, customer_units, guest_holds,
 };
 use crate::outcome::Outcome;
 use crate::payment::offline::{self, OfflineMethod};
@@ -107,7 +106,7 @@ impl Execute for PlaceOrder {
         claim_stock(ctx, id, &mut order, &records)?;
         self.open_payment(ctx, &settings, id, &mut order, offline_method)?;
 
-        emit_placed(ctx, id, &order);
+        emit_placed(ctx, id, &mut order);
         close_cart(ctx, ordered, id)?;
         record::insert(ctx, id, &mut order)?;
         transactions::placed(ctx, id, &order, lacks_tax_response)?;
@@ -198,6 +197,7 @@ impl PlaceOrder {
             ledger: Vec::new(),
             is_test_exchange: false,
             paid_lines: 0,
+            is_confirmation_due: false,
             withdrawal_waived_at: None,
             location_evidence: None,
             cancel_wanted: false,
@@ -337,7 +337,7 @@ fn claim_stock(
     }
 }
 
-fn emit_placed(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) {
+fn emit_placed(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) {
     ctx.emit(Event::Order(order::Event::Placed(Placed {
         order_id: id,
         number: order.number,
@@ -346,8 +346,7 @@ fn emit_placed(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &Order) {
         customer_id: order.customer,
     })));
     if order.status == Status::Open {
-        let told = OrderChanged { order_id: id, number: order.number };
-        ctx.emit(Event::Order(order::Event::Confirmed(told)));
+        order::lifecycle::emit_opened(ctx, id, order);
     }
 }
 

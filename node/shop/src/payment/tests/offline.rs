@@ -4,6 +4,7 @@ use super::next;
 use crate::actor::{Actor, Caller};
 use crate::codes::Code;
 use crate::email::{self, Enqueue, Item, Kind, QueueReminders, recipient_key};
+use crate::event::{Describe, Event};
 use crate::ids::OrderId;
 use crate::invoice::{IssueInvoice, IssueOn};
 use crate::lease::Fence;
@@ -142,6 +143,24 @@ fn added_items_are_on_credit_only_up_to_the_highest_total_of_the_method() {
             if_revision: None,
         });
         assert_eq!(is_unpaid(&desk), expected, "{method}");
+    }
+}
+
+#[test]
+fn a_prepayment_is_confirmed_once_and_not_before_it_is_paid() {
+    let confirmations = |desk: &Desk| {
+        let is_it = |event: &&Event| matches!(event, Event::Order(it) if it.kind().contains("confirmed"));
+        desk.harness.events().iter().filter(is_it).count()
+    };
+    for (placed_at, at_first) in [(11, 1), (12, 0)] {
+        let mut desk = desk();
+        desk.harness.active_version = placed_at;
+        let order = desk.place(tea(1, "transfer"));
+        assert_eq!(confirmations(&desk), at_first);
+        desk.harness.active_version = 12;
+        desk.harness.ok(MarkPaid { order });
+        desk.harness.ok(ship(order));
+        assert_eq!(confirmations(&desk), 1);
     }
 }
 
