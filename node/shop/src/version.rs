@@ -206,6 +206,8 @@ pub const PARCEL_LIMIT_SINCE: u32 = 12;
 pub const NARROW_SCOPES_SINCE: u32 = 12;
 /// An order that awaits a prepayment has the event `order.confirmed` when it is paid.
 pub const PREPAID_CONFIRMATION_SINCE: u32 = 12;
+/// Extensions are asked about the address of an order's pickup point.
+pub const POINT_ADVICE_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.
 pub const IMAGE_REMOVAL_SINCE: u32 = 12;
 

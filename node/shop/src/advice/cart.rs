@@ -10,11 +10,12 @@ use utoipa::ToSchema;
 use super::Adviser;
 use crate::catalog::{Sku, SkuRecord, Slug};
 use crate::money::{Currency, Money};
-use crate::order::{LineRequest, PlaceOrder};
+use crate::order::{LineRequest, Personal, PlaceOrder};
 use crate::pricing::{self, Area, Checkout, Occasion, Rules, Shopper};
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
 use crate::user::Address;
+use crate::version::POINT_ADVICE_SINCE;
 
 /// A cart at the checkout. It has neither discount codes nor the chosen methods, so one response serves all choices.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -28,7 +29,7 @@ pub struct AdviceCart {
     /// Whether the shop takes the price of a rate to include tax. Otherwise it adds the tax.
     pub rates_include_tax: bool,
     pub customer_group: Option<Slug>,
-    /// Can be null if nothing is shipped, or the order is picked up.
+    /// Where the goods go, which can be a pickup point. Can be null if nothing is shipped, or the order is picked up.
     pub shipping_address: Option<AdviceAddress>,
     pub billing_address: Option<AdviceAddress>,
     /// Null unless the extension may see personal data and the shopper has entered it.
@@ -98,6 +99,7 @@ impl AdviceCart {
             needs_shipping: record.details.needs_shipping,
             weight_grams: record.details.weight_grams,
         });
+        let [shipping_address, billing_address] = addresses(personal, occasion.active_version);
         let methods = rules.shipping.iter().flat_map(|table| &table.methods);
         let prices_include_tax = priced.breakdown.prices_include_tax;
         Ok(Self {
@@ -107,8 +109,8 @@ impl AdviceCart {
             prices_include_tax,
             rates_include_tax: prices_include_tax && rules.tax.as_ref().is_some_and(|tax| !tax.net_shipping),
             customer_group: shopper.terms.group,
-            shipping_address: personal.shipping_address.as_ref().map(AdviceAddress::of),
-            billing_address: personal.billing_address.as_ref().map(AdviceAddress::of),
+            shipping_address,
+            billing_address,
             email: filled(&personal.email).map(Private),
             shipping_methods: Vec::from_iter(BTreeSet::from_iter(methods.map(|method| method.name.clone()))),
         })
@@ -147,6 +149,18 @@ impl AdviceAddress {
             city: private(&address.city),
         }
     }
+}
+
+/// Returns the shipping and the billing address. A rule about a region must see where the goods really go.
+fn addresses(personal: &Personal, active_version: u32) -> [Option<AdviceAddress>; 2] {
+    let home = personal.shipping_address.as_ref();
+    let billing = personal.billing_address.as_ref();
+    let Some(point) = personal.pickup_point.as_ref().filter(|_| active_version >= POINT_ADVICE_SINCE) else {
+        return [home.map(AdviceAddress::of), billing.map(AdviceAddress::of)];
+    };
+    let name = home.map(|home| home.name.clone()).unwrap_or_default();
+    let there = Address { name, line2: Some(point.name.clone()), ..point.address() };
+    [Some(AdviceAddress::of(&there)), billing.or(home).map(AdviceAddress::of)]
 }
 
 fn filled(text: &str) -> Option<String> {

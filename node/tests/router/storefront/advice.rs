@@ -129,7 +129,7 @@ async fn a_checkout_asks_once_and_charges_the_rate_that_it_has_shown() {
 }
 
 #[tokio::test]
-async fn advice_sees_the_buyer_who_has_chosen_a_pickup_point() {
+async fn advice_sees_the_pickup_point_and_the_buyer_who_has_chosen_it() {
     let carrier = pickup_points::fake().await;
     let shop = Shop::with(|config| {
         allow_fakes(config);
@@ -146,7 +146,9 @@ async fn advice_sees_the_buyer_who_has_chosen_a_pickup_point() {
     browser
         .check_out("/checkout/update", &page, &[("shipping_method", "point"), ("pickup_point", &kiosk)])
         .await;
-    assert_eq!(requests(&fake).pop().unwrap()["cart"]["shipping_address"]["line1"], "Weg 3");
+    let cart = requests(&fake).pop().unwrap()["cart"].take();
+    assert_ne!(cart["shipping_address"]["line1"], "Weg 3");
+    assert_eq!([&cart["shipping_address"]["name"], &cart["billing_address"]["line1"]], ["Ada", "Weg 3"]);
 }
 
 #[tokio::test]
