@@ -7,7 +7,6 @@ use shopnode_workers::email::testing::{composed, linked_emails};
 
 use super::{Browser, Shop, between, euros, has};
 
-const SHOWN: (&str, &str) = ("has_waiver", "true");
 const TICKED: (&str, &str) = ("waive_withdrawal", "true");
 
 impl Shop {
@@ -41,6 +40,20 @@ async fn buy(browser: &mut Browser<'_>, product: &str, fields: &[(&str, &str)]) 
     browser.check_out("/checkout", &page, fields).await.header("location").trim_end_matches("/pay").to_owned()
 }
 
+/// As [`buy`], through the API.
+async fn buy_without_waiver(shop: &Shop) -> String {
+    let address =
+        json!({"name": "Ada", "line1": "Weg 3", "city": "Berlin", "postal_code": "10115", "country": "DE"});
+    let order = json!({
+        "currency": "EUR", "email": "ada@example.com", "billing_address": address,
+        "lines": [{"sku": "GUIDE", "quantity": 1}], "payment": {"provider": "manual", "method": "transfer"},
+    });
+    let placed =
+        shop.harness.call("POST /store/v1/orders", &["idempotency-key: api"], &order.to_string()).await;
+    let id: shop::ids::OrderId = placed.expect(201)["id"].as_str().unwrap().parse().unwrap();
+    format!("/orders/{id}/{}", shop.harness.app.keys.guests.for_link(id, 0))
+}
+
 async fn withdraw(browser: &mut Browser<'_>, order: &str) -> Value {
     let form = [("name", "Ada"), ("email", "ada@example.com"), ("extent", "whole")];
     browser.post(&format!("{order}/withdrawal"), &form).await;
@@ -58,13 +71,10 @@ async fn the_waiver_is_asked_for_and_confirmed_and_the_link_comes_with_the_money
     assert!(page.contains("Download: PDF (1\u{a0}kB)") && !page.contains("Plus shipping"), "{page}");
     browser.post("/cart/add", &[("product", &product)]).await;
     let page = browser.page("/checkout").await;
-    has(
-        &page,
-        &["<h2>Billing address", "name=\"has_waiver\"", "name=\"waive_withdrawal\" value=\"true\" required>"],
-    );
-    has(&browser.check_out("/checkout", &page, &[SHOWN]).await.text, &["Tick this box"]);
+    has(&page, &["<h2>Billing address", "name=\"waive_withdrawal\" value=\"true\" required>"]);
+    has(&browser.check_out("/checkout", &page, &[]).await.text, &["Tick this box"]);
 
-    let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
+    let order = buy(&mut browser, &product, &[TICKED]).await;
     has(&shop.last_linked_email(), &["you declared: “I agree that delivery"]);
     for text in [browser.page(&order).await, shop.last_linked_email()] {
         assert!(text.contains("once we have received") && !text.contains("/downloads/"), "{text}");
@@ -88,8 +98,8 @@ async fn a_withdrawal_respects_the_waiver() {
     let shop = Shop::open().await;
     let product = shop.sell_e_book().await;
     let mut browser = shop.browser();
-    for (fields, returns) in [(&[SHOWN, TICKED][..], 0), (&[][..], 1)] {
-        let order = buy(&mut browser, &product, fields).await;
+    let waived = buy(&mut browser, &product, &[TICKED]).await;
+    for (order, returns) in [(waived, 0), (buy_without_waiver(&shop).await, 1)] {
         shop.receive_transfer(&order).await;
         assert_eq!(browser.page(&order).await.contains(&format!("{order}/withdrawal")), returns == 1);
         let found = withdraw(&mut browser, &order).await;
@@ -100,13 +110,13 @@ async fn a_withdrawal_respects_the_waiver() {
 
     // The tea and its delivery are refunded, and the e-book stays.
     browser.add_tea().await;
-    let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
+    let order = buy(&mut browser, &product, &[TICKED]).await;
     shop.receive_transfer(&order).await;
     let found = withdraw(&mut browser, &order).await;
     assert_eq!((&found["cancel_refund"], &found["return_ids"]), (&euros(1_290), &json!([])));
 
     // Until the delivery, the right remains.
-    let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
+    let order = buy(&mut browser, &product, &[TICKED]).await;
     assert_eq!(withdraw(&mut browser, &order).await["to_cancel"][0]["quantity"], 1);
     shop.receive_transfer(&order).await;
     assert!(!browser.page(&order).await.contains("/downloads/"));
@@ -118,7 +128,7 @@ async fn downloads_alone_promise_no_parcel() {
     let product = shop.sell_e_book().await;
     let mut browser = shop.browser();
     has(&shop.browser().page("/de/products/guide").await, &["Inkl. MwSt.</p>"]);
-    let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
+    let order = buy(&mut browser, &product, &[TICKED]).await;
     has(&browser.page(&order).await, &["to the account below.</p>"]);
 
     let methods =
@@ -146,12 +156,25 @@ async fn the_console_warns_about_a_theme_without_the_waiver() {
 }
 
 #[tokio::test]
+async fn a_checkout_without_the_box_gives_way_to_the_built_in_one() {
+    let shop = Shop::open().await;
+    let product = shop.sell_e_book().await;
+    shop.harness.run(PublishTheme { number: Some(shop.push(&[("pages/checkout.html", "Our checkout")])) });
+    let mut browser = shop.browser();
+    browser.add_tea().await;
+    has(&browser.page("/checkout").await, &["Our checkout"]);
+    browser.post("/cart/add", &[("product", &product)]).await;
+    let page = browser.page("/checkout").await;
+    has(&browser.check_out("/checkout", &page, &[]).await.text, &["Tick this box"]);
+}
+
+#[tokio::test]
 async fn the_page_that_erases_an_account_names_its_paid_downloads() {
     let shop = super::kept_cart::shop_with_accounts().await;
     let product = shop.sell_e_book().await;
     let mut browser = shop.browser();
     super::kept_cart::sign_in(&mut browser).await;
-    let order = buy(&mut browser, &product, &[SHOWN, TICKED]).await;
+    let order = buy(&mut browser, &product, &[TICKED]).await;
     assert!(!browser.page("/account/erase").await.contains("lose access"));
     shop.receive_transfer(&order).await;
     has(&browser.page("/account/erase").await, &["lose access", "<li>Guide</li>"]);
@@ -165,7 +188,7 @@ async fn the_emails_about_a_pre_order_have_its_new_date_and_then_its_link() {
         shop.admin("PATCH /admin/v1/products/guide", json!({"details": {"ships_from": date}})).await
     };
     move_to(Some("2050-07-04")).await;
-    let page = buy(&mut shop.browser(), &product, &[SHOWN, TICKED]).await;
+    let page = buy(&mut shop.browser(), &product, &[TICKED]).await;
     shop.receive_transfer(&page).await;
     let order = between(&page, "/orders/", "/").parse().unwrap();
     let product = product.parse().unwrap();

@@ -85,7 +85,7 @@ async fn visit_all(shop: &Shop) -> Vec<TestResponse> {
     let checkout = reader.get("/checkout").await;
     let hidden = checkout.json()["page"]["hidden"].as_array().unwrap().clone();
     let form: String = hidden.iter().map(|pair| format!("name={} value={}", pair[0], pair[1])).collect();
-    let placed = reader.check_out("/checkout", &form, &[]).await;
+    let placed = reader.check_out("/checkout", &form, &[("waive_withdrawal", "true")]).await;
     let path = placed.header("location").trim_end_matches("/pay");
     shop.receive_transfer(path).await;
     seen.extend([reader.get("/products/guide").await, checkout, reader.get(path).await]);

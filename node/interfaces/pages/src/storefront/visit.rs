@@ -321,6 +321,13 @@ impl Visit {
             || signed_in_member(&self.app, headers).await?.is_some())
     }
 
+    /// Returns the visit for a page that the merchant's theme cannot show.
+    pub fn with_built_in_theme(&self) -> Visit {
+        let mut visit = self.clone();
+        Arc::make_mut(&mut visit.0).theme = Theme::built_in();
+        visit
+    }
+
     /// Returns the visit for a page that has something to tell third-party services.
     pub fn reporting(&self, report: impl FnOnce() -> Option<Report>) -> Visit {
         let mut visit = self.clone();

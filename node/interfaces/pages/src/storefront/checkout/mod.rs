@@ -329,7 +329,8 @@ async fn page(visit: &Visit, cart: &OwnCart, draft: Draft, status: StatusCode) -
         problem: draft.problem,
         errors: &draft.errors,
     };
-    let response = visit.personal(status, "pages/checkout.html", &page)?;
+    let themed = waiver::visit_with_box(visit, page.waiver, &page);
+    let response = themed.personal(status, "pages/checkout.html", &page)?;
     let response = remember(visit, cart.stored.id, &cart.stored.cart, response)?;
     // A link's code would otherwise come back after the shopper has removed it.
     if draft.form.has("remove") { with_codes(visit, "", response) } else { Ok(response) }

@@ -15,7 +15,6 @@ pub struct Waiver {
     /// Whether the page has the box: the order is not free, and the shop or the buyer is where the right applies.
     pub applies: bool,
     pub is_given: bool,
-    /// A theme's older checkout has no box. Its orders are placed without the waiver.
     #[serde(skip)]
     pub is_missing: bool,
 }
@@ -29,6 +28,18 @@ impl Waiver {
         let applies = total.amount > 0
             && (visit.frame.has_withdrawal || countries.into_iter().flatten().any(has_right));
         let is_given = applies && form.has(FIELD);
-        Self { applies, is_given, is_missing: applies && !is_given && form.has("has_waiver") }
+        Self { applies, is_given, is_missing: applies && !is_given }
     }
+}
+
+/// Returns the visit that renders a checkout with these values: the built-in theme's, if the merchant's has no box.
+pub fn visit_with_box(visit: &Visit, waiver: Option<Waiver>, values: &impl Serialize) -> Visit {
+    let may_lack_box = visit.theme.number != 0 && waiver.is_some_and(|waiver| waiver.applies);
+    if may_lack_box
+        && let Ok(page) = visit.theme.render("pages/checkout.html", &visit.frame, values)
+        && !page.contains(FIELD)
+    {
+        return visit.with_built_in_theme();
+    }
+    visit.clone()
 }
