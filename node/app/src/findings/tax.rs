@@ -1,7 +1,7 @@
 //! Findings about tax rates, exchange rates, Stripe Tax and VIES.
 
 use shop::calendar::UtcOffsets;
-use shop::invoice::{MissingRate, WaitingInvoices, invoicing};
+use shop::invoice::{Missing, MissingRate, WaitingInvoices, invoicing};
 use shop::order::Orders;
 use shop::pricing::tax::problems::{self, TaxProblem, TaxProblemKind};
 use shop::pricing::tax::transactions::TaxCalls;
@@ -63,15 +63,26 @@ fn british_parcels(read: &dyn ReadBytes, now: Timestamp) -> Result<Option<Findin
 fn waiting_invoices(read: &dyn ReadBytes) -> Result<Option<FindingView>, Fault> {
     let waiting =
         read.scan::<WaitingInvoices>(Span::all()).take(MAX_COUNTED).collect::<Result<Vec<_>, _>>()?;
-    let Some((id, missing)) = waiting.iter().min_by_key(|(_, missing)| missing.date) else { return Ok(None) };
-    let MissingRate { currency, tax_currency, date } = missing;
+    let first = waiting.iter().min_by_key(|(_, missing)| missing.rate().map(|rate| rate.date));
+    let Some((id, missing)) = first else { return Ok(None) };
+    let (need, command) = match missing {
+        Missing::Rate(rate) => {
+            let MissingRate { currency, tax_currency, date } = rate;
+            let command =
+                format!("shopctl invoice rate {currency} {tax_currency} RATE --from {}", rate.first_day());
+            (format!("the rate from {currency} to {tax_currency} for {date}"), command)
+        }
+        Missing::RegistrationNumber => {
+            let command = "shopctl tax register AREA --number NUMBER";
+            ("the number of your tax registration".to_owned(), command.to_owned())
+        }
+        Missing::CompanyNumber => ("your SIREN".to_owned(), "shopctl explain invoices_wait".to_owned()),
+    };
     let cause = format!(
-        "invoices wait for an exchange rate; orders affected: at least {}, and {} needs the rate from {currency} to {tax_currency} for {date}",
+        "invoices wait for a setting; orders affected: at least {}, and {} needs {need}",
         waiting.len(),
         read.get::<Orders>(id)?.map_or(0, |order| order.number),
     );
-    let command =
-        format!("shopctl invoice rate {currency} {tax_currency} RATE --from {}", missing.first_day());
     Ok(Some(finding("invoices_wait", None, cause, command)))
 }
 

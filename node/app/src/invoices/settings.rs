@@ -50,13 +50,15 @@ pub async fn update_invoice_settings(
 }
 
 /// Issues the invoices that the settings at `index` no longer keep waiting.
-async fn issue_waiting(call: &Call, index: u64) -> Result<(), Problem> {
+pub(crate) async fn issue_waiting(call: &Call, index: u64) -> Result<(), Problem> {
     let ready = call.read_after(index, |view| {
         let own = invoicing(view)?.settings;
         let mut ready = Vec::new();
         for entry in view.scan::<WaitingInvoices>(Span::all()) {
             let (order, missing) = entry?;
-            if own.issue_on == IssueOn::Never || missing.is_among(&own.exchange_rates) {
+            // Only issuing an invoice tells which number it needs.
+            let may_be_complete = missing.rate().is_none_or(|rate| rate.is_among(&own.exchange_rates));
+            if own.issue_on == IssueOn::Never || may_be_complete {
                 ready.push(order);
             }
         }
@@ -66,7 +68,7 @@ async fn issue_waiting(call: &Call, index: u64) -> Result<(), Problem> {
     for orders in ready.chunks(IssueWaitingInvoices::MAX_ORDERS) {
         if call.execute_further(IssueWaitingInvoices { orders: orders.to_vec() }).await.is_err() {
             // The settings are stored, so the request has succeeded. The finding stays until they are saved again.
-            tracing::warn!("failed to issue the invoices that waited for an exchange rate");
+            tracing::warn!("failed to issue the invoices that waited for these settings");
             break;
         }
     }

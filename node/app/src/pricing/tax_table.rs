@@ -38,5 +38,7 @@ pub async fn put_tax_table(
         let used = used_tax_categories(&call.app).await?;
         table.check_new_gaps(before.as_ref(), &used, call.app.clock.now())?;
     }
-    call.execute(command, fingerprint).await
+    let done = call.execute(command, fingerprint).await?;
+    crate::invoices::settings::issue_waiting(call, done.index).await?;
+    Ok(done)
 }

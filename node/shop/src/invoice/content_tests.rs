@@ -6,8 +6,8 @@ use storage::Read;
 use super::testing::{address, settings};
 use super::tests::{german_tax, shop, to_berlin};
 use super::{
-    IssueInvoice, IssueOn, IssueWaitingInvoices, LineKind, Note, NumberKind, PaymentMeans, WaitingInvoices,
-    Warning,
+    IssueInvoice, IssueOn, IssueWaitingInvoices, LineKind, Missing, Note, NumberKind, PaymentMeans,
+    WaitingInvoices, Warning,
 };
 use crate::catalog::CreateProduct;
 use crate::catalog::commands::fixtures::tea;
@@ -151,11 +151,21 @@ fn an_invoice_waits_for_the_rate_of_its_month_and_uses_no_number() {
     desk.harness.ok(IssueWaitingInvoices { orders: vec![order] });
     assert_eq!((desk.documents(order).len(), waiting(&desk)), (0, Some(missing)));
 
-    set_rate(&mut desk, "0.85", &missing.first_day().to_string());
+    set_rate(&mut desk, "0.85", &missing.rate().unwrap().first_day().to_string());
     desk.harness.ok(IssueWaitingInvoices { orders: vec![order] });
     let invoice = desk.documents(order).remove(0);
     assert!(invoice.number.ends_with("-000001") && invoice.warnings.is_empty(), "{invoice:?}");
     assert_eq!((invoice.local_tax().unwrap().amount, waiting(&desk)), (253, None));
+}
+
+#[test]
+fn an_invoice_waits_for_the_number_of_its_registration() {
+    let mut desk =
+        open(json!({"home": "DE", "prices_include_tax": false, "registrations": [{"area": "GB"}]}));
+    desk.harness.active_version = WAITING_INVOICES_SINCE;
+    let order = sell_to(&mut desk, "GB", "SW1A 1AA");
+    let waiting = desk.harness.view().get::<WaitingInvoices>(&order).unwrap();
+    assert_eq!((desk.documents(order).len(), waiting), (0, Some(Missing::RegistrationNumber)));
 }
 
 #[test]
@@ -229,6 +239,14 @@ fn a_french_invoice_has_the_siren_and_for_a_business_the_notes() {
 
     move_seller(&mut desk, "FR", "DE123456788");
     assert_eq!(sell(&mut desk, &mug, business).warnings, [Warning::MissingCompanyNumber]);
+
+    desk.harness.active_version = WAITING_INVOICES_SINCE;
+    let mut command = to_berlin(&mug);
+    command.personal.0.details.company = business.map(str::to_owned);
+    let order = desk.place(command);
+    desk.pay(order);
+    let waiting = desk.harness.view().get::<WaitingInvoices>(&order).unwrap();
+    assert_eq!((desk.documents(order).len(), waiting), (0, Some(Missing::CompanyNumber)));
 }
 
 #[test]

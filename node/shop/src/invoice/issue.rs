@@ -10,7 +10,7 @@ use crate::ids::{InvoiceId, OrderId};
 use crate::invoice::billable::billable;
 use crate::invoice::{
     Event, Fonts, Invoice, InvoiceSettings, Invoiced, Invoices, InvoicesByNumber, InvoicingTable, IssueOn,
-    Issued, Kind, Ledgers, LineKind, MissingRate, Reference, Rendering, Series, WaitingInvoices, content,
+    Issued, Kind, Ledgers, LineKind, Missing, Reference, Rendering, Series, WaitingInvoices, content,
     local_tax, retention, settings,
 };
 use crate::ledger::{self, Posting, Reason, Subject};
@@ -77,12 +77,8 @@ pub(super) struct Issuer<'a> {
 }
 
 impl Issuer<'_> {
-    /// Issues what is due, or returns the exchange rate that it has to wait for.
-    pub fn catch_up(
-        &self,
-        ctx: &mut Ctx<'_, '_>,
-        invoiced: &mut Invoiced,
-    ) -> Result<Option<MissingRate>, Fault> {
+    /// Issues what is due, or returns what it has to wait for.
+    pub fn catch_up(&self, ctx: &mut Ctx<'_, '_>, invoiced: &mut Invoiced) -> Result<Option<Missing>, Fault> {
         // Tax is owed as long as an invoice shows it (Directive 2006/112/EC, Article 203), so a tax correction replaces that.
         if invoiced
             .postings
@@ -111,7 +107,7 @@ impl Issuer<'_> {
         ctx: &mut Ctx<'_, '_>,
         invoiced: &mut Invoiced,
         target: Vec<Posting>,
-    ) -> Result<Option<MissingRate>, Fault> {
+    ) -> Result<Option<Missing>, Fault> {
         let changes = ledger::difference(&invoiced.postings, target);
         let has_ledger = ctx.active_version >= LEDGER_SINCE;
         if has_ledger && !invoiced.documents.is_empty() && only_names_items(&changes) {
@@ -155,8 +151,8 @@ impl Issuer<'_> {
         Ok(None)
     }
 
-    /// `others` is what the order's other documents add up to. If an invoice lacks its exchange rate, this changes nothing, and
-    /// returns that rate.
+    /// `others` is what the order's other documents add up to. If an invoice lacks a rate or a number, this changes nothing, and
+    /// returns which.
     fn issue(
         &self,
         ctx: &mut Ctx<'_, '_>,
@@ -164,7 +160,7 @@ impl Issuer<'_> {
         kind: Kind,
         changes: &[Posting],
         others: i64,
-    ) -> Result<Option<MissingRate>, Fault> {
+    ) -> Result<Option<Missing>, Fault> {
         let order = self.order;
         let earlier = invoices(&*ctx.tx, invoiced)?;
         let last = earlier.last().map(|(_, invoice)| invoice);
@@ -287,13 +283,14 @@ impl Issuer<'_> {
             invoice.language = invoice_language(&*ctx.tx, &invoice.language)?;
             invoice.texts = invoice_texts(&*ctx.tx, &invoice.language)?;
             let rules = ctx.rules.get(&*ctx.tx)?;
-            let missing =
+            let rate =
                 local_tax::add(&mut invoice, original, rules.tax.as_ref(), &self.settings.exchange_rates);
+            let is_business = invoice.buyer.as_ref().is_some_and(|buyer| buyer.reveal().is_business());
+            invoice.add_national(is_business, || content::supply(&*ctx.tx, order, changes))?;
+            let missing = Missing::of(rate, &invoice.warnings);
             if missing.is_some() && kind == Kind::Invoice && ctx.active_version >= WAITING_INVOICES_SINCE {
                 return Ok(missing);
             }
-            let is_business = invoice.buyer.as_ref().is_some_and(|buyer| buyer.reveal().is_business());
-            invoice.add_national(is_business, || content::supply(&*ctx.tx, order, changes))?;
         }
         invoice.number = Series::of(self.settings, kind, date, invoiced.is_test).take(ctx)?;
 

@@ -56,15 +56,14 @@ pub struct LocalNumber {
     pub number: String,
 }
 
-/// What an invoice lacks. Complete the settings, then replace the invoice. Append-only.
+/// What an invoice from before active version 12 lacks. Complete the settings, then replace the invoice. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = InvoiceWarning)]
 pub enum Warning {
     MissingRegistrationNumber,
-    /// Only before active version 12. Since then, such an invoice waits.
     MissingExchangeRate,
-    /// The rate is from an earlier month than the sale. Only before active version 12.
+    /// The rate is from an earlier month than the sale.
     StaleExchangeRate,
     /// The seller's country requires its company number on an invoice for a business.
     MissingCompanyNumber,

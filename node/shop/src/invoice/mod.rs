@@ -45,4 +45,4 @@ pub use retention::InvoicesToErase;
 pub(crate) use retention::erase_later;
 pub(crate) use settings::check_seller;
 pub use settings::{InvoiceSettings, Invoicing, InvoicingTable, IssueOn, invoicing, seller};
-pub use waiting::{MissingRate, WaitingInvoices};
+pub use waiting::{Missing, MissingRate, WaitingInvoices};

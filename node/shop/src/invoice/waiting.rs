@@ -1,18 +1,61 @@
-//! Invoices that wait for an exchange rate. An invoice cannot be changed, so none is issued without the rate of its month.
+//! Invoices that wait for a setting. An invoice cannot be changed, so none is issued without a rate or a number that it needs.
 
 use serde::{Deserialize, Serialize};
 
 use crate::calendar::Date;
 use crate::ids::OrderId;
-use crate::invoice::ExchangeRate;
+use crate::invoice::{ExchangeRate, Warning};
 use crate::money::Currency;
 use crate::{Code, Rejection, detail, table};
 
 table!(
-    /// The orders whose invoice is due, with the rate that it lacks.
-    WaitingInvoices: OrderId => MissingRate,
+    /// The orders whose invoice is due, with the first thing that it lacks.
+    WaitingInvoices: OrderId => Missing,
     audit: None, secrets: None, files: None, personal: None;
 );
+
+/// What an invoice waits for. Append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Missing {
+    Rate(MissingRate),
+    /// The seller's number in a place whose tax the invoice charges.
+    RegistrationNumber,
+    /// The SIREN, on a French seller's invoice for a business.
+    CompanyNumber,
+}
+
+storage::versioned!(Missing, 1);
+
+impl Missing {
+    pub(super) fn of(rate: Option<MissingRate>, warnings: &[Warning]) -> Option<Self> {
+        let number = warnings.iter().find_map(|warning| match warning {
+            Warning::MissingRegistrationNumber => Some(Self::RegistrationNumber),
+            Warning::MissingCompanyNumber => Some(Self::CompanyNumber),
+            Warning::MissingExchangeRate | Warning::StaleExchangeRate => None,
+        });
+        number.or(rate.map(Self::Rate))
+    }
+
+    pub const fn rate(self) -> Option<MissingRate> {
+        match self {
+            Self::Rate(rate) => Some(rate),
+            Self::RegistrationNumber | Self::CompanyNumber => None,
+        }
+    }
+
+    pub(super) fn rejection(&self) -> Rejection {
+        let detail = match self {
+            Self::Rate(rate) => return rate.rejection(),
+            Self::RegistrationNumber => {
+                detail!(
+                    "the invoice needs your local tax number: add it to the registration in the tax settings"
+                )
+            }
+            Self::CompanyNumber => detail!("the invoice needs your SIREN: add it in the invoice settings"),
+        };
+        Rejection::new(Code::Conflict, detail)
+    }
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MissingRate {
@@ -22,8 +65,6 @@ pub struct MissingRate {
     /// The day whose rate the invoice needs.
     pub date: Date,
 }
-
-storage::versioned!(MissingRate, 1);
 
 impl MissingRate {
     /// Returns the earliest day from which the rate may be.
@@ -40,7 +81,7 @@ impl MissingRate {
         })
     }
 
-    pub(super) fn rejection(&self) -> Rejection {
+    fn rejection(&self) -> Rejection {
         let detail = detail!(
             "the invoice needs an exchange rate from {currency} to {tax_currency} that begins between {first} and {last}: add it in the invoice settings",
             currency = self.currency,

@@ -2,8 +2,8 @@ use shop::calendar::{Date, UtcOffsets};
 use shop::ids::{InvoiceId, OrderId};
 use shop::invoice::{
     Buyer, Company, Counter, Event, ExchangeRate, Font, Fonts, Invoice, InvoiceSettings, Invoiced, Invoicing,
-    IssueOn, Issued, Kind, Line, LineKind, LocalNumber, MissingRate, Note, NumberKind, Outcome, PaymentMeans,
-    Reference, Rendering, Seller, Tax, TaxGroup, Warning,
+    IssueOn, Issued, Kind, Line, LineKind, LocalNumber, Missing, MissingRate, Note, NumberKind, Outcome,
+    PaymentMeans, Reference, Rendering, Seller, Tax, TaxGroup, Warning,
 };
 use shop::ledger::{Class, Posting, Reason, Subject};
 use shop::payment::Provider;
@@ -213,7 +213,9 @@ fn invoice() {
         value("Invoice with fonts", &Invoice { fonts: vec![font.hash], ..credit_note() }),
         value("Fonts", &Fonts(vec![font])),
         part("subjects", &[Subject::Item(1), Subject::Shipping, Subject::Goodwill]),
-        value("MissingRate", &missing_rate),
+        value("Missing", &Missing::Rate(missing_rate)),
+        part("missing number of a registration", &Missing::RegistrationNumber),
+        part("missing company number", &Missing::CompanyNumber),
     ];
     check("invoice", found);
 }

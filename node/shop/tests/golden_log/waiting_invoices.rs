@@ -36,6 +36,7 @@ pub fn play() -> Vec<Entry> {
     player.refused(IssueInvoice { order: id, replace: false }, "conflict");
 
     let missing = player.view().get::<WaitingInvoices>(&id).expect("the table").expect("a waiting invoice");
+    let missing = missing.rate().expect("a rate");
     let rate = ExchangeRate {
         currency: missing.currency,
         tax_currency: missing.tax_currency,

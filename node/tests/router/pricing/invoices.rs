@@ -215,6 +215,17 @@ async fn the_buyer_hears_of_a_reduction_and_a_tax_correction_but_not_of_a_write_
 }
 
 #[tokio::test]
+async fn saving_the_number_of_a_registration_issues_the_invoices_that_waited_for_it() {
+    let shop = open("shipment").await;
+    shop.tax(json!({"registrations": [{"area": "FR"}]})).await;
+    let order = shop.placed(super::to("FR")).await;
+    shop.act(&order, "fulfilments", json!({})).await;
+    assert_eq!(shop.get("/admin/v1/invoices").await["data"], json!([]));
+    shop.tax(json!({"registrations": [{"area": "FR", "number": "FR40303265045"}]})).await;
+    assert_eq!(shop.get("/admin/v1/invoices").await["data"].as_array().unwrap().len(), 1);
+}
+
+#[tokio::test]
 async fn saving_an_exchange_rate_issues_the_invoices_that_waited_for_it() {
     let shop = open("shipment").await;
     shop.tax(json!({"registrations": [{"area": "GB", "number": "GB123456789"}]})).await;

@@ -422,8 +422,8 @@ pub const FINDING_CODES: &[LocalCode] = &[
     ),
     page(
         "invoices_wait",
-        "Invoices wait for an exchange rate",
-        "They must state their tax in the currency of the country that levies it. Add that month's rate in the invoice settings, or with `shopctl invoice rate`. Saving the settings issues the invoices. If some still wait although their rate is there, save the settings again.",
+        "Invoices wait for an exchange rate or a number",
+        "An invoice cannot be changed, so it is issued only when it is complete. Add a month's exchange rate or your SIREN in the invoice settings, and a registration's number in the tax settings. Saving either issues the invoices. If some still wait although nothing is missing, save the settings again.",
     ),
     page(
         "uk_parcels_undecided",

@@ -10,7 +10,7 @@ use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::rejection::{Halt, Rejection};
 
-/// Issues the invoices that have waited for an exchange rate. One that still lacks it keeps waiting.
+/// Issues the invoices that have waited for a rate or a number. One that still lacks it keeps waiting.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IssueWaitingInvoices {
     pub orders: Vec<OrderId>,
