@@ -37,12 +37,26 @@ pub async fn save_promotion(
     expected: IfMatch,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
+    let name = promotion.name.clone();
     let put = put_promotion(promotion)?;
+    check_name_is_unused(call, &name).await?;
     if matches!(expected, IfMatch::Any) {
         return call.execute(put, fingerprint).await;
     }
     let with = |command: &mut PutPromotionIf, revision: Option<u64>| command.revision = revision.unwrap_or(0);
     call.execute_if_match(expected, PutPromotionIf { revision: 0, put }, fingerprint, with).await
+}
+
+/// Orders count their uses under the promotion's name, so a new one would inherit those of its deleted namesake.
+async fn check_name_is_unused(call: &Call, name: &Slug) -> Result<(), Problem> {
+    let is_used = call.read_records(|view| {
+        Ok(!view.contains::<Promotions>(name)? && uses::of(view, name)? != Uses::default())
+    });
+    if !is_used.await?.value {
+        return Ok(());
+    }
+    let detail = format!("orders have used a deleted promotion named {name}: choose another name");
+    Err(Problem::at(Code::AlreadyExists, "/name", detail))
 }
 
 /// Deletes a promotion with its single-use codes.

@@ -2,14 +2,15 @@
 //! cart.
 
 use serde_json::{from_value, json};
+use storage::{Read, Span};
 
-use super::promotion::uses::{self, Uses};
+use super::promotion::uses::{self, PromotionUses, Uses};
 use super::tax::ExternalTax;
 use super::{AddCodes, DeleteCodes, DeletePromotion, Occasion, PutPromotion, RulesCache, SetTax};
 use crate::catalog::Backorder;
 use crate::codes::Code;
 use crate::order::testing::{Desk, fence, lines};
-use crate::order::{ExpireOrder, PlaceOrder, Status, payment_id};
+use crate::order::{EraseOrders, ExpireOrder, PlaceOrder, Status, payment_id};
 use crate::payment::{Operation, PaymentStatus};
 
 fn shop() -> Desk {
@@ -45,6 +46,21 @@ fn late_money_reopens_an_order_only_if_its_use_is_still_free() {
             Uses { held: 0, used: 1 }
         );
     }
+}
+
+#[test]
+fn an_erasure_leaves_only_the_count_of_all_uses() {
+    let mut shop = shop();
+    shop.harness.active_version = crate::VERSIONS.most;
+    shop.harness.actor = crate::Actor::Guest;
+    let once = json!({"name": "once", "kind": "order_percentage", "percent": "10", "first_order": true, "guests": "allowed"});
+    shop.harness.ok(PutPromotion { promotion: from_value(once).unwrap() });
+    let order = shop.place(lines(&[("MUG", 1)]));
+    let counters = |shop: &Desk| shop.harness.view().scan::<PromotionUses>(Span::all()).count();
+    assert_eq!(counters(&shop), 2);
+    shop.harness.actor = crate::Actor::System;
+    shop.harness.ok(EraseOrders { orders: vec![order] });
+    assert_eq!((counters(&shop), shop.order(order).promotion_uses.len()), (1, 1));
 }
 
 #[test]

@@ -232,6 +232,10 @@ async fn generated_codes_are_used_once_exported_and_deleted_with_their_promotion
         assert_eq!(put.status, status);
     }
     assert_eq!(shop.harness.admin("DELETE /admin/v1/promotions/once", &[], "").await.status, 204);
-    shop.promote("once", once).await;
+    let namesake = shopnode_api_types::merge_patch(once, json!({"name": "once"}));
+    let refused = shop.send("PUT /admin/v1/promotions/once", namesake.clone()).await;
+    assert_eq!(refused.json()["code"], "already_exists");
+    // An undo brings it back, without its codes.
+    shop.harness.run(shop::pricing::PutPromotion { promotion: serde_json::from_value(namesake).unwrap() });
     assert_eq!(shop.place(json!({"codes": [codes[1]]})).await.verdict().1, "coupon_not_applicable");
 }

@@ -117,6 +117,19 @@ async fn the_merchant_decides_whether_guests_get_a_limited_promotion() {
 }
 
 #[tokio::test]
+async fn unpaid_orders_do_not_hide_a_first_order() {
+    let shop = promoting(json!({"first_order": true, "code": "ONCE"})).await;
+    let ada = browser(&shop.harness, ADA).await;
+    let later = json!({"payment": {"provider": "manual", "method": null}});
+    assert_eq!(place(&shop, Some(&ada), later).await.expect(201)["status"], "open");
+    for _ in 0..20 {
+        place(&shop, Some(&ada), json!({})).await.expect(201);
+    }
+    let again = place(&shop, Some(&ada), json!({"codes": ["ONCE"]})).await;
+    assert_eq!(again.json()["code"], "coupon_not_applicable");
+}
+
+#[tokio::test]
 async fn creating_a_customer_does_not_reveal_an_account() {
     let shop = Shop::open(harness(), "EUR", &[]).await;
     let ada = browser(&shop.harness, ADA).await;

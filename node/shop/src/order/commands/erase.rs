@@ -8,8 +8,10 @@ use crate::order::notes::OrderNotes;
 use crate::order::record::Draft;
 use crate::order::{self, lifecycle};
 use crate::outcome::Outcome;
+use crate::pricing::promotion::uses;
 use crate::rejection::Halt;
 use crate::tables::rules::OfOrder;
+use crate::version::PERSONAL_USES_SINCE;
 
 /// Erases personal data from orders; the orders stay. Orders that do not exist, or are erased already, are
 /// skipped.
@@ -39,6 +41,9 @@ pub fn erase(ctx: &mut Ctx<'_, '_>, id: OrderId) -> Result<bool, Halt> {
     metadata::relist(ctx.tx, Holder::Order, id.0, Some(&personal.reveal().details.metadata), None)?;
     metadata::relist(ctx.tx, Holder::InternalOrder, id.0, Some(&personal.reveal().internal.metadata), None)?;
     draft.order.erase_labels();
+    if ctx.active_version >= PERSONAL_USES_SINCE {
+        uses::erase(ctx.tx, &mut draft.order)?;
+    }
     for table in OfOrder::ALL {
         match table {
             OfOrder::CartCheckouts => {

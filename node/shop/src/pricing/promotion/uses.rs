@@ -7,13 +7,13 @@ use storage::{Fault, Read, ReadBytes, Txn};
 
 use super::{Guests, Promotion, PromotionStatus, Promotions};
 use crate::catalog::Slug;
-use crate::order::{self, Status};
+use crate::order::{self, Order, Status};
 use crate::pricing::{Breakdown, Proof, Rules, Shopper};
 use crate::table;
 use crate::user::{holder_of, spellings_at};
-use crate::version::GUEST_LIMITS_SINCE;
+use crate::version::{GUEST_LIMITS_SINCE, PERSONAL_USES_SINCE};
 
-/// How many of a shopper's latest orders are searched for one that was confirmed.
+/// How many of a shopper's latest orders are searched for one that was confirmed. Whoever has more is not new.
 const LATEST_ORDERS: usize = 20;
 
 /// Begins the hash of a single-use code, and tells it apart from those of customers.
@@ -26,7 +26,7 @@ pub type Counter = (Slug, Option<[u8; 32]>);
 table!(
     /// The uses of promotions. They outlive a promotion, because its orders do.
     PromotionUses: Counter => Uses,
-    audit: None, secrets: None, files: None, personal: Exempt("hashes that enforce limits per person");
+    audit: None, secrets: None, files: None, personal: Exempt("hashes, which go when their orders are erased");
 );
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -131,6 +131,14 @@ pub(crate) fn count(
     Ok(())
 }
 
+/// Takes an order out of the counters of its buyer, whose hashes would outlast an erasure. The other counters keep it.
+pub(crate) fn erase(tx: &mut Txn<'_>, order: &mut Order) -> Result<(), Fault> {
+    let is_personal = |counter: &Counter| counter.1.is_some_and(|hash| !hash.starts_with(&OF_A_CODE));
+    let (personal, others): (Vec<_>, Vec<_>) = order.promotion_uses.drain(..).partition(is_personal);
+    order.promotion_uses = others;
+    count(tx, &personal, Some(order.status), Status::Canceled)
+}
+
 /// A guest can type a new address for each order, so only an account makes a limit per customer hold.
 fn needs_sign_in(promotion: &Promotion, active_version: u32) -> bool {
     match promotion.guests {
@@ -202,18 +210,18 @@ fn exhausted(
 
 /// Returns whether the shopper has a confirmed order: as this customer, as the customer with this address, or as a guest.
 fn has_ordered(read: &dyn ReadBytes, shopper: &Shopper<'_>) -> Result<bool, Fault> {
+    // Otherwise, orders that are never paid would push a confirmed one out of sight.
+    let counts_unseen = shopper.active_version >= PERSONAL_USES_SINCE;
+    let mut has_unseen = false;
     let mut orders = Vec::new();
     let mut customer = shopper.customer;
     if let Some(email) = shopper.proven_email() {
         // A stranger may have placed these. Only staff can check that, and may know of them.
         if shopper.proof == Proof::Staff {
-            orders = order::unclaimed_under(
-                read,
-                &spellings_at(email, shopper.active_version),
-                None,
-                LATEST_ORDERS,
-            )?
-            .items;
+            let spellings = spellings_at(email, shopper.active_version);
+            let unclaimed = order::unclaimed_under(read, &spellings, None, LATEST_ORDERS)?;
+            has_unseen = unclaimed.next.is_some();
+            orders = unclaimed.items;
         }
         customer = customer.or(holder_of(read, email, shopper.owner, shopper.active_version)?);
     }
@@ -222,9 +230,12 @@ fn has_ordered(read: &dyn ReadBytes, shopper: &Shopper<'_>) -> Result<bool, Faul
         if past.items.iter().any(crate::past_order::PastOrder::is_sale) {
             return Ok(true);
         }
-        orders.extend(
-            order::queries::list_of_owner(read, shopper.owner, customer, true, None, LATEST_ORDERS)?.items,
-        );
+        let own = order::queries::list_of_owner(read, shopper.owner, customer, true, None, LATEST_ORDERS)?;
+        has_unseen |= past.next.is_some() || own.next.is_some();
+        orders.extend(own.items);
+    }
+    if counts_unseen && has_unseen {
+        return Ok(true);
     }
     Ok(orders.iter().any(|(_, order)| matches!(order.status, Status::Open | Status::Completed)))
 }
