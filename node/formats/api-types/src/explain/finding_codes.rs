@@ -236,8 +236,8 @@ pub const FINDING_CODES: &[LocalCode] = &[
     ),
     page(
         "promotion_open_to_guests",
-        "Guests will have to sign in for a promotion with a limit per customer",
-        "Until the upgrade is finalized, `first_order` and `max_uses_per_customer` do not apply to guests. Afterwards, shoppers must sign in to get such a promotion. To require that now, run `shopctl promotion set NAME guests=refused`. With `guests=allowed`, guests keep getting it, and the limit will count each email address that they enter.",
+        "The upgrade makes guests sign in for a promotion with a limit per customer",
+        "Until the upgrade is finalized, `first_order` and `max_uses_per_customer` do not apply to guests. Afterwards, shoppers must sign in to get such a promotion. To confirm that, run `shopctl promotion set NAME guests=refused`. With `guests=allowed`, guests keep getting it, and the limit will count each email address that they enter.",
     ),
     page(
         "reference_broken",
