@@ -1,6 +1,7 @@
 //! Findings about tax rates, exchange rates, Stripe Tax and VIES.
 
 use shop::calendar::UtcOffsets;
+use shop::cluster::raise;
 use shop::invoice::{Missing, MissingRate, WaitingInvoices, invoicing};
 use shop::order::Orders;
 use shop::pricing::tax::problems::{self, TaxProblem, TaxProblemKind};
@@ -8,6 +9,7 @@ use shop::pricing::tax::transactions::TaxCalls;
 use shop::pricing::tax::{Importer, Tax, TaxTable, list_areas};
 use shop::settings::settings;
 use shop::storefront::storefront;
+use shop::version::PARCEL_LIMIT_SINCE;
 use shop::{Currency, Timestamp};
 use shopnode_api_types::cluster::FindingView;
 use shopnode_gateway::{App, Problem};
@@ -37,22 +39,30 @@ fn british_parcels(read: &dyn ReadBytes, now: Timestamp) -> Result<Option<Findin
     };
     let (cause, command) = match table.uk_importer {
         Some(Importer::Seller) => return Ok(None),
-        None => (
-            "the shop charges VAT on parcels above 135 GBP to Great Britain, so a buyer who imports one pays it twice".to_owned(),
-            "shopctl explain uk_parcels_undecided".to_owned(),
-        ),
+        None => {
+            let mut cause = "the shop charges VAT on parcels above 135 GBP to Great Britain, so a buyer who imports one pays it twice".to_owned();
+            if raise(read, PARCEL_LIMIT_SINCE)?.is_none() {
+                cause.push_str("; you can choose the importer once the upgrade is finalized");
+            }
+            (cause, "shopctl explain uk_parcels_undecided".to_owned())
+        }
         Some(Importer::Buyer) => {
             let rates = invoicing(read)?.settings.exchange_rates;
             let today = UtcOffsets::default().date(now).to_string();
             let has_rate = |currency: Currency| {
                 let mut to_pounds = rates.iter().filter(|rate| rate.tax_currency.as_str() == "GBP");
-                currency.as_str() == "GBP" || to_pounds.any(|rate| rate.currency == currency && rate.valid_from <= today)
+                currency.as_str() == "GBP"
+                    || to_pounds.any(|rate| rate.currency == currency && rate.valid_from <= today)
             };
             let mut currencies = storefront(read)?.settings.currencies;
             currencies.insert(0, settings(read)?.currency);
-            let Some(currency) = currencies.into_iter().find(|currency| !has_rate(*currency)) else { return Ok(None) };
+            let Some(currency) = currencies.into_iter().find(|currency| !has_rate(*currency)) else {
+                return Ok(None);
+            };
             (
-                format!("larger orders in {currency} to Great Britain are rejected, because their value in GBP is unknown"),
+                format!(
+                    "larger orders in {currency} to Great Britain are rejected, because their value in GBP is unknown"
+                ),
                 format!("shopctl invoice rate {currency} GBP RATE --from {today}"),
             )
         }
