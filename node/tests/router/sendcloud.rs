@@ -9,7 +9,7 @@ use shopnode_fakes::harness::Fault;
 use shopnode_fakes::sendcloud::{self, HOME, PUBLIC_KEY, QUEUED, SECRET_KEY, TO_POINT};
 use shopnode_integrations::carrier::{
     Cancellation, Carrier, CarrierError, Document, Item, ParcelStatus, Party, PointSearch, Progress,
-    Purchase, Shipment, Street,
+    Purchase, Shipment, Street, TaxNumber,
 };
 use shopnode_integrations::sendcloud::{Keys, Sendcloud, changed_order};
 
@@ -47,6 +47,7 @@ fn shipment(ordinal: u8, service: &str) -> Shipment {
         is_for_business: false,
         needs_customs: false,
         invoice_number: None,
+        tax_number: None,
     }
 }
 
@@ -94,8 +95,13 @@ async fn the_adapter_reads_each_response_of_sendcloud() {
     ] {
         assert!(buy(&api, wrong).await.unwrap_err().contains(reason), "{reason}");
     }
-    let abroad = buy(&api, Shipment { needs_customs: true, ..abroad }).await.unwrap();
+    let tax_number = Some(TaxNumber { country: "GB".into(), number: "GB123456789".into() });
+    let abroad = buy(&api, Shipment { needs_customs: true, tax_number, ..abroad }).await.unwrap();
     let sent = fake.parcels().pop().unwrap().request;
+    assert_eq!(
+        sent["customs_information"]["tax_numbers"]["sender"],
+        json!([{"name": "VAT", "country_code": "GB", "value": "GB123456789"}])
+    );
     assert_eq!(
         [&sent["to_address"]["state_province_code"], &sent["total_order_price"]["value"]],
         ["US-NY", "12.05"]

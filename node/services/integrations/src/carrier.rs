@@ -107,6 +107,14 @@ pub struct Shipment {
     pub needs_customs: bool,
     /// The number of the order's latest invoice.
     pub invoice_number: Option<String>,
+    /// The seller's number at the destination, if the buyer has paid its tax at the checkout. Without it, customs charge that again.
+    pub tax_number: Option<TaxNumber>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TaxNumber {
+    pub country: String,
+    pub number: String,
 }
 
 #[derive(Debug, Clone)]

@@ -402,6 +402,7 @@ async fn a_restored_shop_adopts_the_label_that_it_has_lost() {
         is_for_business: false,
         needs_customs: false,
         invoice_number: None,
+        tax_number: None,
     };
     let carrier = app.connections.carrier(&app.connection("sendcloud").unwrap()).unwrap();
     let given_up = Shipment { reference: LabelId::of(lost.reference.order(), 1), ..lost.clone() };

@@ -2,11 +2,13 @@
 
 use shop::ids::LabelId;
 use shop::label::{Label, Route, Street, details_of, hs_digits};
+use shop::ledger::Reason;
 use shop::order::Order;
+use shop::pricing::tax::Tax;
 use shop::user::Address;
 use shop::{Halt, Money, Private, VERSIONS, invoice};
-use shopnode_integrations::carrier::{Item, Party, Shipment};
-use storage::{Fault, ReadBytes};
+use shopnode_integrations::carrier::{Item, Party, Shipment, TaxNumber};
+use storage::{Fault, Read, ReadBytes};
 
 use super::customs::Values;
 
@@ -34,6 +36,7 @@ pub(super) fn of(
     let value = items.iter().map(|item| item.unit_value.amount * i64::from(item.quantity)).sum();
     let mut documents = invoice::queries::of_order(read, id.order())?.into_iter();
     let email = shop::storefront::storefront(read)?.settings.identity.email;
+    let tax_number = tax_number(read, order, &to.country)?;
     Ok(Some(Shipment {
         reference: id,
         order_number: order.number,
@@ -48,7 +51,21 @@ pub(super) fn of(
         is_for_business,
         needs_customs: route.needs_customs,
         invoice_number: documents.rfind(|(_, it)| it.kind == invoice::Kind::Invoice).map(|(_, it)| it.number),
+        tax_number,
     }))
+}
+
+/// Returns the seller's number in the country to which an order goes, unless the order bears no tax.
+fn tax_number(read: &dyn ReadBytes, order: &Order, country: &str) -> Result<Option<TaxNumber>, Fault> {
+    let is_exempted = order.adjustments.iter().any(|adjustment| adjustment.reason == Reason::TaxCorrection);
+    if order.totals.tax == 0 || is_exempted {
+        return Ok(None);
+    }
+    let registrations = read.get::<Tax>(&())?.map(|table| table.registrations).unwrap_or_default();
+    let national =
+        registrations.into_iter().find(|it| it.area.country() == country && it.area.region().is_empty());
+    let number = national.and_then(|registration| registration.number);
+    Ok(number.map(|number| TaxNumber { country: country.to_owned(), number }))
 }
 
 fn party(mut address: Address, street: Option<Street>, email: Option<String>) -> Party {

@@ -7,18 +7,24 @@ use shop::{Money, Private};
 
 use super::client::reasons;
 use super::text;
-use crate::carrier::{Bought, Item, ParcelProblem, ParcelStatus, Party, Progress, Purchase, Shipment};
+use crate::carrier::{
+    Bought, Item, ParcelProblem, ParcelStatus, Party, Progress, Purchase, Shipment, TaxNumber,
+};
 
 pub(super) fn request(shipment: &Shipment) -> Value {
     let number = shipment.order_number.to_string();
     let point = shipment.pickup_point.as_ref().map(Private::reveal);
     let mut to = address(shipment.to.reveal());
     to["po_box"] = json!(point.and_then(|point| point.post_number.as_ref()));
-    let customs = json!({
+    let mut customs = json!({
         "invoice_number": shipment.invoice_number.as_ref().unwrap_or(&number), "export_reason": "commercial_goods",
         "export_type": if shipment.is_for_business { "commercial_b2b" } else { "commercial_b2c" },
         "freight_costs": price(shipment.freight),
     });
+    if let Some(own) = &shipment.tax_number {
+        customs["tax_numbers"] =
+            json!({"sender": [tax_number(own)], "receiver": [], "importer_of_record": []});
+    }
     json!({
         "external_reference_id": shipment.reference.to_string(),
         "order_number": number,
@@ -54,6 +60,16 @@ fn address(Party { address, street, email }: &Party) -> Value {
         "email": email,
         "phone_number": address.phone,
     })
+}
+
+/// The names are those of `customs_information.tax_numbers` in Sendcloud's Shipments API v3. Norway's VOEC number counts as `VAT`.
+fn tax_number(TaxNumber { country, number }: &TaxNumber) -> Value {
+    let name = match country.as_str() {
+        _ if number.starts_with("IM") => "IOSS",
+        "AU" | "CA" | "IN" | "NZ" | "SG" => "GST",
+        _ => "VAT",
+    };
+    json!({"name": name, "country_code": country, "value": number})
 }
 
 fn item(item: &Item) -> Value {
