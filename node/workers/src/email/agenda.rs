@@ -2,6 +2,8 @@
 
 use shop::Timestamp;
 use shop::email::{Item, Notification};
+use shop::settings::{SetupStep, settings};
+use shop::storefront::{Access, storefront};
 use storage::{Fault, Read, Span, View};
 
 use super::account::{self, Waiting};
@@ -61,8 +63,15 @@ pub fn news(
     now: Timestamp,
     version: u32,
 ) -> Result<News, Fault> {
-    match mail {
-        Some(_) => derive::after(view, seen, now, version, BATCHES_PER_READ),
-        None => derive::only_failed_refunds(view, seen, BATCHES_PER_READ),
+    if mail.is_some() || awaits_server(view)? {
+        derive::after(view, seen, now, version, BATCHES_PER_READ)
+    } else {
+        derive::only_failed_refunds(view, seen, BATCHES_PER_READ)
     }
+}
+
+/// An open storefront owes its buyers their emails, so they wait for a mail server, unless the merchant has chosen to have none.
+fn awaits_server(view: &View<'_>) -> Result<bool, Fault> {
+    let is_open = storefront(view)?.settings.access == Access::Open;
+    Ok(is_open && !settings(view)?.skipped_setup_steps.contains(&SetupStep::Email))
 }

@@ -61,8 +61,7 @@ enum Key {
 /// The reconciler of the queue `notifications`.
 pub struct Notifications {
     find_mail: FindMail,
-    /// `None`: no mail server. The cursor still moves, so that a shop that switches mail on does not send old
-    /// ones.
+    /// `None`: no mail server. The cursor still moves, and only the emails of an open storefront are kept.
     sender: Option<Arc<Sender>>,
     /// The last event read, if that is after the committed cursor.
     seen: u64,

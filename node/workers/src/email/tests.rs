@@ -335,6 +335,22 @@ async fn an_outage_ends_no_mail_however_long_it_is() {
 }
 
 #[tokio::test]
+async fn the_emails_of_an_open_storefront_wait_for_a_mail_server() {
+    use shop::storefront::{Access, StorefrontSettings, UpdateStorefront};
+
+    let harness = Harness::new(1, Vec::new()).await;
+    for (access, kept) in [(Access::Off, 0), (Access::Open, 1)] {
+        let settings = Box::new(StorefrontSettings { access, ..StorefrontSettings::default() });
+        harness.run(UpdateStorefront { if_revision: None, settings, password: None }).await;
+        let view = harness.cluster.replica(1).store.view().in_scope(STORE);
+        let now = harness.cluster.clock(1).now();
+        let (found, _) = super::agenda::news(&view, None, 0, now, shop::VERSIONS.most).unwrap();
+        assert_eq!(found.items.len(), kept);
+    }
+    harness.cluster.close().await;
+}
+
+#[tokio::test]
 async fn a_failed_refund_is_logged_once_for_the_operator() {
     let harness = Harness::new(0, Vec::new()).await;
     let payment = harness.paid_order().await;
