@@ -210,6 +210,8 @@ pub const PREPAID_CONFIRMATION_SINCE: u32 = 12;
 pub const POINT_ADVICE_SINCE: u32 = 12;
 /// An erasure removes the hashes that count a buyer's promotions, and unpaid orders cannot hide a first order.
 pub const PERSONAL_USES_SINCE: u32 = 12;
+/// A variant cannot go on sale without a weight while a shipping method depends on it.
+pub const REQUIRED_WEIGHTS_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.
 pub const IMAGE_REMOVAL_SINCE: u32 = 12;
 

@@ -57,6 +57,7 @@ const URGENT: &[&str] = &[
     "tax_rates_outdated",
     "tax_undecided",
     "uk_parcels_undecided",
+    "weight_missing",
 ];
 /// The time for maintenance, or to catch up.
 const MAINTENANCE_MS: u64 = 15 * 60_000;

@@ -21,6 +21,7 @@ mod unmatched;
 mod unnamed_method;
 mod upgrade;
 mod webhooks;
+mod weights;
 
 use shop::email::{self, NotificationsDue};
 use shop::job::{JobKind, JobStatus, Jobs};
@@ -59,6 +60,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(app.read_local(|view| Ok(undecided::shipping(view)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(tax::find(view, now)?)).await?.value);
     findings.extend(tax::gaps(app, now).await?);
+    findings.extend(weights::find(app).await?);
     findings.extend(one_stop_shop::find(app, now).await?);
     findings.extend(app.read_local(move |view| Ok(webhooks::find(view, now)?)).await?.value);
     findings.extend(app.read_local(move |view| Ok(import_keys::find(view, now)?)).await?.value);

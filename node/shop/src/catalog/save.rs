@@ -73,6 +73,7 @@ pub fn check_product(
         stored.filter_map(|variant| variant.details.tax_category.as_ref()),
         |at| format!("{pointer}/variants/{at}/details/tax_category"),
     )?;
+    crate::pricing::shipping::check_weights(read, active_version, before, content, pointer)?;
     super::quantity_rule::check_limit(content, pointer)?;
     check_downloads(read, before, content, pointer)
 }

@@ -55,6 +55,24 @@ async fn an_address_gets_the_methods_of_its_closest_zone() {
 }
 
 #[tokio::test]
+async fn rates_by_weight_and_goods_without_a_weight_exclude_each_other() {
+    let letter = json!({"name": "letter", "zone": ["DE"], "price": eur(100), "max_grams": 500});
+    let table = json!({"methods": [letter]});
+    let shop = Shop::with(&[(1000, 1)]).await;
+    shop.send("PUT /admin/v1/shipping", table.clone()).await.expect(422);
+    // As in a shop from before the check.
+    shop.harness.run(shop::pricing::SetShipping { table: serde_json::from_value(table).unwrap() });
+    assert!(shop.get("/admin/v1/cluster/findings").await.to_string().contains("weight_missing"));
+
+    let mut product =
+        json!({"title": "Pot", "status": "published", "variants": [{"sku": "POT", "prices": [eur(100)]}]});
+    let refused = shop.send("POST /admin/v1/products", product.clone()).await.expect(422);
+    assert_eq!(refused["errors"][0]["pointer"], "/variants/0/details/weight_grams");
+    product["variants"][0]["details"] = json!({"weight_grams": 0});
+    shop.send("POST /admin/v1/products", product).await.expect(201);
+}
+
+#[tokio::test]
 async fn a_shipment_gets_its_carrier_s_link() {
     let shop = Shop::with(&[(1000, 1)]).await;
     shop.change("PUT /admin/v1/shipping", json!({"carriers": {"DHL": "https://dhl.example/?n={number}"}}))

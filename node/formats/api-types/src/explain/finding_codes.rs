@@ -177,7 +177,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "mail_waits",
         "Emails are more than ten minutes overdue",
-        "The mail server is not accepting messages, or no node has both workers.enabled and [mail] configured. See the nodes' logs for details. The emails remain queued.",
+        "The shop has no mail server, the server is not accepting messages, or no node has both workers.enabled and [mail] configured. See the nodes' logs for details. The emails remain queued.",
     ),
     page(
         "mail_failed",
@@ -424,6 +424,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "invoices_wait",
         "Invoices wait for an exchange rate or a number",
         "An invoice cannot be changed, so it is issued only when it is complete. Add a month's exchange rate or your SIREN in the invoice settings, and a registration's number in the tax settings. Saving either issues the invoices. If some still wait although nothing is missing, save the settings again.",
+    ),
+    page(
+        "weight_missing",
+        "Shipping depends on the weight, and a variant that is for sale has none",
+        "It counts as weightless. Enter its weight with `shopctl product variant SKU --weight GRAMS`, or 0 if it does not count. For many variants, export the products, fill in the weights, and import the file.",
     ),
     page(
         "uk_parcels_undecided",

@@ -5,6 +5,7 @@ use http::StatusCode;
 use shop::pricing::SetTax;
 use shop::pricing::shipping::Shipping;
 use shop::pricing::tax::Tax;
+use shopnode_app::pricing::shipping_table::put_shipping_table;
 use shopnode_app::pricing::tax_table::put_tax_table;
 use shopnode_operations as op;
 use storage::Read;
@@ -30,9 +31,6 @@ pub fn routes(api: &mut Api) {
         with_zone(&call, seen.answer()?).await
     });
     api.add(op::PutShipping, async |call, body| {
-        Ok(call
-            .execute(shopnode_api_types::pricing::set_shipping(body.value)?, body.fingerprint)
-            .await?
-            .no_content())
+        Ok(put_shipping_table(&call, body.value, body.fingerprint).await?.no_content())
     });
 }

@@ -10,8 +10,8 @@ use shop::pricing::shipping::{Shipping, ShippingBasis, ShippingTable};
 use shop::settings::WeightUnit;
 use shop::storefront::storefront;
 use shop::{Currency, Money, detail};
-use shopnode_api_types::pricing::set_shipping;
 use shopnode_api_types::{Checks, from_value};
+use shopnode_app::pricing::shipping_table::put_shipping_table;
 use shopnode_base::language::Language;
 use shopnode_files::import::{Decimal, grams, minor_units, units, weight_text};
 use shopnode_gateway::{Call, Problem};
@@ -89,7 +89,7 @@ pub async fn save(page: Page, form: Form) -> Response {
         check_revision(&form, current.revision.unwrap_or(0))?;
         let table = table(form.changed(&record(&current, typing))?, typing)?;
         let table = ShippingTable { revision: Some(current.revision.unwrap_or(0)), ..table };
-        form.call.execute(set_shipping(table)?, form.fingerprint).await?;
+        put_shipping_table(&form.call, table, form.fingerprint).await?;
         Ok(done(path, "saved"))
     };
     form.submit(saved, show(page)).await

@@ -1,6 +1,7 @@
 //! Shipping: which methods serve a cart, and what each costs.
 
 mod model;
+mod weights;
 
 use std::collections::BTreeSet;
 
@@ -8,6 +9,7 @@ pub use model::{
     CarrierService, Shipping, ShippingBasis, ShippingCharge, ShippingMethod, ShippingOption, ShippingTable,
     ShippingTier,
 };
+pub(crate) use weights::check_weights;
 
 use super::place::Place;
 use super::price::BuyerAddress;

@@ -165,6 +165,13 @@ impl ShippingMethod {
 }
 
 impl ShippingTable {
+    /// Returns whether the weight of a cart decides on a method or its price.
+    pub fn uses_weight(&self) -> bool {
+        self.methods.iter().any(|method| {
+            method.basis == ShippingBasis::Weight || method.min_grams.is_some() || method.max_grams.is_some()
+        })
+    }
+
     /// Returns the link to a shipment, if the carrier has a template.
     pub fn tracking_url(&self, carrier: &str, number: &str) -> Option<String> {
         let (_, template) = self.carriers.iter().find(|(name, _)| name.eq_ignore_ascii_case(carrier))?;
