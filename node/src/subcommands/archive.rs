@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 use std::io::{ErrorKind, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
@@ -80,8 +80,13 @@ impl Archive {
     }
 }
 
-pub(super) fn read_passphrase(file: &Path) -> Result<Passphrase> {
-    Passphrase::read(&SecretFile::new(file.to_string_lossy())).map_err(with_code)
+pub(super) fn read_passphrase(files: &[PathBuf]) -> Result<Passphrase> {
+    let mut all = Vec::new();
+    for file in files {
+        all.push(Passphrase::read(&SecretFile::new(file.to_string_lossy())).map_err(with_code)?);
+    }
+    let last = all.pop().context("--passphrase-file is missing")?;
+    Ok(last.with_others(all))
 }
 
 /// Must be called in a runtime, and blocks.

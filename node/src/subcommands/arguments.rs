@@ -124,9 +124,9 @@ pub struct ArchiveArguments {
     /// The backup directory or s3://BUCKET/PREFIX
     #[arg(long, value_name = "DIR|URL")]
     pub from: String,
-    /// A file with the passphrase of the backups
-    #[arg(long, value_name = "FILE")]
-    pub passphrase_file: PathBuf,
+    /// A file with the passphrase of the backups; repeat it for earlier passphrases
+    #[arg(long, value_name = "FILE", required = true)]
+    pub passphrase_file: Vec<PathBuf>,
     /// Read only this timeline
     #[arg(long, value_name = "ID")]
     pub timeline: Option<String>,
@@ -163,9 +163,9 @@ pub struct RestoreArguments {
     /// The data directory to create
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,
-    /// A file with the passphrase of the backup
-    #[arg(long, value_name = "FILE")]
-    pub passphrase_file: PathBuf,
+    /// A file with the passphrase of the backup; repeat it for earlier passphrases
+    #[arg(long, value_name = "FILE", required = true)]
+    pub passphrase_file: Vec<PathBuf>,
     /// Listen address of the HTTP API
     #[arg(long, value_name = "ADDR")]
     pub http: Option<SocketAddr>,

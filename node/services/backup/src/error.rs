@@ -19,7 +19,8 @@ pub enum BackupError {
     )]
     Version { what: String, found: u32, known: u32 },
     #[error(
-        "wrong passphrase for {0}: it was written with another one; after a change, try the newest passphrase"
+        "wrong passphrase for {0}: it was written with another one; after a change, give a restore the newest \
+         passphrase and the earlier ones, each with its own --passphrase-file"
     )]
     Passphrase(String),
     #[error("{what} is damaged: {detail}; use another backup")]

@@ -6,7 +6,7 @@ use shopnode_base::secrets::SealKey;
 use storage::{BlobHash, BlobStore, Received, Store};
 use zeroize::Zeroizing;
 
-use super::archive::Keyring;
+use super::archive::{Contents, Keyring};
 use super::cipher::Opener;
 use super::create::{IN_ARCHIVE, WITH_FILES, WITH_IMAGES, WITHOUT_IMAGES};
 use super::error::BackupError;
@@ -75,11 +75,16 @@ fn key_of(head: &Head, passphrase: &Passphrase) -> Result<Option<FileKey>, Backu
     if let Some(earlier) = passphrase.learned(&head.salt).find(&head.key_check) {
         return Ok(Some(earlier.clone()));
     }
-    let mut key = passphrase.key(&head.salt, head.strength)?;
-    if key.check() != head.key_check && head.version == FIRST_VERSION {
-        key = passphrase.as_before().key(&head.salt, head.strength)?;
+    for candidate in passphrase.candidates() {
+        let mut key = candidate.key(&head.salt, head.strength)?;
+        if key.check() != head.key_check && head.version == FIRST_VERSION {
+            key = candidate.as_before().key(&head.salt, head.strength)?;
+        }
+        if key.check() == head.key_check {
+            return Ok(Some(key));
+        }
     }
-    Ok((key.check() == head.key_check).then_some(key))
+    Ok(None)
 }
 
 impl OpenBackup {
@@ -125,13 +130,27 @@ impl OpenBackup {
         Ok(backup)
     }
 
+    /// As [`OpenBackup::open`], also with the keys of earlier passphrases that the backups beside the file hold.
+    pub fn open_among_others(source: &Source, passphrase: &Passphrase) -> Result<OpenBackup, BackupError> {
+        match OpenBackup::open(source, passphrase) {
+            Err(BackupError::Passphrase(_)) => {
+                // This only teaches the passphrase keys. If it fails, the file's own error says more.
+                let _ = Contents::read(&source.parent(), passphrase);
+                OpenBackup::open(source, passphrase)
+            }
+            opened => opened,
+        }
+    }
+
     /// Returns all that the passphrase can open the shop's pieces with.
     pub(crate) fn keyring(&self, passphrase: &Passphrase) -> Result<Keyring, BackupError> {
         let seal = SealKey::from_bytes(self.seal_key.clone());
         let salt = shop_salt(&seal)?;
         let mut keys = passphrase.learned(&salt);
-        // A backup from before the upgrade has no keys, but the log after it may need this one.
-        keys.add(&passphrase.key(&salt, self.strength)?);
+        // A backup from before the upgrade has no keys, but the log after it may need these.
+        for candidate in passphrase.candidates() {
+            keys.add(&candidate.key(&salt, self.strength)?);
+        }
         Keyring::new(&seal, keys)
     }
 

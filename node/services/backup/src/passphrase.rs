@@ -55,6 +55,8 @@ pub struct Passphrase {
     last_key: Mutex<Option<([u8; SALT_BYTES], Strength, FileKey)>>,
     /// The keys in the backups that it has opened, by the salt of their shop.
     learned: Mutex<BTreeMap<[u8; SALT_BYTES], Keys>>,
+    /// Further passphrases that are tried for reading. Nothing is written with them.
+    others: Vec<Passphrase>,
 }
 
 impl Passphrase {
@@ -70,7 +72,22 @@ impl Passphrase {
         if text.len() < MIN_BYTES {
             return Err(BackupError::Weak { found: text.len(), least: MIN_BYTES });
         }
-        Ok(Passphrase { text, last_key: Mutex::default(), learned: Mutex::default() })
+        Ok(Passphrase::of(text))
+    }
+
+    fn of(text: Zeroizing<String>) -> Passphrase {
+        Passphrase { text, last_key: Mutex::default(), learned: Mutex::default(), others: Vec::new() }
+    }
+
+    /// Returns a passphrase that also opens what `others` do, for a restore that spans a change.
+    #[must_use]
+    pub fn with_others(self, others: Vec<Passphrase>) -> Passphrase {
+        Passphrase { others, ..self }
+    }
+
+    /// Returns this passphrase and the [others](Passphrase::with_others).
+    pub(crate) fn candidates(&self) -> impl Iterator<Item = &Passphrase> {
+        std::iter::once(self).chain(&self.others)
     }
 
     pub(crate) fn is_same(&self, other: &Passphrase) -> bool {
@@ -97,8 +114,7 @@ impl Passphrase {
     /// Returns the passphrase as earlier versions read it from a file with a byte-order mark: they included the
     /// mark.
     pub(crate) fn as_before(&self) -> Passphrase {
-        let text = Zeroizing::new(format!("\u{feff}{}", self.text.as_str()));
-        Passphrase { text, last_key: Mutex::default(), learned: Mutex::default() }
+        Passphrase::of(Zeroizing::new(format!("\u{feff}{}", self.text.as_str())))
     }
 
     /// Derives the key of the file with this salt. This takes about a second, and `strength.memory_kib` of

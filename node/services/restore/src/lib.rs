@@ -381,7 +381,7 @@ impl Restoring {
 }
 
 fn open_file(source: &Source, passphrase: &Passphrase) -> Result<(OpenBackup, Option<Plan>)> {
-    let backup = OpenBackup::open(source, passphrase).map_err(with_code)?;
+    let backup = OpenBackup::open_among_others(source, passphrase).map_err(with_code)?;
     version::check_version(backup.manifest.active_version)?;
     if backup.archived_images.is_some() {
         bail!(

@@ -8,17 +8,19 @@ use raft::Position;
 use shop::cluster::{ChangeSharedConfig, shared_config};
 use shop::{Actor, Timestamp};
 use shopnode_backup::archive::{ArchiveWriter, Contents, Inventory, MAX_SEGMENT_BYTES, Restored, Until};
-use shopnode_backup::{BackupError, BackupService, BackupStore, PASSPHRASE_SETTING, RetryPolicy};
+use shopnode_backup::{BackupError, BackupService, BackupStore, PASSPHRASE_SETTING, RetryPolicy, Source};
 use shopnode_base::config::shared::{Edit, changes};
-use shopnode_base::config::{Config, SecretFile};
+use shopnode_base::config::{Config, SHIPPED, SecretFile};
+use shopnode_base::data_dir::write_private;
 use shopnode_base::secrets::SealKey;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::replica::Replica;
-use storage::{BlobHash, BlobStore, MemoryEngine, Store};
+use storage::{BlobHash, BlobStore, MemoryEngine, Store, View};
 use tokio::task::block_in_place;
 
 use crate::tests::{category, open, passphrase};
 use crate::unknown::Unknown;
+use crate::{Origin, Restoring};
 
 const OLD: &str = "correct horse battery";
 const NEW: &str = "another long passphrase";
@@ -99,5 +101,61 @@ async fn the_old_passphrase_opens_nothing_after_its_change_and_the_new_one_every
         let restored = restore(&destination, NEW, until).unwrap();
         assert_eq!(restored.point.index, index);
         assert!(restored.warnings.is_empty(), "{:?}", restored.warnings);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_file_from_before_a_change_restores_with_both_passphrases() {
+    // The number of passphrases that the file needs: from version 12 on, a later backup has its key.
+    for (version, needed) in [(11, 2), (12, 1)] {
+        let home = tempfile::tempdir().unwrap();
+        let destination = home.path().join("backups");
+        let (directory, replica) = open(&home.path().join("old")).await;
+        let seal = Arc::new(SealKey::create(&directory.secrets()).unwrap());
+        let files = Arc::new(BlobStore::open(&directory.files()).unwrap());
+        replica.raise_offline(version).await.unwrap();
+        let secret = home.path().join("passphrase");
+        write_private(&secret, OLD.as_bytes()).unwrap();
+        let mut config = Config::default();
+        config.backup.passphrase_file = Some(SecretFile::new(secret.display().to_string()));
+        config.backup.directory = Some(destination.display().to_string());
+        config.backup.has_test_keys = true;
+        let service = BackupService::new(&config, directory.root(), seal, "ab".to_owned(), 1).unwrap();
+        let service = Arc::new(service.of_node(replica.store.clone(), &directory.secrets()));
+        service.remember_key();
+        let index = |view: &View<'_>| raft::applied_index(view);
+        let now = Timestamp::from_millis(0);
+        let created =
+            service.create(&replica.store, &files, |_| files.clone(), index, version, now, |_, _| true);
+        let file = destination.join(format!("{}.shopbackup", created.unwrap().0));
+
+        replica.raise_offline(12).await.unwrap();
+        write_private(&secret, NEW.as_bytes()).unwrap();
+        replica.proposer.run(Actor::System, category("later")).await.unwrap().result.unwrap();
+        let writer = ArchiveWriter::open(&service, "ab", RetryPolicy::Request, Inventory::default()).unwrap();
+        back_up(&writer, &replica, &files);
+        replica.close().await;
+
+        let restore = async |texts: &[&str]| {
+            let others = Vec::from_iter(texts[1..].iter().copied().map(passphrase));
+            let restoring = Restoring {
+                from: Origin::File { source: Source::File(file.clone()), margin: 0 },
+                root: home.path().join(texts.join("+")),
+                text: SHIPPED.to_owned(),
+                passphrase: passphrase(texts[0]).with_others(others),
+                is_rehearsal: false,
+                wants_key: false,
+                revives_revoked: false,
+            };
+            restoring.run().await
+        };
+        let both = [NEW, OLD];
+        let refused = restore(&[OLD]).await.unwrap_err().to_string();
+        assert!(refused.contains("a further --passphrase-file"), "{refused}");
+        if needed == 2 {
+            let refused = restore(&[NEW]).await.unwrap_err().to_string();
+            assert!(refused.contains("each with its own --passphrase-file"), "{refused}");
+        }
+        restore(&both[..needed]).await.unwrap();
     }
 }

@@ -27,7 +27,7 @@ impl Unknown {
         if let Some(source) = plan.locked_backup(passphrase) {
             return Ok(Some(Unknown {
                 cause: format!("the passphrase does not open the later backup {source}"),
-                remedy: "use the newest passphrase, and the whole destination as --from",
+                remedy: "add the newest passphrase with a further --passphrase-file",
             }));
         }
         Ok((!plan.has_archive().map_err(with_code)?).then(Unknown::alone))

@@ -156,7 +156,7 @@ impl Platform for Simulated {
 
     async fn restore(&mut self, machine: usize, from: &Path, passphrase: &Path) -> Result<()> {
         let from = from.display().to_string();
-        let passphrase_file = passphrase.to_owned();
+        let passphrase_file = vec![passphrase.to_owned()];
         let arguments = |data| RestoreArguments {
             from,
             passphrase_file,

@@ -18,7 +18,7 @@ pub const BACKUP_CODES: &[LocalCode] = &[
     page(
         "backup_passphrase",
         "The backup was encrypted with a different passphrase",
-        "Restore from the whole destination with the newest passphrase, which also opens what earlier ones have encrypted. A single file, and a backup from before active version 12, need the passphrase that was in backup.passphrase_file when they were created.",
+        "Give `shopnode restore` the newest passphrase and the earlier ones, each with its own --passphrase-file. The newest is enough for what was written from active version 12 on, as long as a backup from after the change lies beside it.",
     ),
     page(
         "backup_damaged",
