@@ -2,9 +2,9 @@
 
 use anyhow::{Context, Result};
 use shop::cluster::{SharedConfig, shared_config};
-use shopnode_backup::{Bucket, Passphrase, RetryPolicy};
+use shopnode_backup::{Bucket, PASSPHRASE_KEYS_SINCE, Passphrase, RetryPolicy};
 use shopnode_base::config::shared::{SharedConfigCopy, adopted, is_shareable};
-use shopnode_base::config::{Config, ConfigError, ConfigFile, Listing, Source};
+use shopnode_base::config::{Config, ConfigError, ConfigFile, Listing, SecretFile, Source};
 use shopnode_base::terms::STORE;
 use shopnode_cluster::enrolment::message::ModelNode;
 use shopnode_cluster::peers::{ConfigReport, ConfigRequest, ConfigResponse};
@@ -51,8 +51,9 @@ impl Node {
                 return Ok(ConfigResponse::Export(changes.map_err(|error| error.problems())));
             }
         };
+        let running = in_effect(&self.config, next.as_ref().ok(), self.replica.host.active_version());
         let next = next.and_then(|config| self.listing(&config));
-        Ok(ConfigResponse::Report(ConfigReport { running: self.listing(&self.config)?, next }))
+        Ok(ConfigResponse::Report(ConfigReport { running: self.listing(&running)?, next }))
     }
 
     fn listing(&self, config: &Config) -> Result<Listing, String> {
@@ -95,6 +96,22 @@ impl Node {
     }
 }
 
+/// Returns the configuration by which a node runs. One that has `started` with the cluster's passphrase follows its changes
+/// at once.
+fn in_effect(started: &Config, next: Option<&Config>, active_version: u32) -> Config {
+    let is_stored =
+        |config: &Config| config.backup.passphrase_file.as_ref().is_some_and(SecretFile::is_shared);
+    let mut running = started.clone();
+    if let Some(next) = next
+        && active_version >= PASSPHRASE_KEYS_SINCE
+        && is_stored(started)
+        && is_stored(next)
+    {
+        running.backup.passphrase_file.clone_from(&next.backup.passphrase_file);
+    }
+    running
+}
+
 /// Returns what a machine that joins through this node learns of its local settings.
 pub(super) fn model_node(id: u64, config: &Config) -> ModelNode {
     let roots = config.http.tls.acme.root_file.as_ref().and_then(|file| external_services::roots(file).ok());
@@ -108,5 +125,40 @@ pub(super) fn model_node(id: u64, config: &Config) -> ModelNode {
         floating_addresses: config.floating.addresses.iter().map(ToString::to_string).collect(),
         acme_roots: roots.filter(|pem| pem.len() <= MAX_ROOTS_BYTES),
         own_keys: own.map(|(key, _)| key.clone()).collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use shop::cluster::SharedConfig;
+    use shopnode_backup::PASSPHRASE_SETTING;
+    use shopnode_base::config::shared::{Edit, changes};
+    use shopnode_base::config::{Config, SecretFile};
+    use shopnode_base::secrets::SealKey;
+
+    use super::in_effect;
+
+    fn with_stored(passphrase: &str) -> Config {
+        let seal = SealKey::from_bytes([7; 32].into());
+        let edits = BTreeMap::from([(PASSPHRASE_SETTING, Edit::Secret(passphrase.as_bytes()))]);
+        let empty = SharedConfig::default();
+        let shared = empty.with(&changes(&empty, &edits, &seal).unwrap());
+        let mut config = Config::default();
+        config.backup.passphrase_file = SecretFile::stored(PASSPHRASE_SETTING, &shared, &seal);
+        config
+    }
+
+    #[test]
+    fn a_change_of_the_stored_passphrase_needs_no_restart() {
+        let check = |started: &Config, version, expect: Option<&str>| {
+            let running = in_effect(started, Some(&with_stored("new")), version);
+            let text = running.backup.passphrase_file.map(|file| file.read_line().unwrap());
+            assert_eq!(text.as_ref().map(|text| text.as_str()), expect);
+        };
+        check(&with_stored("old"), 12, Some("new"));
+        check(&with_stored("old"), 11, Some("old"));
+        check(&Config::default(), 12, None);
     }
 }

@@ -16,7 +16,7 @@ use super::error::BackupError;
 use super::passphrase::{FileKey, KEY_BYTES, SALT_BYTES};
 
 /// Earlier releases cannot read what these keys encrypt.
-pub(crate) const PASSPHRASE_KEYS_SINCE: u32 = 12;
+pub const PASSPHRASE_KEYS_SINCE: u32 = 12;
 /// Their number is one byte in a backup.
 const MAX_KEYS: usize = 255;
 /// The file among a node's secrets with the keys that it has known. The node has no earlier passphrase to derive them from.

@@ -49,7 +49,7 @@ mod verify;
 pub use bucket::{Bucket, RetryPolicy};
 pub use create::{BackupOrigin, CapturedState, create};
 pub use error::BackupError;
-pub use keys::Keys;
+pub use keys::{Keys, PASSPHRASE_KEYS_SINCE};
 pub use manifest::{Manifest, VERSION};
 pub use name::Name;
 pub use node_keys::PASSPHRASE_SETTING;
