@@ -39,6 +39,7 @@ const URGENT: &[&str] = &[
     "node_not_ready",
     "offline_method_unnamed",
     "one_stop_shop_threshold",
+    "orders_held",
     "pay_later_open",
     "payment_unmatched",
     "payments_wait",

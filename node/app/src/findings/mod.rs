@@ -4,6 +4,7 @@ mod alerts;
 mod config;
 mod connections;
 mod guard;
+mod held_orders;
 mod import_keys;
 mod labels;
 mod meta;
@@ -74,6 +75,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     findings.extend(app.read_local(move |view| Ok(unnamed_method::find(view, version)?)).await?.value);
     findings.extend(app.read_now(|view| Ok(store_api::find(app, view)?))?.value);
     findings.extend(private_files::find(app).await?);
+    findings.extend(held_orders::find(app).await?);
     if app.providers().stripe {
         findings.extend(app.read_local(move |view| Ok(stripe::find(view, now)?)).await?.value);
     }

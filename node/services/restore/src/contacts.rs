@@ -17,7 +17,8 @@ impl Later {
             discard: number, status, revision, owner, customer, cart, currency, lines, totals, hold, cancel_wanted,
                 attempts, refunds, fulfilments, history, created_at, updated_at, pricing, promotion_uses,
                 cancel_reason, edits, returns, exchange_of, has_withdrawal, adjustments, ledger, is_test_exchange,
-                is_claimed, guest_holds, limited_products, paid_lines, withdrawal_waived_at, location_evidence, labels,
+                is_claimed, guest_holds, limited_products, paid_lines, withdrawal_waived_at, location_evidence,
+                restore_hold, labels,
                 is_confirmation_due
         }
         let known = self.corrected.get(&id).unwrap_or(first);

@@ -1,11 +1,13 @@
-//! Holds the orders whose later changes are discarded, so that none ships that was canceled, or ships twice.
+//! Holds the orders whose later changes are discarded, so that none ships that was canceled, ships twice, or gives refunded
+//! files back.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use shop::ids::{OrderId, RefundId};
+use shop::order::downloads::Access;
 use shop::order::notes::{Note, OrderNotes, notes};
 use shop::order::{self, Line, Order, Orders, Status};
-use shop::payment::{MarkRefundSent, Provider, RefundState, is_to_send};
+use shop::payment::{MarkRefundSent, PaymentDeadlines, Provider, RefundState, is_to_send};
 use shop::{Actor, Command, Private, Timestamp};
 use storage::{Fault, Read, Txn};
 
@@ -16,7 +18,13 @@ pub const WITHDRAWAL: &str = "a withdrawal";
 
 impl Later {
     pub fn compare_progress(&mut self, id: OrderId, first: &Order, last: &Order) {
-        for change in lost_changes(first, last) {
+        let mut changes = lost_changes(first, last);
+        let ended = ended_downloads(first, last, !changes.is_empty());
+        if !ended.is_empty() {
+            changes.push("the end of a download");
+            self.ended_downloads.entry(id).or_default().extend(ended);
+        }
+        for change in changes {
             self.lost_changes.entry(id).or_default().insert(change);
         }
         // Staff would be asked to transfer the money again.
@@ -27,20 +35,23 @@ impl Later {
         }
     }
 
-    /// Gives each order a note with its lost changes. If the order can still ship, the note holds it.
+    /// Gives each order a note with its lost changes. If the order can still ship or has lost files, the note holds it.
     pub fn carry_over_holds(&mut self, tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
         let mut new_ids = BTreeSet::new();
         for (id, changes) in std::mem::take(&mut self.lost_changes) {
             let Some(order) = tx.get::<Orders>(&id)?.filter(|order| order.personal.is_some()) else {
                 continue;
             };
-            let is_hold = matches!(order.status, Status::PendingPayment | Status::Open);
+            let ended = self.ended_downloads.remove(&id).unwrap_or_default();
+            let can_ship = matches!(order.status, Status::PendingPayment | Status::Open);
+            let is_hold = can_ship || !ended.is_empty();
             let changes = Vec::from_iter(changes).join(", ");
             let mut text = format!("A restore discarded {changes}. Enter this again, but pay nothing twice.");
+            self.report.number_order(id, order.number);
+            self.report.note(if is_hold { Section::Held } else { Section::ToEnter }, id, changes);
             if is_hold {
-                text.push_str(" The order cannot ship until you delete this note.");
-                self.report.number_order(id, order.number);
-                self.report.note(Section::Held, id, changes);
+                text.push_str(" The order is on hold until you delete this note.");
+                hold(tx, id, order, ended)?;
             }
             let mut all = notes(&*tx, id)?;
             all.last_id = all.last_id.saturating_add(1);
@@ -64,6 +75,33 @@ impl Later {
         });
         Ok(())
     }
+}
+
+fn hold(tx: &mut Txn<'_>, id: OrderId, mut order: Order, ended: BTreeMap<u16, Access>) -> Result<(), Fault> {
+    if let Some(deadline) = order.pay_by() {
+        tx.delete::<PaymentDeadlines>(&(deadline, id))?;
+    }
+    // An earlier restore may hold the order already.
+    order.restore_hold.get_or_insert_default().ended_downloads.extend(ended);
+    tx.put::<Orders>(&id, &order)
+}
+
+/// Returns the lines whose files the buyer has lost. Without other lost changes, an order that is unpaid or lacks the line is
+/// that of a timeline which never had it.
+fn ended_downloads(first: &Order, last: &Order, has_lost_changes: bool) -> Vec<(u16, Access)> {
+    let mut ended = Vec::new();
+    for (position, line) in (0..).zip(&first.lines) {
+        let access = last.download_access(position);
+        let has_ended = match access {
+            Access::Refunded => true,
+            Access::Canceled | Access::Unpaid => has_lost_changes,
+            _ => false,
+        };
+        if has_ended && line.may_have_files() && first.download_access(position) == Access::Granted {
+            ended.push((position, access));
+        }
+    }
+    ended
 }
 
 /// Card payments are not among them, because the shop reads those from the processor.

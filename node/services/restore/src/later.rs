@@ -7,6 +7,7 @@ use shop::command::AfterRestore;
 use shop::email::{self, Kind};
 use shop::event::{Batch, Counters};
 use shop::ids::{AccountMailId, GiftCardId, OrderId, SignInCodeId, StaffId};
+use shop::order::downloads::Access;
 use shop::order::{self, Orders};
 use shop::payment::gift_card::GiftCard;
 use shop::pricing::promotion::uses::Counter;
@@ -51,6 +52,8 @@ pub struct Later {
     pub orders: BTreeSet<OrderId>,
     /// What staff have to enter again for each order.
     pub lost_changes: BTreeMap<OrderId, BTreeSet<&'static str>>,
+    /// The lines of each order whose files the buyer has lost, and why.
+    pub ended_downloads: BTreeMap<OrderId, BTreeMap<u16, Access>>,
     /// The later versions of the gift cards that have changed.
     pub gift_cards: Vec<(GiftCardId, GiftCard)>,
     /// How often each promotion or code was used, where that is more often than in the restored state.

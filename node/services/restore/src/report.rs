@@ -37,6 +37,7 @@ pub fn progress(log: &'static str, last_index: u64) -> impl FnMut(Step) -> bool 
 pub enum Section {
     Emptied,
     Held,
+    ToEnter,
     Gaps,
     NotRepeated,
     Config,
@@ -173,6 +174,9 @@ fn title(section: Section) -> &'static str {
         }
         Section::Held => {
             "Orders that are on hold; enter their discarded changes again, and then delete the restore's note"
+        }
+        Section::ToEnter => {
+            "Closed orders whose changes are discarded; enter them again, but pay nothing twice"
         }
         Section::Gaps => "Timelines that this report covers only in part; check their revocations yourself",
         Section::NotRepeated => "Revocations that could not be repeated; do these yourself",

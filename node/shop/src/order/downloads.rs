@@ -21,6 +21,7 @@ use crate::version::SERVICE_LINES_SINCE;
 const MAX_EXCHANGES: usize = 10;
 
 /// Whether the buyer can download the files of a line, or else why not. New releases may add values.
+// A hold stores these by position, so append new ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = DownloadAccess)]
@@ -72,7 +73,7 @@ impl Line {
     }
 
     /// An e-book can be sold before its file exists.
-    fn may_have_files(&self) -> bool {
+    pub fn may_have_files(&self) -> bool {
         !self.downloads.is_empty() || (self.is_service && !self.is_custom())
     }
 }
@@ -99,8 +100,11 @@ impl Order {
         // A refund by amount names no line. It cannot be for one that has no price.
         let keeps_nothing =
             line.unit_price > 0 && self.totals.total > 0 && self.captured() > 0 && self.refundable() == 0;
+        let mut ended = self.restore_hold.iter().flat_map(|hold| &hold.ended_downloads);
         if self.personal.is_none() {
             Access::Erased
+        } else if let Some((_, access)) = ended.find(|(at, _)| *at == position) {
+            *access
         } else if units == 0
             || self.cancel_wanted
             || matches!(self.status, Status::Canceled | Status::Expired)

@@ -230,6 +230,8 @@ pub struct Order {
     pub location_evidence: Option<Box<LocationEvidence>>,
     /// Oldest first.
     pub labels: Vec<crate::label::Label>,
+    /// Set while the order has a [note that holds it](super::notes::Note::is_hold).
+    pub restore_hold: Option<Box<super::notes::RestoreHold>>,
     /// Whether the event of its confirmation waits for a prepayment.
     pub is_confirmation_due: bool,
 }
@@ -239,7 +241,7 @@ extended!(Order: number status revision owner customer [cart: pricing promotion_
     returns since 9, exchange_of since 9, has_withdrawal since 10, adjustments since 10, ledger since 10,
     is_test_exchange since 10, link_generation since 10, is_claimed since 10, guest_holds since 10,
     limited_products since 10, paid_lines since 10, withdrawal_waived_at since 10, location_evidence since 10,
-    labels since 10, is_confirmation_due since 12);
+    labels since 10, restore_hold since 12, is_confirmation_due since 12);
 
 storage::versioned!(Order, 1);
 

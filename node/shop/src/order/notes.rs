@@ -6,6 +6,7 @@ use storage::{Fault, Read, ReadBytes, Since};
 
 use crate::actor::Actor;
 use crate::ids::{OrderId, PaymentId};
+use crate::order::downloads::Access;
 use crate::private::Private;
 use crate::time::Timestamp;
 use crate::{Code, Ctx, Halt, Rejection, detail, table};
@@ -37,9 +38,17 @@ pub struct Note {
     pub text: Private<String>,
     /// Set if the note records a payment. `text` is then its reference, and may be empty.
     pub receipt: Option<Receipt>,
-    /// Whether nothing of the order ships until the note is deleted. Only a restore writes such a note.
+    /// Whether the order is [on hold](RestoreHold) until the note is deleted. Only a restore writes such a note.
     #[serde(with = "Since::<12>")]
     pub is_hold: bool,
+}
+
+/// Marks an order whose later changes a restore has discarded. It does not ship, has no deadline for its payment, and gets no
+/// reminders, because it may have been canceled, shipped or paid.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreHold {
+    /// The positions of the lines whose files the buyer had lost, and why.
+    pub ended_downloads: Vec<(u16, Access)>,
 }
 
 /// A payment that arrived outside the shop.

@@ -48,7 +48,8 @@ impl Order {
         // Nor while a label is bought or replaced.
         let has_begun =
             self.any_shipped() || !self.fulfilments.is_empty() || self.requested_label().is_some();
-        attempt.act_until.filter(|_| self.status == Status::Open && !has_begun && !is_further_payment)
+        let is_waiting = self.status == Status::Open && self.restore_hold.is_none();
+        attempt.act_until.filter(|_| is_waiting && !has_begun && !is_further_payment)
     }
 }
 

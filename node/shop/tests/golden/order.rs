@@ -7,7 +7,7 @@ use shop::ids::{
 };
 use shop::inventory::Allocation;
 use shop::lease::Fence;
-use shop::order::notes::{Note, Notes, Receipt};
+use shop::order::notes::{Note, Notes, Receipt, RestoreHold};
 use shop::order::{
     CancelOptions, CancelOrder, CancelReason, CancelUnits, ClaimByPostalCode, ClaimOrder, CorrectFields,
     Corrected, DeliverFulfilment, Delivered, EmailResent, EraseOrders, Event, ExpireOrder, FulfilOrder,
@@ -127,6 +127,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
         returns: Vec::new(),
         exchange_of: None,
         has_withdrawal: false,
+        restore_hold: None,
         paid_lines: 0,
         is_confirmation_due: false,
         withdrawal_waived_at: None,
@@ -189,6 +190,8 @@ fn orders() {
         is_hold: false,
     };
     let hold = Note { receipt: None, is_hold: true, ..note.clone() };
+    let ended_downloads = vec![(1, shop::order::downloads::Access::Refunded)];
+    let restore_hold = Some(Box::new(RestoreHold { ended_downloads }));
     let golden = vec![
         command(place(Wanted::Lines { currency: Currency::EUR, lines })),
         part("place from a cart", &shop::Command::from(from_cart)),
@@ -316,6 +319,7 @@ fn orders() {
         )),
         tell(Event::FulfilmentCanceled(Shipped { order_id: ORDER, number: 1001, fulfilment_id, units: 2 })),
         value("Order with a reason", &Order { cancel_reason: reason, ..open.clone() }),
+        value("Order on hold", &Order { restore_hold, ..open.clone() }),
         value("Notes", &Notes { last_id: 3, notes: vec![note] }),
         value("Notes with a hold", &Notes { last_id: 3, notes: vec![hold] }),
         value("ViewQuery", &shop::views::ViewQuery("country=DE".into())),

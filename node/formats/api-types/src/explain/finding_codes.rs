@@ -95,6 +95,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "The shop is reading the processor's payments, refunds and disputes. If this finding stays, the log has the cause. A restricted key must be able to read all three.",
     ),
     page(
+        "orders_held",
+        "A restore has put orders on hold",
+        "A note in each order's history names the changes that the restore has discarded. Enter them again, and then delete the note, in the console or with `shopctl order note delete`. Until then, the order does not ship.",
+    ),
+    page(
         "payments_to_compare",
         "A connected provider may have payments that the restored shop does not know",
         "The shop cannot list them, so compare the provider's activity with `shopctl payment list`. Refund a payment that has no order at the provider, or enter the order again. The finding ends 25 hours after the restore.",

@@ -4,12 +4,15 @@ use serde_json::{Value, from_value, json};
 use shop::actor::Caller;
 use shop::audit::UndoChange;
 use shop::catalog::{self, FieldDefinition, FieldType, PutField, Slug};
+use shop::email::{self, QueueReminders};
 use shop::ids::OrderId;
-use shop::order::testing::{Desk, lines};
-use shop::order::{CancelOrder, Contact, CorrectContact, DeleteNote, FulfilOrder, Orders, PlaceOrder};
+use shop::order::testing::{Desk, fence, lines};
+use shop::order::{
+    CancelOrder, Contact, CorrectContact, DeleteNote, FulfilOrder, Orders, PlaceOrder, downloads,
+};
 use shop::payment::ManualPayers::{Clients, Customers, Everyone};
 use shop::payment::gift_card::{GiftCode, by_code};
-use shop::payment::{Choice, IssueGiftCard, Provider};
+use shop::payment::{Choice, IssueGiftCard, MarkPaid, PaymentDeadlines, Provider, RefundOrder};
 use shop::pricing::promotion::Promotion;
 use shop::pricing::promotion::uses::{self, PromotionUses, Uses};
 use shop::settings::{Hidden, Settings, UpdateSettings, settings};
@@ -373,6 +376,70 @@ fn an_order_that_was_canceled_or_shipped_later_is_held_until_its_note_is_deleted
             },
         );
     }
+}
+
+#[test]
+fn a_held_prepayment_has_no_deadline_and_gets_no_reminder() {
+    restore(
+        |desk| {
+            desk.settings(|settings| {
+                let account = json!({"holder": "Tea", "iban": "DE02120300000000202051"});
+                let methods = json!([{"id": "bank", "kind": "prepayment", "title": "Bank", "days": 10, "account": account}]);
+                settings.manual_payments = true;
+                settings.offline_methods = from_value(methods).unwrap();
+            });
+            desk.place(pay_with(Provider::Manual, "bank"))
+        },
+        |desk, order| _ = desk.harness.ok(MarkPaid { order }),
+        |desk, order, _| {
+            let deadlines = |desk: &Desk| desk.harness.view().scan::<PaymentDeadlines>(Span::all()).count();
+            let emails =
+                |desk: &Desk| email::queries::list(&desk.harness.view(), None, None, 10).unwrap().items;
+            assert_eq!((desk.order(order).pay_by(), deadlines(desk)), (None, 0));
+            let before = emails(desk);
+            desk.harness.pass_millis(6 * 86_400_000);
+            desk.harness.ok(QueueReminders { fence: fence(), sends_mail: true });
+            assert_eq!(emails(desk), before);
+
+            desk.harness.ok(DeleteNote { order, note: 1 });
+            assert_eq!(deadlines(desk), 1);
+            desk.harness.pass_millis(2 * 86_400_000);
+            desk.harness.ok(QueueReminders { fence: fence(), sends_mail: true });
+            assert_eq!(emails(desk).len(), before.len() + 1);
+        },
+    );
+}
+
+#[test]
+fn a_refunded_download_stays_ended_and_other_closed_orders_are_listed() {
+    restore(
+        |desk| {
+            let [download, goods] = [paid_order(desk), paid_order(desk)];
+            desk.harness.ok(ship(download));
+            desk.harness.ok(ship(goods));
+            let mut order = desk.order(download);
+            order.lines[0].downloads = slugs("guide");
+            order.paid_lines = 1;
+            desk.write::<Orders>(&download, &order);
+            [download, goods]
+        },
+        |desk, orders| {
+            for order in orders {
+                desk.harness.ok(RefundOrder { order, amount: None, items: Default::default() });
+            }
+        },
+        |desk, [download, goods], report| {
+            assert_eq!(desk.order(download).download_access(0), downloads::Access::Refunded);
+            assert!(report.contains(&format!("({download}): a refund, the end of a download")), "{report}");
+            assert!(
+                report.contains("Closed orders") && report.contains(&format!("({goods}): a refund")),
+                "{report}"
+            );
+            assert_eq!(desk.order(goods).restore_hold, None);
+            desk.harness.ok(DeleteNote { order: download, note: 1 });
+            assert_eq!(desk.order(download).download_access(0), downloads::Access::Granted);
+        },
+    );
 }
 
 fn issue_card(desk: &mut Desk) {

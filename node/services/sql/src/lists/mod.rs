@@ -5,6 +5,7 @@
 
 mod buyers;
 mod customers;
+pub(crate) mod held;
 mod orders;
 mod plan;
 mod products;
@@ -21,6 +22,7 @@ use shop::{Code, input};
 
 pub use self::buyers::{guest, guests, orders_for_recipient, orders_with_email, purchases};
 pub use self::customers::{customers, each_customer};
+pub use self::held::held_orders;
 pub use self::orders::{each_order, orders};
 pub use self::products::{each_product, products};
 pub use self::stock::{each_stock, stock};

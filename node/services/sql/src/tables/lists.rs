@@ -9,6 +9,7 @@ use shop::payment::{Attempt, Warning, has_failed_refund, is_to_send};
 use shop::user::{self, Address};
 use shopnode_api_types::order::RefundFilter;
 
+use crate::lists::held::HELD_BY_RESTORE;
 use crate::lists::tokens::{INDEX, Tokens};
 use crate::schema::{Rows, table};
 use crate::words::compact;
@@ -124,11 +125,13 @@ pub(super) fn index_order(rows: &mut Rows, id: OrderId, order: &Order) {
     };
     let awaits_only_gift_cards = order.all_goods_shipped() && !order.all_shipped();
     let is_held = order.cancel_wanted
+        || order.restore_hold.is_some()
         || order.awaits_prepayment()
         || order.lacks_payment(id)
         || awaits_only_gift_cards
         || order.has_refunded_goods_left();
     let states = [
+        (HELD_BY_RESTORE, order.restore_hold.is_some()),
         (refund_mark(RefundFilter::Failed), failed),
         (refund_mark(RefundFilter::ToSend), to_send),
         (PAYMENT_PROBLEM, failed || to_send || Warning::all(id, order).iter().any(is_problem)),

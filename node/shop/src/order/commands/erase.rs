@@ -49,7 +49,10 @@ pub fn erase(ctx: &mut Ctx<'_, '_>, id: OrderId) -> Result<bool, Halt> {
             OfOrder::CartCheckouts => {
                 draft.order.cart.map_or(Ok(()), |cart| crate::cart::erase(ctx, cart))?
             }
-            OfOrder::OrderNotes => _ = ctx.tx.delete::<OrderNotes>(&id)?,
+            OfOrder::OrderNotes => {
+                ctx.tx.delete::<OrderNotes>(&id)?;
+                draft.order.restore_hold = None;
+            }
             OfOrder::ReturnTexts => crate::returns::texts::erase(ctx.tx, id, &draft.order)?,
             OfOrder::Withdrawals => crate::withdrawal::erase_of_order(ctx, id)?,
             OfOrder::Purchases => crate::meta::erase(ctx, draft.order.number)?,

@@ -189,6 +189,7 @@ impl PlaceOrder {
             returns: Vec::new(),
             exchange_of: None,
             has_withdrawal: false,
+            restore_hold: None,
             guest_holds: Vec::new(),
             limited_products: Default::default(),
             is_claimed: false,
