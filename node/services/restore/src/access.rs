@@ -97,7 +97,7 @@ impl Later {
             // `spent.rs` keeps the balance, and what a refund of the purchase has taken.
             decide! {
                 let GiftCard { balance: _, purchase: _, code, is_disabled } = last;
-                discard: amount, expires_at, orders, is_test_refund
+                discard: amount, expires_at, orders, is_test_refund, discarded
             }
             // The end decides: a card that was disabled and then renewed works, with its new code.
             if first.code != code {

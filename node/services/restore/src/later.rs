@@ -231,7 +231,7 @@ impl Later {
     pub fn carry_over(&mut self, tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
         self.carry_over_contacts(tx)?;
         self.carry_over_holds(tx, now)?;
-        self.carry_over_spent(tx)?;
+        self.carry_over_spent(tx, now)?;
         self.carry_over_bank_accounts(tx)?;
         for id in &self.sign_in_codes {
             let Some(code) = tx.get::<SignInCodes>(id)? else { continue };

@@ -1,9 +1,11 @@
 //! Keeps what was spent later from being spent again: the balances of gift cards, and the uses of promotions.
 
+use shop::Timestamp;
 use shop::ids::OrderId;
 use shop::order::Orders;
 use shop::payment::DisableGiftCard;
 use shop::payment::gift_card::GiftCards;
+use shop::payment::gift_card_history::{GiftCardHistory, Validity};
 use shop::pricing::promotion::uses::PromotionUses;
 use storage::{Fault, Read, Span, Txn, View};
 
@@ -41,13 +43,21 @@ impl Later {
         Ok(())
     }
 
-    pub fn carry_over_spent(&self, tx: &mut Txn<'_>) -> Result<(), Fault> {
+    pub fn carry_over_spent(&self, tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
         for (id, last) in &self.gift_cards {
             let Some(mut card) = tx.get::<GiftCards>(id)? else { continue };
+            let validity = Validity::of(&card);
+            let before = card.balance.amount + card.taken_back();
             card.balance.amount = card.balance.amount.min(last.balance.amount);
             // Otherwise the refund of its purchase would find the card spent, or take its amount off twice.
             if let Some((purchase, later)) = card.purchase.as_mut().zip(last.purchase) {
                 purchase.revoked = purchase.revoked.max(later.revoked);
+            }
+            // The books derive a balance from the card's payments, and the later ones are gone.
+            let unexplained = before - card.balance.amount - card.taken_back();
+            card.discarded += unexplained;
+            if Validity::of(&card) != validity {
+                tx.put::<GiftCardHistory>(&(*id, now), &validity)?;
             }
             tx.put::<GiftCards>(id, &card)?;
         }

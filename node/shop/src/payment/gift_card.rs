@@ -59,6 +59,9 @@ pub struct GiftCard {
     /// Whether the card was issued for a return of a test order.
     #[serde(with = "Since::<10>")]
     pub is_test_refund: bool,
+    /// The minor units that the card has paid for orders which a restore has discarded.
+    #[serde(with = "Since::<12>")]
+    pub discarded: i64,
 }
 
 storage::versioned!(GiftCard, 1);
@@ -97,12 +100,18 @@ impl GiftCard {
             orders: Vec::new(),
             purchase: None,
             is_test_refund: false,
+            discarded: 0,
         }
     }
 
     /// Returns whether the card holds test money.
     pub fn is_test(&self) -> bool {
         self.is_test_refund || self.purchase.is_some_and(|purchase| purchase.is_test)
+    }
+
+    /// Returns the minor units that have left the balance without a payment.
+    pub fn taken_back(&self) -> i64 {
+        self.purchase.map_or(0, |purchase| purchase.revoked) + self.discarded
     }
 
     /// Returns the purchase, or rejects a card that staff have issued.

@@ -20,20 +20,24 @@ table!(
 pub struct Validity {
     pub is_disabled: bool,
     pub expires_at: Option<Timestamp>,
-    /// The minor units that refunds of its purchase and lost disputes had taken off the card.
+    /// The minor units that refunds of its purchase, lost disputes and restores had taken off the card.
     pub revoked: i64,
 }
 
 storage::versioned!(Validity, 1);
+
+impl Validity {
+    pub fn of(card: &GiftCard) -> Validity {
+        Validity { is_disabled: card.is_disabled, expires_at: card.expires_at, revoked: card.taken_back() }
+    }
+}
 
 /// Records the validity of a card that is about to change.
 pub(crate) fn record(ctx: &mut Ctx<'_, '_>, id: GiftCardId, card: &GiftCard) -> Result<(), Fault> {
     let key = (id, ctx.now);
     // After an earlier change in the same millisecond, the card's validity has lasted no time.
     if ctx.active_version >= GIFT_CARD_HISTORY_SINCE && !ctx.tx.contains::<GiftCardHistory>(&key)? {
-        let revoked = card.purchase.map_or(0, |purchase| purchase.revoked);
-        let validity = Validity { is_disabled: card.is_disabled, expires_at: card.expires_at, revoked };
-        ctx.tx.put::<GiftCardHistory>(&key, &validity)?;
+        ctx.tx.put::<GiftCardHistory>(&key, &Validity::of(card))?;
     }
     Ok(())
 }

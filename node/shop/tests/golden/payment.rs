@@ -175,6 +175,7 @@ fn payments() {
         orders: vec![ORDER],
         purchase: None,
         is_test_refund: false,
+        discarded: 0,
     };
     let purchase = Purchase { order: ORDER, line: 2, is_test: true, revoked: 300, is_suspended: false };
     let recipient =
@@ -228,6 +229,7 @@ fn payments() {
         value("GiftCard", &card),
         value("GiftCardId", &gift_card),
         value("GiftCard of a test refund", &GiftCard { is_test_refund: true, ..card.clone() }),
+        value("GiftCard after a restore", &GiftCard { discarded: 7, ..card.clone() }),
         value("GiftCard bought", &GiftCard { purchase: Some(purchase), ..card.clone() }),
         value(
             "Recipients",

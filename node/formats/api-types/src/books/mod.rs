@@ -115,7 +115,8 @@ figures! {
         refunded_onto,
         /// Negative.
         redeemed,
-        /// Negative: taken off a sold card because its price was refunded, or lost in a dispute.
+        /// Negative: taken off a card because its price was refunded or lost in a dispute, or because a restore has discarded
+        /// the orders that it paid for.
         revoked,
         /// Negative: the balances of cards that have expired or were disabled, less those of renewed cards.
         expired_or_disabled,

@@ -12,6 +12,7 @@ use shop::order::{
 };
 use shop::payment::ManualPayers::{Clients, Customers, Everyone};
 use shop::payment::gift_card::{GiftCode, by_code};
+use shop::payment::gift_card_history::GiftCardHistory;
 use shop::payment::{Choice, IssueGiftCard, MarkPaid, PaymentDeadlines, Provider, RefundOrder};
 use shop::pricing::promotion::Promotion;
 use shop::pricing::promotion::uses::{self, PromotionUses, Uses};
@@ -453,8 +454,11 @@ fn a_gift_card_keeps_its_lower_balance() {
         issue_card,
         |desk, ()| _ = desk.place(pay_with(Provider::GiftCard, "card")),
         |desk, (), _| {
-            let (_, card) = by_code(&desk.harness.view(), "card", "").unwrap();
+            let (id, card) = by_code(&desk.harness.view(), "card", "").unwrap();
             assert_eq!((card.balance.amount, card.is_disabled), (5_000 - 999, false));
+            // From these, the books take the difference at the time of the restore.
+            let until_then = desk.harness.view().get::<GiftCardHistory>(&(id, AT)).unwrap().unwrap();
+            assert_eq!((until_then.revoked, card.taken_back()), (0, 999));
         },
     );
 }

@@ -170,8 +170,8 @@ table! {
         order_id TEXT = card.purchase.map(|purchase| purchase.order),
         /// The position of the line in that order
         line INTEGER = card.purchase.map(|purchase| purchase.line),
-        /// What was taken off the balance because the card's price was refunded, or lost in a dispute
-        revoked INTEGER = card.purchase.map_or(0, |purchase| purchase.revoked),
+        /// What was taken off the balance because the card's price was refunded or lost in a dispute, or because a restore has discarded the orders that it paid for
+        revoked INTEGER = card.taken_back(),
     }
 }
 
