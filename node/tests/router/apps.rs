@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use shop::Outcome;
 use shop::ids::{CustomerId, OrderId, SessionId, StaffId};
-use shop::oauth::SHOPCTL;
+use shop::oauth::{Person, SHOPCTL};
 use shop::private::Private;
 use shop::staff::{self, AcceptInvitation, AssignRole, InviteMember, SetStanding};
 use shop::user::{
@@ -879,6 +879,28 @@ async fn a_member_of_staff_signs_out_without_a_token_too() {
     let done = shop.press("/oauth/logout", "answer=sign-out").await;
     assert!(done.header("set-cookie").starts_with("__Host-staff=; "), "{:?}", done.headers);
     assert_eq!(shop.browse("GET /console/account").await.status, 401);
+}
+
+#[tokio::test]
+async fn a_code_is_only_for_the_person_of_its_session() {
+    let mut shop = Shop::new().await;
+    shop.sign_in();
+    let ada = shop.customer.unwrap();
+    let address = [5; 32];
+    let device = [6; 16];
+    let tag = [7; 32];
+    shop.harness.run(RequestSignInCode { address, device, is_known: true, tag, mail: vec![4] });
+    let email = Private("bo@example.com".to_owned());
+    let signed_in = SignIn { address, device, tag, email, user_agent: Private("Browser".into()) };
+    let Outcome::User(user::Outcome::SignedIn { session, .. }) = shop.harness.run(signed_in) else {
+        panic!("nobody is signed in")
+    };
+    shop.cookie = format!("cookie: __Host-shop={}", shop.session(session));
+
+    let keys = &shop.harness.app.keys.grants;
+    let mut code = keys.open_code(shop.back("&scope=openid").await.get("code").unwrap()).unwrap();
+    code.person = Person::Customer(ada);
+    assert_eq!(error(shop.redeem(&keys.seal_code(&code).unwrap()).await), "invalid_grant");
 }
 
 #[tokio::test]

@@ -4,13 +4,16 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use shop::command::Dedupe;
+use shop::idempotency::RepliesByEpoch;
 use shop::user::account_mails;
-use shopnode_auth::{AccountMail, Message};
+use shopnode_auth::{AccountMail, Message, code_of};
 use shopnode_base::config::Config;
 use shopnode_base::language::Language;
 use shopnode_base::terms::STORE;
 use shopnode_cluster::services::Core;
 use shopnode_gateway::testing::TestResponse;
+use storage::{Read, Span};
 
 use crate::Harness;
 
@@ -188,6 +191,26 @@ async fn a_code_is_good_for_the_device_that_asked() {
     assert_eq!(sign_in(&[&device, OWN_PAGE], &guess).await, invalid);
     assert_eq!(sign_in(&[&device, OWN_PAGE], &body).await, (201, String::new()));
     assert_eq!(sign_in(&[&device, OWN_PAGE], &body).await, invalid, "it is used");
+}
+
+#[tokio::test]
+async fn a_code_does_not_follow_from_its_request_and_outlasts_a_repeat() {
+    let harness = harness();
+    ask(&harness, &["idempotency-key: a"], "ada@example.com").await.expect(202);
+    let code = mailed(&harness);
+    let replies =
+        Vec::from_iter(harness.core.store().view().in_scope(STORE).scan::<RepliesByEpoch>(Span::all()));
+    assert!(!replies.is_empty());
+    for reply in replies {
+        let ((_, scope), reply) = reply.unwrap();
+        let request = Dedupe::Key { scope, fingerprint: reply.fingerprint };
+        let derived = harness.app.keys.derived_secrets.secret(&request).unwrap();
+        assert!(derived.as_chunks::<8>().0.iter().all(|bytes| code_of(*bytes) != code));
+    }
+
+    let again = ask(&harness, &["idempotency-key: a"], "ada@example.com").await.expect(202);
+    let body = json!({"code": code, "device_token": again["device_token"]}).to_string();
+    harness.call("POST /store/v1/session", &[], &body).await.expect(201);
 }
 
 #[tokio::test]

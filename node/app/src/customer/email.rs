@@ -5,10 +5,10 @@ use shop::Code;
 use shop::private::Private;
 use shop::user::{ChangeEmail, Outcome, RequestSignInCode, UndoEmailChange, customer};
 use shopnode_api_types::user::CustomerView;
-use shopnode_auth::{Device, Message, code_of};
+use shopnode_auth::{Device, Message};
 use shopnode_gateway::{Call, ClientAddress, CommandResult, Problem, recent_sign_in, unexpected};
 
-use super::sign_in::{invalid_code, require_enabled};
+use super::sign_in::{fresh_code, invalid_code, require_enabled};
 use super::{current_session, customer_not_found, load_customer};
 use crate::request::sealed_email;
 
@@ -29,13 +29,7 @@ pub async fn send_verification_code(
     let device = device(call, email)?;
     // Each request may send an email to a stranger, so it counts like failed credentials.
     call.app.rate_limits.charge_failure(address)?;
-    let random = call.app.keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
-        tracing::error!(%error, "failed to generate a code");
-        Problem::new(Code::Internal, "failed to generate a code")
-    })?;
-    let mut number = [0; 8];
-    number.copy_from_slice(&random[..8]);
-    let code = code_of(number);
+    let code = fresh_code()?;
     let keys = &call.app.keys.sign_in;
     let command = RequestSignInCode {
         address: super::sign_in::address_tag(call, email),

@@ -10,10 +10,11 @@ use shop::user::{
 };
 use shopnode_api_types::user::{SignInCodeInput, SignInInput};
 use shopnode_auth::{CODE_DIGITS, Device, Message, Principal, code_of};
+use shopnode_base::clock::random;
 use shopnode_gateway::cookies::{self, cookie, refuse_cross_site, set_cookie};
 use shopnode_gateway::{Call, ClientAddress, CommandResult, Problem, unexpected};
 
-use crate::request::{encryption_failed, sealed_email, user_agent};
+use crate::request::{derived_secret, encryption_failed, sealed_email, user_agent};
 
 /// How long a browser keeps its device token after a sign-in: a year.
 const DEVICE_COOKIE_S: u64 = 365 * 24 * 60 * 60;
@@ -21,6 +22,15 @@ const DEVICE_COOKIE_S: u64 = 365 * 24 * 60 * 60;
 /// Returns the tag under which an address's codes are stored and limited. All spellings of an address share it.
 pub(super) fn address_tag(call: &Call, email: &str) -> [u8; 32] {
     call.app.keys.sign_in.address_tag(&ascii_email(email))
+}
+
+/// Returns a code to email. It must not follow from the request, whose sender could then compute it with the seal key of an
+/// old backup.
+pub(super) fn fresh_code() -> Result<String, Problem> {
+    random().map(code_of).map_err(|error| {
+        tracing::error!(%error, "failed to generate a code");
+        Problem::new(Code::Internal, "failed to generate a code")
+    })
 }
 
 /// Emails a code. Returns the token of the device that requested it.
@@ -41,20 +51,15 @@ pub async fn send_code(
     call.app.rate_limits.charge_failure(address)?;
 
     let keys = &call.app.keys;
-    // A repeated request gets the same device and code, and so the same tags.
-    let random = keys.derived_secrets.secret(&call.dedupe(fingerprint)).map_err(|error| {
-        tracing::error!(%error, "failed to generate a code");
-        Problem::new(Code::Internal, "failed to generate a code")
-    })?;
+    // A repeated request gets the same device, for which the first one's code is valid.
+    let derived = derived_secret(call, fingerprint)?;
     let mut fresh = [0; 16];
-    let mut number = [0; 8];
-    fresh.copy_from_slice(&random[..16]);
+    fresh.copy_from_slice(&derived[..16]);
     fresh[..NETWORK_BYTES].copy_from_slice(&keys.sign_in.network_tag(address.0));
-    number.copy_from_slice(&random[16..24]);
     let is_known =
         previous.as_ref().is_some_and(|previous| previous.is_known && is_same_email(&previous.email, &email));
     let device = Device { id: previous.map_or(fresh, |previous| previous.id), email, is_known };
-    let code = code_of(number);
+    let code = fresh_code()?;
     let command = RequestSignInCode {
         address: address_tag(call, &device.email),
         device: device.id,

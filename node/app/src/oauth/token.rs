@@ -10,7 +10,7 @@ use shop::user::{Scope, Scopes};
 use shop::{Code, Command};
 use shopnode_api_types::oauth::TokenView;
 use shopnode_auth::grant::AuthorizationCode;
-use shopnode_auth::{SigningKeys, token};
+use shopnode_auth::{Principal, SigningKeys, token};
 use shopnode_gateway::{App, Call, Problem, unexpected, verify};
 
 use super::client::{Caller, authenticate};
@@ -94,7 +94,12 @@ async fn has_session(app: &App, code: &AuthorizationCode) -> Result<bool, Proble
         Person::Customer(_) => verify::session(app, SessionId(code.session))?,
         Person::Staff(_) => verify::staff_session(app, StaffSessionId(code.session))?,
     };
-    Ok(found.is_some())
+    // An old backup has the key that seals codes. With it, any session would otherwise stand for anybody.
+    Ok(match found {
+        Some(Principal::Customer { id, .. }) => code.person == Person::Customer(id),
+        Some(Principal::Staff { id, .. }) => code.person == Person::Staff(id),
+        _ => false,
+    })
 }
 
 fn has_grant(app: &App, id: GrantId) -> Result<bool, Problem> {
