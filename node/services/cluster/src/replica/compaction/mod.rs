@@ -9,8 +9,10 @@
 //! A compaction never begins while a copy of the state is being read, or without disk space for a second copy. The
 //! exception is a small state that moves into blocks, which takes almost no time.
 //!
-//! A state with [`segments`] reclaims its space by itself, and is compacted only on request.
+//! A state with [`segments`] reclaims its space by itself, and is compacted only on request. Any other is also
+//! compacted after erasures.
 
+mod erasures;
 pub(crate) mod lease;
 pub mod measure;
 mod old_log;
@@ -33,6 +35,7 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info, warn};
 
+use self::erasures::Erasures;
 use self::lease::CompactionLease;
 use self::measure::{Counted, Limits};
 use self::segments::Purges;
@@ -81,7 +84,7 @@ struct Memory {
     has_tried_blocks: bool,
     /// The reason why the last attempt was postponed. It is logged only when it changes.
     postponed_for: Option<String>,
-    /// The last index of the log that a requested compaction has yet to remove.
+    /// The last index of the log that a requested compaction or an erasure has yet to remove.
     old_log: Option<u64>,
 }
 
@@ -110,6 +113,7 @@ impl Compactor {
         let interval = Duration::from_secs(resources.settings.compact_interval_s);
         let mut memory = Memory::default();
         let mut purges = Purges::starting(Instant::now());
+        let mut erasures = Erasures::starting(Instant::now());
         loop {
             let pause = if self.is_asked() { interval.min(ASKED_EVERY) } else { interval };
             tokio::select! {
@@ -122,6 +126,9 @@ impl Compactor {
             }
             CompactionLease::release_leftover(resources).await;
             purges.run_if_due(resources, stop).await?;
+            if erasures.take_due(Instant::now(), resources.replica.changes.last_erasure()) {
+                self.remove_erased(resources, &mut memory).await;
+            }
             match self.attempt(resources, &mut memory, stop).await? {
                 CompactionAttempt::Done => memory.postponed_for = None,
                 CompactionAttempt::Postponed(why) => {
@@ -137,6 +144,16 @@ impl Compactor {
                     Err(why) => info!(why, "the log from before the compaction is kept for now"),
                 }
             }
+        }
+    }
+
+    /// Begins to remove erased data from the log, and from a state that is too small for segments.
+    async fn remove_erased(&self, resources: &Resources, memory: &mut Memory) {
+        let is_small = resources.settings.recent_mb > 0 && !segments::are_in_use(resources);
+        if is_small && Limits::of(&resources.settings).allow_any() {
+            self.ask();
+        } else {
+            memory.old_log = old_log::close(resources).await;
         }
     }
 

@@ -1,4 +1,4 @@
-//! Removes the log from before a requested compaction, because its commands can contain erased data.
+//! Removes the log from before a requested compaction or an erasure, because its commands can contain erased data.
 
 use shopnode_api_types::cluster::ArchiveCondition;
 use tracing::{info, warn};
