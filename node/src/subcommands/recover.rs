@@ -36,12 +36,12 @@ use storage::Store;
 use tokio::time::timeout;
 
 use crate::node::unfinished_recovery::RECOVERY_FILE;
+use crate::node::upgrade::copies::{BEFORE_RECOVERY, set_expiry};
 use crate::subcommands::arguments::RecoverArguments;
 use crate::subcommands::load_config::load_config;
 
 /// How long the node may take to apply its log: as long as at any start after a crash.
 const READY_WITHIN: Duration = Duration::from_secs(600);
-const OLD: &str = "before-recovery";
 
 /// Turns the node in the directory into the first one of a new cluster. Without `--yes`, only prints what that would
 /// mean.
@@ -93,8 +93,8 @@ impl Recovery {
              directories must be empty"
         );
         eprintln!(
-            "{} contains the old node's files: remove it once the shop works",
-            self.root.join(OLD).display()
+            "{} contains the old node's files: the node deletes it after 30 days",
+            self.root.join(BEFORE_RECOVERY).display()
         );
         Ok(())
     }
@@ -141,10 +141,10 @@ impl Recovery {
                  nodes: restore a backup"
             );
         }
-        if self.root.join(OLD).exists() {
+        if self.root.join(BEFORE_RECOVERY).exists() {
             bail!(
                 "{} is from an earlier recovery: move it out of the data directory first",
-                self.root.join(OLD).display()
+                self.root.join(BEFORE_RECOVERY).display()
             );
         }
         if !arguments.ignore_archive {
@@ -237,8 +237,9 @@ impl Recovery {
     /// Moves the old node's files aside, and the new state into place. The images, the configuration and the seal key
     /// stay.
     fn swap_state(&self) -> Result<()> {
-        let old = self.root.join(OLD);
+        let old = self.root.join(BEFORE_RECOVERY);
         make_directory(&old)?;
+        set_expiry(&old, SystemClock::start().now())?;
         let aside = |from: PathBuf| -> Result<()> {
             let to = old.join(from.file_name().unwrap_or_default());
             if from.exists() && !to.exists() {

@@ -6,6 +6,8 @@
 //! partial/            a copy that is not complete. The next attempt replaces it
 //! removed/            a copy that is being deleted
 //! ```
+//!
+//! The files that `shopnode recover` has moved aside expire in the same way.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -22,6 +24,7 @@ use shopnode_base::exit_error::ExitError;
 use shopnode_cluster::replica::fresh_copy;
 
 const DIRECTORY: &str = "before-upgrade";
+pub const BEFORE_RECOVERY: &str = "before-recovery";
 const PARTIAL: &str = "partial";
 const REMOVED: &str = "removed";
 const EXPIRES: &str = "EXPIRES";
@@ -75,9 +78,8 @@ impl Copies {
     pub(super) fn finish(&self, active_version: u32, way_back: &str, now: Timestamp) -> Result<()> {
         let partial = self.0.join(PARTIAL);
         let complete = self.of_version(active_version);
-        let expires = now.plus_millis(KEEP_MS);
         write_private(&partial.join("README"), way_back.as_bytes())?;
-        write_private(&partial.join(EXPIRES), format!("{expires}\n").as_bytes())?;
+        let expires = set_expiry(&partial, now)?;
         std::fs::rename(&partial, &complete)
             .with_context(|| format!("cannot create {}", complete.display()))?;
         for directory in self.0.ancestors().take(2) {
@@ -107,11 +109,18 @@ impl Copies {
         remove_tree(&self.0.join(REMOVED))?;
         for entry in self.0.read_dir().into_iter().flatten() {
             let copy = entry?.path();
-            let expires = std::fs::read_to_string(copy.join(EXPIRES)).unwrap_or_default();
-            if expires.trim().parse().is_ok_and(|expires: Timestamp| expires <= now) {
+            if has_expired(&copy, now) {
                 self.remove(&copy)?;
                 tracing::info!(copy = %copy.display(), "deleted an expired copy");
             }
+        }
+        let recovered = self.0.with_file_name(BEFORE_RECOVERY);
+        let removed = recovered.with_extension(REMOVED);
+        remove_tree(&removed)?;
+        if has_expired(&recovered, now) {
+            fresh_copy::remove(&recovered, |path| std::fs::rename(path, &removed))?;
+            remove_tree(&removed)?;
+            tracing::info!(copy = %recovered.display(), "deleted an expired copy");
         }
         Ok(())
     }
@@ -128,6 +137,19 @@ impl Copies {
         fresh_copy::remove(copy, |copy| std::fs::rename(copy, &removed))?;
         remove_tree(&removed)
     }
+}
+
+/// Has the node delete this copy after 30 days, and returns when.
+pub fn set_expiry(copy: &Path, now: Timestamp) -> Result<Timestamp> {
+    let expires = now.plus_millis(KEEP_MS);
+    write_private(&copy.join(EXPIRES), format!("{expires}\n").as_bytes())?;
+    Ok(expires)
+}
+
+/// A copy without a date stays, because its owner was never told that it would go.
+fn has_expired(copy: &Path, now: Timestamp) -> bool {
+    let expires = std::fs::read_to_string(copy.join(EXPIRES)).unwrap_or_default();
+    expires.trim().parse().is_ok_and(|expires: Timestamp| expires <= now)
 }
 
 fn fits(disk: FileSystem, copy_bytes: u64, settings: &Storage) -> bool {
@@ -155,7 +177,7 @@ mod tests {
     use shop::Timestamp;
     use shopnode_base::config::Config;
 
-    use super::{Copies, FileSystem, KEEP_MS, fits};
+    use super::{BEFORE_RECOVERY, Copies, FileSystem, KEEP_MS, fits, set_expiry};
 
     #[test]
     fn a_copy_is_deleted_after_thirty_days() {
@@ -174,6 +196,22 @@ mod tests {
         check(KEEP_MS, [false, true]);
         check(KEEP_MS + 1, [false, false]);
         assert_eq!(copies.0.read_dir().unwrap().count(), 0);
+    }
+
+    #[test]
+    fn the_files_from_before_a_recovery_are_deleted_only_if_they_have_a_date() {
+        let home = tempfile::tempdir().unwrap();
+        let old = home.path().join(BEFORE_RECOVERY);
+        std::fs::create_dir(&old).unwrap();
+        let is_kept = |now_ms| {
+            Copies::within(home.path()).remove_expired(Timestamp::from_millis(now_ms)).unwrap();
+            old.exists()
+        };
+        assert!(is_kept(2 * KEEP_MS));
+        set_expiry(&old, Timestamp::from_millis(0)).unwrap();
+        assert!(is_kept(KEEP_MS - 1));
+        assert!(!is_kept(KEEP_MS));
+        assert_eq!(home.path().read_dir().unwrap().count(), 0);
     }
 
     #[test]
