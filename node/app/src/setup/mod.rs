@@ -25,7 +25,7 @@ use storage::{Fault, Read, View};
 pub(crate) use self::free_shipping::is_shipping_undecided;
 use self::purchase::Purchase;
 pub use self::purchase::{Sample, sample};
-use crate::findings::has_recent_backup;
+use crate::findings::{are_on_the_only_disk, has_recent_backup};
 use crate::invoices::fonts::missing_in_samples;
 
 /// Checks each step that applies to this shop.
@@ -248,6 +248,12 @@ fn is_company(name: &str) -> bool {
 }
 
 fn backups(app: &App, view: &View<'_>, cluster: &ClusterView) -> Result<Vec<Gap>, Fault> {
+    if are_on_the_only_disk(cluster, app.backups.shares_disk_with_data()) {
+        let detail = detail!(
+            "the backups are on the same disk as the shop: ask your admin to follow `shopctl explain backup_on_same_disk`"
+        );
+        return Ok(unless(false, detail));
+    }
     if cluster.nodes.iter().all(|node| node.backup.is_none()) {
         let detail =
             detail!("the shop has no recent backup: ask your admin to follow `shopctl explain backup_off`");

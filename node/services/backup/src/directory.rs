@@ -4,6 +4,7 @@ use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, BufWriter, ErrorKind, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -28,12 +29,20 @@ const MOUNT_FILE: &str = "BACKUP_MOUNT";
 
 /// The file that records where the directory's file system was last mounted.
 #[derive(Debug)]
-pub(crate) struct MountPoint(Mutex<PathBuf>);
+pub(crate) struct MountPoint {
+    file: Mutex<PathBuf>,
+    is_of_data: AtomicBool,
+}
 
 impl MountPoint {
     /// `data` is the node's data directory.
     pub(crate) fn new(data: &Path) -> MountPoint {
-        MountPoint(Mutex::new(data.join(MOUNT_FILE)))
+        MountPoint { file: Mutex::new(data.join(MOUNT_FILE)), is_of_data: AtomicBool::new(false) }
+    }
+
+    /// Returns whether the last check found the directory on the file system of the data directory.
+    pub(crate) fn is_of_data(&self) -> bool {
+        self.is_of_data.load(Ordering::Relaxed)
     }
 
     /// Fails if that file system is no longer mounted. Backups would then go to the disk below it, and be lost with the machine.
@@ -48,7 +57,9 @@ impl MountPoint {
             .take_while(|path| device(path) == device(&existing))
             .last()
             .unwrap_or(&existing);
-        let file = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_of_data = file.parent().and_then(device).is_some_and(|data| device(&existing) == Some(data));
+        self.is_of_data.store(is_of_data, Ordering::Relaxed);
         let record = match fs::read_to_string(&*file) {
             Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
             record => record.map_err(BackupError::io("read", file.display()))?,
@@ -270,6 +281,16 @@ mod tests {
     use std::process::Command;
 
     use super::{MOUNT_FILE, MountPoint};
+
+    #[test]
+    fn a_directory_on_the_file_system_of_the_data_is_noticed() {
+        let data = tempfile::tempdir().unwrap();
+        let mount_point = MountPoint::new(data.path());
+        mount_point.check(&data.path().join("backups")).unwrap();
+        assert!(mount_point.is_of_data());
+        mount_point.check("/proc/backups".as_ref()).unwrap();
+        assert!(!mount_point.is_of_data());
+    }
 
     #[test]
     fn an_unmounted_share_is_refused_until_it_is_mounted_again() {

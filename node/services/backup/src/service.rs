@@ -70,6 +70,11 @@ impl BackupService {
         self.passphrase().ok()?.fingerprint(&self.seal).ok()
     }
 
+    /// Returns whether the backups would be lost with the node's data, as far as their last use has shown. It reads no file.
+    pub fn shares_disk_with_data(&self) -> bool {
+        self.mount_point.is_of_data() && !self.settings.directory_is_copied
+    }
+
     /// Returns the backup store, with short deadlines for a client that waits.
     ///
     /// # Errors

@@ -40,6 +40,23 @@ pub fn apply(cluster: &ClusterView, backups: &Backups, now: Timestamp) -> Vec<Fi
     failed(backups).into_iter().chain(found.into_iter().chain(of_destination).flatten()).collect()
 }
 
+/// Returns whether one lost disk would take the shop and its backups. `shares_disk` is what the responding node knows of itself.
+pub fn are_on_the_only_disk(cluster: &ClusterView, shares_disk: bool) -> bool {
+    shares_disk && cluster.nodes.len() == 1
+}
+
+pub fn on_the_only_disk(
+    cluster: &ClusterView,
+    backups: &Backups,
+    shares_disk: bool,
+    now: Timestamp,
+) -> Option<FindingView> {
+    let is_settled = backups.founded.is_some_and(|founded| now.since(founded) > GRACE_MS);
+    let cause = "the backups are on the same disk as the shop, and would be lost with it".to_owned();
+    (is_settled && are_on_the_only_disk(cluster, shares_disk))
+        .then(|| explained("backup_on_same_disk", cause))
+}
+
 fn failed(backups: &Backups) -> Option<FindingView> {
     let failed = backups.failed.as_ref()?;
     let cause = format!("the last backup failed: {}", failed.why);

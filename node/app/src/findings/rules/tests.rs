@@ -248,6 +248,18 @@ fn a_read_model_may_lag_or_rebuild_for_five_minutes() {
 }
 
 #[test]
+fn backups_on_the_disk_of_the_only_node_are_found() {
+    let found = |nodes, shares_disk, age_ms| {
+        let backups = Backups { founded: Some(NOW.minus_millis(age_ms)), ..Backups::default() };
+        backups::on_the_only_disk(&cluster(nodes), &backups, shares_disk, NOW)
+    };
+    check(found(vec![node(1)], true, DAY_MS), &[("backup_on_same_disk", None)]);
+    check(found(vec![node(1)], true, 0), &[]);
+    check(found(vec![node(1)], false, DAY_MS), &[]);
+    check(found(vec![node(1), node(2)], true, DAY_MS), &[]);
+}
+
+#[test]
 fn a_shop_without_a_destination_needs_manual_backups() {
     let found = |backups: Backups| backups::apply(&cluster(vec![node(1)]), &backups, NOW);
     let last = |age_ms| Backups { last: Some(NOW.minus_millis(age_ms)), ..Backups::default() };

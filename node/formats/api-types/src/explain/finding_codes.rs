@@ -50,6 +50,11 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "Create a backup with `shopctl backup create`. With backup.continuous or backup.every_hours, and workers.enabled, a node that has a destination makes backups by itself.",
     ),
     page(
+        "backup_on_same_disk",
+        "The backups are on the same disk as the shop's only node",
+        "Set backup.s3.url, or mount another machine's disk at backup.directory, and restart the node. If another program copies the directory to another machine, set backup.directory_is_copied instead.",
+    ),
+    page(
         "backup_off",
         "The shop has no backups",
         "Set backup.passphrase_file and either backup.directory or backup.s3.url in the configuration file, and restart the node. Backups then start by themselves. See docs/backup.md.",

@@ -15,6 +15,8 @@ pub struct Backup {
     /// The directory for backups. A request cannot name another one.
     #[serde(with = "unset")]
     pub directory: Option<String>,
+    /// Whether another program copies that directory to another machine, so that it may be on the node's own disk.
+    pub directory_is_copied: bool,
     /// One line: the passphrase that encrypts the backups.
     #[serde(with = "unset")]
     pub passphrase_file: Option<SecretFile>,
@@ -72,6 +74,7 @@ impl Default for Backup {
     fn default() -> Backup {
         Backup {
             directory: None,
+            directory_is_copied: false,
             passphrase_file: None,
             keep: 14,
             continuous: true,
