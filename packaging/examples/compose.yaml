@@ -5,8 +5,9 @@
 #   SHOPNODE_OWNER=ada@example.com
 #   SHOPNODE_COUNTRY=US
 #
-# Then start the shop, and read the owner's link:
+# Then create the shop, start it, and read the owner's link:
 #
+#   docker compose run --rm shop shopnode container create
 #   docker compose up --wait
 #   docker compose exec shop cat /data/welcome.txt
 #

@@ -91,11 +91,13 @@ class Image:
         (home / "hosts").write_text(HOSTS)
 
     @contextmanager
-    def start(self, name: str, environment: dict[str, str], mounts: dict[str, Path]) -> Iterator[Container]:
+    def start(self, name: str, environment: dict[str, str], mounts: dict[str, Path], verb: str = "start") -> Iterator[Container]:
         """Runs the image's own command as its own user, on a read-only root and without capabilities."""
         config = json.loads((self.home / "bundle/config.json").read_text())
         config |= {"hostname": name, "root": {"path": str(self.root), "readonly": True}}
         config["process"] |= {"terminal": False, "capabilities": {}, "rlimits": []}
+        assert config["process"]["args"][-2:] == ["container", "start"]
+        config["process"]["args"][-1] = verb
         config["process"]["env"] += [f"{key}={value}" for key, value in environment.items()]
         config["linux"]["namespaces"].remove({"type": "network"})
         assert [mount["destination"] for mount in config["mounts"] if not re.match("/(dev|proc|sys)", mount["destination"])] == ["/data"]
@@ -161,6 +163,8 @@ def compose(image: Image, docker_compose: str) -> None:
         (project / "trusted.pem").write_text(public + api.read_text() + root.read_text())
         mounts = {service["volumes"][0]["target"]: volume, TRUST_STORE: project / "trusted.pem"}
         environment = service["environment"] | {"SHOPNODE_HTTP__TLS__ACME__DIRECTORY_URL": "https://127.0.0.1:14000/dir"}
+        with image.start("shop", environment, mounts, "create") as creation:
+            assert creation.process.wait(PATIENCE_S) == 0
         with image.start("shop", environment, mounts) as shop:
             until("the health check", lambda: shop.succeeds(*health))
             assert shop.exec("id", "-u") == f"{USER}\n"
@@ -172,7 +176,8 @@ def compose(image: Image, docker_compose: str) -> None:
             assert "USD" in shop.exec("shopctl", "settings", "show")
             key = shop.exec("cat", "/data/admin.key").strip()
             assert shop.stop() == 0
-            assert secret not in shop.log.read_text() and key not in shop.log.read_text()
+            logs = creation.log.read_text() + shop.log.read_text()
+            assert secret not in logs and key not in logs
         with image.start("shop", environment, mounts) as shop:
             until("the same shop", lambda: shop.succeeds("shopctl", "status"))
             assert shop.exec("cat", "/data/welcome.txt") == welcome

@@ -8,7 +8,7 @@ mod volume;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::{Args, Subcommand};
 use shopnode_base::config::Http;
 use shopnode_base::data_dir::DataDir;
@@ -24,6 +24,9 @@ pub enum Container {
     /// Run the volume's node. If it has none, first create a shop or join one, as the environment says
     #[command(after_help = environment::HELP)]
     Start(VolumeArguments),
+    /// Create a shop in an empty volume, and exit. `start` does not create one that has a public address
+    #[command(after_help = environment::HELP)]
+    Create(VolumeArguments),
     /// Succeed if the volume's node is ready for requests
     Health(VolumeArguments),
 }
@@ -41,9 +44,17 @@ impl Container {
     pub fn run(self) -> Result<()> {
         match self {
             Container::Start(arguments) => start(&Volume(arguments.volume)),
+            Container::Create(arguments) => create(&Volume(arguments.volume)),
             Container::Health(arguments) => health::check(&Volume(arguments.volume)),
         }
     }
+}
+
+fn create(volume: &Volume) -> Result<()> {
+    let environment = Environment::read()?;
+    let _lock = volume.lock()?;
+    ensure!(!DataDir::is_initialised(&volume.node()), "{} already has a node: start it", volume.0.display());
+    first_start::create(volume, &environment)
 }
 
 fn start(volume: &Volume) -> Result<()> {

@@ -142,6 +142,21 @@ fn a_join_waits_for_its_token_and_its_peer_and_survives_a_kill() {
 }
 
 #[test]
+fn a_shop_with_a_public_address_is_created_only_on_request() {
+    let home = tempfile::tempdir().unwrap();
+    let volume = home.path();
+    let variables = [OWNER, ("SHOPNODE_HTTP__PUBLIC_URL", "https://shop.example")];
+    refused(volume, &variables, "shopnode container create");
+    refused(volume, &[OWNER, ("SHOPNODE_DOMAIN", "shop.example")], "shopnode container create");
+
+    let created = output(container("create", volume, &variables));
+    assert_eq!(created.code, Some(0), "{}", created.stderr);
+    assert!(read(volume, "welcome.txt").contains("https://shop.example/"));
+    let again = output(container("create", volume, &variables));
+    assert!(again.code == Some(1) && again.stderr.contains("already has a node"), "{}", again.stderr);
+}
+
+#[test]
 fn an_unclear_environment_creates_no_shop() {
     let home = tempfile::tempdir().unwrap();
     let volume = home.path();

@@ -37,12 +37,18 @@ pub fn create_or_join(volume: &Volume, environment: &Environment) -> Result<()> 
              token create`"
         ),
         (None, Some(_)) => bail!("a join token needs SHOPNODE_JOIN: set it to the cluster address of a node"),
+        // The variables outlive the volume, so they cannot show that the shop is new.
+        (None, None) if config.http.public_url.is_some() => bail!(
+            "{} has no node: if the shop exists, mount its volume there or restore a backup; to create a shop, \
+             run `shopnode container create` once in this container, with SHOPNODE_OWNER set",
+            volume.0.display()
+        ),
         (None, None) => create(volume, environment),
     }
 }
 
 /// Creates the shop in a directory that no node runs from, so that the next start can delete what a crash has left.
-fn create(volume: &Volume, environment: &Environment) -> Result<()> {
+pub fn create(volume: &Volume, environment: &Environment) -> Result<()> {
     let node = volume.node();
     let unfinished = volume.0.join("node.unfinished");
     if node.read_dir().is_ok_and(|mut files| files.next().is_some()) {
