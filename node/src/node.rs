@@ -54,6 +54,7 @@ use storage::{BlobStore, Store};
 use self::shutdown::Shutdown;
 use self::upgrade::first_raise::reach_served_version;
 use self::upgrade::old_data::{self, OldData};
+use self::upgrade::way_back::WayBack;
 
 /// How often to check, every 10 ms, whether the closed state has been released.
 const RELEASE_LOOKS: u32 = 500;
@@ -76,6 +77,7 @@ pub struct Node {
     pub files: Blobs,
     pub membership: Membership,
     pub compactor: Compactor,
+    pub way_back: WayBack,
     pub consumers: Consumers,
     pub archive: ArchiveStatus,
     pub mirror: MirrorStatus,
@@ -192,6 +194,7 @@ impl Node {
             files,
             membership,
             compactor: Compactor::default(),
+            way_back: WayBack::default(),
             consumers: Consumers::default(),
             archive: ArchiveStatus::new(clock),
             mirror: MirrorStatus::default(),

@@ -1,11 +1,16 @@
 //! An upgrade of the cluster: its progress, holding it, and finalizing it.
 
+use std::time::{Duration, Instant};
+
 use shop::cluster::{self, ChangeSharedConfig, Standing};
 use shop::{Code, Command, Timestamp, VERSIONS};
 use shopnode_api_types::cluster::{ClusterView, NodeView, RaiseView, UpgradeNode, UpgradeStep, UpgradeView};
 use shopnode_base::terms::Consistency;
 use shopnode_cluster::replica::raise::raise_version;
 use shopnode_gateway::{App, Call, Problem};
+
+/// The part of a request's time that is left for raising the version after the backup.
+const RAISE_TIME: Duration = Duration::from_secs(3);
 
 fn view_of(cluster: ClusterView, raised: Option<RaiseView>, automatic: &Automatic) -> UpgradeView {
     let plan = Plan::of(&cluster);
@@ -174,16 +179,17 @@ fn names(nodes: &[u64]) -> String {
     format!("{} {}", if nodes.len() == 1 { "node" } else { "nodes" }, ids.join(", "))
 }
 
-/// Raises the active version to the newest that every node supports.
+/// Raises the active version to the newest that every node supports, after a backup on this node.
 ///
 /// # Errors
-/// `upgrade_incomplete`, and as [`Call::submit`].
-pub async fn finalize_upgrade(call: &Call) -> Result<UpgradeView, Problem> {
-    // This node knows the active version only after it has caught up.
-    call.app.core.barrier(Consistency::Linearizable, None, call.deadline).await?;
-    let cluster = call.app.cluster.view().await;
-    let active = cluster.active_version;
-    let target = Plan::of(&cluster).target(active)?;
+/// `upgrade_incomplete`, `conflict` if the backup fails, `not_ready` while it runs, and as [`Call::submit`].
+pub async fn finalize_upgrade(call: &Call, without_backup: bool) -> Result<UpgradeView, Problem> {
+    let (mut active, mut target) = active_and_target(call).await?;
+    if target > active && !without_backup {
+        keep_way_back(call).await?;
+        // A node may have been rolled back meanwhile.
+        (active, target) = active_and_target(call).await?;
+    }
     let apply =
         |command: Command| async move { applied(call, call.execute_further(command).await?.index).await };
     raise_version(call.app.core.store(), active, target, apply).await?;
@@ -191,6 +197,30 @@ pub async fn finalize_upgrade(call: &Call) -> Result<UpgradeView, Problem> {
         tracing::info!(active_version = target, "finalized the upgrade");
     }
     upgrade_status(call).await
+}
+
+async fn active_and_target(call: &Call) -> Result<(u32, u32), Problem> {
+    // This node knows the active version only after it has caught up.
+    call.app.core.barrier(Consistency::Linearizable, None, call.deadline).await?;
+    let cluster = call.app.cluster.view().await;
+    Ok((cluster.active_version, Plan::of(&cluster).target(cluster.active_version)?))
+}
+
+async fn keep_way_back(call: &Call) -> Result<(), Problem> {
+    let left = call.deadline.saturating_duration_since(Instant::now());
+    let wait = left.saturating_sub(RAISE_TIME).max(left / 2);
+    let Ok(kept) = tokio::time::timeout(wait, call.app.cluster.keep_way_back()).await else {
+        let detail =
+            "this node is still making the backup that comes before the finalization: repeat the request";
+        return Err(Problem::new(Code::NotReady, detail).retry_after(5));
+    };
+    kept.map_err(|cause| {
+        let detail = format!(
+            "the upgrade is not finalized, because {cause}. To give up the way back instead, run `shopctl upgrade \
+             finalize --without-backup`"
+        );
+        Problem::new(Code::Conflict, detail)
+    })
 }
 
 /// Holds the automatic finalization at the present active version, or ends the hold.

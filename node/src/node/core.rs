@@ -124,6 +124,10 @@ impl Cluster for Node {
         Box::pin(self.membership.order(change, deadline.into()))
     }
 
+    fn keep_way_back(&self) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(self.way_back.keep())
+    }
+
     fn compact(&self, node: u64, deadline: Instant) -> BoxFuture<'_, Result<(), ChangeRejected>> {
         Box::pin(async move {
             if node == self.identity.node {

@@ -44,6 +44,7 @@ use crate::node::service_manager::ServiceManager;
 use crate::node::upgrade::copies::Copies;
 use crate::node::upgrade::finalizer::Finalizer;
 use crate::node::upgrade::first_raise::reach_served_version;
+use crate::node::upgrade::way_back;
 use crate::node::{Node, duplicate_node, open_files, sampler};
 use crate::subcommands::arguments::RunArguments;
 use crate::subcommands::load_config::load_config;
@@ -445,7 +446,7 @@ async fn work(node: &Arc<Node>, app: App, workers: &mut Option<Workers>) -> Resu
     reach_served_version(node, drop).await?;
     *workers = Some(start_workers(node, &app)?);
     let copies = Copies::within(node.directory.root());
-    tokio::join!(Finalizer::new(node.clone(), app).run(), copies.expire(node.clock));
+    tokio::join!(Finalizer::new(node.clone()).run(), way_back::serve(node, &app), copies.expire(node.clock));
     Ok(())
 }
 

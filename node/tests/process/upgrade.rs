@@ -280,6 +280,24 @@ fn an_upgrade_is_finalized_once_it_is_not_held_and_its_copy_fits() {
 }
 
 #[test]
+fn a_requested_finalization_keeps_a_copy_too() {
+    let cluster = OldCluster::new(1, SERVED_FROM);
+    let node = &cluster.nodes[0];
+    let running = ready(run(node));
+    let finalize = || request(node.http, "POST", &format!("{UPGRADE}/finalize"), &cluster.admin, "{}");
+    let sparse = inflate(node);
+    let (status, body) = finalize();
+    assert!(status == 409 && body.contains("--without-backup"), "{body}");
+    assert_eq!(active_version(&cluster), SERVED_FROM);
+
+    fs::remove_file(sparse).unwrap();
+    until("the finalization", || (finalize().0 == 200).then_some(()));
+    assert_eq!(active_version(&cluster), VERSIONS.most);
+    assert_eq!(copies(node), [copy(node, SERVED_FROM)]);
+    stop(running);
+}
+
+#[test]
 fn an_upgrade_is_finalized_only_after_its_backup_has_succeeded() {
     let cluster = OldCluster::new(1, SERVED_FROM);
     let node = &cluster.nodes[0];

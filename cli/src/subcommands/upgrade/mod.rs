@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use crate::output;
 
-use shopnode_api_types::cluster::UpgradeHoldInput;
+use shopnode_api_types::cluster::{FinalizeUpgradeInput, UpgradeHoldInput};
 use shopnode_operations::{self as op, Operation};
 use view::Upgrade as View;
 
@@ -33,8 +33,12 @@ pub enum Upgrade {
     Hold,
     /// End a hold
     Resume,
-    /// Finalize the upgrade now, without a backup. You cannot downgrade afterwards
-    Finalize,
+    /// Make a backup, and finalize the upgrade now. You cannot downgrade afterwards
+    Finalize {
+        /// Skip the backup with which the previous release could be restored
+        #[arg(long)]
+        without_backup: bool,
+    },
 }
 
 impl Upgrade {
@@ -48,9 +52,14 @@ impl Upgrade {
             Self::All(all) => all.run(context).await,
             Self::Hold => hold(context, true).await,
             Self::Resume => hold(context, false).await,
-            Self::Finalize => {
+            Self::Finalize { without_backup } => {
                 let target = op::FinalizeUpgrade.at([]);
-                let answer = context.client.change(&target, Payload::Nothing).await?;
+                // Nodes of 0.5.0 reject the field.
+                let body = match without_backup {
+                    true => Payload::json(&FinalizeUpgradeInput { without_backup })?,
+                    false => Payload::Nothing,
+                };
+                let answer = context.client.change(&target, body).await?;
                 context.changed(&answer, |view: &View| {
                     (format!("the active version is {}", view.active_version), view.tables())
                 })

@@ -7,9 +7,9 @@ use shopnode_api_types::Empty;
 use shopnode_api_types::cache::CacheView;
 use shopnode_api_types::cluster::{
     AdoptConfigInput, AuthoritiesView, AuthorityView, ClocksView, ClusterView, ConfigChangeInput, ConfigView,
-    FindingsView, JoinTokenCreated, JoinTokenInput, JoinTokenView, JoinTokensQuery, LeaderView, NodeId,
-    NodeView, PreferredZonesInput, PreferredZonesView, RetireAuthorityInput, TestAlertResult, TransferInput,
-    UpgradeHoldInput, UpgradeView,
+    FinalizeUpgradeInput, FindingsView, JoinTokenCreated, JoinTokenInput, JoinTokenView, JoinTokensQuery,
+    LeaderView, NodeId, NodeView, PreferredZonesInput, PreferredZonesView, RetireAuthorityInput,
+    TestAlertResult, TransferInput, UpgradeHoldInput, UpgradeView,
 };
 use shopnode_api_types::read_model::{ReadModelCheckView, ReadModelRebuildView};
 
@@ -184,9 +184,12 @@ operations! {
     ///
     /// Afterwards, releases that do not support this version can no longer be used. The request is rejected while a node is
     /// too old or unreachable. It has no effect if the active version is already the newest. Unlike the automatic finalization,
-    /// it ignores a hold and makes no backup.
+    /// it ignores a hold.
+    ///
+    /// This node first makes a backup, or keeps a copy on its disk if it has no destination. If that takes longer than a request
+    /// may, the response is `not_ready`, and the backup goes on: repeat the request.
     FinalizeUpgrade: POST "/admin/v1/cluster/upgrade/finalize", Policy::only(ClusterWrite).recent(),
-        (MaybeJson<Empty>) -> 200 "The new upgrade status": UpgradeView;
+        (MaybeJson<FinalizeUpgradeInput>) -> 200 "The new upgrade status": UpgradeView;
 
     /// Holds the automatic finalization of an upgrade, or ends the hold.
     ///

@@ -151,6 +151,12 @@ pub trait Cluster: Send + Sync + 'static {
         Box::pin(std::future::ready(Finalization::default()))
     }
 
+    /// Waits for a backup that the previous release can restore. The error says why it has failed. By default, there is
+    /// nothing to keep.
+    fn keep_way_back(&self) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(std::future::ready(Ok(())))
+    }
+
     /// Returns the clock of every node.
     fn clocks(&self) -> BoxFuture<'_, ClocksView>;
 

@@ -10,18 +10,12 @@ use shop::cluster::{SharedConfig, shared_config};
 use shop::command::{Dedupe, Envelope};
 use shop::precondition::{Precondition, Resource};
 use shop::{Actor, Command, Timestamp, VERSIONS};
-use shopnode_app::backups::create_backup;
-use shopnode_backup::BackupService;
-use shopnode_base::clock::{fresh_request_id, random};
-use shopnode_base::config::SecretFile;
-use shopnode_base::data_dir::{size_bytes, write_private};
+use shopnode_base::clock::fresh_request_id;
 use shopnode_base::terms::{Consistency, STORE};
 use shopnode_cluster::peers::Finalization;
 use shopnode_cluster::replica::raise::raise_version;
 use shopnode_cluster::services::{Cluster, Core};
-use shopnode_gateway::App;
 
-use super::copies::{Copies, quoted};
 use super::countdown::{Countdown, Ready, members};
 use crate::node::Node;
 use crate::subcommands::errors::in_full;
@@ -33,23 +27,18 @@ const COMMAND_LIMIT: Duration = Duration::from_secs(10);
 
 pub struct Finalizer {
     node: Arc<Node>,
-    app: App,
     delay: Duration,
     countdown: Countdown,
 }
 
 impl Finalizer {
-    pub fn new(node: Arc<Node>, app: App) -> Finalizer {
+    pub fn new(node: Arc<Node>) -> Finalizer {
         let delay = Duration::from_secs(node.config.upgrade.finalize_after_s);
-        Finalizer { node, app, delay, countdown: Countdown::default() }
+        Finalizer { node, delay, countdown: Countdown::default() }
     }
 
     /// Runs until the active version is this release's newest.
     pub async fn run(mut self) {
-        let copies = Copies::within(self.node.directory.root());
-        if let Ok(Err(error)) = tokio::task::spawn_blocking(move || copies.remove_partial()).await {
-            tracing::warn!(error = format!("{error:#}"), "cannot delete an unfinished copy");
-        }
         let mut failure = None;
         let mut next_attempt = Timestamp::default();
         while self.active_version() < VERSIONS.most {
@@ -86,15 +75,7 @@ impl Finalizer {
         if active_version >= ready.target {
             return Ok(());
         }
-        let place = self.app.jobs.begin_backup().await;
-        let place = place.map_err(|_| anyhow!("this node is busy with other backups"))?;
-        let node = self.node.clone();
-        let app = self.app.clone();
-        let backup = tokio::task::spawn_blocking(move || {
-            let _place = place;
-            back_up(&node, &app, active_version)
-        });
-        backup.await??;
+        self.node.way_back.keep().await.map_err(anyhow::Error::msg)?;
         ensure!(self.observe().await == Some(ready), "a member left or restarted during the backup");
         let this = &*self;
         raise_version(&this.node.replica.store, active_version, ready.target, |command| this.apply(command))
@@ -128,45 +109,4 @@ impl Finalizer {
     fn active_version(&self) -> u32 {
         self.node.replica.host.active_version()
     }
-}
-
-/// Writes a backup to this node's destination, or to its own disk if it has none. It blocks.
-fn back_up(node: &Node, app: &App, active_version: u32) -> Result<()> {
-    let settings = &node.config.backup;
-    if settings.directory.is_some() || settings.s3.url.is_some() {
-        let goes_on = |_: u64, _: u64| !node.shutdown.has_begun();
-        let created = create_backup(app, &app.backups, goes_on);
-        return created.map(drop).map_err(|error| anyhow!("the backup failed: {error}"));
-    }
-    let copies = Copies::within(node.directory.root());
-    let kept = keep_copy(node, app, &copies, active_version);
-    copies.remove_partial()?;
-    kept
-}
-
-fn keep_copy(node: &Node, app: &App, copies: &Copies, active_version: u32) -> Result<()> {
-    copies.discard(active_version)?;
-    let partial = copies.begin()?;
-    let parts = [node.directory.state(), node.directory.blobs(), node.directory.files()];
-    let copy_bytes = parts.iter().map(|part| size_bytes(part).unwrap_or(0)).sum();
-    copies.check_room(copy_bytes, &node.config.storage)?;
-
-    // The format needs a passphrase. The file modes protect the copy, as they protect the state.
-    let passphrase = partial.join("passphrase");
-    write_private(&passphrase, format!("{:032x}\n", u128::from_be_bytes(random()?)).as_bytes())?;
-    let mut config = node.config.clone();
-    config.backup.directory = Some(partial.display().to_string());
-    config.backup.passphrase_file = Some(SecretFile::new(passphrase.display().to_string()));
-    let cluster_id = app.backups.cluster_id.clone();
-    let service = BackupService::new(&config, &partial, node.seal.clone(), cluster_id, node.identity.node)?;
-    create_backup(app, &service, |_, _| !node.shutdown.has_begun())
-        .map_err(|error| anyhow!("the copy to go back to failed: {error}"))?;
-
-    let copy = quoted(&copies.of_version(active_version));
-    let way_back = format!(
-        "To go back, stop all nodes, and restore this backup with the previous release, into an empty directory.\n\
-         The shop loses every change since this copy. Other machines then join the restored node.\n\n    \
-         shopnode restore --from {copy}/*.shopbackup --passphrase-file {copy}/passphrase --data NEW_DIRECTORY\n"
-    );
-    copies.finish(active_version, &way_back, node.clock.now())
 }

@@ -16,3 +16,4 @@ pub mod finalizer;
 pub mod first_raise;
 pub mod old_data;
 pub mod placeholder;
+pub mod way_back;

@@ -280,8 +280,10 @@ impl<P: Platform> Scenario<P> {
             }
             Fault::Upgrade if self.is_old => {
                 self.recover().await?;
+                // The destination may be down, and the raise is what must meet the faults.
+                let body = json!({"without_backup": true});
                 self.is_old =
-                    self.insist(Method::POST, "/admin/v1/cluster/upgrade/finalize", json!({})).await?.status
+                    self.insist(Method::POST, "/admin/v1/cluster/upgrade/finalize", body).await?.status
                         != 200;
                 return Ok(!self.is_old);
             }

@@ -28,6 +28,14 @@ pub struct UpgradeView {
     pub nodes: Vec<UpgradeNode>,
 }
 
+/// The body that finalizes an upgrade.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct FinalizeUpgradeInput {
+    /// Skips the backup with which the previous release could be restored.
+    pub without_backup: bool,
+}
+
 /// The body that holds the automatic finalization, or ends the hold.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

@@ -217,7 +217,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "finalization_failed",
         "The leader cannot finalize an upgrade",
-        "It first makes a backup, or a copy on its own disk if it has no destination for backups. Repair the destination or free up space, and it tries again within ten minutes. `shopctl upgrade finalize` finalizes without a backup.",
+        "It first makes a backup, or a copy on its own disk if it has no destination for backups. Repair the destination or free up space, and it tries again within ten minutes. `shopctl upgrade finalize --without-backup` gives up the way back.",
     ),
     page(
         "offline_method_unnamed",
