@@ -24,6 +24,8 @@ fn import(shop: &FakeShop, options: &[&str]) -> Ran {
     let user = User::new();
     let file = user.home.path().join("products.csv");
     std::fs::write(&file, CSV).unwrap();
+    let saved_at = std::time::UNIX_EPOCH + std::time::Duration::from_millis(1_800_000_000_123);
+    std::fs::File::options().write(true).open(&file).unwrap().set_modified(saved_at).unwrap();
     user.run(&[&["--server", &shop.url(), "product", "import", file.to_str().unwrap()], options].concat())
 }
 
@@ -41,7 +43,10 @@ fn a_file_is_sent_once_and_its_job_watched_to_the_end() {
     assert_eq!(ran.code, 0, "{ran:?}");
     assert!(ran.stdout.contains("3 of 3") && ran.stdout.contains("completed"), "{ran:?}");
     let received = shop.received();
-    assert_eq!(received[0].target, "/admin/v1/imports?dry_run=true&name=products.csv");
+    assert_eq!(
+        received[0].target,
+        "/admin/v1/imports?dry_run=true&made_at=2027-01-15T08%3A00%3A00.123Z&name=products.csv"
+    );
     assert_eq!((received[1].header("content-type"), received[1].body.as_str()), (Some("text/csv"), CSV));
     assert_eq!(shop.keys().len(), 2);
     assert_eq!(shop.keys()[0], shop.keys()[1]);
@@ -54,7 +59,7 @@ fn a_file_is_sent_once_and_its_job_watched_to_the_end() {
 #[test]
 fn json_is_the_job_as_the_api_says() {
     let shop = FakeShop::start(vec![accepted(), job("completed")]);
-    let ran = import(&shop, &["-o", "json"]);
+    let ran = import(&shop, &["-o", "json", "--overwrite"]);
     assert_eq!((ran.code, ran.stdout), (0, format!("{}\n", job_text("completed", 0, ""))));
     assert_eq!(shop.received()[0].target, "/admin/v1/imports?name=products.csv");
 }
@@ -88,7 +93,7 @@ fn how_a_file_is_written_can_be_said() {
     assert_eq!(import(&shop, &["--encoding", "windows-1252", "--decimal", "comma"]).code, 0);
     assert_eq!(
         shop.received()[0].target,
-        "/admin/v1/imports?decimal=comma&encoding=windows-1252&name=products.csv"
+        "/admin/v1/imports?decimal=comma&encoding=windows-1252&made_at=2027-01-15T08%3A00%3A00.123Z&name=products.csv"
     );
     let ran = import(&shop, &["--decimal", "dot"]);
     assert!(ran.code == 2 && ran.stderr.contains("`point`"), "{ran:?}");

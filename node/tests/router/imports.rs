@@ -126,6 +126,7 @@ fn keep(spool: &Spool, job: JobId) {
         copy_images: None,
         is_recorded: false,
         keep_file: false,
+        made_at: None,
     };
     spool.keep(&arriving, job, &about).unwrap();
 }

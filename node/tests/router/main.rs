@@ -36,6 +36,7 @@ mod idempotency;
 mod image_copies;
 mod image_removal;
 mod images;
+mod import_age;
 mod import_archives;
 mod import_files;
 mod import_people;

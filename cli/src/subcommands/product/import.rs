@@ -1,8 +1,10 @@
 //! `shopctl product import`, and the verbs that import other content: they send a file, and follow its job.
 
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 use serde_json::json;
+use shop::Timestamp;
 use shop::ids::JobId;
 use shop::job::JobStatus;
 use shopnode_api_types::Page;
@@ -13,12 +15,13 @@ use shopnode_files::rule_sheet::DateOrder;
 use shopnode_files::spreadsheet::Encoding;
 use shopnode_operations::{self as op, Operation};
 
-use crate::client::Payload;
+use crate::client::{Answer, Payload};
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::subcommands::import;
 use crate::subcommands::input::{self, word};
 use crate::subcommands::job::{self, WAIT};
+use crate::subcommands::webhook::listen::now;
 use crate::verb::{Arguments, Request, Verb, argument};
 
 pub const IMPORT: Verb = verb! {
@@ -49,6 +52,8 @@ const OPTIONS: Arguments = arguments! {
     --dry_run: bool => "dry_run",
     /// As --dry-run, and also list old and new values. The shop keeps the file for `import start`
     --preview: bool [Excludes(&["dry_run"])] => "keep_file",
+    /// Let the file replace later edits and stock in the shop, and delete the variants that it lacks
+    --overwrite: bool,
     /// Whether to copy images from other hosts into the shop afterwards (default: true, unless the storefront is off)
     --copy_images "BOOL": Option<bool>
         [Other(|arg| arg.num_args(0..=1).require_equals(true).default_missing_value("true"))] => "copy_images",
@@ -70,13 +75,39 @@ pub async fn import_file(mut request: Request<'_>, items: &str) -> Result<(), Fa
         request.set(&["dry_run"], true.into());
     }
     request.set(&["name"], json!(file.file_name().map(|name| name.to_string_lossy())));
-    let answer = context.client.change_with(&request.target()?, &request.fields, payload(&file)?).await?;
+    let answer = send(&request, &file).await?;
     let work = job::Work::named("the import", items);
     let Some(job) = job::follow(&request, &answer, &work).await? else { return Ok(()) };
     if is_preview && !context.output.is_json() {
         show_preview(context, job.id).await?;
     }
     verdict(&job)
+}
+
+async fn send(request: &Request<'_>, file: &Path) -> Result<Answer, Failure> {
+    let client = &request.context.client;
+    let target = request.target()?;
+    let payload = payload(file)?;
+    if request.is_given("overwrite") {
+        return client.change_with(&target, &request.fields, payload).await;
+    }
+    let mut query = request.fields.clone();
+    query["made_at"] = json!(saved_at(file).unwrap_or_else(now));
+    match client.change_with(&target, &query, payload.clone()).await {
+        // During an upgrade, a feed may still reach a node of 0.5.0.
+        Err(Failure::Refused(refusal)) if refusal.status == 400 && refusal.body.contains("made_at") => {
+            request.context.output.say("warning: this node is too old to keep later changes in the shop");
+            client.change_with(&target, &request.fields, payload).await
+        }
+        answer => answer,
+    }
+}
+
+/// A pipe has no such time.
+fn saved_at(path: &Path) -> Option<Timestamp> {
+    let file = path.metadata().ok().filter(|file| file.is_file() && path != Path::new("-"))?;
+    let since = file.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
+    u64::try_from(since.as_millis()).ok().map(Timestamp::from_millis)
 }
 
 /// Prints the first changes of a dry run, and how to go on.

@@ -10,6 +10,7 @@ use shop::job::Progress;
 use shop::settings::settings;
 use shop::user::Scope;
 use shop::{Code, detail};
+use shopnode_api_types::change::FileAge;
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::{
@@ -18,6 +19,7 @@ use shopnode_files::import::{
 use shopnode_gateway::{Call, Problem};
 use tokio::task::spawn_blocking;
 
+use super::edits::check_plan;
 use super::images::copy_after;
 use super::recorder::Recorder;
 use super::store_failed;
@@ -96,6 +98,7 @@ async fn import(
     let mut progress = Progress { total: file.count() as u32, ..Progress::default() };
     let mut summary = Summary::default();
     let mut has_foreign_images = false;
+    let made_at = query.made_at.filter(|_| file.is_judged_by_age());
     for first in (0..file.count()).step_by(file.batch_size()) {
         // Without a majority, the import cannot write either.
         let _ = job.app.core.barrier(Consistency::Linearizable, None, Instant::now() + LATEST_WITHIN).await;
@@ -104,11 +107,12 @@ async fn import(
         let active_version = job.app.health.active_version();
         let now = job.app.clock.now();
         let plan = job.app.read_local(move |view| {
-            Ok(read.plan(
-                view,
-                &Shop { currency: settings(view)?.currency, base, active_version, now },
-                first,
-            )?)
+            let shop = Shop { currency: settings(view)?.currency, base, active_version, now };
+            let mut plan = read.plan(view, &shop, first)?;
+            if let Some(made_at) = made_at {
+                check_plan(view, &mut plan, FileAge { made_at, may_be_older: true })?;
+            }
+            Ok(plan)
         });
         let Plan { steps, unchanged, has_foreign_images: has_more, reduced, mut notes } = plan.await?.value;
         has_foreign_images |= has_more;

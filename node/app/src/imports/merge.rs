@@ -4,12 +4,13 @@
 use std::collections::BTreeSet;
 
 use shop::catalog::{Backorder, Content, CreateCategory, FieldDefinition, Slug, Status};
-use shop::inventory::SetStock;
-use shop::money::Currency;
+use shop::inventory::{SetStock, queries};
 use shop::{Rejection, detail};
 use shopnode_api_types::Checks;
 use shopnode_api_types::catalog::check_content;
+use shopnode_api_types::change::has_stock_changed;
 use shopnode_files::import::{Counted, Found, Inventory, Notes, Place, Places, StockChange, Survey};
+use shopnode_gateway::state::spool::About;
 use storage::{Fault, View};
 
 /// A batch after it was merged with the shop's state.
@@ -30,11 +31,12 @@ pub struct Merged {
 pub fn products(
     view: &View<'_>,
     survey: &Survey,
-    currency: Currency,
+    about: &About,
     batch: Vec<Found>,
     new_fields: &[FieldDefinition],
     claimed: &mut BTreeSet<Slug>,
 ) -> Result<Merged, Fault> {
+    let currency = about.currency;
     let mut merged = Merged::default();
     for mut found in batch {
         let known = found.identify(view, claimed, &mut merged.notes)?;
@@ -50,6 +52,13 @@ pub fn products(
         }
         found.drop_unused_swatches(known.as_ref(), &mut merged.notes);
         if !found.keep_newer(view, known.as_ref(), &mut merged.notes)? {
+            merged.skipped += 1;
+            continue;
+        }
+        if about.made_at.is_some()
+            && let Some(known) = &known
+            && !found.check_nothing_is_lost(known, &mut merged.notes)
+        {
             merged.skipped += 1;
             continue;
         }
@@ -134,16 +143,34 @@ pub struct Compared {
     pub notes: Notes,
 }
 
-/// Returns the stock that the import has to set. With `keep`, it leaves out all stock that was ever counted.
-pub fn stock(view: &View<'_>, keep: bool, counted: Vec<(Place, Counted)>) -> Result<Compared, Fault> {
+/// Returns the stock that the import has to set. With `keep_stock`, it leaves out all stock that was ever counted.
+pub fn stock(view: &View<'_>, about: &About, counted: Vec<(Place, Counted)>) -> Result<Compared, Fault> {
     let mut compared = Compared::default();
     for (place, counted) in counted {
-        match counted.change(view, keep)? {
+        match counted.change(view, about.keep_stock)? {
             StockChange::None => {}
             StockChange::Outdated => compared.outdated += 1,
             StockChange::Conflict(detail) => compared.notes.fail(place.0, place.1, detail),
+            StockChange::Set(command) if is_outdated(view, about, &counted)? => {
+                // Not an error: a feed that runs while parcels leave sets this stock the next time.
+                let detail = detail!(
+                    "the stock of {sku} has changed since the file was saved, and is kept",
+                    sku = command.sku
+                );
+                compared.notes.warn(place.0, place.1, detail);
+                compared.outdated += 1;
+            }
             StockChange::Set(command) => compared.commands.push((place, command)),
         }
     }
     Ok(compared)
+}
+
+/// An exported quantity says more than the file's time.
+fn is_outdated(view: &View<'_>, about: &About, counted: &Counted) -> Result<bool, Fault> {
+    let Some(made_at) = about.made_at.filter(|_| counted.exported.is_none()) else { return Ok(false) };
+    let Some(location) = counted.location.or(queries::locations(view)?.default_location()) else {
+        return Ok(false);
+    };
+    has_stock_changed(view, &counted.sku, location, made_at)
 }

@@ -7,6 +7,7 @@
 //! A dry run can leave its file in the replicated state, so that any node can start the import without another upload.
 
 mod content;
+mod edits;
 mod effects;
 pub(crate) mod erasure;
 mod fields;
@@ -88,8 +89,9 @@ pub async fn start_previewed(call: &Call, id: JobId) -> Result<StartedJob, Probl
         let detail = detail!("the shop has no file for this dry run: upload the file again");
         return Err(Problem::new(Code::Conflict, detail));
     }
-    let ImportOptions { kind, hints, keep_stock, copy_images } = ImportOptions::of(&import)?;
-    let query = ImportQuery { kind, keep_stock, copy_images, name: import.name, ..ImportQuery::default() };
+    let ImportOptions { kind, hints, keep_stock, copy_images, made_at } = ImportOptions::of(&import)?;
+    let query =
+        ImportQuery { kind, keep_stock, copy_images, made_at, name: import.name, ..ImportQuery::default() };
     start(call, query, hints, FileSource::Kept(id)).await
 }
 
@@ -127,16 +129,21 @@ async fn start(
     if let Some(copy_images) = query.copy_images {
         digest.update([u8::from(copy_images)]);
     }
+    // Not the time itself: a repeated request may have a later one.
+    if query.made_at.is_some() {
+        digest.update("made_at");
+    }
     let mut file = file.into_std().await;
     if query.keep_file && file.metadata().map_err(store_failed)?.len() > MAX_KEPT_BYTES {
         let detail = detail!("the file is larger than {most} MiB: split it", most = MAX_KEPT_BYTES >> 20);
         return Err(Problem::new(Code::InvalidValue, detail));
     }
-    let ImportQuery { kind, dry_run, keep_stock, copy_images, keep_file, .. } = query;
+    let ImportQuery { kind, dry_run, keep_stock, copy_images, keep_file, made_at, .. } = query;
     let name = query.name.as_ref().map(|name| name.chars().take(MAX_NAME_CHARS).collect::<String>());
+    let options = ImportOptions { kind, hints, keep_stock, copy_images, made_at };
     let create = move |total: u32| -> Command {
         let job = CreateJob { kind: JobKind::ProductImport, node: call.app.node, dry_run, total };
-        let options = serde_json::json!(ImportOptions { kind, hints, keep_stock, copy_images }).to_string();
+        let options = serde_json::json!(options).to_string();
         CreateImport { job, name, options, follows }.into()
     };
     if let Some(kind) = kind {
@@ -170,6 +177,7 @@ async fn start(
         is_recorded: true,
         keep_file,
         refuses_stock,
+        made_at,
     };
     let command = create(survey.items);
     start_job(call, place, digest.finalize().into(), command, |job| async move {

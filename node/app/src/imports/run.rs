@@ -15,6 +15,7 @@ use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
 use shop::rejection::At;
 use shop::{Code, Command, Detail, Halt, Rejection, detail};
 use shopnode_api_types::catalog::HasImages;
+use shopnode_api_types::change::FileAge;
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::{Counted, Edits, Found, Inventory, Listed, Notes, Place, Places, Survey};
@@ -22,6 +23,7 @@ use shopnode_gateway::Problem;
 use shopnode_gateway::state::spool::About;
 use storage::{BlobHash, Fault, View};
 
+use super::edits;
 use super::effects::ProductEffects;
 use super::fields::field_support;
 use super::images::copy_after;
@@ -206,6 +208,7 @@ impl Run {
             self.places.insert(content.slug.clone(), places);
             products.push(content);
         }
+        let products = self.without_undoing(products, survey, about).await?;
         let products = self.with_their_images(products).await?;
         let (products, effects) = self.with_effects(products).await?;
         if self.dry_run {
@@ -255,9 +258,9 @@ impl Run {
 
     /// Imports a batch of a list of SKUs. Its progress counts rows, because a product may have rows in several batches.
     async fn list(&mut self, rows: Vec<Listed>, survey: &Arc<Survey>, about: &About) -> Result<(), Problem> {
-        let survey = Arc::clone(survey);
+        let file = Arc::clone(survey);
         let listed = rows.len() as u32;
-        let look = move |view: &View<'_>| Ok(survey.edits(view, &rows)?);
+        let look = move |view: &View<'_>| Ok(file.edits(view, &rows)?);
         let Edits { products, repriced, stock, accepted, notes } = self.job.app.read_local(look).await?.value;
         self.note(notes);
         self.summary.refused += listed - accepted;
@@ -267,6 +270,7 @@ impl Run {
             self.places.insert(content.slug.clone(), places);
             contents.push(content);
         }
+        let contents = self.without_undoing(contents, survey, about).await?;
         let (contents, effects) = self.with_effects(contents).await?;
         if self.dry_run {
             self.recorder.preview(vec![UpsertProducts { products: contents }.into()]).await?;
@@ -287,8 +291,8 @@ impl Run {
 
     /// Sets the stock that differs from the shop's. Returns the rows with such stock.
     async fn count(&mut self, stock: Vec<(Place, Counted)>, about: &About) -> Result<BTreeSet<u32>, Problem> {
-        let keep = about.keep_stock;
-        let look = move |view: &View<'_>| Ok(merge::stock(view, keep, stock)?);
+        let about = *about;
+        let look = move |view: &View<'_>| Ok(merge::stock(view, &about, stock)?);
         let Compared { mut commands, outdated, mut notes } = self.job.app.read_local(look).await?.value;
         if about.refuses_stock {
             for ((row, column), SetStock { sku, .. }) in std::mem::take(&mut commands) {
@@ -311,6 +315,35 @@ impl Run {
             self.stock(commands).await?;
         }
         Ok(rows)
+    }
+
+    /// Rejects the products that would undo an edit in the shop. Stamps have decided that already.
+    async fn without_undoing(
+        &mut self,
+        products: Vec<Content>,
+        survey: &Survey,
+        about: &About,
+    ) -> Result<Vec<Content>, Problem> {
+        let Some(made_at) = about.made_at.filter(|_| !survey.has_stamps()) else { return Ok(products) };
+        // A feed may repeat its prices every night.
+        let age = FileAge { made_at, may_be_older: !survey.is_list() };
+        let look = move |view: &View<'_>| {
+            let mut checked = Vec::new();
+            for content in products {
+                let cause = edits::check_product(view, &content, age)?;
+                checked.push((content, cause));
+            }
+            Ok(checked)
+        };
+        let checked = self.job.app.read_local(look).await?.value;
+        let mut kept = Vec::new();
+        for (content, cause) in checked {
+            match cause {
+                Some(cause) => self.refuse(content.slug, &Rejection::new(Code::Conflict, cause)),
+                None => kept.push(content),
+            }
+        }
+        Ok(kept)
     }
 
     /// Compares products with the shop's, before they are written.
@@ -358,11 +391,11 @@ impl Run {
             detail!("import the inventory export")
         };
         let survey = Arc::clone(survey);
-        let currency = about.currency;
+        let about = *about;
         let mut claimed = std::mem::take(&mut self.claimed);
         let fields = self.summary.fields.clone();
         let look = move |view: &View<'_>| {
-            Ok((merge::products(view, &survey, currency, products, &fields, &mut claimed)?, claimed))
+            Ok((merge::products(view, &survey, &about, products, &fields, &mut claimed)?, claimed))
         };
         let (merged, claimed) = self.job.app.read_local(look).await?.value;
         let Merged { products, refused, mut notes, uncounted, categories, skipped } = merged;

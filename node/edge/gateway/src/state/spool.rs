@@ -38,6 +38,9 @@ pub struct About {
     /// Whether the shop keeps the file after a dry run.
     #[serde(default)]
     pub keep_file: bool,
+    /// When the file was last saved. `None` lets it overwrite the shop's values.
+    #[serde(default)]
+    pub made_at: Option<shop::Timestamp>,
 }
 
 /// A file that belongs to no job yet. It is removed when this value is dropped.

@@ -5,6 +5,7 @@
 //! one does not depend on the others.
 
 mod difference;
+mod later;
 mod preview;
 mod product;
 mod subject;
@@ -13,5 +14,6 @@ mod tests;
 mod undo;
 
 pub use difference::{FieldChange, RecordChange};
+pub use later::{FileAge, has_stock_changed, undone_edit};
 pub use preview::preview;
 pub use undo::{Undo, undo_entry, undo_written};

@@ -9,6 +9,31 @@ use super::columns::Column;
 use super::rows::hashed;
 use super::{Found, Notes, Survey};
 
+impl Found {
+    /// Returns whether the product certainly is `known` and keeps all its variants, and notes an error if not. A filtered
+    /// sheet looks like one whose rows were deleted on purpose.
+    pub fn check_nothing_is_lost(&self, known: &Content, notes: &mut Notes) -> bool {
+        if self.origin.source.as_ref().is_some_and(|source| source.may_be_another(self, known)) {
+            let detail = detail!(
+                "only the ID or only the name matches the product {slug}: give this row another name and ID, or import with the option to overwrite",
+                slug = known.slug
+            );
+            notes.fail(self.places.line, "", detail);
+            return false;
+        }
+        let listed = BTreeSet::from_iter(self.content.variants.iter().map(|variant| &variant.sku));
+        let Some(missing) = known.variants.iter().find(|variant| !listed.contains(&variant.sku)) else {
+            return true;
+        };
+        let detail = detail!(
+            "the file lacks the variant {sku}: add its row, or import with the option to overwrite, which deletes it",
+            sku = missing.sku
+        );
+        notes.fail(self.places.line, "", detail);
+        false
+    }
+}
+
 impl Survey {
     /// Returns whether the product can be saved without the variants that it loses, and notes an error if not.
     pub fn check_removals(&self, found: &Found, known: &Content, notes: &mut Notes) -> bool {

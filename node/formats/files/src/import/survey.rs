@@ -207,6 +207,11 @@ impl Survey {
         self.columns.is_list
     }
 
+    /// Returns whether the file says itself what the shop had when it was exported.
+    pub fn has_stamps(&self) -> bool {
+        self.columns.has(Column::Stamp)
+    }
+
     pub fn can_have_pre_orders(&self) -> bool {
         self.columns.has(Column::ShipsFrom)
     }

@@ -50,6 +50,9 @@ pub struct ImportQuery {
     pub keep_file: bool,
     /// The name of the file, for the list of imports.
     pub name: Option<String>,
+    /// When the file was last saved. With it, the import keeps later edits and stock movements, removes no variant, and
+    /// overwrites no product that it cannot identify for certain. Without it, the file overwrites the shop's values.
+    pub made_at: Option<Timestamp>,
 }
 
 /// How a file is read. An import that starts from a dry run has the same options.
@@ -60,6 +63,7 @@ pub struct ImportOptions {
     pub hints: Hints,
     pub keep_stock: bool,
     pub copy_images: Option<bool>,
+    pub made_at: Option<Timestamp>,
 }
 
 impl ImportOptions {

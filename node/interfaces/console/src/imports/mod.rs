@@ -6,7 +6,7 @@ use axum::response::Response;
 use serde_json::{Value, json};
 use shop::ids::{JobId, ProductId};
 use shop::job::{JobError, JobStatus, job};
-use shop::{Code, Detail, detail};
+use shop::{Code, Detail, Timestamp, detail};
 use shopnode_api_types::Limit;
 use shopnode_api_types::job::JobsQuery;
 use shopnode_app::imports::{
@@ -105,7 +105,11 @@ async fn upload(page: Page, form: Form) -> Response {
         })?;
         let is_preview = form.action() != "import";
         let name = Some(file.name.clone());
-        let query = ImportQuery { dry_run: is_preview, keep_file: is_preview, name, ..form.read()? };
+        // Only a script can tell when the file was saved.
+        let now = form.call.app.clock.now();
+        let saved_at = form.text("_made_at").parse().map_or(now, Timestamp::from_millis).min(now);
+        let made_at = form.text("_overwrite").is_empty().then_some(saved_at);
+        let query = ImportQuery { dry_run: is_preview, keep_file: is_preview, name, made_at, ..form.read()? };
         let job = start_import(&form.call, query, FileSource::Bytes(file.bytes.clone())).await?;
         Ok(page_after(&form.call, &job, job.id).await)
     };

@@ -34,7 +34,7 @@ columns! {
     PARENT = "Shopnode Parent",
     RANK = "Shopnode Position",
     TRANSLATIONS = "Shopnode Translations",
-    STAMP = "Shopnode Export Stamp",
+    pub(super) STAMP = "Shopnode Export Stamp",
 }
 /// The columns that hold for a whole collection.
 const SHARED: &[Column] =

@@ -207,6 +207,15 @@ impl ContentFile {
         self.items.len()
     }
 
+    /// Returns whether only its time can show that the file is older than the shop's pages, collections or menus.
+    pub fn is_judged_by_age(&self) -> bool {
+        match self.kind {
+            ContentKind::Pages | ContentKind::Menus => true,
+            ContentKind::Collections => !self.has(collections::STAMP),
+            _ => false,
+        }
+    }
+
     /// Returns the names of the columns that the import does not read.
     pub fn unused(&self) -> Vec<String> {
         let mut used = self.places(self.kind.columns().0);

@@ -181,6 +181,19 @@ impl Source {
         }
     }
 
+    /// Returns whether nothing but the ID, or nothing but the name, connects the file's product with the shop's.
+    pub fn may_be_another(&self, found: &Found, known: &Content) -> bool {
+        let mut given = found.origin.skus.iter().filter(|row| row.is_given);
+        let has_sku = given.any(|row| {
+            known.variants.iter().any(|variant| came_from(variant, &row.sku, &found.origin.handle))
+        });
+        let has_id =
+            known.details.metadata.0.get(ID).map(ToString::to_string).is_some_and(|id| id == self.id);
+        let has_name = known.title == found.content.title || known.slug == found.origin.handle.slug;
+        let is_certain = has_sku || (has_id && has_name);
+        !self.id.is_empty() && !is_certain
+    }
+
     /// Returns whether a download would be on sale without a file.
     fn lacks_files(&self, content: &Content, known: Option<&Content>) -> bool {
         let is_ready = |variant: &VariantContent, known: &Content| {

@@ -1,0 +1,91 @@
+//! An import that knows when its file was saved keeps what has changed in the shop.
+
+use serde_json::{Value, json};
+
+use super::commerce::selling;
+use super::woocommerce::{send, upload};
+use crate::Harness;
+
+const BEFORE: &str = "2020-01-01T00:00:00Z";
+const AFTER: &str = "2099-01-01T00:00:00Z";
+const SHIRTS: &str =
+    "Handle,Title,Option1 Name,Option1 Value,SKU,Price\nshirt,Shirt,Size,S,S-S,119\nshirt,,,M,S-M,119\n";
+
+async fn import(shop: &Harness, made_at: &str, file: &str) -> Value {
+    upload(shop, &format!("/admin/v1/imports?made_at={made_at}"), file).await
+}
+
+async fn get(shop: &Harness, path: &str) -> Value {
+    shop.admin(&format!("GET /admin/v1/{path}"), &[], "").await.expect(200)
+}
+
+async fn price(shop: &Harness) -> Value {
+    get(shop, "products/shirt").await["variants"][0]["prices"][0]["amount"].take()
+}
+
+#[track_caller]
+fn refuses(job: &Value, words: &str) {
+    assert!(job["errors"].to_string().contains(words), "{words}: {job:#}");
+}
+
+#[tokio::test]
+async fn an_edited_price_survives_old_files_but_not_a_new_feed() {
+    let shop = selling().await;
+    import(&shop, BEFORE, SHIRTS).await;
+    let dearer = r#"{"prices": [{"amount": 14900, "currency": "EUR"}]}"#;
+    shop.admin("PATCH /admin/v1/products/shirt/variants/S-S", &["if-match: *"], dearer).await.expect(200);
+
+    refuses(&import(&shop, BEFORE, "SKU,Price\nS-S,130\n").await, "would undo the edit");
+    refuses(&import(&shop, AFTER, &SHIRTS.replace("Shirt", "Top")).await, "would undo the edit");
+    let other_field = import(&shop, BEFORE, "SKU,Price\nS-M,130\n").await;
+    assert_eq!(other_field["progress"]["updated"], 1, "{other_field:#}");
+    assert_eq!(price(&shop).await, 14_900);
+
+    import(&shop, AFTER, "SKU,Price\nS-S,119\n").await;
+    assert_eq!(price(&shop).await, 11_900);
+}
+
+#[tokio::test]
+async fn stock_that_has_moved_is_kept_unless_an_import_moved_it() {
+    let shop = selling().await;
+    let on_hand = async || get(&shop, "stock?sku=TEA-1").await["data"][0]["on_hand"].take();
+    for units in [20, 30] {
+        import(&shop, BEFORE, &format!("SKU,Stock\nTEA-1,{units}\n")).await;
+        assert_eq!(on_hand().await, units);
+    }
+    let counted = r#"{"sku": "TEA-1", "on_hand": 4}"#;
+    shop.admin("POST /admin/v1/stock/set", &["idempotency-key: count"], counted).await.expect(200);
+    for (made_at, units) in [(BEFORE, 4), (AFTER, 30)] {
+        let job = import(&shop, made_at, "SKU,Stock\nTEA-1,30\n").await;
+        assert_eq!(job["errors"], json!([]));
+        assert_eq!(on_hand().await, units);
+    }
+}
+
+#[tokio::test]
+async fn an_edited_page_survives_its_file() {
+    let shop = selling().await;
+    let path = format!("/admin/v1/imports?kind=pages&made_at={BEFORE}");
+    let file = "Handle,Title\nabout,About\n";
+    upload(&shop, &path, file).await;
+    shop.admin("PUT /admin/v1/pages/about", &["if-match: *"], r#"{"title": "Us"}"#).await.expect(200);
+    refuses(&upload(&shop, &path, file).await, "would undo the edit");
+}
+
+#[tokio::test]
+async fn a_filtered_sheet_deletes_no_variant() {
+    let shop = selling().await;
+    send(&shop, SHIRTS).await;
+    let filtered = SHIRTS.replace("shirt,,,M,S-M,119\n", "");
+    refuses(&import(&shop, AFTER, &filtered).await, "lacks the variant S-M");
+    assert_eq!(get(&shop, "products/shirt").await["variants"][1]["sku"], "S-M");
+}
+
+#[tokio::test]
+async fn another_woocommerce_shop_overwrites_no_product_with_its_id() {
+    let shop = selling().await;
+    let file = "ID,Type,SKU,Name,Published,Stock,Regular price\n2,simple,,Hood,1,1,2\n";
+    send(&shop, file).await;
+    refuses(&import(&shop, AFTER, &file.replace("Hood", "Lamp")).await, "only the ID or only the name");
+    assert_eq!(import(&shop, AFTER, file).await["progress"]["unchanged"], 1);
+}
