@@ -212,6 +212,8 @@ pub const POINT_ADVICE_SINCE: u32 = 12;
 pub const PERSONAL_USES_SINCE: u32 = 12;
 /// A variant cannot go on sale without a weight while a shipping method depends on it.
 pub const REQUIRED_WEIGHTS_SINCE: u32 = 12;
+/// A step of an import names the revisions of the products that it has read.
+pub const IMPORT_REVISIONS_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.
 pub const IMAGE_REMOVAL_SINCE: u32 = 12;
 

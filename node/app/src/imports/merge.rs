@@ -1,9 +1,9 @@
 //! Merges a batch of a file with the shop's state. Values that the file omits are preserved, and stock that already
 //! matches is not set again.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use shop::catalog::{Backorder, Content, CreateCategory, FieldDefinition, Slug, Status};
+use shop::catalog::{self, Backorder, Content, CreateCategory, FieldDefinition, Slug, Status};
 use shop::inventory::{SetStock, queries};
 use shop::{Rejection, detail};
 use shopnode_api_types::Checks;
@@ -12,6 +12,9 @@ use shopnode_api_types::change::has_stock_changed;
 use shopnode_files::import::{Counted, Found, Inventory, Notes, Place, Places, StockChange, Survey};
 use shopnode_gateway::state::spool::About;
 use storage::{Fault, View};
+
+/// The revision of each product when it was read, or 0 if the shop lacked it.
+pub type Revisions = BTreeMap<Slug, u64>;
 
 /// A batch after it was merged with the shop's state.
 #[derive(Default)]
@@ -26,6 +29,7 @@ pub struct Merged {
     pub uncounted: Vec<(u32, &'static str)>,
     /// Categories that the products need and the shop lacks.
     pub categories: Vec<CreateCategory>,
+    pub revisions: Revisions,
 }
 
 pub fn products(
@@ -99,7 +103,20 @@ pub fn products(
         }
         merged.products.push(found);
     }
+    merged.revisions = revisions(view, merged.products.iter().map(|found| &found.content))?;
     Ok(merged)
+}
+
+pub fn revisions<'a>(
+    view: &View<'_>,
+    products: impl Iterator<Item = &'a Content>,
+) -> Result<Revisions, Fault> {
+    let mut revisions = Revisions::new();
+    for content in products {
+        let known = catalog::product_by_slug(view, &content.slug)?;
+        revisions.insert(content.slug.clone(), known.map_or(0, |(_, product)| product.revision));
+    }
+    Ok(revisions)
 }
 
 fn uncounted<'a>(found: &'a Found, known: Option<&'a Content>) -> impl Iterator<Item = usize> {

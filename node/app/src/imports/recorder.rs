@@ -5,6 +5,7 @@ use std::io::{Read, Seek};
 
 use shop::import::{AddItems, Item, Step};
 use shop::job::JobError;
+use shop::version::IMPORT_REVISIONS_SINCE;
 use shop::{Command, Outcome, Rejection};
 use shopnode_api_types::change::preview;
 use shopnode_files::import::{MAX_KEPT_BYTES, MAX_KEPT_ITEMS};
@@ -35,10 +36,21 @@ impl Recorder {
 
     /// As [`RunningJob::submit`], so that an undo can restore what the command changes.
     pub async fn write(&self, command: impl Into<Command>) -> Result<Result<Outcome, Rejection>, Problem> {
-        let command = command.into();
+        self.write_as_read(command.into(), Vec::new()).await
+    }
+
+    /// As [`Recorder::write`], unless the command's products no longer have these revisions.
+    pub async fn write_as_read(
+        &self,
+        command: Command,
+        mut revisions: Vec<u64>,
+    ) -> Result<Result<Outcome, Rejection>, Problem> {
+        if self.job.app.health.active_version() < IMPORT_REVISIONS_SINCE {
+            revisions.clear();
+        }
         // The previous values of customers would outlast their erasure.
         match self.is_on && !matches!(command, Command::User(_) | Command::Subscriber(_)) {
-            true => self.job.submit(Step { id: self.job.id, command: Box::new(command) }).await,
+            true => self.job.submit(Step { id: self.job.id, command: Box::new(command), revisions }).await,
             false => self.job.submit(command).await,
         }
     }

@@ -27,7 +27,7 @@ use super::edits;
 use super::effects::ProductEffects;
 use super::fields::field_support;
 use super::images::copy_after;
-use super::merge::{self, Compared, Matched, Merged};
+use super::merge::{self, Compared, Matched, Merged, Revisions};
 use super::read::{Batch, batches};
 use super::recorder::Recorder;
 use super::summary::{Source, Summary};
@@ -63,6 +63,7 @@ pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
         progress: Progress::default(),
         unreported: Vec::new(),
         places: BTreeMap::new(),
+        revisions: Revisions::new(),
         refused: BTreeSet::new(),
         gave_up: BTreeSet::new(),
         claimed: BTreeSet::new(),
@@ -84,6 +85,7 @@ struct Run {
     unreported: Vec<JobError>,
     /// The positions of the batch's products in the file.
     places: BTreeMap<Slug, Places>,
+    revisions: Revisions,
     /// Products of the batch that the shop rejected. Their SKUs may belong to other products, whose stock this file
     /// must not set.
     refused: BTreeSet<Slug>,
@@ -185,8 +187,8 @@ impl Run {
         // Warnings come first, because only the job keeps them.
         self.note(batch.notes);
         self.unreported.extend(batch.errors);
-        // The import keeps all changes that staff have made until now. Only a change between this read and the write is
-        // lost.
+        // The import keeps all changes that staff have made until now. The shop rejects a product that changes between
+        // this read and the write.
         let deadline = Instant::now() + LATEST_WITHIN;
         // Without a majority, the import cannot write either.
         let _ = self.job.app.core.barrier(Consistency::Linearizable, None, deadline).await;
@@ -260,8 +262,14 @@ impl Run {
     async fn list(&mut self, rows: Vec<Listed>, survey: &Arc<Survey>, about: &About) -> Result<(), Problem> {
         let file = Arc::clone(survey);
         let listed = rows.len() as u32;
-        let look = move |view: &View<'_>| Ok(file.edits(view, &rows)?);
-        let Edits { products, repriced, stock, accepted, notes } = self.job.app.read_local(look).await?.value;
+        let look = move |view: &View<'_>| {
+            let found = file.edits(view, &rows)?;
+            let revisions = merge::revisions(view, found.products.iter().map(|(content, _)| content))?;
+            Ok((found, revisions))
+        };
+        let (found, revisions) = self.job.app.read_local(look).await?.value;
+        let Edits { products, repriced, stock, accepted, notes } = found;
+        self.revisions = revisions;
         self.note(notes);
         self.summary.refused += listed - accepted;
         let before = self.progress;
@@ -398,7 +406,8 @@ impl Run {
             Ok((merge::products(view, &survey, &about, products, &fields, &mut claimed)?, claimed))
         };
         let (merged, claimed) = self.job.app.read_local(look).await?.value;
-        let Merged { products, refused, mut notes, uncounted, categories, skipped } = merged;
+        let Merged { products, refused, mut notes, uncounted, categories, skipped, revisions } = merged;
+        self.revisions = revisions;
         self.summary.refused += skipped;
         self.claimed = claimed;
         if !self.dry_run {
@@ -516,7 +525,9 @@ impl Run {
     async fn products(&mut self, chunk: UpsertProducts) -> Result<(), Problem> {
         let mut left = vec![chunk];
         while let Some(chunk) = left.pop() {
-            let refused = match self.recorder.write(chunk.clone()).await? {
+            let revision = |content: &Content| self.revisions.get(&content.slug).copied().unwrap_or_default();
+            let revisions = chunk.products.iter().map(revision).collect();
+            let refused = match self.recorder.write_as_read(chunk.clone().into(), revisions).await? {
                 Ok(shop::Outcome::Catalog(Outcome::Upserted { products })) => {
                     let of = |change| products.iter().filter(|upserted| upserted.change == change).count();
                     self.progress.created += of(Change::Created) as u32;

@@ -34,7 +34,26 @@ fn create(harness: &mut Harness, dry_run: bool, follows: Option<JobId>) -> JobId
 }
 
 fn step(id: JobId, command: impl Into<Command>) -> Step {
-    Step { id, command: Box::new(command.into()) }
+    Step { id, command: Box::new(command.into()), revisions: Vec::new() }
+}
+
+#[test]
+fn a_step_keeps_a_product_that_has_changed_since_it_was_read() {
+    let mut harness = harness();
+    harness.active_version = 12;
+    let id = create(&mut harness, false, None);
+    let titled = |title: &str, revision: u64| {
+        let mut content = tea("tea", "TEA-1");
+        content.title = title.to_owned();
+        Step { revisions: vec![revision], ..step(id, UpsertProducts { products: vec![content] }) }
+    };
+    harness.ok(titled("Tea", 0));
+    for _ in 0..2 {
+        harness.ok(titled("Sencha", 1));
+    }
+    for stale in [0, 1] {
+        assert_eq!(harness.refused(titled("Matcha", stale)).code, Code::Conflict);
+    }
 }
 
 #[test]

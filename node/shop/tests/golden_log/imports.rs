@@ -45,7 +45,7 @@ pub fn play() -> Vec<Entry> {
     player.ok(finish(preview));
 
     let id = create(&mut player, JobKind::ProductImport, false, Some(preview));
-    player.ok(Step { id, command: Box::new(priced(1_500)) });
+    player.ok(Step { id, command: Box::new(priced(1_500)), revisions: Vec::new() });
     player.ok(finish(id));
     create(&mut player, JobKind::ImportUndo, false, Some(id));
     player.ok(UndoStep { id, number: 0, commands: vec![priced(1_099)] });

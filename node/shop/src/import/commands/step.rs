@@ -5,7 +5,7 @@ use crate::audit::execute_inner;
 use crate::command::Execute;
 use crate::ids::JobId;
 use crate::import::{Imports, Item, Items, Part, Written};
-use crate::{Command, Ctx, Halt, Outcome, tables};
+use crate::{Code, Command, Ctx, Halt, Outcome, Rejection, catalog, detail, tables};
 
 /// The tables whose records an undo restores. The others that an import writes follow from these.
 const RECORDED: [u8; 7] = [
@@ -23,11 +23,35 @@ const RECORDED: [u8; 7] = [
 pub struct Step {
     pub id: JobId,
     pub command: Box<Command>,
+    /// For a command that saves products, the revision at which the import has read each. 0 stands for a new product.
+    #[serde(with = "storage::Since::<12>")]
+    pub revisions: Vec<u64>,
+}
+
+impl Step {
+    /// A product that has the content already passes, so that the step can be repeated.
+    fn check_revisions(&self, ctx: &Ctx<'_, '_>) -> Result<(), Halt> {
+        let Command::Catalog(catalog::Command::UpsertProducts(upsert)) = &*self.command else {
+            return Ok(());
+        };
+        for (content, revision) in upsert.products.iter().zip(&self.revisions) {
+            let is_as_read = match catalog::product_by_slug(&*ctx.tx, &content.slug)? {
+                Some((_, product)) => product.revision == *revision || product.has(content),
+                None => *revision == 0,
+            };
+            if !is_as_read {
+                let detail = detail!("the product was changed during the import: import the file again");
+                return Err(Rejection::new(Code::Conflict, detail).into());
+            }
+        }
+        Ok(())
+    }
 }
 
 impl Execute for Step {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut import = find(ctx, self.id)?;
+        self.check_revisions(ctx)?;
         let outcome = execute_inner(ctx, &self.command)?;
         let changes = ctx.tx.changes().filter(|change| change.before != change.after);
         let written: Vec<Written> = changes
