@@ -116,6 +116,11 @@ async fn an_inventory_export_sets_stock_and_nothing_else() {
     let wrong: Vec<&Value> = job["errors"].as_array().unwrap().iter().map(|error| &error["row"]).collect();
     assert_eq!(wrong, [4, 5], "{job:#}");
     assert_eq!((stock(&harness, "S-M").await, products(&harness).await.len()), (vec![1, 2], 2));
+
+    let misspelled = format!("{start},Location,On hand\nshirt,,,M,S-M,Atic,9\n");
+    let job = send(&harness, "", "text/csv", misspelled.as_bytes()).await;
+    assert!(job["errors"].to_string().contains("no such location"), "{job:#}");
+    assert_eq!(stock(&harness, "S-M").await, [1, 2]);
 }
 
 #[tokio::test]

@@ -98,8 +98,8 @@ impl Inventory {
         self.levels.len()
     }
 
-    /// Returns the shop's product and its stock; `None` if the shop lacks it. A location that the shop lacks is added
-    /// to the default one, and its name to `unknown`.
+    /// Returns the shop's product and its stock; `None` if the shop lacks it. If the shop has only one location,
+    /// it gets the units of all others, whose names are added to `unknown`.
     pub fn count(
         &self,
         read: &dyn ReadBytes,
@@ -134,6 +134,12 @@ impl Inventory {
             };
             let named = shop.locations.iter().find(|location| location.name.to_lowercase() == name);
             if named.is_none() && !name.is_empty() {
+                if shop.locations.len() > 1 {
+                    let detail =
+                        input::refused(&level.location, "the shop has no such location: create it first");
+                    notes.fail(level.line, self.columns.name(Column::Location), detail);
+                    continue;
+                }
                 unknown.insert(level.location.clone());
             }
             let location = named.map(|location| location.id).or(shop.default_location());
