@@ -93,6 +93,22 @@ pub async fn create_cart(
     ChangedCart::of(call.execute(command, fingerprint).await?)
 }
 
+/// As [`create_cart`], for the API. All guests share their keys, and many send the same body, so a guest's key counts only
+/// if it is random. Otherwise two shoppers could get one cart and its token. A second cart harms nobody.
+///
+/// # Errors
+/// As [`create_cart`].
+pub async fn create_own_cart(
+    call: &Call,
+    input: CartInput,
+    fingerprint: [u8; 32],
+) -> Result<ChangedCart, Problem> {
+    if call.may_share_key() {
+        return ChangedCart::of(call.execute_without_key(input.command(None)?).await?);
+    }
+    create_cart(call, input, fingerprint).await
+}
+
 /// Returns a cart with current prices.
 ///
 /// # Errors

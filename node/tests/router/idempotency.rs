@@ -27,6 +27,24 @@ async fn the_same_key_and_body_get_the_same_bytes() {
 }
 
 #[tokio::test]
+async fn guests_get_the_same_cart_only_with_a_random_key() {
+    let harness = Harness::new();
+    for (key, is_same) in [
+        ("1", false),
+        ("00000000-0000-0000-0000-000000000001", false),
+        ("3f1c9a52-7be0-4d16-9c48-05e2a7d3b861", true),
+    ] {
+        let key = format!("idempotency-key: {key}");
+        let mut tokens = Vec::new();
+        for _ in 0..2 {
+            let cart = harness.call("POST /store/v1/carts", &[&key], r#"{"currency": "EUR"}"#).await;
+            tokens.push(cart.expect(201)["cart_token"].take());
+        }
+        assert_eq!(tokens[0] == tokens[1], is_same, "{key}");
+    }
+}
+
+#[tokio::test]
 async fn another_principal_s_key_is_another_key() {
     let harness = Harness::new();
     harness.admin(CREATE, &["idempotency-key: k"], TEA).await.expect(201);

@@ -5,7 +5,7 @@ use http::StatusCode;
 use shop::Private;
 use shopnode_api_types::user::AddressWarning;
 use shopnode_app::carts::{
-    ChangedCart, add_to_cart, create_cart, find_cart, place_cart, remove_item, replace_items, update_item,
+    ChangedCart, add_to_cart, create_own_cart, find_cart, place_cart, remove_item, replace_items, update_item,
 };
 use shopnode_gateway::{Call, Problem, Tagged};
 use shopnode_operations as op;
@@ -15,7 +15,7 @@ use crate::adapter::Api;
 
 pub fn routes(api: &mut Api) {
     api.add(op::CreateCart, async |call, body| {
-        let cart = create_cart(&call, body.value, body.fingerprint).await?;
+        let cart = create_own_cart(&call, body.value, body.fingerprint).await?;
         let mut view = cart.view(&call).await?;
         if call.principal.client().is_none() {
             view.cart_token = Some(Private(call.app.keys.guests.for_cart(view.id)));

@@ -32,7 +32,7 @@ use crate::handler::response::{CommandResult, ReadResult};
 use crate::state::app::App;
 use crate::steps::authorize::check_rights;
 use crate::steps::hygiene::ClientAddress;
-use crate::steps::idempotency::dedupe;
+use crate::steps::idempotency::{dedupe, is_random};
 use crate::steps::observe::{record_order, record_wanted};
 use crate::steps::rate_limit::RouteClass;
 use crate::steps::route::CONSISTENCY;
@@ -309,6 +309,11 @@ impl Call {
             Some(key) => dedupe(&self.principal, &self.method, &self.path, key, fingerprint),
             None => Dedupe::Request,
         }
+    }
+
+    /// Returns whether another sender may have chosen the same `Idempotency-Key`.
+    pub fn may_share_key(&self) -> bool {
+        self.principal == Principal::Guest && self.key.as_deref().is_some_and(|key| !is_random(key))
     }
 
     /// Returns whether a request with this `Idempotency-Key` was carried out, so that `command` would change nothing.

@@ -43,8 +43,8 @@ pub fn key(headers: &HeaderMap) -> Result<Option<String>, Problem> {
 /// Returns how the log recognises a repeated request: by principal, method, path and key. The fingerprint shows
 /// whether the body is the same.
 ///
-/// All guests are one principal, because a guest may repeat a request from another network. So the keys of guests
-/// must be random: a stored response goes to every guest that sends the same key and body.
+/// All guests are one principal, because a guest may repeat a request from another network. So a stored response goes to
+/// every guest that sends the same key and body: see [`is_random`].
 pub fn dedupe(
     principal: &Principal,
     method: &Method,
@@ -60,6 +60,14 @@ pub fn dedupe(
         scope.update(part);
     }
     Dedupe::Key { scope: scope.finalize().into(), fingerprint }
+}
+
+/// Returns whether a key is a random UUID (RFC 9562, version 4 or 7). Other keys may come from a counter or a clock.
+pub fn is_random(key: &str) -> bool {
+    let groups = Vec::from_iter(key.split('-'));
+    let is_uuid = groups.iter().map(|group| group.len()).eq([8, 4, 4, 4, 12])
+        && groups.iter().all(|group| group.bytes().all(|byte| byte.is_ascii_hexdigit()));
+    is_uuid && groups.get(2).is_some_and(|group| group.starts_with(['4', '7']))
 }
 
 /// The keys of the requests that run on this node. There are at most as many as requests.
