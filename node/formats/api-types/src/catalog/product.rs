@@ -234,9 +234,31 @@ fn check_lines(checks: &mut Checks, pointer: &str, lines: &[String], most: usize
 
 /// Returns the product after a merge patch (RFC 7396).
 pub fn patched_product(current: &Product, mut patch: Value) -> Result<ProductInput, Rejection> {
+    check_no_variant_is_forgotten(current, &patch)?;
     super::details::keep_unsaid(current, &mut patch);
     let target = serde_json::to_value(from_product(current)).unwrap_or(Value::Null);
     from_value(merge_patch(target, patch))
+}
+
+/// `variants` replaces the list, so a patch that is meant to edit some variants would delete the others. Bare SKUs, and
+/// variants with their options, count as the whole list.
+fn check_no_variant_is_forgotten(current: &Product, patch: &Value) -> Result<(), Rejection> {
+    let Some(listed) = patch["variants"].as_array() else { return Ok(()) };
+    let is_edit = |variant: &Value| {
+        variant.as_object().is_some_and(|fields| fields.len() > 1 && !fields.contains_key("options"))
+    };
+    if patch.get("options").is_some() || !listed.iter().any(is_edit) {
+        return Ok(());
+    }
+    let skus = listed.iter().flat_map(|variant| [&variant["sku"], &variant["previous_sku"]]);
+    let skus = BTreeSet::from_iter(skus.filter_map(Value::as_str));
+    let forgotten = current.variants.iter().find(|variant| !skus.contains(variant.sku.as_str()));
+    let Some(forgotten) = forgotten.filter(|_| !current.options.is_empty()) else { return Ok(()) };
+    let detail = format!(
+        "this patch would delete the variant {}: list it too, or patch only the variant that you mean. To delete it, list the others by `sku` alone, or with their `options`",
+        forgotten.sku
+    );
+    Err(Rejection::at(shop::Code::InvalidValue, "/variants", detail))
 }
 
 /// Returns the command for a merge patch of the product, as it was read at this revision.
@@ -386,6 +408,20 @@ mod tests {
         }
         let other = json!({"options": ["tin"], "variants": [{"sku": "TEA-1", "options": {"tin": "red"}}]});
         assert_eq!(patched(other).options, ["red"]);
+    }
+
+    #[test]
+    fn a_patch_of_some_variants_deletes_no_other() {
+        let variant = |sku: &str| json!({"sku": sku, "options": {"size": sku}});
+        let content = input(json!({"title": "Shirt", "variants": [variant("S"), variant("M")]})).content();
+        let (id, product) = create(&mut Harness::new(), content.unwrap());
+        let patch = |variants: Value| patch_product(id, &product, json!({"variants": variants}));
+        let refused = patch(json!([{"sku": "S", "backorder": "allow"}])).unwrap_err();
+        assert_eq!(refused.errors[0].pointer, "/variants");
+        let both = json!([{"sku": "S", "backorder": "allow"}, {"sku": "M"}]);
+        assert_eq!(patch(both).unwrap().content.variants.len(), 2);
+        assert_eq!(patch(json!([{"sku": "S"}])).unwrap().content.variants.len(), 1);
+        assert_eq!(patch(json!([variant("S")])).unwrap().content.variants.len(), 1);
     }
 
     #[test]
