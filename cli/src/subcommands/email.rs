@@ -3,8 +3,9 @@
 use std::path::PathBuf;
 
 use clap::builder::PossibleValuesParser;
+use serde_json::Value;
 use shopnode_api_types::email_settings::{EMAIL_KINDS, EmailSettingsView, TestEmailResult};
-use shopnode_operations as op;
+use shopnode_operations::{self as op, Operation};
 
 use super::input::secret;
 use crate::failure::Failure;
@@ -64,15 +65,15 @@ pub const NOUN: Verb = noun! {
     ) => change(op::SendTestEmail) via test();
     /// Show the mail server
     "server" => read(op::GetMailServer).shows(&[SERVER]);
-    /// Set the mail server
+    /// Set the mail server. If its name stays the same, so does everything that you do not name
     "connect"(
         /// The SMTP server's name, e.g. smtp.example.com
         host: String => "host",
         /// Defaults to 587, or to 465 with `--security tls`
         --port: Option<u16> => "port",
-        /// The connection's encryption
-        --security: String [Default("starttls"), OneOf(&["starttls", "tls", "none"])] => "security",
-        /// User name. Its password is read from the terminal or from stdin
+        /// The connection's encryption (default: starttls)
+        --security: Option<String> [OneOf(&["starttls", "tls", "none"])] => "security",
+        /// User name. Its password is read from the terminal or from stdin. An empty name removes it
         --user: Option<String> => "user",
         /// File that contains the password
         --password_file "FILE": Option<PathBuf> [Requires("user")],
@@ -113,11 +114,31 @@ fn texts(view: &EmailSettingsView) -> Table {
 }
 
 async fn connect(mut request: Request<'_>, password_file: Option<PathBuf>) -> Result<(), Failure> {
-    if request.is_given("user") {
+    let current: Value = request.context.client.fetch(&op::GetMailServer.at([])).await?;
+    if keep_unnamed(&mut request.fields, &current) {
         let file = password_file.unwrap_or_else(|| "-".into());
         request.set(&["password"], secret(request.context, &file, "Password")?.into());
     }
     request.finish().await
+}
+
+/// Completes the fields from the current server, if it has the same name. Returns whether they need a password: the shop keeps
+/// the stored one only for the same port and user.
+fn keep_unnamed(fields: &mut Value, current: &Value) -> bool {
+    let names_user = fields.get("user").is_some();
+    if fields["host"] == current["host"] {
+        let keeps_security = fields.get("security").is_none_or(|security| *security == current["security"]);
+        for name in ["port", "security", "user"] {
+            // Another kind of encryption has another default port.
+            if fields.get(name).is_none() && (name != "port" || keeps_security) {
+                fields[name] = current[name].clone();
+            }
+        }
+    }
+    if fields["user"] == "" {
+        fields["user"] = Value::Null;
+    }
+    !fields["user"].is_null() && (names_user || fields["port"] != current["port"])
 }
 
 async fn test(request: Request<'_>) -> Result<(), Failure> {
@@ -134,4 +155,27 @@ async fn test(request: Request<'_>) -> Result<(), Failure> {
     context.output.say(&format!("the mail server accepted the email to {}", clean(&result.to)));
     context.output.say("when it arrives, check that its Authentication-Results header has spf=pass, dkim=pass and dmarc=pass");
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::keep_unnamed;
+
+    #[test]
+    fn the_same_server_keeps_what_is_not_named() {
+        let current = json!({"host": "a", "port": 2465, "security": "tls", "user": "shop"});
+        let mut fields = json!({"host": "a", "port": 465});
+        assert!(keep_unnamed(&mut fields, &current));
+        assert_eq!(fields, json!({"host": "a", "port": 465, "security": "tls", "user": "shop"}));
+
+        let mut fields = json!({"host": "a", "user": ""});
+        assert!(!keep_unnamed(&mut fields, &current));
+        assert_eq!(fields, json!({"host": "a", "port": 2465, "security": "tls", "user": null}));
+
+        let mut fields = json!({"host": "b"});
+        assert!(!keep_unnamed(&mut fields, &current));
+        assert_eq!(fields, json!({"host": "b"}));
+    }
 }

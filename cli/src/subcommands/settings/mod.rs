@@ -3,6 +3,7 @@
 mod key;
 
 use serde_json::{Map, Value, json};
+use shopnode_api_types::merge_patch;
 use shopnode_api_types::settings::SettingsView;
 use shopnode_operations::{self as op, Operation};
 
@@ -30,7 +31,7 @@ pub const NOUN: Verb = noun! {
     /// Change one or more settings, all or none
     ///
     /// KEY+=VALUE adds to a list, and KEY-=VALUE removes from it. Separate the items of a list with semicolons or line
-    /// breaks.
+    /// breaks. For an object that the list has, += changes only the fields that it names, and null removes one.
     "set"(
         /// Setting and its new value, e.g. hold_minutes=45. `settings show` lists the keys
         assignments "KEY=VALUE": Vec<Assignment> [Required] = Assignment::parse,
@@ -115,7 +116,7 @@ fn patch(assignments: Vec<Assignment>, current: &Value) -> Result<Map<String, Va
     Ok(patch)
 }
 
-/// Adds, replaces or removes the objects of a list by their identifier.
+/// Adds, patches or removes the objects of a list by their identifier.
 fn change_objects(key: Key, before: &Value, operator: Operator, objects: &Value) -> Result<Value, String> {
     let name = key.name;
     let member = key.identifier().unwrap_or_default();
@@ -129,7 +130,7 @@ fn change_objects(key: Key, before: &Value, operator: Operator, objects: &Value)
                     "{name} has no item with the {member} {id}: see `shopctl settings show {name}`"
                 ));
             }
-            (Some(position), _) => list[position] = object.clone(),
+            (Some(position), _) => list[position] = merge_patch(list[position].take(), object.clone()),
             (None, _) => list.push(object.clone()),
         }
     }
@@ -200,14 +201,17 @@ mod tests {
     }
 
     #[test]
-    fn an_offline_method_is_replaced_and_removed_by_its_id() {
+    fn an_offline_method_is_patched_and_removed_by_its_id() {
         let words = [
-            r#"offline_methods=[{"id": "a"}, {"id": "b"}]"#,
-            r#"offline_methods+={"id": "b", "title": "B"}"#,
+            r#"offline_methods=[{"id": "a"}, {"id": "b", "kind": "invoice", "max_total": 1}]"#,
+            r#"offline_methods+={"id": "b", "title": "B", "max_total": null}"#,
             r#"offline_methods+={"id": "c"}"#,
             "offline_methods-=a",
         ];
-        assert_eq!(set(&words), Ok(json!({"offline_methods": [{"id": "b", "title": "B"}, {"id": "c"}]})));
+        assert_eq!(
+            set(&words),
+            Ok(json!({"offline_methods": [{"id": "b", "kind": "invoice", "title": "B"}, {"id": "c"}]}))
+        );
         assert!(set(&["offline_methods-=a"]).unwrap_err().contains("no item with the id"));
         assert!(set(&["offline_methods=invoice"]).unwrap_err().contains("JSON object"));
     }
