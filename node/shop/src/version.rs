@@ -214,6 +214,8 @@ pub const PERSONAL_USES_SINCE: u32 = 12;
 pub const REQUIRED_WEIGHTS_SINCE: u32 = 12;
 /// A step of an import names the revisions of the products that it has read.
 pub const IMPORT_REVISIONS_SINCE: u32 = 12;
+/// A new grant of a staff member with a company account lasts as long as a session.
+pub const COMPANY_GRANTS_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.
 pub const IMAGE_REMOVAL_SINCE: u32 = 12;
 

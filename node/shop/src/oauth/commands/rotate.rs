@@ -1,14 +1,17 @@
 use serde::{Deserialize, Serialize};
-use storage::Read;
+use storage::{Fault, Read};
 
 use super::open::misused;
+use crate::cluster;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::{ClientId, GrantId};
 use crate::oauth::misuse::tell_owner;
-use crate::oauth::{Grants, KEPT_MILLIS, MAX_MILLIS, Outcome, REPEAT_MILLIS, registered};
+use crate::oauth::{Grants, KEPT_MILLIS, MAX_MILLIS, Outcome, Person, REPEAT_MILLIS, registered};
 use crate::rejection::{Halt, Rejection};
+use crate::staff::{SESSION_MILLIS, accounts_of};
+use crate::version::COMPANY_GRANTS_SINCE;
 
 /// Exchanges a refresh token for the next one. `node/shop/src/oauth/mod.rs` describes the numbers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,11 +31,16 @@ impl Execute for RotateGrant {
         if registered(&*ctx.tx, self.client)?.is_none() {
             return Err(over().into());
         }
+        let longest_millis = longest_millis(ctx, self.id, grant.person)?;
+        let last = self.id.created_at().plus_millis(longest_millis);
+        // The grant was opened with the lifetime of any other.
+        if longest_millis < MAX_MILLIS && ctx.now >= last {
+            return Err(over().into());
+        }
         if self.number >= grant.number {
             // A restored backup may have an older number than the app.
             grant.number = self.number.saturating_add(1);
             grant.refreshed_at = ctx.now;
-            let last = self.id.created_at().plus_millis(MAX_MILLIS);
             grant.expires_at = ctx.now.plus_millis(KEPT_MILLIS).min(last);
             ctx.tx.put::<Grants>(&self.id, &grant)?;
         } else if self.number + 1 < grant.number || ctx.now.since(grant.refreshed_at) >= REPEAT_MILLIS {
@@ -43,6 +51,18 @@ impl Execute for RotateGrant {
         }
         Ok(Outcome::Granted { id: self.id, grant }.into())
     }
+}
+
+/// The shop does not learn when the company closes a member's account. So their grant lasts no longer than a session.
+fn longest_millis(ctx: &Ctx<'_, '_>, id: GrantId, person: Person) -> Result<u64, Fault> {
+    let Person::Staff(member) = person else { return Ok(MAX_MILLIS) };
+    if ctx.active_version < COMPANY_GRANTS_SINCE || accounts_of(&*ctx.tx, member)?.is_empty() {
+        return Ok(MAX_MILLIS);
+    }
+    // An upgrade locks no program out.
+    let raise = cluster::raise(&*ctx.tx, COMPANY_GRANTS_SINCE)?;
+    let is_older = raise.is_some_and(|raise| id.created_at() < raise.at);
+    Ok(if is_older { MAX_MILLIS } else { SESSION_MILLIS })
 }
 
 fn over() -> Rejection {
@@ -58,6 +78,8 @@ mod tests {
     use crate::ids::{ClientId, GrantId};
     use crate::oauth::commands::fixtures::{code, create_app, grant_bench, granted, web_app};
     use crate::oauth::{KEPT_MILLIS, MAX_MILLIS, Outcome, Person, REPEAT_MILLIS, grant, misuse_notices};
+    use crate::staff::SESSION_MILLIS;
+    use crate::staff::commands::fixtures::{account, joined};
     use crate::testing::Harness;
     use crate::user::RevokeClient;
     use crate::user::commands::fixtures::create_customer;
@@ -121,6 +143,22 @@ mod tests {
         );
         harness.ok(RevokeClient { id: client });
         assert_eq!(harness.refused(RotateGrant { id, client, number: 1 }).code.as_str(), "grant_invalid");
+    }
+
+    #[test]
+    fn a_grant_of_a_member_with_a_company_account_lasts_as_long_as_a_session() {
+        for (version, is_linked, is_renewed) in [(12, true, false), (12, false, true), (11, true, true)] {
+            let mut harness = grant_bench();
+            harness.active_version = version;
+            let client = create_app(&mut harness, web_app());
+            let (member, _) = joined(&mut harness, 1, "owner");
+            if is_linked {
+                harness.ok(account(member, 1));
+            }
+            let (id, _) = granted(harness.ok(code(&harness, 1, client, Person::Staff(member))));
+            harness.pass_millis(SESSION_MILLIS);
+            assert_eq!(harness.run(RotateGrant { id, client, number: 1 }).is_ok(), is_renewed);
+        }
     }
 
     #[test]
