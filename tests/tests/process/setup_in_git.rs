@@ -207,5 +207,20 @@ async fn edited_files_are_checked_and_the_shop_keeps_what_they_lack() -> Result<
     let exists =
         ["pages/new.html", "pages/unapplied.json", "README.md"].map(|file| directory.join(file).exists());
     assert_eq!(exists, [false, true, true]);
+
+    fs::remove_file(directory.join("pages/unapplied.json"))?;
+    // Taking back what was applied undoes no edit.
+    for years in [12, 11, 12] {
+        write("invoices.json", &json!({"retention_years": years}).to_string())?;
+        on(&shop, "apply", &directory)?.done()?;
+    }
+    patch("invoice-settings", r#"{"retention_years": 13}"#)?;
+    let refused = on(&shop, "apply", &directory)?.ended(1)?;
+    assert!(refused.stderr.contains("invoices.json: /retention_years: this would undo"), "{refused:#?}");
+    dump(&shop, &directory)?;
+    assert_eq!(fs::read_to_string(directory.join("invoices.json~"))?, r#"{"retention_years":12}"#);
+    patch("invoice-settings", r#"{"retention_years": 14}"#)?;
+    run(&shop, &["apply", "--overwrite", &directory.to_string_lossy()])?.done()?;
+    assert_eq!(run(&shop, &["api", "GET", "invoice-settings"])?.json()?["retention_years"], 13);
     Ok(())
 }

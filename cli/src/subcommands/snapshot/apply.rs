@@ -7,6 +7,7 @@ use shopnode_operations::{self as op, Operation, Target};
 
 use super::compare::patch;
 use super::directory::Directory;
+use super::edits::traceparent;
 use super::json::members;
 use super::media;
 use super::plan::{Change, OTHER_DRAFT, Plan, listed};
@@ -32,6 +33,8 @@ pub const APPLY: Verb = verb! {
 arguments! {
     struct Apply {
         ..directory: Directory,
+        /// Also undo the edits that were made in the shop since the directory was dumped or applied
+        --overwrite: bool,
     }
 }
 
@@ -39,7 +42,10 @@ impl Apply {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let output = &context.output;
         let mut remote = Remote::connect(&context.client).await?;
-        let plan = Plan::make(&mut remote, &self.directory, output).await?;
+        let mut plan = Plan::make(&mut remote, &self.directory, output).await?;
+        if !self.overwrite {
+            plan.keep_edits(&context.client, &self.directory, output).await?;
+        }
         if !plan.obstacles.is_empty() {
             return Err(Failure::Failed(listed("nothing was changed:", &plan.obstacles)));
         }
@@ -171,6 +177,7 @@ async fn send(
 ) -> Result<Answer, Failure> {
     let mut headers = HeaderMap::new();
     headers.insert("idempotency-key", header_value(&fresh_key())?);
+    headers.insert("traceparent", traceparent()?);
     if let Some(etag) = etag {
         headers.insert(IF_MATCH, header_value(&etag)?);
     }

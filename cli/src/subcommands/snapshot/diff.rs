@@ -28,7 +28,8 @@ impl Diff {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         let output = &context.output;
         let mut remote = Remote::connect(&context.client).await?;
-        let plan = Plan::make(&mut remote, &self.directory, output).await?;
+        let mut plan = Plan::make(&mut remote, &self.directory, output).await?;
+        plan.keep_edits(&context.client, &self.directory, output).await?;
         if output.is_json() {
             output.line(&as_json(&plan).to_string())?;
         } else {

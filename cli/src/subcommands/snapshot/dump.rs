@@ -6,6 +6,7 @@ use std::io::ErrorKind;
 use serde_json::json;
 
 use super::directory::{self, Directory};
+use super::dumped::Dumped;
 use super::media;
 use super::remote::{Remote, found};
 use super::resources::RESOURCES;
@@ -57,6 +58,7 @@ impl Dump {
             self.directory.write(&file, &bytes).map_err(Failure::Failed)?;
             files.insert(file);
         }
+        self.copy_edited(context, &earlier, &texts).map_err(Failure::Failed)?;
         for (file, text) in &texts {
             self.directory.write(file, text.as_bytes()).map_err(Failure::Failed)?;
         }
@@ -69,10 +71,35 @@ impl Dump {
             }
         }
         self.write_manifest(&files).map_err(Failure::Failed)?;
+        Dumped::write(&self.directory, &texts).map_err(Failure::Failed)?;
         if context.output.is_json() {
             return context.output.line(&json!({"written": files, "removed": removed}).to_string());
         }
         context.output.say(&format!("wrote {} files to {}", files.len(), self.directory.root.display()));
+        Ok(())
+    }
+
+    /// Copies each file with edits that the shop lacks, before it is overwritten or removed.
+    fn copy_edited(
+        &self,
+        context: &Context,
+        earlier: &BTreeSet<String>,
+        texts: &BTreeMap<String, String>,
+    ) -> Result<(), String> {
+        let dumped = Dumped::read(&self.directory);
+        for file in BTreeSet::from_iter(earlier.iter().chain(texts.keys())) {
+            if file.starts_with(directory::MEDIA) || !self.directory.path(file)?.exists() {
+                continue;
+            }
+            let bytes = self.directory.bytes(file)?;
+            let text = String::from_utf8_lossy(&bytes).replace("\r\n", "\n");
+            if texts.get(file) != Some(&text) && !dumped.has(file, &text) {
+                self.directory.write(&format!("{file}~"), &bytes)?;
+                context.output.say(&format!(
+                    "{file} was edited and differs from the shop: your version is now in {file}~"
+                ));
+            }
+        }
         Ok(())
     }
 

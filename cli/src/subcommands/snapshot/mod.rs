@@ -8,6 +8,8 @@ mod compare;
 mod diff;
 mod directory;
 mod dump;
+mod dumped;
+mod edits;
 mod json;
 pub mod media;
 mod plan;

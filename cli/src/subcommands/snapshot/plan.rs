@@ -7,11 +7,14 @@ use shop::catalog::Slug;
 
 use super::compare::{Difference, differences, patch};
 use super::directory::Directory;
+use super::dumped::Dumped;
+use super::edits;
 use super::json::{items, members};
 use super::media;
 use super::remote::Remote;
 use super::resources::{Kind, PICKED, RESOURCES, Resource};
 use super::schema::Document;
+use crate::client::Client;
 use crate::failure::Failure;
 use crate::output::Output;
 
@@ -110,6 +113,26 @@ impl Plan {
             }
         }
         Ok(plan)
+    }
+
+    /// Makes an obstacle of each change that would undo an edit in the shop.
+    pub async fn keep_edits(
+        &mut self,
+        client: &Client,
+        directory: &Directory,
+        output: &Output,
+    ) -> Result<(), Failure> {
+        let dumped = Dumped::read(directory);
+        for change in &self.changes {
+            match edits::undone(client, &dumped, change).await {
+                Err(Failure::Refused(refusal)) if refusal.status == 403 => {
+                    output.say("warning: without the scope audit:read, `apply` cannot keep edits that were made in the shop");
+                    break;
+                }
+                undone => self.obstacles.extend(undone?),
+            }
+        }
+        Ok(())
     }
 
     /// Adds what only the shop has to a file that holds several records.

@@ -219,6 +219,18 @@ impl Resource {
         }
     }
 
+    /// Returns the record's name in the audit trail, if the trail has its fields.
+    pub fn object(&self, name: &str) -> Option<String> {
+        Some(match self.name {
+            "languages" | "prices" => return None,
+            "collections" => format!("categories/{name}"),
+            "invoices" => "invoice-settings".to_owned(),
+            "returns" => "return-settings".to_owned(),
+            folder if self.list.is_some() => format!("{folder}/{name}"),
+            single => single.to_owned(),
+        })
+    }
+
     /// If the file maps keys to values, returns the fields of a listed item that hold them.
     pub fn entry_fields(&self) -> Option<(&'static str, &'static str)> {
         match self.kind {
