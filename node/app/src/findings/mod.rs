@@ -27,6 +27,7 @@ mod weights;
 use shop::email::{self, NotificationsDue};
 use shop::job::{JobKind, JobStatus, Jobs};
 use shop::outbox::Record;
+use shop::settings::SetupStep;
 use shop::sms::{self, MessagesDue};
 use shop::{Timestamp, cluster};
 use shopnode_api_types::cluster::FindingView;
@@ -50,8 +51,12 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
         tokio::join!(app.cluster.view(), app.cluster.clocks(), config::find(app));
     let backlog = count_backlog(app, Part::FIRST).await?;
     let https_lifetime_ms = app.metrics.tls.certificate_lifetime_ms();
-    let work =
+    let mut work =
         app.read_local(move |view| Ok(Work { backlog, https_lifetime_ms, ..work(view)? })).await?.value;
+    if work.settings.skipped_setup_steps.contains(&SetupStep::Email) && !app.sends_email() {
+        // The merchant has chosen to send none, so the queued ones only wait for their end.
+        work.mails = Messages::default();
+    }
     let now = app.clock.now();
     let mut findings = rules::apply(&cluster, &clocks, &work, now);
     findings.extend(on_the_only_disk(&cluster, &work.backups, app.backups.shares_disk_with_data(), now));

@@ -7,9 +7,12 @@ use shop::storefront::{Access, storefront};
 use storage::{Fault, Read, Span, View};
 
 use super::account::{self, Waiting};
-use super::derive::{self, FailedRefund};
+use super::derive::{self, FailedRefund, NEWS_MILLIS};
 use crate::Mail;
 use crate::outbox::{BATCHES_PER_READ, Derived};
+
+/// The most emails that one pass gives up.
+const MAX_OUTDATED: usize = 100;
 
 /// What follows from new events.
 pub type News = (Derived<Item>, Vec<FailedRefund>);
@@ -22,6 +25,8 @@ pub struct Agenda {
     pub has_reminders: bool,
     pub has_pre_order_check: bool,
     pub has_due_emails: bool,
+    /// The emails that have waited for a mail server until they were no longer news.
+    pub outdated: Vec<u64>,
     pub has_waitlist: bool,
     pub notices: Vec<shop::ids::NoticeId>,
 }
@@ -43,6 +48,7 @@ impl Agenda {
             has_reminders: !shop::email::queries::due_reminders(view, now)?.is_empty(),
             has_pre_order_check: shop::email::pre_orders::due_check(view, now)?.is_some(),
             has_due_emails: sends && !shop::outbox::due::<Notification>(view, now, 1)?.is_empty(),
+            outdated: if sends { Vec::new() } else { outdated(view, now)? },
             has_waitlist: sends && view.scan::<shop::subscriber::StockWaitlist>(Span::all()).next().is_some(),
             notices: if sends {
                 shop::subscriber::queries::due(view, now, super::notices::MAX_IN_PIPELINE)?
@@ -68,6 +74,11 @@ pub fn news(
     } else {
         derive::only_failed_refunds(view, seen, BATCHES_PER_READ)
     }
+}
+
+fn outdated(view: &View<'_>, now: Timestamp) -> Result<Vec<u64>, Fault> {
+    let found = shop::outbox::due::<Notification>(view, now.minus_millis(NEWS_MILLIS), MAX_OUTDATED)?;
+    Ok(found.into_iter().map(|(seq, _)| seq).collect())
 }
 
 /// An open storefront owes its buyers their emails, so they wait for a mail server, unless the merchant has chosen to have none.

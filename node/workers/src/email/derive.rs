@@ -11,7 +11,7 @@ use super::late_payments;
 use crate::outbox::{Cause, Derived};
 
 /// Events older than this bring no mail. That matters in a shop whose mail was off for a while.
-const NEWS_MILLIS: u64 = 3 * 24 * 60 * 60 * 1_000;
+pub(super) const NEWS_MILLIS: u64 = 3 * 24 * 60 * 60 * 1_000;
 
 /// A refund that did not reach the customer.
 pub struct FailedRefund {

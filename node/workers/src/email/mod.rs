@@ -61,7 +61,7 @@ enum Key {
 /// The reconciler of the queue `notifications`.
 pub struct Notifications {
     find_mail: FindMail,
-    /// `None`: no mail server. The cursor still moves, and only the emails of an open storefront are kept.
+    /// `None`: no mail server. The cursor still moves, and only the emails of an open storefront are kept, for three days.
     sender: Option<Arc<Sender>>,
     /// The last event read, if that is after the committed cursor.
     seen: u64,
@@ -122,7 +122,11 @@ impl Notifications {
         let agenda = context.read(move |view| Agenda::read(view, find(view)?, seen, now, version)).await?;
         self.connect(context, calls, agenda.mail);
         calls.renew();
-        let mut has_more = false;
+        let mut has_more = !agenda.outdated.is_empty();
+        for seq in agenda.outdated {
+            self.note(Key::Notification(seq), Tried::failed("the shop had no mail server for three days"));
+        }
+        self.report(context).await?;
         if let Some(sender) = self.sender.clone() {
             self.push_account_emails(context, calls, &sender, agenda.account_emails).await?;
             has_more = agenda.has_gift_cards && gift_cards::issue(&self.keys, context, fence).await?;

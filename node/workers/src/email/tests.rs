@@ -351,6 +351,23 @@ async fn the_emails_of_an_open_storefront_wait_for_a_mail_server() {
 }
 
 #[tokio::test]
+async fn an_email_waits_three_days_for_a_mail_server() {
+    let mut harness = Harness::new(1, Vec::new()).await;
+    let access = shop::storefront::Access::Open;
+    let settings = Box::new(StorefrontSettings { access, ..StorefrontSettings::default() });
+    harness.run(UpdateStorefront { if_revision: None, settings, password: None }).await;
+    for status in [Status::Pending, Status::Failed] {
+        if status == Status::Failed {
+            harness.away(derive::NEWS_MILLIS + HOUR).await;
+        }
+        let worker = harness.start(Notifications::new(Arc::new(|_| Ok(None)), harness.keys.clone()));
+        until("the email has another status", || harness.count(status) == 1).await;
+        end(worker).await;
+    }
+    harness.cluster.close().await;
+}
+
+#[tokio::test]
 async fn a_failed_refund_is_logged_once_for_the_operator() {
     let harness = Harness::new(0, Vec::new()).await;
     let payment = harness.paid_order().await;

@@ -187,7 +187,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "mail_waits",
         "Emails are more than ten minutes overdue",
-        "The shop has no mail server, the server is not accepting messages, or no node has both workers.enabled and [mail] configured. See the nodes' logs for details. The emails remain queued.",
+        "The shop has no mail server, the server is not accepting messages, or no node has both workers.enabled and [mail] configured. See the nodes' logs for details. The emails remain queued: without a mail server, for three days. To send none, run `shopctl settings set skipped_setup_steps+=email`.",
     ),
     page(
         "mail_failed",
