@@ -61,7 +61,7 @@ fn json_is_the_job_as_the_api_says() {
     let shop = FakeShop::start(vec![accepted(), job("completed")]);
     let ran = import(&shop, &["-o", "json", "--overwrite"]);
     assert_eq!((ran.code, ran.stdout), (0, format!("{}\n", job_text("completed", 0, ""))));
-    assert_eq!(shop.received()[0].target, "/admin/v1/imports?name=products.csv");
+    assert_eq!(shop.received()[0].target, "/admin/v1/imports?name=products.csv&overwrite=true");
 }
 
 #[test]

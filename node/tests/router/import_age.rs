@@ -1,4 +1,4 @@
-//! An import that knows when its file was saved keeps what has changed in the shop.
+//! An import keeps what has changed in the shop, unless it is told to overwrite.
 
 use serde_json::{Value, json};
 
@@ -70,6 +70,19 @@ async fn an_edited_page_survives_its_file() {
     upload(&shop, &path, file).await;
     shop.admin("PUT /admin/v1/pages/about", &["if-match: *"], r#"{"title": "Us"}"#).await.expect(200);
     refuses(&upload(&shop, &path, file).await, "would undo the edit");
+}
+
+#[tokio::test]
+async fn without_a_time_only_a_feed_or_the_option_replaces_an_edit() {
+    let shop = selling().await;
+    send(&shop, SHIRTS).await;
+    let dearer = r#"{"prices": [{"amount": 14900, "currency": "EUR"}]}"#;
+    for (query, file) in [("", "SKU,Price\nS-S,119\n"), ("?overwrite=true", SHIRTS)] {
+        shop.admin("PATCH /admin/v1/products/shirt/variants/S-S", &["if-match: *"], dearer).await.expect(200);
+        refuses(&upload(&shop, "/admin/v1/imports", SHIRTS).await, "would undo the edit");
+        upload(&shop, &format!("/admin/v1/imports{query}"), file).await;
+        assert_eq!(price(&shop).await, 11_900, "{query}");
+    }
 }
 
 #[tokio::test]

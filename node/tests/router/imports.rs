@@ -296,7 +296,7 @@ async fn a_list_of_prices_changes_prices_and_nothing_else() {
 
     // Without SKUs, the options identify a variant, and a file with options has all variants.
     let sizes = "Handle,Title,Option1 Name,Option1 Value\nshirt,Shirt,Size,S\nshirt,,,L\n";
-    let job = import_of(sizes, &harness, "", "idempotency-key: d").await;
+    let job = import_of(sizes, &harness, "?overwrite=true", "idempotency-key: d").await;
     let summary = "products that lose variants or options: 1 (shirt); 1 variant not in the file was removed";
     assert_eq!(job["detail"], summary, "{job:#}");
     expect["variants"].as_array_mut().unwrap().remove(1);

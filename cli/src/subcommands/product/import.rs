@@ -88,15 +88,20 @@ async fn send(request: &Request<'_>, file: &Path) -> Result<Answer, Failure> {
     let client = &request.context.client;
     let target = request.target()?;
     let payload = payload(file)?;
-    if request.is_given("overwrite") {
-        return client.change_with(&target, &request.fields, payload).await;
-    }
+    let overwrites = request.is_given("overwrite");
+    let (name, value) = if overwrites {
+        ("overwrite", json!(true))
+    } else {
+        ("made_at", json!(saved_at(file).unwrap_or_else(now)))
+    };
     let mut query = request.fields.clone();
-    query["made_at"] = json!(saved_at(file).unwrap_or_else(now));
+    query[name] = value;
     match client.change_with(&target, &query, payload.clone()).await {
         // During an upgrade, a feed may still reach a node of 0.5.0.
-        Err(Failure::Refused(refusal)) if refusal.status == 400 && refusal.body.contains("made_at") => {
-            request.context.output.say("warning: this node is too old to keep later changes in the shop");
+        Err(Failure::Refused(refusal)) if refusal.status == 400 && refusal.body.contains(name) => {
+            if !overwrites {
+                request.context.output.say("warning: this node is too old to keep later changes in the shop");
+            }
             client.change_with(&target, &request.fields, payload).await
         }
         answer => answer,

@@ -76,7 +76,8 @@ pub async fn start_import(
     source: FileSource,
 ) -> Result<StartedJob, Problem> {
     let hints = hints_of(&query, &call.headers);
-    start(call, query, hints, source).await
+    let made_at = (!query.overwrite).then(|| query.made_at.unwrap_or_else(|| call.app.health.shop_time()));
+    start(call, ImportQuery { made_at, ..query }, hints, source).await
 }
 
 /// Imports the file of a dry run, with the same options. The file is compared with the shop as it is now.
@@ -108,6 +109,7 @@ fn check(call: &Call, query: &ImportQuery) -> Result<(), Problem> {
     Ok(())
 }
 
+/// Without `query.made_at`, the file overwrites the shop's changes.
 async fn start(
     call: &Call,
     query: ImportQuery,
@@ -130,8 +132,8 @@ async fn start(
         digest.update([u8::from(copy_images)]);
     }
     // Not the time itself: a repeated request may have a later one.
-    if query.made_at.is_some() {
-        digest.update("made_at");
+    if query.made_at.is_none() {
+        digest.update("overwrite");
     }
     let mut file = file.into_std().await;
     if query.keep_file && file.metadata().map_err(store_failed)?.len() > MAX_KEPT_BYTES {

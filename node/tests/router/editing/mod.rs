@@ -15,10 +15,10 @@ async fn empty_shop() -> Harness {
     shop
 }
 
-/// `kind` is empty for products.
+/// `kind` is empty for products. The file overwrites, so that deleting a row deletes its variant.
 async fn send(shop: &Harness, kind: &str, file: &str) -> Value {
     let kind = if kind.is_empty() { String::new() } else { format!("&kind={kind}") };
-    upload(shop, &format!("/admin/v1/imports?copy_images=false{kind}"), file).await
+    upload(shop, &format!("/admin/v1/imports?copy_images=false&overwrite=true{kind}"), file).await
 }
 
 /// Imports a file that has no errors.
@@ -128,7 +128,7 @@ async fn the_summary_begins_with_what_shoppers_notice() {
     import(&shop, "", BASE).await;
     let file = "Handle,Title,Status,Option1 Name,Option1 Value,SKU,Price\n\
         band,Band,active,Size,S,R-S,15\nmug,Mug,draft,,,MUG,25\ncap,Cap,active,,,CAP,5";
-    let job = upload(&shop, "/admin/v1/imports?dry_run=true", file).await;
+    let job = upload(&shop, "/admin/v1/imports?dry_run=true&overwrite=true", file).await;
     let start = "products that get published: 1 (cap); products that get hidden: 1 (mug); \
         products that get cheaper: 1 (band); products that lose variants or options: 1 (band); 2 variants not";
     assert!(job["detail"].as_str().unwrap().starts_with(start), "{job:#}");

@@ -9,8 +9,9 @@ use shopnode_base::clock::random;
 use super::commerce::{end_of, selling};
 use crate::Harness;
 
+/// Imports a file that may overwrite products.
 pub(super) async fn send(shop: &Harness, file: &str) -> Value {
-    upload(shop, "/admin/v1/imports", file).await
+    upload(shop, "/admin/v1/imports?overwrite=true", file).await
 }
 
 pub(super) async fn upload(shop: &Harness, path: &str, file: &str) -> Value {

@@ -50,9 +50,11 @@ pub struct ImportQuery {
     pub keep_file: bool,
     /// The name of the file, for the list of imports.
     pub name: Option<String>,
-    /// When the file was last saved. With it, the import keeps later edits and stock movements, removes no variant, and
-    /// overwrites no product that it cannot identify for certain. Without it, the file overwrites the shop's values.
+    /// When the file was last saved. The import keeps later edits and stock movements. Default: now.
     pub made_at: Option<Timestamp>,
+    /// Let the file replace edits, stock and redirects, delete the variants that it lacks, and overwrite products that it
+    /// cannot identify for certain.
+    pub overwrite: bool,
 }
 
 /// How a file is read. An import that starts from a dry run has the same options.
@@ -63,6 +65,7 @@ pub struct ImportOptions {
     pub hints: Hints,
     pub keep_stock: bool,
     pub copy_images: Option<bool>,
+    /// `None`: the file overwrites the shop's changes.
     pub made_at: Option<Timestamp>,
 }
 

@@ -107,9 +107,17 @@ async fn upload(page: Page, form: Form) -> Response {
         let name = Some(file.name.clone());
         // Only a script can tell when the file was saved.
         let now = form.call.app.clock.now();
-        let saved_at = form.text("_made_at").parse().map_or(now, Timestamp::from_millis).min(now);
-        let made_at = form.text("_overwrite").is_empty().then_some(saved_at);
-        let query = ImportQuery { dry_run: is_preview, keep_file: is_preview, name, made_at, ..form.read()? };
+        let made_at =
+            form.text("_made_at").parse().ok().map(|millis| Timestamp::from_millis(millis).min(now));
+        let overwrite = !form.text("_overwrite").is_empty();
+        let query = ImportQuery {
+            dry_run: is_preview,
+            keep_file: is_preview,
+            name,
+            made_at,
+            overwrite,
+            ..form.read()?
+        };
         let job = start_import(&form.call, query, FileSource::Bytes(file.bytes.clone())).await?;
         Ok(page_after(&form.call, &job, job.id).await)
     };
