@@ -86,6 +86,20 @@ async fn without_a_time_only_a_feed_or_the_option_replaces_an_edit() {
 }
 
 #[tokio::test]
+async fn an_edited_customer_survives_an_older_file() {
+    let shop = selling().await;
+    let path = format!("/admin/v1/imports?kind=customers&made_at={BEFORE}");
+    let file = |name: &str| format!("Email,Last Name\nada@example.com,{name}\n");
+    for name in ["Milbanke", "Byron", "King"] {
+        assert_eq!(upload(&shop, &path, &file(name)).await["errors"], json!([]), "an import is no edit");
+    }
+    let line = "PATCH /admin/v1/customers/ada@example.com";
+    shop.admin(line, &["if-match: *"], r#"{"name": "Lovelace"}"#).await.expect(204);
+    refuses(&upload(&shop, &path, &file("King")).await, "would undo the edit");
+    assert_eq!(get(&shop, "customers/ada@example.com").await["name"], "Lovelace");
+}
+
+#[tokio::test]
 async fn a_filtered_sheet_deletes_no_variant() {
     let shop = selling().await;
     send(&shop, SHIRTS).await;

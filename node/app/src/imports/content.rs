@@ -99,6 +99,7 @@ async fn import(
     let mut summary = Summary::default();
     let mut has_foreign_images = false;
     let made_at = query.made_at.filter(|_| file.is_judged_by_age());
+    let overwrites = query.made_at.is_none();
     for first in (0..file.count()).step_by(file.batch_size()) {
         // Without a majority, the import cannot write either.
         let _ = job.app.core.barrier(Consistency::Linearizable, None, Instant::now() + LATEST_WITHIN).await;
@@ -107,7 +108,7 @@ async fn import(
         let active_version = job.app.health.active_version();
         let now = job.app.clock.now();
         let plan = job.app.read_local(move |view| {
-            let shop = Shop { currency: settings(view)?.currency, base, active_version, now };
+            let shop = Shop { currency: settings(view)?.currency, base, active_version, now, overwrites };
             let mut plan = read.plan(view, &shop, first)?;
             if let Some(made_at) = made_at {
                 check_plan(view, &mut plan, FileAge { made_at, may_be_older: true })?;

@@ -5,9 +5,10 @@
 use shop::audit::queries::{self, Filter};
 use shop::audit::{Entry, Kept};
 use shop::catalog::{self, Sku};
-use shop::ids::{LocationId, ProductId, RequestId};
+use shop::ids::{CustomerId, LocationId, ProductId, RequestId};
 use shop::inventory::Stock;
 use shop::inventory::queries::movements;
+use shop::user::{self, Customers};
 use shop::{Actor, Command, Timestamp};
 use storage::{Fault, Read, ReadBytes};
 
@@ -43,6 +44,9 @@ pub fn undone_edit(
     command: &Command,
     age: FileAge,
 ) -> Result<Option<Timestamp>, Fault> {
+    if let Command::User(user::Command::UpdateCustomer(update)) = command {
+        return customer_edited_at(read, update.id, age.made_at);
+    }
     for planned in preview(read, command)? {
         if planned.action != AuditAction::Changed {
             continue;
@@ -65,6 +69,24 @@ pub fn undone_edit(
         }
     }
     Ok(None)
+}
+
+/// The trail has no personal data, so any later change of a customer counts, unless a job has made the last one.
+fn customer_edited_at(
+    read: &dyn ReadBytes,
+    id: CustomerId,
+    since: Timestamp,
+) -> Result<Option<Timestamp>, Fault> {
+    let changed = read.get::<Customers>(&id)?.filter(|customer| customer.revision > 1);
+    let Some(at) = changed.map(|customer| customer.updated_at).filter(|at| *at > since) else {
+        return Ok(None);
+    };
+    let filter = Filter { object: Some(id.to_string()), ..Filter::default() };
+    let is_imported = match queries::list(read, filter, None, 1)?.items.pop() {
+        Some((index, entry)) => entry.until >= at && is_of_job(read, entry.actor, entry.request, index)?,
+        None => false,
+    };
+    Ok((!is_imported).then_some(at))
 }
 
 /// Returns whether units have come or gone since a time. The first count replaces nothing, so it is no change.

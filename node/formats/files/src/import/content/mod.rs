@@ -92,6 +92,8 @@ pub struct Shop {
     pub base: String,
     pub active_version: u32,
     pub now: Timestamp,
+    /// Whether the merchant lets the file overwrite the shop's changes.
+    pub overwrites: bool,
 }
 
 /// What importing some items does.

@@ -1,5 +1,6 @@
 use std::collections::BTreeMap;
 
+use shop::detail;
 use shop::storefront::redirect;
 use shopnode_api_types::member;
 use shopnode_api_types::storefront::{RedirectsPatch, read_redirect};
@@ -39,6 +40,13 @@ pub(super) fn plan(
             Ok((key, target)) => match redirect(view, &key)? {
                 Some(known) if known == target => plan.unchanged += 1,
                 known if !file.check_command(row, known.is_some(), &mut plan.notes) => {}
+                // A redirect has no time, so nothing shows whether the file or the shop is newer.
+                Some(_) if !shop.overwrites => {
+                    let detail = detail!(
+                        "the shop redirects this path to another target: remove the row, or import with the option to overwrite"
+                    );
+                    plan.notes.fail(row.line, file.name(TO), detail);
+                }
                 known => {
                     patch.0.insert(from.to_owned(), Some(to.to_owned()));
                     rows.insert(member("", from), (row.line, from, known.is_none()));

@@ -207,11 +207,12 @@ impl ContentFile {
         self.items.len()
     }
 
-    /// Returns whether only its time can show that the file is older than the shop's pages, collections or menus.
+    /// Returns whether only its time can show that the file is older than the shop's records.
     pub fn is_judged_by_age(&self) -> bool {
         match self.kind {
             ContentKind::Pages | ContentKind::Menus => true,
             ContentKind::Collections => !self.has(collections::STAMP),
+            ContentKind::Customers => !self.has(customers::STAMP),
             _ => false,
         }
     }

@@ -53,7 +53,7 @@ columns! {
     ADDRESS_PHONE = "Default Address Phone" | "address_phone",
     ADDRESS_NAME = "address_name",
     ADDRESS_COMPANY = "address_company",
-    STAMP = "export_stamp",
+    pub(super) STAMP = "export_stamp",
 }
 /// The columns by the pointers of errors.
 const FIELDS: [(&str, Column); 15] = [
