@@ -232,6 +232,7 @@ impl Route {
             value,
             needs_customs: self.sender.country != self.recipient.country,
             invoice_number: None,
+            tax_number: None,
             callback_url: None,
         }
     }

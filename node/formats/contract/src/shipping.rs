@@ -102,6 +102,9 @@ pub struct BuyLabel {
     /// Whether the parcel crosses a customs border. Each item then has `hs_code` and `origin`.
     pub needs_customs: bool,
     pub invoice_number: Option<String>,
+    /// The seller's tax number in the recipient's country, such as a VAT or IOSS number, if the buyer has paid that
+    /// country's tax. Declare it to customs, or they charge the tax again.
+    pub tax_number: Option<String>,
     pub callback_url: Option<String>,
 }
 

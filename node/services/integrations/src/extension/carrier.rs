@@ -62,6 +62,7 @@ impl Carrier for Extension {
             value: shipment.value,
             needs_customs: shipment.needs_customs,
             invoice_number: shipment.invoice_number,
+            tax_number: shipment.tax_number.map(|own| own.number),
             callback_url: Some(self.callback_url.clone()),
         };
         Box::pin(async move { Ok(purchase(self.call(&call, None).await?)) })
