@@ -218,6 +218,8 @@ pub const IMPORT_REVISIONS_SINCE: u32 = 12;
 pub const COMPANY_GRANTS_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.
 pub const IMAGE_REMOVAL_SINCE: u32 = 12;
+/// A shipment and a label carry their [safeguards](crate::order::Safeguards), and apply checks them.
+pub const SAFEGUARDS_SINCE: u32 = 12;
 
 /// An inclusive range of versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, utoipa::ToSchema)]

@@ -10,7 +10,8 @@ use futures::future::join_all;
 use shop::Actor;
 use shop::ids::{LabelId, OrderId};
 use shop::label::{AcknowledgeLabel, CancelLabel, RefreshLabel, RequestLabel};
-use shop::order::queries;
+use shop::order::{Safeguards, queries};
+use shop::version::SAFEGUARDS_SINCE;
 use shopnode_api_types::label::{CancelLabelInput, LabelInput, LabelResult, LabelView, OrderLabelInput};
 use shopnode_api_types::order::{MAX_BATCH, ShipmentError};
 use shopnode_api_types::{Checks, item};
@@ -39,15 +40,16 @@ pub async fn buy_label(
     request(call, order, input, None, fingerprint).await
 }
 
-/// Rejects a live carrier's label for a test order. Other rejections are left to the command.
-async fn check_not_for_test(call: &Call, command: &RequestLabel) -> Result<(), Problem> {
+/// Checks the safeguards before the command is proposed. Other rejections are left to the command.
+async fn check(call: &Call, command: &RequestLabel, safeguards: Safeguards) -> Result<(), Problem> {
     let now = call.app.clock.now();
     let version = call.app.health.active_version();
-    let is_live_for_test = call.read_records(|view| {
-        let Some(order) = queries::get(view, command.order)? else { return Ok(false) };
-        Ok(order.is_test() && command.plan(view, &order, now, version).is_ok_and(|label| !label.is_test))
+    let checked = call.read_records(|view| {
+        let Some(order) = queries::get(view, command.order)? else { return Ok(()) };
+        let is_live = command.plan(view, &order, now, version).is_ok_and(|label| !label.is_test);
+        Ok(safeguards.for_label(!is_live).check(view, command.order, &order)?)
     });
-    if is_live_for_test.await?.value { Err(orders::shipments::test_order_refused()) } else { Ok(()) }
+    checked.await.map(drop)
 }
 
 async fn request(
@@ -57,14 +59,14 @@ async fn request(
     batch: Option<String>,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, LabelView), Problem> {
-    let refuses_test = !input.allow_test_order && !call.app.is_trial();
-    let refuses_unpaid = !input.allow_unpaid;
-    let command = RequestLabel { batch, ..input.command(order)? };
-    if refuses_test {
-        check_not_for_test(call, &command).await?;
-    }
-    if refuses_unpaid {
-        orders::shipments::check_paid(call, order).await?;
+    let safeguards = Safeguards {
+        refuses_test_order: !input.allow_test_order && !call.app.is_trial(),
+        refuses_unpaid: !input.allow_unpaid,
+    };
+    let mut command = RequestLabel { batch, ..input.command(order)? };
+    check(call, &command, safeguards).await?;
+    if call.app.health.active_version() >= SAFEGUARDS_SINCE {
+        command.safeguards = safeguards;
     }
     let done = call.execute(command, fingerprint).await?;
     let (id, order) = orders::order_of(&done)?;

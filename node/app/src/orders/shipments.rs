@@ -2,8 +2,8 @@
 
 use futures::future::join_all;
 use shop::ids::OrderId;
-use shop::order::queries;
-use shop::{Code, detail};
+use shop::order::{Safeguards, queries};
+use shop::version::SAFEGUARDS_SINCE;
 use shopnode_api_types::order::{FulfilmentInput, MAX_BATCH, ShipmentError, ShipmentInput, ShipmentResult};
 use shopnode_api_types::{Checks, item};
 use shopnode_gateway::{Call, CommandResult, Problem};
@@ -23,42 +23,20 @@ pub async fn ship_order(
     input: FulfilmentInput,
     fingerprint: [u8; 32],
 ) -> Result<CommandResult, Problem> {
-    let refuses_test = !input.allow_test_order && !call.app.is_trial();
-    let refuses_unpaid = !input.allow_unpaid;
-    let command = input.command(order)?;
-    if refuses_test {
-        let found = call.read_records(|view| Ok(queries::get(view, order)?)).await?.value;
-        if found.is_some_and(|found| found.is_test()) {
-            return Err(test_order_refused());
-        }
-    }
-    if refuses_unpaid {
-        check_paid(call, order).await?;
+    let safeguards = Safeguards {
+        refuses_test_order: !input.allow_test_order && !call.app.is_trial(),
+        refuses_unpaid: !input.allow_unpaid,
+    };
+    let mut command = input.command(order)?;
+    let checked = call.read_records(|view| {
+        let Some(found) = queries::get(view, order)? else { return Ok(()) };
+        Ok(safeguards.check(view, order, &found)?)
+    });
+    checked.await?;
+    if call.app.health.active_version() >= SAFEGUARDS_SINCE {
+        command.safeguards = safeguards;
     }
     call.execute(command, fingerprint).await
-}
-
-/// Rejects an order whose goods would leave without their money. Other rejections are left to the command.
-pub(crate) async fn check_paid(call: &Call, id: OrderId) -> Result<(), Problem> {
-    let is_unpaid = call.read_records(|view| {
-        let Some(order) = queries::get(view, id)? else { return Ok(false) };
-        Ok(order.would_ship_unpaid(view, id)?)
-    });
-    if !is_unpaid.await?.value {
-        return Ok(());
-    }
-    let detail = detail!(
-        "the order is not fully paid, because items were added or its authorization has ended: collect the money, or ship it on its own and confirm that you want to"
-    );
-    Err(Problem::at(Code::InvalidValue, "/allow_unpaid", detail))
-}
-
-/// Everybody knows the numbers of test cards, so real goods leave for them only on request.
-pub(crate) fn test_order_refused() -> Problem {
-    let detail = detail!(
-        "this is a test order, so no money has arrived: cancel it, or ship it on its own and confirm that you want to"
-    );
-    Problem::at(Code::InvalidValue, "/allow_test_order", detail)
 }
 
 /// Ships all that is left of each order, and returns their results in the same order. One failure does not stop the others.

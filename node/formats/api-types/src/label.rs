@@ -68,6 +68,7 @@ impl LabelInput {
             ignore_pickup_point: self.ignore_pickup_point,
             allow_test_label: self.allow_test_label,
             batch: None,
+            safeguards: Default::default(),
         })
     }
 }

@@ -91,7 +91,7 @@ mod tests {
         for order in [tea, pot, spare] {
             desk.pay(order);
         }
-        desk.harness.ok(FulfilOrder { order: tea, lines: Vec::new(), tracking: None });
+        desk.harness.ok(FulfilOrder::new(tea, Vec::new()));
         desk.harness.ok(CancelOrder { order: pot, caller: Caller::Staff });
         assert_eq!(levels(&desk), [Levels::new(8, 0, 0), Levels::new(10, 0, 0), Levels::new(5, 0, 1)]);
     }

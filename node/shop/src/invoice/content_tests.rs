@@ -30,7 +30,7 @@ fn open(tax: Value) -> Desk {
 }
 
 fn ship(desk: &mut Desk, order: OrderId) {
-    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, Vec::new()));
 }
 
 #[test]

@@ -91,7 +91,7 @@ fn step() -> impl Strategy<Value = Step> {
 /// Returns whether the shop accepted the step.
 fn play(desk: &mut Desk, order: OrderId, step: &Step) -> bool {
     let command: Command = match step.clone() {
-        Step::Ship(units) => FulfilOrder { order, lines: Vec::from_iter(units), tracking: None }.into(),
+        Step::Ship(units) => FulfilOrder::new(order, Vec::from_iter(units)).into(),
         Step::Cancel => CancelOrder { order, caller: Caller::Staff }.into(),
         Step::CancelUnits(units) => CancelUnits { order, lines: vec![units] }.into(),
         Step::Edit(add, remove) => {

@@ -72,7 +72,7 @@ pub(crate) fn buy(desk: &mut Desk, order: PlaceOrder) -> OrderId {
 }
 
 pub(crate) fn ship(desk: &mut Desk, order: OrderId, lines: &[(u16, u32)]) {
-    desk.harness.ok(FulfilOrder { order, lines: lines.to_vec(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, lines.to_vec()));
 }
 
 pub(crate) fn goodwill(order: OrderId, amount: Option<i64>) -> RefundOrder {

@@ -63,7 +63,7 @@ pub(super) fn check(
     crate::withdrawal::check_shipping(read, id, lines)?;
     notes::check_not_held(read, id)?;
     let mut after = order.clone();
-    let fulfil = FulfilOrder { order: id, lines: lines.to_vec(), tracking: None };
+    let fulfil = FulfilOrder::new(id, lines.to_vec());
     let (_, rows) = fulfil.take_units(&mut after, crate::version::REFUNDED_GOODS_SINCE)?;
     for (place, units) in inventory::current_rows(read, &rows)? {
         let is_tracked = read.get::<Skus>(&place.0)?.is_none_or(|record| record.details.tracks_stock);
@@ -92,7 +92,7 @@ impl Record {
     pub fn ship(&mut self, ctx: &mut Ctx<'_, '_>) -> Result<(), Halt> {
         let label = self.label().clone();
         let before = self.draft.order.lines.clone();
-        FulfilOrder { order: self.draft.id, lines: label.lines, tracking: label.tracking }
+        FulfilOrder { tracking: label.tracking, ..FulfilOrder::new(self.draft.id, label.lines) }
             .ship_in(ctx, &mut self.draft)?;
         let mut sources = Vec::new();
         for ((position, old), new) in (0..).zip(&before).zip(&self.draft.order.lines) {

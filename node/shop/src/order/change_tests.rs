@@ -47,7 +47,7 @@ fn a_swap_moves_only_the_difference_and_refunded_money_pays_for_nothing() {
     let edited = desk.order(order);
     assert_eq!(edited.balance_due(), Some(Money::new(1998, Currency::EUR)));
     assert_eq!(edited.payment_status(), PaymentStatus::PartiallyPaid);
-    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, Vec::new()));
     assert_eq!(desk.order(order).status, Status::Open);
     desk.mix_test_money();
     desk.harness.ok(MarkPaid { order });
@@ -120,7 +120,7 @@ fn an_added_item_is_taxed_and_gets_the_order_s_percentage_but_not_its_amount() {
 fn units_are_refunded_once_and_restocked_once() {
     let mut desk = desk();
     let order = paid(&mut desk, &[("TEA-1", 3), ("POT-1", 2)]);
-    desk.harness.ok(FulfilOrder { order, lines: vec![(0, 3)], tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, vec![(0, 3)]));
     let returned = |units| IssueRefund {
         restock: Some(true),
         reason: Some(RefundReason::Returned),

@@ -84,10 +84,7 @@ fn each_unit_is_issued_once_and_only_after_the_capture() {
     let early = issue(&shop, order);
     shop.harness.ok(early.clone());
     assert_eq!((shop.order(order).status, cards(&shop, order)), (Status::Open, vec![]));
-    assert_eq!(
-        shop.harness.refused(FulfilOrder { order, lines: vec![], tracking: None }).code,
-        Code::Conflict
-    );
+    assert_eq!(shop.harness.refused(FulfilOrder::new(order, vec![])).code, Code::Conflict);
 
     shop.see(payment, PaymentStatus::Captured);
     shop.harness.ok(early);

@@ -33,6 +33,7 @@ pub(crate) mod properties;
 pub mod quantities;
 pub mod queries;
 pub(crate) mod record;
+mod safeguards;
 #[cfg(any(test, feature = "testing"))]
 pub mod scenario;
 mod size;
@@ -69,6 +70,7 @@ pub use model::{
     Personal, ReturnStatus, Status, Tracking, max_lines, payment_id,
 };
 pub use pickup_point::PickupPoint;
+pub use safeguards::Safeguards;
 pub use totals::Totals;
 
 /// The outcomes of the orders' commands. Append-only.

@@ -368,7 +368,7 @@ impl World {
             }
             Action::Ship(at, part) => {
                 if let Some(order) = order_at(&self.orders, *at) {
-                    self.run(FulfilOrder { order, lines: part.iter().copied().collect(), tracking: None });
+                    self.run(FulfilOrder::new(order, part.iter().copied().collect()));
                 }
             }
         }

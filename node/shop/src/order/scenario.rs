@@ -113,7 +113,7 @@ impl Scenario {
             (5..=8, Some(units), _) => Step::Exchange(take_back(id, units, Some(new))),
             (3..=5, _, Some(_)) => {
                 let lines = Vec::from_iter(unshipped.filter(|_| !self.one_in(3)));
-                Step::Ship(FulfilOrder { order: id, lines, tracking: None })
+                Step::Ship(FulfilOrder::new(id, lines))
             }
             (1 | 6, _, Some(units)) => self.removal(id, units),
             _ => {

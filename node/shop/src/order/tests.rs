@@ -21,10 +21,10 @@ fn an_order_is_placed_paid_shipped_and_completed() {
     assert_eq!(desk.levels("TEA-1"), Levels::new(10, 0, 2));
 
     let tracking = Some(Tracking { carrier: "DHL".into(), number: "1".into(), url: None });
-    desk.harness.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking });
+    desk.harness.ok(FulfilOrder { tracking, ..FulfilOrder::new(order, vec![(0, 1)]) });
     assert_eq!(desk.order(order).fulfilment_status(), FulfilmentStatus::Partial);
     assert_eq!(desk.levels("TEA-1"), Levels::new(9, 0, 1));
-    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, Vec::new()));
     let shipped = desk.order(order);
     assert_eq!(
         (shipped.status, shipped.fulfilment_status()),

@@ -33,7 +33,7 @@ fn open_shop() -> Desk {
 }
 
 fn ship(desk: &mut Desk, order: OrderId, lines: &[(u16, u32)]) {
-    desk.harness.ok(FulfilOrder { order, lines: lines.to_vec(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, lines.to_vec()));
 }
 
 /// Returns a paid order of 3 teas and a pot that has shipped.

@@ -34,7 +34,7 @@ fn get(desk: &Desk, id: WithdrawalId) -> Withdrawal {
 }
 
 fn ship(order: OrderId, lines: &[(u16, u32)]) -> FulfilOrder {
-    FulfilOrder { order, lines: lines.to_vec(), tracking: None }
+    FulfilOrder::new(order, lines.to_vec())
 }
 
 fn acknowledgements(desk: &Desk) -> usize {

@@ -196,7 +196,7 @@ fn orders() {
         command(place(Wanted::Lines { currency: Currency::EUR, lines })),
         part("place from a cart", &shop::Command::from(from_cart)),
         command(CancelOrder { order: ORDER, caller: Caller::Staff }),
-        command(FulfilOrder { order: ORDER, lines: vec![(0, 1)], tracking: Some(tracking()) }),
+        command(FulfilOrder { tracking: Some(tracking()), ..FulfilOrder::new(ORDER, vec![(0, 1)]) }),
         command(DeliverFulfilment { fulfilment: fulfilment_id }),
         command(ExpireOrder { fence: Fence { queue: "payments".into(), epoch: 4 }, order: ORDER }),
         command(EraseOrders { orders: vec![ORDER] }),

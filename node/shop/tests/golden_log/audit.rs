@@ -40,7 +40,7 @@ pub fn play() -> Vec<Entry> {
     let wanted = lines(&[("sencha-1", 1), ("assam-1", 2)]);
     let placed = placed(player.play(order(wanted, Some(customer)), shop::command::Dedupe::Request));
     pay(&mut player, placed);
-    player.ok(shop::order::FulfilOrder { order: placed, lines: Vec::new(), tracking: None });
+    player.ok(shop::order::FulfilOrder::new(placed, Vec::new()));
     player.ok(EraseCustomer { id: customer, client: None, orders_after: None });
 
     player.ok(TakeLease { queue: "retention".into(), holder: 1, after_epoch: 0 });

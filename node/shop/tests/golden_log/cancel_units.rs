@@ -30,7 +30,7 @@ pub fn play() -> Vec<Entry> {
     player.ok(UpdateSettings { if_revision: None, settings });
 
     let cancel = |order, lines: &[(u16, u32)]| CancelUnits { order, lines: lines.to_vec() };
-    let ship = |order, lines: &[(u16, u32)]| FulfilOrder { order, lines: lines.to_vec(), tracking: None };
+    let ship = |order, lines: &[(u16, u32)]| FulfilOrder::new(order, lines.to_vec());
     let old = by_card(&mut player, CaptureMode::Automatic, PaymentStatus::Captured);
     player.ok(ship(old, &[(0, 1)]));
     let whole = |caller| CancelOrder { order: old, caller };

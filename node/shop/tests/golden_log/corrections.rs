@@ -49,7 +49,7 @@ pub fn play() -> Vec<Entry> {
     }
     player.ok(DeleteNote { order, note: 1 });
     player.ok(ResendEmail { order, notification: None });
-    player.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking: None });
+    player.ok(FulfilOrder::new(order, vec![(0, 1)]));
     let tracking = Some(Tracking { carrier: "DHL".into(), number: "1".into(), url: None });
     player.ok(SetTracking { fulfilment: FulfilmentId::of(order, 1), tracking, notify: true });
     let reason = Some(CancelReason::Inventory);

@@ -46,8 +46,8 @@ pub fn play() -> Vec<Entry> {
         assert_eq!(stored.location_evidence.expect("evidence").card_country.as_deref(), Some("FR"));
         player.refused(CancelOrder { order, caller: Caller::Staff }, "conflict");
         player.ok(testing::edit(order, &[("ebook-1", 2)], &[]));
-        player.refused(FulfilOrder { order, lines: vec![(2, 1)], tracking: None }, "conflict");
-        player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        player.refused(FulfilOrder::new(order, vec![(2, 1)]), "conflict");
+        player.ok(FulfilOrder::new(order, Vec::new()));
         player.ok(OpenAttempt {
             order,
             caller: Caller::Staff,

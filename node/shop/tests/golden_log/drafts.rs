@@ -63,7 +63,7 @@ pub fn play() -> Vec<Entry> {
     for settlement in [Settlement::Paid, Settlement::Later { method: None }] {
         let id = create(&mut player);
         let order = placed(player.play(place(id, settlement), Dedupe::Request));
-        player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        player.ok(FulfilOrder::new(order, Vec::new()));
     }
     player.into_entries()
 }

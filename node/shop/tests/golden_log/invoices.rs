@@ -55,11 +55,11 @@ pub fn play() -> Vec<Entry> {
 
     player.ok(settings(|settings| settings.issue_on = IssueOn::Shipment));
     let order = buy(&mut player);
-    player.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking: None });
+    player.ok(FulfilOrder::new(order, vec![(0, 1)]));
     player.ok(RefundOrder { order, amount: Some(100), items: Default::default() });
     player.ok(IssueInvoice { order, replace: false });
     player.refused(IssueInvoice { order, replace: false }, "conflict");
-    player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    player.ok(FulfilOrder::new(order, Vec::new()));
     player.ok(EraseOrders { orders: vec![order] });
     player.ok(EraseBuyers {});
     player.into_entries()

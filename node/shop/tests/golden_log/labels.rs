@@ -141,6 +141,7 @@ fn request(player: &mut Player, order: OrderId) {
         ignore_pickup_point: false,
         allow_test_label: true,
         batch: Some("morning".into()),
+        safeguards: Default::default(),
     });
 }
 

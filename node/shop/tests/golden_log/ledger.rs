@@ -80,7 +80,7 @@ fn sell(player: &mut Player, provider: Provider) -> OrderId {
     if provider == Provider::Sandbox {
         pay(player, order);
     }
-    player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    player.ok(FulfilOrder::new(order, Vec::new()));
     order
 }
 

@@ -126,7 +126,7 @@ fn capture_and_void(player: &mut Player) {
     player.ok(RequestCapture { payment, amount: None });
     send(player, payment, Operation::Capture, 2);
     hear(player, payment, PaymentStatus::Captured, Source::Answer);
-    player.ok(FulfilOrder { order: taken, lines: vec![(0, 1)], tracking: None });
+    player.ok(FulfilOrder::new(taken, vec![(0, 1)]));
     player.refused(CancelOrder { order: taken, caller: Caller::Staff }, "conflict");
 
     let (_, payment) = buy(player, CaptureMode::Manual);
@@ -202,6 +202,6 @@ fn by_hand(player: &mut Player) {
         Settings { store_name: "Tea".into(), hold_minutes: 10, manual_payments: true, ..Settings::default() };
     player.ok(UpdateSettings { if_revision: Some(1), settings });
     let id = placed(player.play(place(), shop::command::Dedupe::Request));
-    player.ok(FulfilOrder { order: id, lines: Vec::new(), tracking: None });
+    player.ok(FulfilOrder::new(id, Vec::new()));
     player.ok(MarkPaid { order: id });
 }

@@ -102,7 +102,7 @@ fn prepay(player: &mut Player) {
     player.ok(UpdateSettings { if_revision: None, settings });
     player.refused(buy("tea-1", Provider::Manual, "other"), "invalid_value");
     let [unpaid, paid, _waiting] = [(); 3].map(|()| place(player, Provider::Manual, "transfer"));
-    let ship = || FulfilOrder { order: paid, lines: Vec::new(), tracking: None };
+    let ship = || FulfilOrder::new(paid, Vec::new());
     player.refused(ship(), "conflict");
     player.ok(MarkPaid { order: paid });
     player.ok(ship());
@@ -124,7 +124,7 @@ fn refund_and_cancel(player: &mut Player, hash: &str) -> OrderId {
     player.ok(gift_card(hash, TOTAL - 30));
     let order = place(player, Provider::GiftCard, hash);
     player.ok(MarkPaid { order });
-    player.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking: None });
+    player.ok(FulfilOrder::new(order, vec![(0, 1)]));
     player.ok(RefundOrder { order, amount: Some(500), items: RefundItems::default() });
     player.ok(CancelUnits { order, lines: vec![(0, 1)] });
     order
@@ -173,7 +173,7 @@ fn edit_and_refund(player: &mut Player) {
     player.refused(edit("tea-1", 5_000, Vec::new()), "out_of_stock");
     player.ok(edit("tea-1", 2, Vec::new()));
     player.ok(MarkPaid { order });
-    player.ok(FulfilOrder { order, lines: vec![(0, 2)], tracking: None });
+    player.ok(FulfilOrder::new(order, vec![(0, 2)]));
     player.ok(IssueRefund {
         refund: RefundOrder { order, amount: None, items: RefundItems { lines: vec![(0, 1)], shipping: 0 } },
         unshipped: vec![(2, 1)],

@@ -74,7 +74,7 @@ pub fn play() -> Vec<Entry> {
         });
 
         player.ok(CancelUnits { order, lines: vec![(0, 1)] });
-        player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        player.ok(FulfilOrder::new(order, Vec::new()));
     }
     let order = placed(Ok(player.ok(wanted)));
     player.ok(DeletePromotion { name: of(json!("order_amount")) });

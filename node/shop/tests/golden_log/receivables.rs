@@ -32,7 +32,7 @@ pub fn play() -> Vec<Entry> {
     let payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
     let place = PlaceOrder { payment, ..order(lines(&[("rooibos-1", 2)]), None) };
     let order = placed(player.play(place, Dedupe::Request));
-    player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    player.ok(FulfilOrder::new(order, Vec::new()));
     let received_at = Some(Timestamp::from_millis(player.now_ms));
     player.now_ms += 32 * 86_400_000;
     for amount in [Some(1), Some(100_000)] {

@@ -45,7 +45,7 @@ pub fn play() -> Vec<Entry> {
     let payment = Some(Choice { provider: Provider::Manual, method: String::new(), capture: None });
     let place = PlaceOrder { payment, ..order(lines(&[("assam-1", 9)]), None) };
     let order = placed(player.play(place, Dedupe::Request));
-    player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    player.ok(FulfilOrder::new(order, Vec::new()));
     let request = |quantity| RequestReturn { order, caller: Caller::Staff, lines: wanted(quantity) };
     player.ok(RaiseActiveVersion { to: 8, program: "0.8.0".into() });
     player.refused(request(1), "level_too_low");

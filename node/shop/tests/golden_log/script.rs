@@ -308,9 +308,8 @@ fn sell(player: &mut Player, customer: CustomerId) {
     assert!(player.play(place, other_body).is_err());
     pay(player, first);
     player.ok(FulfilOrder {
-        order: first,
-        lines: Vec::new(),
         tracking: Some(Tracking { carrier: "DHL".into(), number: "1".into(), url: None }),
+        ..FulfilOrder::new(first, Vec::new())
     });
     player.ok(DeliverFulfilment { fulfilment: FulfilmentId::of(first, 1) });
     player.ok(RequestRefund { payment: PaymentId::of(first, 1), amount: Some(100) });

@@ -42,7 +42,7 @@ pub fn play() -> Vec<Entry> {
             stock: Vec::new(),
             renamed,
         });
-        player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        player.ok(FulfilOrder::new(order, Vec::new()));
     }
     player.into_entries()
 }

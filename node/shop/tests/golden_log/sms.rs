@@ -42,7 +42,7 @@ pub fn play() -> Vec<Entry> {
     let wanted = lines(&[("sencha-1", 1), ("assam-1", 2)]);
     let order = placed(player.play(order(wanted, None), Dedupe::Request));
     pay(&mut player, order);
-    player.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    player.ok(FulfilOrder::new(order, Vec::new()));
     for queue in ["sms", "retention"] {
         player.ok(TakeLease { queue: queue.into(), holder: 1, after_epoch: 0 });
     }

@@ -96,7 +96,7 @@ fn sell(player: &mut Player) -> OrderId {
     let id = placed(player.play(order(wanted, None), Dedupe::Request));
     pay(player, id);
     let tracking = Some(Tracking { carrier: "DHL".into(), number: "1".into(), url: None });
-    player.ok(FulfilOrder { order: id, lines: Vec::new(), tracking });
+    player.ok(FulfilOrder { tracking, ..FulfilOrder::new(id, Vec::new()) });
     id
 }
 

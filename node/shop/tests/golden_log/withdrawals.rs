@@ -42,9 +42,9 @@ pub fn play() -> Vec<Entry> {
         id
     });
 
-    player.ok(FulfilOrder { order: first, lines: vec![(0, 1)], tracking: None });
+    player.ok(FulfilOrder::new(first, vec![(0, 1)]));
     let id = declare(&mut player, Contract::Number(Some(1001)), "ada@example.com");
-    player.refused(FulfilOrder { order: first, lines: vec![], tracking: None }, "conflict");
+    player.refused(FulfilOrder::new(first, vec![]), "conflict");
     player.ok(CancelWithdrawn { id });
 
     let id = declare(&mut player, Contract::Order(second, Caller::Shopper(None)), "ada@example.com");

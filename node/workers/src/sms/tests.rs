@@ -84,7 +84,7 @@ impl Harness {
         };
         let url = Some("https://dhl.example/1".into());
         let tracking = Some(Tracking { carrier: "DHL".into(), number: "1".into(), url });
-        self.run(FulfilOrder { order, lines: Vec::new(), tracking }).await;
+        self.run(FulfilOrder { tracking, ..FulfilOrder::new(order, Vec::new()) }).await;
         order
     }
 

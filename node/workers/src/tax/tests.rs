@@ -162,7 +162,7 @@ async fn sales_are_recorded_once_they_are_paid_or_shipped() {
     let reversal = json!([[-2000, -200], [-500, -50]]);
     let order = harness.place(&["mug"], Provider::Manual).await;
     assert_eq!(harness.recorded(order).await, json!([]));
-    harness.run(FulfilOrder { order, lines: Vec::new(), tracking: None }).await;
+    harness.run(FulfilOrder::new(order, Vec::new())).await;
     assert_eq!(harness.recorded(order).await, json!([sale]));
     harness.run(MarkPaid { order }).await;
     assert_eq!(harness.recorded(order).await, json!([sale]));
@@ -199,7 +199,7 @@ async fn reversals_add_up_to_the_sale() {
 async fn a_refund_reverses_what_it_is_for() {
     let harness = Harness::new(false).await;
     let order = harness.sell(&["mug", "tea"]).await;
-    harness.run(FulfilOrder { order, lines: Vec::new(), tracking: None }).await;
+    harness.run(FulfilOrder::new(order, Vec::new())).await;
     for (lines, shipping, expected) in [(vec![(1, 1)], 0, [-2000, 0]), (Vec::new(), 550, [-500, -50])] {
         harness.run(RefundOrder { order, amount: None, items: RefundItems { lines, shipping } }).await;
         assert_eq!(harness.recorded(order).await.as_array().unwrap().last(), Some(&json!([expected])));

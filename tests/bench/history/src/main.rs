@@ -100,7 +100,8 @@ impl Log {
         self.apply(tx, at, MarkPaid { order })?;
         let number = mixed(&mut self.random).to_string();
         let tracking = Tracking { carrier: "DHL".into(), number, url: None };
-        self.apply(tx, at, FulfilOrder { order, lines: Vec::new(), tracking: Some(tracking) }).map(drop)
+        self.apply(tx, at, FulfilOrder { tracking: Some(tracking), ..FulfilOrder::new(order, Vec::new()) })
+            .map(drop)
     }
 
     fn apply(&mut self, tx: &mut Txn<'_>, now_ms: u64, command: impl Into<Command>) -> Result<Outcome> {

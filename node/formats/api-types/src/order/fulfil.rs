@@ -46,7 +46,7 @@ impl FulfilmentInput {
         }
         check_tracking(&mut checks, self.tracking.as_ref());
         checks.finish()?;
-        Ok(FulfilOrder { order, lines: positions(self.lines), tracking: self.tracking })
+        Ok(FulfilOrder { tracking: self.tracking, ..FulfilOrder::new(order, positions(self.lines)) })
     }
 }
 

@@ -341,7 +341,7 @@ fn pay_with(provider: Provider, method: &str) -> PlaceOrder {
 }
 
 fn ship(order: OrderId) -> FulfilOrder {
-    FulfilOrder { order, lines: Vec::new(), tracking: None }
+    FulfilOrder::new(order, Vec::new())
 }
 
 fn paid_order(desk: &mut Desk) -> OrderId {

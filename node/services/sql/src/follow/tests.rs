@@ -126,7 +126,7 @@ fn history(random: &mut StdRng, steps: usize) -> Vec<(EntryInfo, Vec<u8>)> {
             4 => drop(desk.harness.run(CancelOrder { order, caller: Caller::Staff })),
             5 => {
                 let tracking = Some(Tracking { carrier: "DHL".into(), number: step.to_string(), url: None });
-                drop(desk.harness.run(FulfilOrder { order, lines: vec![(0, 1)], tracking }));
+                drop(desk.harness.run(FulfilOrder { tracking, ..FulfilOrder::new(order, vec![(0, 1)]) }));
             }
             kind => {
                 let placed = desk.try_place(order_of(customer, "Lovelace", &[(&name, 2), ("CUP-1", 1)]));

@@ -82,7 +82,7 @@ pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
         8 => RequestCapture { payment, amount: None }.into(),
         9 => OpenAttempt { order: id, caller: Caller::Staff, choice: card(CaptureMode::Automatic) }.into(),
         10..=11 => MarkPaid { order: id }.into(),
-        12..=14 => FulfilOrder { order: id, lines: units, tracking: None }.into(),
+        12..=14 => FulfilOrder::new(id, units).into(),
         15..=17 => CancelUnits { order: id, lines: units }.into(),
         18 => CancelOrder { order: id, caller: Caller::Staff }.into(),
         19 => ExpireOrder { fence: fence(), order: id }.into(),
@@ -108,7 +108,7 @@ pub fn command(random: &mut StdRng, id: OrderId, order: &Order) -> Command {
                 value,
             )))
         }
-        35..=37 => FulfilOrder { order: id, lines: Vec::new(), tracking: None }.into(),
+        35..=37 => FulfilOrder::new(id, Vec::new()).into(),
         38..=40 => take_back(id, units[0].0, *[0, 0, 150].choose(random).unwrap(), None),
         41..=42 => take_back(id, units[0].0, 0, SKUS.choose(random).copied()),
         43 => withdraw(id),

@@ -283,7 +283,7 @@ fn the_buyer_pays_the_same_in_any_order_of_steps() {
                 if is_by_card {
                     desk.pay(id);
                 }
-                desk.harness.ok(FulfilOrder { order: id, lines: vec![(0, 2), (1, 2)], tracking: None });
+                desk.harness.ok(FulfilOrder::new(id, vec![(0, 2), (1, 2)]));
                 chosen.shuffle(&mut random);
                 for step in &chosen {
                     desk.harness.ok(match step {

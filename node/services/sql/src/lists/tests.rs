@@ -88,7 +88,7 @@ fn place(bench: &mut Bench, sku: &str, email: &str, shipping: Address, billing: 
 
 fn ship(bench: &mut Bench, order: OrderId, number: &str) {
     let tracking = Some(Tracking { carrier: "DHL".into(), number: number.into(), url: None });
-    bench.desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking });
+    bench.desk.harness.ok(FulfilOrder { tracking, ..FulfilOrder::new(order, Vec::new()) });
 }
 
 #[tokio::test]

@@ -225,7 +225,7 @@ async fn sales_count_on_their_day_and_refunds_on_theirs() {
 
     let desk = &mut bench.desk;
     at(desk, "2026-10-31T23:00:00Z");
-    desk.harness.ok(FulfilOrder { order: home, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(home, Vec::new()));
     let items = RefundItems { lines: vec![(0, 1)], shipping: 0 };
     desk.harness.ok(RefundOrder { order: home, amount: None, items });
     desk.harness.ok(RefundOrder { order: canada, amount: Some(1_120), items: RefundItems::default() });

@@ -437,7 +437,7 @@ async fn sales_and_stock_follow_orders_and_survive_a_rebuild() {
     best(&bench, "C, B, A").await;
     bench.desk.harness.ok(CancelUnits { order: first, lines: vec![(0, 4)] });
     best(&bench, "B, A, C").await;
-    bench.desk.harness.ok(FulfilOrder { order: first, lines: Vec::new(), tracking: None });
+    bench.desk.harness.ok(FulfilOrder::new(first, Vec::new()));
     bench.desk.harness.ok(CancelOrder { order: second, caller: Caller::Staff });
     best(&bench, "B, C, A").await;
 

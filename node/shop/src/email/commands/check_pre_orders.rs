@@ -105,7 +105,7 @@ mod tests {
         desk.harness.ok(ListPreOrders { fence: fence(), orders: 150 });
         let orders = Vec::from_iter((0..ORDERS_PER_STEP + 2).map(|_| buy(&mut desk)));
         desk.harness.ok(CancelOrder { order: orders[0], caller: Caller::Staff });
-        desk.harness.ok(FulfilOrder { order: orders[1], lines: Vec::new(), tracking: None });
+        desk.harness.ok(FulfilOrder::new(orders[1], Vec::new()));
         let all = ["pre_order_moved"; ORDERS_PER_STEP + 1];
         assert_eq!(move_to(&mut desk, "2026-01-20"), all);
         assert!(emails_after(&mut desk, 25).is_empty());

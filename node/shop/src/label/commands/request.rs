@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storage::ReadBytes;
+use storage::{ReadBytes, Since};
 
 use crate::catalog::{Slug, release};
 use crate::command::Execute;
@@ -10,8 +10,8 @@ use crate::label::record::Record;
 use crate::label::{
     Calls, Change, Label, MAX_LABELS, MAX_WEIGHT_GRAMS, Route, Rules, State, Street, parcel, service, units,
 };
-use crate::order::Order;
 use crate::order::record::Draft;
+use crate::order::{Order, Safeguards};
 use crate::providers::{Connection, connection};
 use crate::version::CASH_LABELS_SINCE;
 use crate::{Code, Ctx, Detail, Halt, Outcome, Private, Rejection, Timestamp, detail};
@@ -29,12 +29,15 @@ pub struct RequestLabel {
     pub ignore_pickup_point: bool,
     pub allow_test_label: bool,
     pub batch: Option<String>,
+    #[serde(default, with = "Since::<12>")]
+    pub safeguards: Safeguards,
 }
 
 impl Execute for RequestLabel {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let draft = Draft::load(ctx, self.order)?;
         let label = self.plan(&*ctx.tx, &draft.order, ctx.now, ctx.active_version)?;
+        self.safeguards.for_label(label.is_test).check(&*ctx.tx, self.order, &draft.order)?;
         let mut record = Record::add(ctx, draft, label)?;
         record.change(ctx, Change::Requested);
         record.save(ctx)

@@ -42,6 +42,7 @@ fn buy_label(desk: &mut Desk, order: OrderId) -> LabelId {
         ignore_pickup_point: false,
         allow_test_label: true,
         batch: None,
+        safeguards: Default::default(),
     });
     let label = LabelId::of(order, 1);
     let report = Report::Found(Purchase::Bought(Bought { id: "1".into(), tracking: None }));
@@ -56,7 +57,7 @@ fn take_back_the_rest(desk: &mut Desk, order: OrderId, way: u8) {
         0 => desk.harness.ok(CancelUnits { order, lines: units }),
         1 => desk.harness.ok(edit(order, &[("SPOON", 1)], &units)),
         _ => {
-            desk.harness.ok(FulfilOrder { order, lines: units.clone(), tracking: None });
+            desk.harness.ok(FulfilOrder::new(order, units.clone()));
             desk.harness.ok(refund(order, &units, &[]))
         }
     };

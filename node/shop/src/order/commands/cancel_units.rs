@@ -202,7 +202,7 @@ mod tests {
     }
 
     fn ship(order: OrderId, lines: &[(u16, u32)]) -> FulfilOrder {
-        FulfilOrder { order, lines: lines.to_vec(), tracking: None }
+        FulfilOrder::new(order, lines.to_vec())
     }
 
     /// Returns the amount and the cause of each refund.

@@ -117,9 +117,9 @@ fn custom_lines_are_shipped_and_canceled_without_stock() {
     let (_, order) = place(&mut desk, Settlement::Paid);
     desk.harness.ok(CancelUnits { order, lines: vec![(1, 1)] });
     assert_eq!(desk.order(order).refunding(), 450);
-    desk.harness.ok(FulfilOrder { order, lines: vec![(0, 2)], tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, vec![(0, 2)]));
     assert_eq!(desk.order(order).status, Status::Open);
-    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, Vec::new()));
     assert_eq!(desk.order(order).status, Status::Completed);
 
     let (_, later) = place(&mut desk, Settlement::Later { method: None });

@@ -1,4 +1,5 @@
 use serde::{Deserialize, Serialize};
+use storage::Since;
 
 use crate::codes::Code;
 use crate::command::Execute;
@@ -8,7 +9,7 @@ use crate::ids::{FulfilmentId, OrderId};
 use crate::inventory::{self, Outstanding};
 use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
-use crate::order::{self, Fulfilment, Line, MAX_FULFILMENTS, Order, Shipped, Status, Tracking};
+use crate::order::{self, Fulfilment, Line, MAX_FULFILMENTS, Order, Safeguards, Shipped, Status, Tracking};
 use crate::outcome::Outcome;
 use crate::payment::Warning;
 use crate::rejection::{Halt, Rejection};
@@ -22,6 +23,8 @@ pub struct FulfilOrder {
     #[serde(with = "crate::order::position")]
     pub lines: Vec<(u16, u32)>,
     pub tracking: Option<Tracking>,
+    #[serde(default, with = "Since::<12>")]
+    pub safeguards: Safeguards,
 }
 
 impl Execute for FulfilOrder {
@@ -32,9 +35,15 @@ impl Execute for FulfilOrder {
 }
 
 impl FulfilOrder {
+    /// Returns the command without tracking and safeguards.
+    pub fn new(order: OrderId, lines: Vec<(u16, u32)>) -> Self {
+        Self { order, lines, tracking: None, safeguards: Safeguards::default() }
+    }
+
     /// Ships the units, even if they are withdrawn.
     pub(crate) fn ship(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
+        self.safeguards.check(&*ctx.tx, self.order, &draft.order)?;
         self.ship_in(ctx, &mut draft)?;
         Ok(order::Outcome::of(draft.save(ctx)?))
     }
@@ -182,7 +191,7 @@ mod tests {
         desk.harness.active_version = crate::VERSIONS.most;
         let order = desk.place(lines(&[("TEA-1", 3)]));
         desk.pay(order);
-        let ship = || FulfilOrder { order, lines: vec![(0, 1)], tracking: None };
+        let ship = || FulfilOrder::new(order, vec![(0, 1)]);
         let refund = |amount| RefundOrder { order, amount, items: Default::default() };
         desk.harness.ok(refund(Some(997)));
         desk.harness.ok(ship());
@@ -202,7 +211,7 @@ mod tests {
     fn only_what_is_paid_and_has_not_shipped_is_shipped() {
         let mut desk = Desk::new();
         let order = desk.place(lines(&[("TEA-1", 2)]));
-        let ship = |lines: &[(u16, u32)]| FulfilOrder { order, lines: lines.to_vec(), tracking: None };
+        let ship = |lines: &[(u16, u32)]| FulfilOrder::new(order, lines.to_vec());
         assert_eq!(desk.harness.refused(ship(&[])).code, Code::Conflict);
         desk.pay(order);
         for wrong in [&[(0, 3)][..], &[(0, 0)], &[(1, 1)], &[(0, 1), (0, 2)], &[(255, 1)]] {
@@ -218,7 +227,7 @@ mod tests {
         let order = desk.place(lines(&[("TEA-1", 2)]));
         desk.pay(order);
         for _ in 0..2 {
-            desk.harness.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking: None });
+            desk.harness.ok(FulfilOrder::new(order, vec![(0, 1)]));
         }
         let deliver = |ordinal| DeliverFulfilment { fulfilment: FulfilmentId::of(order, ordinal) };
         desk.harness.ok(deliver(1));

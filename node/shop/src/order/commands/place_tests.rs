@@ -125,7 +125,7 @@ fn backorders_take_what_is_not_there() {
     let order = desk.place(lines(&[("CUP-1", 3)]));
     assert_eq!(desk.levels("CUP-1"), Levels::new(0, 3, 0));
     desk.pay(order);
-    let ship = || crate::order::FulfilOrder { order, lines: Vec::new(), tracking: None };
+    let ship = || crate::order::FulfilOrder::new(order, Vec::new());
     assert_eq!(desk.harness.refused(ship()).code, Code::StockNegative);
     desk.harness.ok(SetStock { sku: sku("CUP-1"), location: None, on_hand: 5, if_on_hand: None });
     desk.harness.ok(ship());
@@ -150,9 +150,9 @@ fn locations_are_emptied_in_their_order() {
         .collect();
     assert_eq!(quantities, [vec![8], vec![2, 3]]);
     desk.pay(order);
-    desk.harness.ok(crate::order::FulfilOrder { order, lines: vec![(1, 3)], tracking: None });
+    desk.harness.ok(crate::order::FulfilOrder::new(order, vec![(1, 3)]));
     assert_eq!(desk.levels("TEA-1"), Levels::new(8, 0, 8));
-    desk.harness.ok(crate::order::FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(crate::order::FulfilOrder::new(order, Vec::new()));
     assert_eq!(desk.levels("TEA-1"), Levels::new(0, 0, 0));
     assert_eq!(stock::availability(&desk.harness.view(), &sku("TEA-1")).unwrap().unwrap().units, 4);
 }
@@ -197,7 +197,7 @@ fn a_free_order_is_open_at_once() {
     let order = desk.place(lines(&[("GIFT-1", 1)]));
     let found = desk.order(order);
     assert_eq!((found.status, found.attempts.len()), (Status::Open, 0));
-    desk.harness.ok(crate::order::FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(crate::order::FulfilOrder::new(order, Vec::new()));
     assert_eq!(desk.order(order).status, Status::Completed);
 }
 

@@ -166,7 +166,7 @@ fn keeping_the_amounts_does_not_move_an_order_to_another_tax() {
 fn a_repeated_correction_of_tracking_changes_nothing() {
     let mut desk = desk();
     let order = paid(&mut desk, &[("TEA-1", 1)]);
-    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, Vec::new()));
     let tracking = Some(Tracking { carrier: "DHL".into(), number: "2".into(), url: None });
     let set = |ordinal| SetTracking {
         fulfilment: FulfilmentId::of(order, ordinal),

@@ -145,7 +145,7 @@ fn with_one_rate_refunds_find_their_items_after_a_tax_correction() {
     for (price, way) in (995..1_000).flat_map(|price| (0..5).map(move |way| (price, way))) {
         let (mut desk, order) = refunded_outside([(price, None, 2), (2_380, None, 1)], &[price, price]);
         if way > 2 {
-            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+            desk.harness.ok(FulfilOrder::new(order, Vec::new()));
         }
         desk.harness.ok(tax_correction(order));
         // The tax of the refunds and that of the items are rounded separately.
@@ -249,7 +249,7 @@ fn a_classified_refund_does_not_keep_another_from_being_found_by_its_amount() {
         let (mut desk, order) = refunded_outside(lines, &[11_900, 10_700]);
         desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
         if way > 2 {
-            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+            desk.harness.ok(FulfilOrder::new(order, Vec::new()));
         }
         for line in [1, 0] {
             desk.harness.ok(take_back(way, order, (line, 1), 0));
@@ -267,7 +267,7 @@ fn an_unclassified_refund_comes_before_a_classified_one_of_the_same_amount() {
         let (mut desk, order) = refunded_outside([(1_190, None, 7), (1_070, REDUCED, 1)], &[2_380, 2_380]);
         desk.harness.ok(ClassifyRefund { refund: RefundId::of(order, 1), class: RefundClass::Items });
         if way > 2 {
-            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+            desk.harness.ok(FulfilOrder::new(order, Vec::new()));
         }
         for (units, sent) in steps {
             let before = kept(&desk, order);
@@ -295,7 +295,7 @@ fn items_pass_to_the_classified_refunds_when_their_match_turns_out_to_be_goodwil
                 desk.harness.ok(classify(ordinal, RefundClass::Items));
             }
             if way > 2 {
-                desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+                desk.harness.ok(FulfilOrder::new(order, Vec::new()));
             }
             if corrected == Some(0) {
                 desk.harness.ok(tax_correction(order));
@@ -393,7 +393,7 @@ fn with_two_rates_a_refund_finds_its_items_by_their_price_with_tax() {
     for (line, refund, way) in (0..5).flat_map(|way| [(0, 11_900, way), (1, 10_700, way)]) {
         let (mut desk, order) = refunded_outside([(11_900, None, 1), (10_700, REDUCED, 1)], &[refund]);
         if way > 2 {
-            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+            desk.harness.ok(FulfilOrder::new(order, Vec::new()));
         }
         desk.harness.ok(tax_correction(order));
         let before = desk.order(order);
@@ -475,7 +475,7 @@ fn items_of_the_same_value_are_not_refunded_twice() {
         let pot = vec![(1, 1)];
         desk.pay(order);
         if way >= 3 {
-            desk.harness.ok(FulfilOrder { order, lines: pot.clone(), tracking: None });
+            desk.harness.ok(FulfilOrder::new(order, pot.clone()));
         }
         hear(&mut desk, payment, Some(1), "re_pot", 4_500);
         desk.harness.ok(take_back(way, order, pot[0], 0));
@@ -494,7 +494,7 @@ fn failed_in_the_dashboard(has_shipped: bool) -> (Desk, OrderId) {
     let order = desk.place(lines(&[("TEA-1", 2), ("POT-1", 2)]));
     desk.pay(order);
     if has_shipped {
-        desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        desk.harness.ok(FulfilOrder::new(order, Vec::new()));
     }
     for status in [RefundStatus::Pending, RefundStatus::Failed] {
         let report = RefundReport { status, ..dashboard_refund(PaymentId::of(order, 1), "re_failed", 4_500) };
@@ -626,7 +626,7 @@ fn staff_say_what_a_refund_was_for() {
         let order = desk.place(lines(&[("TEA-1", 6)]));
         desk.pay(order);
         if way >= 3 {
-            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+            desk.harness.ok(FulfilOrder::new(order, Vec::new()));
         }
         for (ordinal, &(amount, class)) in (1..).zip(refunds) {
             hear(&mut desk, PaymentId::of(order, 1), None, &format!("re_{ordinal}"), amount);
@@ -661,7 +661,7 @@ fn items_that_were_refunded_outside_do_not_pay_for_others() {
             desk.harness.ok(CancelUnits { order, lines: vec![(0, 1)] });
         } else {
             desk.mix_test_money();
-            desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+            desk.harness.ok(FulfilOrder::new(order, Vec::new()));
             desk.harness.ok(scenario::take_back(
                 order,
                 (0, 1),
@@ -713,7 +713,7 @@ fn a_sent_refund_takes_one_of_its_amount_that_has_left_no_room_for_it() {
         let payment = PaymentId::of(order, 1);
         desk.pay(order);
         if way >= 3 {
-            desk.harness.ok(FulfilOrder { order, lines: vec![(1, 1)], tracking: None });
+            desk.harness.ok(FulfilOrder::new(order, vec![(1, 1)]));
         }
         desk.harness.ok(take_back(way, order, (1, 1), 4_500));
         desk.send(payment, Operation::Refund, 1);

@@ -72,7 +72,7 @@ fn a_cancel_that_races_a_capture_is_refunded_once_if_the_capture_wins() {
     desk.send(payment, Operation::Capture, 2);
     cancel(&mut desk, order);
     assert_eq!(desk.order(order).status, Status::Open);
-    let ship = FulfilOrder { order, lines: Vec::new(), tracking: None };
+    let ship = FulfilOrder::new(order, Vec::new());
     assert_eq!(desk.harness.refused(ship).code, Code::Conflict);
     desk.see(payment, PaymentStatus::Captured);
     let found = desk.order(order);
@@ -152,7 +152,7 @@ fn what_has_shipped_is_not_canceled() {
     let mut desk = Desk::new();
     let (order, _) = ordered(&mut desk);
     desk.pay(order);
-    desk.harness.ok(FulfilOrder { order, lines: vec![(0, 1)], tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, vec![(0, 1)]));
     assert_eq!(desk.harness.refused(CancelOrder { order, caller: Caller::Staff }).code, Code::Conflict);
     assert_eq!(desk.order(order).refunds.iter().filter(|r| r.state != RefundState::Failed).count(), 0);
 }

@@ -104,7 +104,7 @@ fn with_failed_tea() -> (Desk, OrderId) {
     desk.sell("MUG-1", 1490, 10, Default::default());
     let order = desk.place(lines(&[("TEA-1", 1), ("POT-1", 1), ("MUG-1", 1)]));
     desk.pay(order);
-    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, Vec::new()));
     desk.harness.ok(refund(order, &[(0, 1)], &[]));
     hear(&mut desk, order, 1, RefundStatus::Failed);
     (desk, order)

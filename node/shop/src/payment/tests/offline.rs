@@ -11,8 +11,8 @@ use crate::lease::Fence;
 use crate::money::{Currency, Money};
 use crate::order::testing::{Desk, fence, lines};
 use crate::order::{
-    CancelOrder, EditOrder, ExpireOrder, FulfilOrder, LineRequest, PlaceOrder, RecordPayment, SendReminder,
-    Status,
+    CancelOrder, EditOrder, ExpireOrder, FulfilOrder, LineRequest, PlaceOrder, RecordPayment, Safeguards,
+    SendReminder, Status,
 };
 use crate::payment::offline::{OfflineKind, OfflineMethod, offered};
 use crate::payment::receivable::list_overdue;
@@ -62,7 +62,7 @@ pub(super) fn tea(units: u32, method: &str) -> PlaceOrder {
 }
 
 pub(super) fn ship(order: OrderId) -> FulfilOrder {
-    FulfilOrder { order, lines: Vec::new(), tracking: None }
+    FulfilOrder::new(order, Vec::new())
 }
 
 fn mail_fence() -> Fence {
@@ -143,6 +143,14 @@ fn added_items_are_on_credit_only_up_to_the_highest_total_of_the_method() {
             if_revision: None,
         });
         assert_eq!(is_unpaid(&desk), expected, "{method}");
+        let safeguards = Safeguards { refuses_test_order: true, refuses_unpaid: true };
+        let guarded = FulfilOrder { safeguards, ..ship(order) };
+        if expected {
+            assert_eq!(desk.harness.refused(guarded).errors[0].pointer, "/allow_unpaid");
+            desk.harness.ok(ship(order));
+        } else {
+            desk.harness.ok(guarded);
+        }
     }
 }
 

@@ -104,7 +104,7 @@ fn an_order_paid_by_hand_is_open_at_once_and_refunded_by_hand() {
     let found = desk.order(order);
     assert_eq!((found.status, found.payment_status()), (Status::Open, OrderPaid::None));
     assert_eq!((desk.levels("TEA-1").committed, next(&desk, order).as_str()), (1, "nothing"));
-    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, Vec::new()));
     assert_eq!(desk.order(order).status, Status::Open);
     desk.harness.ok(MarkPaid { order });
     assert_eq!(desk.order(order).status, Status::Completed);

@@ -65,7 +65,7 @@ fn edits_and_exchanges_charge_what_the_buyer_is_quoted() {
         desk.harness.ok(EditOrder { add: vec![new.clone()], ..edit(edited, &[], &[(0, removed)]) });
         assert_eq!(desk.order(edited).lines[1..].iter().map(|line| line.total).sum::<i64>(), cost, "{new:?}");
 
-        desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+        desk.harness.ok(FulfilOrder::new(order, Vec::new()));
         desk.harness.ok(take_back(order, (0, removed), Some(new.clone())));
         let exchange = desk.order(order).returns[0].settlement.as_ref().unwrap().exchange.unwrap();
         assert_eq!(desk.order(exchange).totals.total, cost, "{new:?}");

@@ -20,7 +20,7 @@ impl Execute for ShipWithdrawn {
         found.keeps = Vec::new();
         found.is_accepted = false;
         record::store(ctx, self.id, Some(&found))?;
-        FulfilOrder { order, lines: lines.clone(), tracking: None }.ship(ctx)?;
+        FulfilOrder::new(order, lines.clone()).ship(ctx)?;
         goods::take(ctx, self.id, found, order, goods::Units { shipped: lines, ..goods::Units::default() })?;
         Ok(Outcome::Done)
     }

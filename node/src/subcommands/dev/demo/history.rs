@@ -111,7 +111,7 @@ fn next_steps(placed: &[OrderId]) -> Vec<Command> {
     let tracking = Some(Tracking { carrier: "Example Post".to_owned(), number, url: None });
     let steps: [Option<Command>; 3] = [
         earlier(0).map(|order| MarkPaid { order }.into()),
-        earlier(2).map(|order| FulfilOrder { order, lines: Vec::new(), tracking }.into()),
+        earlier(2).map(|order| FulfilOrder { tracking, ..FulfilOrder::new(order, Vec::new()) }.into()),
         earlier(7).map(|order| DeliverFulfilment { fulfilment: FulfilmentId::of(order, 1) }.into()),
     ];
     steps.into_iter().flatten().collect()

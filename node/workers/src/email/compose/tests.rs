@@ -142,7 +142,7 @@ fn play(tail: &str, mut each: impl FnMut(&Desk, u64, &Notification)) {
     let url =
         Some(if tail.is_empty() { "https://dhl.example/?a=1&b=2" } else { "javascript:alert(1)" }.to_owned());
     let tracking = Some(Tracking { carrier: format!("DHL{tail}"), number: format!("JD0123{tail}"), url });
-    desk.harness.ok(FulfilOrder { order: prepaid, lines: vec![(0, 2)], tracking });
+    desk.harness.ok(FulfilOrder { tracking, ..FulfilOrder::new(prepaid, vec![(0, 2)]) });
     send(&desk, &[]);
     let cash = desk.place(order("cash", "de-AT", tail));
     send(&desk, &[]);
@@ -208,7 +208,7 @@ fn each_step_of_a_return_has_one_email() {
     let mut desk = open("");
     let order = desk.place(lines(&[("TEA-1", 3)]));
     desk.pay(order);
-    desk.harness.ok(FulfilOrder { order, lines: Vec::new(), tracking: None });
+    desk.harness.ok(FulfilOrder::new(order, Vec::new()));
     let [rejected, plain, deducted] = [1, 2, 3].map(|ordinal| {
         let lines = vec![WantedLine { line: 0, quantity: 1, reason: None, note: None }];
         desk.harness.ok(RequestReturn { order, caller: Caller::Shopper(None), lines });

@@ -73,7 +73,7 @@ fn a_sandbox_order_is_not_recorded_while_test_money_is_separate() {
     let (mut shop, order) = sell(10);
     assert_eq!(call(&shop, order), None);
     shop.mix_test_money();
-    shop.harness.ok(crate::order::FulfilOrder { order, lines: Vec::new(), tracking: None });
+    shop.harness.ok(crate::order::FulfilOrder::new(order, Vec::new()));
     assert!(call(&shop, order).is_some());
 
     // A sale that is already recorded is still reversed.

@@ -1,0 +1,41 @@
+//! What keeps goods from leaving without real money, unless staff allow it.
+
+use serde::{Deserialize, Serialize};
+use storage::ReadBytes;
+
+use super::Order;
+use crate::ids::OrderId;
+use crate::{Code, Halt, Rejection, detail};
+
+/// The orders that a shipment or a label refuses. Commands carry them, because the order may change before the commit.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Safeguards {
+    /// Everybody knows the numbers of test cards.
+    pub refuses_test_order: bool,
+    pub refuses_unpaid: bool,
+}
+
+impl Safeguards {
+    /// A test label is not billed, and no parcel leaves with it.
+    #[must_use]
+    pub fn for_label(self, is_test: bool) -> Self {
+        Self { refuses_test_order: self.refuses_test_order && !is_test, ..self }
+    }
+
+    /// Rejects with `invalid_value`, at the field of the request that would allow it.
+    pub fn check(self, read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<(), Halt> {
+        if self.refuses_test_order && order.is_test() {
+            let detail = detail!(
+                "this is a test order, so no money has arrived: cancel it, or ship it on its own and confirm that you want to"
+            );
+            return Err(Rejection::at(Code::InvalidValue, "/allow_test_order", detail).into());
+        }
+        if self.refuses_unpaid && order.would_ship_unpaid(read, id)? {
+            let detail = detail!(
+                "the order is not fully paid, because items were added or its authorization has ended: collect the money, or ship it on its own and confirm that you want to"
+            );
+            return Err(Rejection::at(Code::InvalidValue, "/allow_unpaid", detail).into());
+        }
+        Ok(())
+    }
+}
