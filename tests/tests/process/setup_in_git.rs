@@ -23,6 +23,10 @@ fn on(shop: &Dev, verb: &str, directory: &Path) -> Result<Ran> {
     run(shop, &[verb, &directory.to_string_lossy()])
 }
 
+fn overwrite(shop: &Dev, directory: &Path) -> Result<Ran> {
+    run(shop, &["apply", "--overwrite", &directory.to_string_lossy()])
+}
+
 fn dump(shop: &Dev, directory: &Path) -> Result<BTreeMap<String, Vec<u8>>> {
     on(shop, "dump", directory)?.done()?;
     let files = fs::read_to_string(directory.join(".shopctl-files"))?;
@@ -59,7 +63,10 @@ pub async fn the_demo_can_be_rebuilt_from_its_set_up(demo: &Dev) -> Result<()> {
     copy_products(demo, &shop).await?;
     assert_ne!(page(&shop, "/").await?, page(demo, "/").await?);
     on(&shop, "diff", &directory)?.ended(5)?;
-    on(&shop, "apply", &directory)?.done()?;
+    assert!(
+        on(&shop, "apply", &directory)?.ended(1)?.stderr.contains("prices.json: the shop's version is not")
+    );
+    overwrite(&shop, &directory)?.done()?;
     // The read model selects the home page's products, and may lag.
     let cards = |page: String| page.matches("<li class=\"card\">").count();
     let shown = cards(page(demo, "/").await?);
@@ -192,7 +199,7 @@ async fn edited_files_are_checked_and_the_shop_keeps_what_they_lack() -> Result<
 
     // Only the node knows this limit.
     write("invoices.json", r#"{"retention_years": 99}"#)?;
-    let stopped = on(&shop, "apply", &directory)?.ended(1)?;
+    let stopped = overwrite(&shop, &directory)?.ended(1)?;
     assert!(stopped.stderr.contains("updated design.json\nstopped at invoices.json"), "{stopped:#?}");
     write("invoices.json", r#"{"retention_years": 11}"#)?;
     assert_eq!(on(&shop, "apply", &directory)?.ended(0)?.stderr, "updated invoices.json\n");
@@ -215,12 +222,16 @@ async fn edited_files_are_checked_and_the_shop_keeps_what_they_lack() -> Result<
         on(&shop, "apply", &directory)?.done()?;
     }
     patch("invoice-settings", r#"{"retention_years": 13}"#)?;
+    patch("languages/sv", r#"{"texts": {"language.name": "Svensk"}}"#)?;
+    write("languages/sv.json", r#"{"texts": {"language.name": "Swedish"}}"#)?;
     let refused = on(&shop, "apply", &directory)?.ended(1)?;
-    assert!(refused.stderr.contains("invoices.json: /retention_years: this would undo"), "{refused:#?}");
+    for file in ["invoices.json", "languages/sv.json"] {
+        assert!(refused.stderr.contains(&format!("{file}: the shop's version is not")), "{refused:#?}");
+    }
     dump(&shop, &directory)?;
     assert_eq!(fs::read_to_string(directory.join("invoices.json~"))?, r#"{"retention_years":12}"#);
     patch("invoice-settings", r#"{"retention_years": 14}"#)?;
-    run(&shop, &["apply", "--overwrite", &directory.to_string_lossy()])?.done()?;
+    overwrite(&shop, &directory)?.done()?;
     assert_eq!(run(&shop, &["api", "GET", "invoice-settings"])?.json()?["retention_years"], 13);
     Ok(())
 }

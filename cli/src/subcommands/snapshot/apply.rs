@@ -33,7 +33,7 @@ pub const APPLY: Verb = verb! {
 arguments! {
     struct Apply {
         ..directory: Directory,
-        /// Also undo the edits that were made in the shop since the directory was dumped or applied
+        /// Also replace the records that are not as the last `dump` or `apply` left them
         --overwrite: bool,
     }
 }
@@ -44,7 +44,7 @@ impl Apply {
         let mut remote = Remote::connect(&context.client).await?;
         let mut plan = Plan::make(&mut remote, &self.directory, output).await?;
         if !self.overwrite {
-            plan.keep_edits(&context.client, &self.directory, output).await?;
+            plan.keep_edits(&mut remote, &self.directory).await?;
         }
         if !plan.obstacles.is_empty() {
             return Err(Failure::Failed(listed("nothing was changed:", &plan.obstacles)));

@@ -29,7 +29,7 @@ impl Diff {
         let output = &context.output;
         let mut remote = Remote::connect(&context.client).await?;
         let mut plan = Plan::make(&mut remote, &self.directory, output).await?;
-        plan.keep_edits(&context.client, &self.directory, output).await?;
+        plan.keep_edits(&mut remote, &self.directory).await?;
         if output.is_json() {
             output.line(&as_json(&plan).to_string())?;
         } else {

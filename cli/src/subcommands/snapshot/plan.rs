@@ -14,7 +14,6 @@ use super::media;
 use super::remote::Remote;
 use super::resources::{Kind, PICKED, RESOURCES, Resource};
 use super::schema::Document;
-use crate::client::Client;
 use crate::failure::Failure;
 use crate::output::Output;
 
@@ -115,22 +114,15 @@ impl Plan {
         Ok(plan)
     }
 
-    /// Makes an obstacle of each change that would undo an edit in the shop.
+    /// Makes an obstacle of each change that might undo an edit in the shop.
     pub async fn keep_edits(
         &mut self,
-        client: &Client,
+        remote: &mut Remote<'_>,
         directory: &Directory,
-        output: &Output,
     ) -> Result<(), Failure> {
         let dumped = Dumped::read(directory);
         for change in &self.changes {
-            match edits::undone(client, &dumped, change).await {
-                Err(Failure::Refused(refusal)) if refusal.status == 403 => {
-                    output.say("warning: without the scope audit:read, `apply` cannot keep edits that were made in the shop");
-                    break;
-                }
-                undone => self.obstacles.extend(undone?),
-            }
+            self.obstacles.extend(edits::obstacle(remote, &dumped, change).await?);
         }
         Ok(())
     }

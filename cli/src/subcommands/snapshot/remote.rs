@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use shop::Timestamp;
 use shopnode_operations::{self as op, Operation, Route};
 
 use super::json::items;
@@ -24,6 +25,7 @@ pub struct Remote<'a> {
 pub struct Product {
     pub id: String,
     pub slug: String,
+    pub updated_at: Timestamp,
 }
 
 #[derive(Default)]

@@ -219,10 +219,11 @@ impl Resource {
         }
     }
 
-    /// Returns the record's name in the audit trail, if the trail has its fields.
+    /// Returns the record's name in the audit trail. Price rules have none.
     pub fn object(&self, name: &str) -> Option<String> {
         Some(match self.name {
-            "languages" | "prices" => return None,
+            "prices" => return None,
+            "languages" => "languages".to_owned(),
             "collections" => format!("categories/{name}"),
             "invoices" => "invoice-settings".to_owned(),
             "returns" => "return-settings".to_owned(),
