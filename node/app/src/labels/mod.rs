@@ -40,7 +40,7 @@ pub async fn buy_label(
     request(call, order, input, None, fingerprint).await
 }
 
-/// Checks the safeguards before the command is proposed. Other rejections are left to the command.
+/// Checks the safeguards while the command cannot carry them. Other rejections are left to the command.
 async fn check(call: &Call, command: &RequestLabel, safeguards: Safeguards) -> Result<(), Problem> {
     let now = call.app.clock.now();
     let version = call.app.health.active_version();
@@ -64,9 +64,10 @@ async fn request(
         refuses_unpaid: !input.allow_unpaid,
     };
     let mut command = RequestLabel { batch, ..input.command(order)? };
-    check(call, &command, safeguards).await?;
     if call.app.health.active_version() >= SAFEGUARDS_SINCE {
         command.safeguards = safeguards;
+    } else {
+        check(call, &command, safeguards).await?;
     }
     let done = call.execute(command, fingerprint).await?;
     let (id, order) = orders::order_of(&done)?;

@@ -28,13 +28,14 @@ pub async fn ship_order(
         refuses_unpaid: !input.allow_unpaid,
     };
     let mut command = input.command(order)?;
-    let checked = call.read_records(|view| {
-        let Some(found) = queries::get(view, order)? else { return Ok(()) };
-        Ok(safeguards.check(view, order, &found)?)
-    });
-    checked.await?;
     if call.app.health.active_version() >= SAFEGUARDS_SINCE {
         command.safeguards = safeguards;
+    } else {
+        let checked = call.read_records(|view| {
+            let Some(found) = queries::get(view, order)? else { return Ok(()) };
+            Ok(safeguards.check(view, order, &found)?)
+        });
+        checked.await?;
     }
     call.execute(command, fingerprint).await
 }
