@@ -21,6 +21,8 @@ pub const NOUN: Verb = noun! {
         /// Key id, as shown by `list`
         id: String => path,
     ) => change(op::RetireSigningKey).says("retired key {$id}");
+    /// After a leak: end the links of all orders, empty guests' carts, and sign everybody out
+    "end-links-and-sessions" => change(op::EndLinksAndSessions).says("ended all links and sessions");
 };
 
 #[derive(Clone, Copy, Serialize, clap::ValueEnum)]

@@ -118,14 +118,15 @@ pub(crate) fn bounded_next(next: &str) -> String {
 pub(crate) fn sealed(call: &Call, name: &str, value: &impl Serialize) -> Result<String, Problem> {
     let timed = Timed { since_ms: call.app.clock.now_ms(), value };
     let plain = serde_json::to_vec(&timed).map_err(|error| internal(&error))?;
-    let sealed = call.app.keys.seal.seal(name, &plain).map_err(|error| internal(&error))?;
+    let sealed = call.app.keys.seal.for_tokens().seal(name, &plain).map_err(|error| internal(&error))?;
     Ok(URL_SAFE_NO_PAD.encode(sealed))
 }
 
 /// Returns the value in a sealed text, or `None` if this shop did not make it, or too long ago.
 pub(crate) fn opened<T: DeserializeOwned>(call: &Call, name: &str, text: &str) -> Option<T> {
     let sealed = URL_SAFE_NO_PAD.decode(text).ok()?;
-    let timed: Timed<T> = serde_json::from_slice(&call.app.keys.seal.open(name, &sealed).ok()?).ok()?;
+    let plain = call.app.keys.seal.for_tokens().open(name, &sealed).ok()?;
+    let timed: Timed<T> = serde_json::from_slice(&plain).ok()?;
     let is_recent = call.app.clock.now_ms().saturating_sub(timed.since_ms) < STEP_MILLIS;
     is_recent.then_some(timed.value)
 }

@@ -267,6 +267,7 @@ registry! {
         8 => invoice::WaitingInvoices;
         9 => catalog::DeletedImages;
         10 => catalog::NewImages;
+        11 => user::TokenSalts;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

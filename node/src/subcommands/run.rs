@@ -474,7 +474,8 @@ impl SharedReads {
 /// Returns the keys that authenticate requests.
 fn keys(node: &Node) -> Result<Keys> {
     let public_url = node.config.http.public_url.as_ref().map(|_| node.config.http.public_base());
-    Ok(Keys::new(node.seal.clone(), &node.config.cluster.name, public_url)?)
+    let seal = node.seal.with_salt(node.replica.known.salt());
+    Ok(Keys::new(Arc::new(seal), &node.config.cluster.name, public_url)?)
 }
 
 /// Returns that the node needs a copy of the state. If its last copy went wrong too, an operator has to check the

@@ -980,6 +980,29 @@ async fn an_idempotency_key_does_not_hide_a_copied_refresh_token() {
 }
 
 #[tokio::test]
+async fn one_request_ends_all_links_sessions_codes_and_refresh_tokens() {
+    let mut shop = Shop::new().await;
+    shop.sign_in();
+    let tokens = shop.tokens("&scope=openid%20offline_access").await;
+    let code = shop.back("&scope=openid").await.get("code").unwrap().to_owned();
+    let guests = shop.harness.app.keys.guests.clone();
+    let order = OrderId([1; 16]);
+    let link = guests.for_order(order);
+    shop.browse("GET /store/v1/me").await.expect(200);
+
+    shop.harness.admin("DELETE /admin/v1/links-and-sessions", &[], "").await.expect(204);
+
+    assert!(!guests.opens_order(order, 0, &link));
+    assert!(guests.opens_order(order, 0, &guests.for_order(order)));
+    assert_eq!(shop.browse("GET /store/v1/me").await.status, 401);
+    assert_eq!(error(shop.redeem(&code).await), "invalid_grant");
+    let refresh_token = tokens["refresh_token"].as_str().unwrap();
+    assert_eq!(shop.harness.app.keys.grants.open_refresh_token(refresh_token), None);
+    shop.sign_in();
+    shop.userinfo("GET", &shop.tokens("&scope=openid").await).await.expect(200);
+}
+
+#[tokio::test]
 async fn a_key_that_may_be_copied_verifies_nothing_more() {
     let mut shop = Shop::new().await;
     shop.sign_in();

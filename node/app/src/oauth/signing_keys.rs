@@ -1,11 +1,12 @@
 //! The keys that sign tokens. A new key replaces the old one without signing anybody out.
 
 use shop::oauth::RetireIdTokenKey;
-use shop::user::{AddSigningKey, RetireSigningKey, signing_keys};
+use shop::user::{AddSigningKey, RenewTokenSalt, RetireSigningKey, signing_keys};
 use shop::{Code, Command, Timestamp};
 use shopnode_api_types::Page;
 use shopnode_api_types::oauth::{SigningAlgorithm, SigningKeyView};
 use shopnode_auth::{id_token as tokens, new_signing_key};
+use shopnode_base::clock::random;
 use shopnode_gateway::{Call, Problem, ReadResult};
 
 use super::id_token;
@@ -33,6 +34,18 @@ pub fn all_keys(view: &storage::View<'_>, now: Timestamp) -> Result<Vec<SigningK
         retired_at: key.retired_at,
     }));
     Ok(keys)
+}
+
+/// Returns the command that ends all links and sessions.
+///
+/// # Errors
+/// When the operating system gives no randomness.
+pub fn fresh_salt() -> Result<RenewTokenSalt, Problem> {
+    let salt = random().map_err(|error| {
+        tracing::error!(%error, "failed to generate a salt");
+        Problem::new(Code::Internal, "failed to generate a salt")
+    })?;
+    Ok(RenewTokenSalt { salt })
 }
 
 /// Adds a key, and retires the keys that it replaces. Returns all keys after the rotation.

@@ -26,7 +26,7 @@ use shopnode_backup::BackupService;
 use shopnode_base::clock::{SystemClock, random};
 use shopnode_base::config::Config;
 use shopnode_base::secrets::SealKey;
-use shopnode_base::terms::Consistency;
+use shopnode_base::terms::{Consistency, STORE};
 use shopnode_base::unavailable::Unavailable;
 use shopnode_cluster::peers::membership::{ChangeRejected, MembershipChange};
 use shopnode_cluster::peers::{ConfigRequest, ConfigResponse, SearchResult, TrafficResult};
@@ -105,6 +105,7 @@ impl Direct {
         self.known.committed(&emitted);
         if changes_signing(&envelope.command) {
             self.known.signing_changed();
+            self.known.read_salt(&self.store.view().in_scope(STORE)).unwrap();
         }
         self.applied.store(entry.index, Ordering::Release);
         reply
@@ -451,7 +452,7 @@ impl<S: Site> Harness<S> {
             node: 1,
             clock,
             metrics: Metrics::new().unwrap(),
-            keys: Keys::new(seal.clone(), "shop", None).unwrap(),
+            keys: Keys::new(Arc::new(seal.with_salt(core.known.salt())), "shop", None).unwrap(),
             connections,
             staff_sign_in: config.staff_sign_in(),
             http: config.http,

@@ -93,4 +93,12 @@ operations! {
     /// Tokens that it signed are rejected immediately, so clients and apps must request new ones.
     RetireSigningKey: DELETE "/admin/v1/signing-keys/{id}", Policy::staff(ClientsWrite).recent(),
         (Id<String>) -> 204 "The key was deleted";
+
+    /// Ends all links and sessions, for example after a backup has leaked.
+    ///
+    /// This ends the tokens of all orders, downloads, carts and previews, the sessions of customers and staff, and the refresh
+    /// tokens of apps. The seal key of an earlier backup cannot make new ones. API keys, access tokens and links that unsubscribe
+    /// stay valid.
+    EndLinksAndSessions: DELETE "/admin/v1/links-and-sessions", Policy::staff(ClientsWrite).recent(),
+        () -> 204 "All links and sessions have ended";
 }

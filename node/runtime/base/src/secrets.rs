@@ -3,6 +3,7 @@
 
 mod derived;
 mod envelope;
+mod salt;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -16,6 +17,7 @@ use crate::data_dir::{DataDirError, write_private};
 
 pub use derived::{DerivedKey, Purpose};
 pub use envelope::SealError;
+pub use salt::TokenSalt;
 
 /// The key length of both AES-256 and HKDF-SHA256.
 pub(super) const KEY_BYTES: usize = 32;
@@ -55,6 +57,7 @@ pub struct KeyId(pub(super) [u8; 4]);
 pub struct SealKey {
     key: Zeroizing<[u8; KEY_BYTES]>,
     id: KeyId,
+    salt: Option<TokenSalt>,
 }
 
 impl SealKey {
@@ -90,7 +93,7 @@ impl SealKey {
         let hash = digest(&SHA256, &labelled);
         let mut id = [0; 4];
         id.copy_from_slice(&hash.as_ref()[..4]);
-        SealKey { key, id: KeyId(id) }
+        SealKey { key, id: KeyId(id), salt: None }
     }
 
     fn file_in(directory: &Path) -> PathBuf {

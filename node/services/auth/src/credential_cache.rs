@@ -13,6 +13,9 @@ use shop::event::Batch;
 use shop::ids::{ApiKeyId, ClientId};
 use shop::user::{self, ApiKey, Client};
 use shop::{Command, Event};
+use shopnode_base::clock::random;
+use shopnode_base::secrets::TokenSalt;
+use storage::{Fault, Read, View};
 
 /// The maximum number of clients, and of keys, in the cache. One more clears it, which is rare and simpler than an
 /// order of use.
@@ -27,6 +30,7 @@ pub struct CredentialCache {
     memory: Mutex<Memory>,
     /// Counts the commits that changed the signing keys.
     signing: AtomicU64,
+    salt: TokenSalt,
 }
 
 #[derive(Default)]
@@ -84,6 +88,21 @@ impl CredentialCache {
         self.signing.load(Ordering::Acquire)
     }
 
+    /// Returns the salt of tokens, which follows the state.
+    pub fn salt(&self) -> TokenSalt {
+        self.salt.clone()
+    }
+
+    /// Reads the salt of tokens again. The view keeps commits out meanwhile, so an older salt cannot replace a newer one.
+    ///
+    /// # Errors
+    /// When it cannot be read. The salt is then a random one, so that no ended token works again.
+    pub fn read_salt(&self, state: &View<'_>) -> Result<(), Fault> {
+        let stored = state.get::<user::TokenSalts>(&()).inspect_err(|_| self.salt.set(random().ok()))?;
+        self.salt.set(stored.map(|stored| stored.salt));
+        Ok(())
+    }
+
     /// Clears the cache.
     pub fn forget(&self) {
         let mut memory = self.memory();
@@ -110,12 +129,17 @@ fn remember<K: Eq + Hash, V>(map: &mut HashMap<K, V>, id: K, value: V) {
     map.insert(id, value);
 }
 
-/// Returns whether a command changes the signing keys. Such a command causes no event.
+/// Returns whether a command changes the signing keys or the salt of tokens. Such a command causes no event.
 pub fn changes_signing(command: &Command) -> bool {
     use user::Command as User;
     matches!(
         command,
-        Command::User(User::AddSigningKey(_) | User::RetireSigningKey(_) | User::RemoveSigningKey(_))
+        Command::User(
+            User::AddSigningKey(_)
+                | User::RetireSigningKey(_)
+                | User::RemoveSigningKey(_)
+                | User::RenewTokenSalt(_)
+        )
     )
 }
 

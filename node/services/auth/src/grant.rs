@@ -92,13 +92,13 @@ impl GrantKeys {
     pub fn seal_code(&self, code: &AuthorizationCode) -> Result<String, SealError> {
         let mut plain = vec![VERSION];
         plain.extend(storage::encode(code).map_err(|_| SealError::Refused)?);
-        Ok(URL_SAFE_NO_PAD.encode(self.seal.seal(CODE, &plain)?))
+        Ok(URL_SAFE_NO_PAD.encode(self.seal.for_tokens().seal(CODE, &plain)?))
     }
 
     /// Returns the contents of a code, or `None` if this shop did not create it.
     pub fn open_code(&self, text: &str) -> Option<AuthorizationCode> {
         let sealed = URL_SAFE_NO_PAD.decode(Some(text).filter(|text| text.len() <= MAX_CODE_BYTES)?).ok()?;
-        let plain = self.seal.open(CODE, &sealed).ok()?;
+        let plain = self.seal.for_tokens().open(CODE, &sealed).ok()?;
         let (&VERSION, body) = plain.split_first()? else { return None };
         storage::decode(body).ok()
     }

@@ -86,14 +86,14 @@ impl SignInKeys {
     /// When it cannot be sealed.
     pub fn device_token(&self, device: &Device) -> Result<String, SealError> {
         let plain = [&[VERSION, u8::from(device.is_known)][..], &device.id, device.email.as_bytes()].concat();
-        Ok(URL_SAFE_NO_PAD.encode(self.seal.seal(DEVICE, &plain)?))
+        Ok(URL_SAFE_NO_PAD.encode(self.seal.for_tokens().seal(DEVICE, &plain)?))
     }
 
     /// Returns the device of a token, or `None` if this shop did not create the token.
     pub fn device(&self, token: &str) -> Option<Device> {
         let sealed =
             URL_SAFE_NO_PAD.decode(Some(token).filter(|token| token.len() <= MAX_TOKEN_BYTES)?).ok()?;
-        let plain = self.seal.open(DEVICE, &sealed).ok()?;
+        let plain = self.seal.for_tokens().open(DEVICE, &sealed).ok()?;
         let ([VERSION, is_known], rest) = plain.split_first_chunk::<2>()? else { return None };
         let (id, email) = rest.split_first_chunk::<16>()?;
         Some(Device { id: *id, email: String::from_utf8(email.to_vec()).ok()?, is_known: *is_known == 1 })

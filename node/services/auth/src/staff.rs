@@ -123,13 +123,13 @@ impl StaffKeys {
     /// When it cannot be sealed.
     pub fn device_token(&self, device: &StaffDevice) -> Result<String, SealError> {
         let plain = [&[VERSION][..], &device.id, device.email.as_bytes()].concat();
-        Ok(URL_SAFE_NO_PAD.encode(self.seal.seal(DEVICE, &plain)?))
+        Ok(URL_SAFE_NO_PAD.encode(self.seal.for_tokens().seal(DEVICE, &plain)?))
     }
 
     /// Returns the device of a token, or `None` if this shop did not create the token.
     pub fn device(&self, token: &str) -> Option<StaffDevice> {
         let token = Some(token).filter(|token| token.len() <= MAX_TOKEN_BYTES)?;
-        let plain = self.seal.open(DEVICE, &URL_SAFE_NO_PAD.decode(token).ok()?).ok()?;
+        let plain = self.seal.for_tokens().open(DEVICE, &URL_SAFE_NO_PAD.decode(token).ok()?).ok()?;
         let ([VERSION], rest) = plain.split_first_chunk::<1>()? else { return None };
         let (id, email) = rest.split_first_chunk::<16>()?;
         Some(StaffDevice { id: *id, email: String::from_utf8(email.to_vec()).ok()? })

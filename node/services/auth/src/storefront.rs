@@ -12,29 +12,32 @@ use storage::{Fault, ReadBytes};
 use crate::Principal;
 
 #[derive(Debug, Clone)]
-pub struct StorefrontKeys(DerivedKey);
+pub struct StorefrontKeys {
+    hashes: DerivedKey,
+    passes: DerivedKey,
+}
 
 impl StorefrontKeys {
     /// # Errors
     /// When the cryptographic library refuses.
     pub fn new(seal: &SealKey) -> Result<Self, SealError> {
-        seal.derive(Purpose::Storefront).map(Self)
+        Ok(Self { hashes: seal.derive(Purpose::Storefront)?, passes: seal.derive(Purpose::StorefrontPass)? })
     }
 
     /// Returns the hash that the state stores. Without the seal key, nobody can try passwords against it.
     pub fn hash(&self, password: &str) -> [u8; 32] {
-        self.0.sign(format!("password {}", password.trim()).as_bytes())
+        self.hashes.sign(format!("password {}", password.trim()).as_bytes())
     }
 
     /// Returns what stands for a visitor in the traffic counters.
     pub fn visitor(&self, network: u128, user_agent: &[u8]) -> u64 {
-        let tag = self.0.sign(&[b"visitor ".as_slice(), &network.to_be_bytes(), user_agent].concat());
+        let tag = self.hashes.sign(&[b"visitor ".as_slice(), &network.to_be_bytes(), user_agent].concat());
         u64::from_be_bytes(tag.first_chunk().copied().unwrap_or_default())
     }
 
     /// In constant time.
     pub fn is_password(&self, hash: &[u8; 32], typed: &str) -> bool {
-        self.0.verify(format!("password {}", typed.trim()).as_bytes(), hash)
+        self.hashes.verify(format!("password {}", typed.trim()).as_bytes(), hash)
     }
 
     /// Returns the pass of a browser that knows the password. A new password makes it invalid.
@@ -139,11 +142,11 @@ impl StorefrontKeys {
     }
 
     fn sign(&self, text: &str) -> String {
-        URL_SAFE_NO_PAD.encode(self.0.sign(text.as_bytes()))
+        URL_SAFE_NO_PAD.encode(self.passes.sign(text.as_bytes()))
     }
 
     fn verify(&self, text: &str, tag: &str) -> bool {
-        URL_SAFE_NO_PAD.decode(tag).is_ok_and(|tag| self.0.verify(text.as_bytes(), &tag))
+        URL_SAFE_NO_PAD.decode(tag).is_ok_and(|tag| self.passes.verify(text.as_bytes(), &tag))
     }
 }
 

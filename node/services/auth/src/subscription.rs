@@ -25,16 +25,29 @@ impl LinkAction {
 }
 
 #[derive(Debug, Clone)]
-pub struct SubscriptionLinks(DerivedKey);
+pub struct SubscriptionLinks {
+    unsubscribe: DerivedKey,
+    others: DerivedKey,
+}
 
 impl SubscriptionLinks {
     pub(crate) fn new(seal: &SealKey) -> Result<Self, SealError> {
-        seal.derive(Purpose::Subscription).map(Self)
+        Ok(Self {
+            unsubscribe: seal.derive(Purpose::Unsubscribe)?,
+            others: seal.derive(Purpose::Subscription)?,
+        })
+    }
+
+    fn key(&self, action: LinkAction) -> &DerivedKey {
+        match action {
+            LinkAction::Unsubscribe => &self.unsubscribe,
+            LinkAction::Confirm | LinkAction::RestoreCart => &self.others,
+        }
     }
 
     pub fn url(&self, base: &str, action: LinkAction, id: &dyn Display) -> String {
         let path = action.path();
-        let tag = URL_SAFE_NO_PAD.encode(self.0.sign(format!("{path} {id}").as_bytes()));
+        let tag = URL_SAFE_NO_PAD.encode(self.key(action).sign(format!("{path} {id}").as_bytes()));
         // The id is last, because mail programs leave a final `-` out of a link.
         format!("{base}{path}?token={tag}.{id}")
     }
@@ -42,7 +55,7 @@ impl SubscriptionLinks {
     /// Returns the id in a token that this shop has made for the action.
     pub fn id<'t>(&self, action: LinkAction, token: &'t str) -> Option<&'t str> {
         let (tag, id) = token.trim().split_once('.')?;
-        self.0
+        self.key(action)
             .verify(format!("{} {id}", action.path()).as_bytes(), &URL_SAFE_NO_PAD.decode(tag).ok()?)
             .then_some(id)
     }

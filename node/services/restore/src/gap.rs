@@ -30,6 +30,7 @@ impl Later {
         self.compare_staff(then, end)?;
         self.compare_settings(then, end)?;
         self.compare_images(then, end)?;
+        self.compare_token_salt(then, end)?;
         if lineage == Lineage::Same {
             self.find_deleted(then, end)?;
         }
@@ -44,6 +45,14 @@ impl Later {
             {
                 self.add(catalog::DeleteImage { hashes: vec![hash] });
             }
+        }
+        Ok(())
+    }
+
+    fn compare_token_salt(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
+        let Some(last) = end.get::<user::TokenSalts>(&())? else { return Ok(()) };
+        if then.get::<user::TokenSalts>(&())?.is_none_or(|first| first.renewed_at < last.renewed_at) {
+            self.add(user::RenewTokenSalt { salt: last.salt });
         }
         Ok(())
     }
@@ -199,6 +208,21 @@ mod tests {
             .with::<staff::Roles>("packer".into(), role(scopes))
             .with::<webhook::Endpoints>(HOOK, endpoint(secret))
             .with::<user::SigningKeys>(secret.to_string(), key)
+    }
+
+    #[test]
+    fn links_that_were_ended_stay_ended() {
+        let stored = user::StoredSalt { salt: [7; 32], renewed_at: AT };
+        let then = State::empty();
+        let end = State::empty().with::<user::TokenSalts>((), stored);
+        let then = then.0.view().in_scope(STORE);
+        let end = end.0.view().in_scope(STORE);
+        let renewal = Command::from(user::RenewTokenSalt { salt: [7; 32] });
+        for (first, is_repeated) in [(&then, true), (&end, false)] {
+            let mut later = Later::default();
+            later.compare_across_gap(first, &end, Lineage::Same).unwrap();
+            assert_eq!(later.repeat.iter().any(|(command, _)| *command == renewal), is_repeated);
+        }
     }
 
     #[test]

@@ -21,6 +21,7 @@ mod queries;
 mod scopes;
 mod sign_in;
 mod spellings;
+mod token_salt;
 
 pub use account_mail::{AccountMail, AccountMails, account_mails};
 pub use address::Address;
@@ -47,3 +48,4 @@ pub use sign_in::{
 };
 pub use spellings::{ascii_email, holder_of, is_same_email, spellings};
 pub(crate) use spellings::{is_same_email_at, spellings_at};
+pub use token_salt::{StoredSalt, TokenSalts};

@@ -165,6 +165,8 @@ fn user() {
         command(UnlinkAccount { customer: CUSTOMER, account: [1; 32] }),
         command(SignInWithAccount { account: [1; 32], user_agent: Private("Browser".into()) }),
         value("OutsideAccount", &OutsideAccount { issuer: "https://id.example".into(), linked_at: AT }),
+        command(shop::user::RenewTokenSalt { salt: [7; 32] }),
+        value("StoredSalt", &shop::user::StoredSalt { salt: [7; 32], renewed_at: AT }),
     ];
     check("user", golden);
 }

@@ -82,6 +82,7 @@ mod stripe;
 mod subscriber_imports;
 mod subscribers;
 mod tax_transactions;
+mod token_salt;
 mod upgrade;
 mod void;
 mod waiting_invoices;
@@ -196,6 +197,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_past_orders", past_orders::play),
     ("from7_webhooks", webhooks::play),
     ("from7_webhook_headers", webhooks::play_headers),
+    ("from7_token_salt", token_salt::play),
 ];
 
 /// Logs whose first orders are at versions below 7, at which no release sells. Only their entries are pinned.

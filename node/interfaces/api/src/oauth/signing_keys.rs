@@ -2,7 +2,7 @@
 
 use shop::user::RemoveSigningKey;
 use shopnode_api_types::Page;
-use shopnode_app::oauth::signing_keys::{all_keys, rotate_key};
+use shopnode_app::oauth::signing_keys::{all_keys, fresh_salt, rotate_key};
 use shopnode_operations as op;
 
 use crate::adapter::Api;
@@ -19,5 +19,9 @@ pub fn routes(api: &mut Api) {
     });
     api.add(op::RetireSigningKey, async |call, id| {
         Ok(call.execute(RemoveSigningKey { key_id: id }, call.no_body()).await?.no_content())
+    });
+    api.add(op::EndLinksAndSessions, async |call, ()| {
+        let command = fresh_salt()?;
+        Ok(call.execute(command, call.no_body()).await?.no_content())
     });
 }

@@ -61,14 +61,15 @@ impl Held {
         let mut plain = serde_json::to_vec(self).map_err(|_| failed())?;
         plain.push(b'\n');
         plain.extend_from_slice(&self.body);
-        Ok(URL_SAFE_NO_PAD.encode(call.app.keys.seal.seal(PLACE, &plain).map_err(|_| failed())?))
+        Ok(URL_SAFE_NO_PAD.encode(call.app.keys.seal.for_tokens().seal(PLACE, &plain).map_err(|_| failed())?))
     }
 
     /// Reads the form of the sign-in page. Returns the held form, and the other fields.
     pub fn open<'a>(call: &Call, body: &'a [u8]) -> Option<(Held, &'a [u8])> {
         let mut fields = body.strip_prefix(FIELD)?.splitn(2, |byte| *byte == b'&');
         let sealed: Cow<'_, [u8]> = percent_decode(fields.next()?).into();
-        let plain = call.app.keys.seal.open(PLACE, &URL_SAFE_NO_PAD.decode(sealed).ok()?).ok()?;
+        let plain =
+            call.app.keys.seal.for_tokens().open(PLACE, &URL_SAFE_NO_PAD.decode(sealed).ok()?).ok()?;
         let mut lines = plain.splitn(2, |byte| *byte == b'\n');
         let mut held: Held = serde_json::from_slice(lines.next()?).ok()?;
         held.body = Bytes::copy_from_slice(lines.next()?);

@@ -1,12 +1,13 @@
 //! Keys for single purposes, derived from the seal key. Every node derives the same keys, and none is ever stored.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use aws_lc_rs::hkdf::{HKDF_SHA256, KeyType, Salt};
 use aws_lc_rs::hmac;
 use zeroize::Zeroizing;
 
-use super::{KEY_BYTES, SealError, SealKey};
+use super::{KEY_BYTES, SealError, SealKey, TokenSalt};
 
 /// The purpose of a derived key. Its label is part of the derivation: a changed label invalidates everything signed
 /// with the key.
@@ -36,12 +37,16 @@ pub enum Purpose {
     DeviceCode,
     /// Tags that replace the codes that devices show in the state.
     UserCode,
-    /// The links that confirm or end a subscription, or restore a cart.
+    /// The links that confirm a subscription, or restore a cart.
     Subscription,
+    /// The links that end a subscription.
+    Unsubscribe,
     /// Tickets of the waiting room.
     Ticket,
-    /// The password of a storefront that is not open yet, and the cookies that open it or preview a theme.
+    /// The password of a storefront that is not open yet, and the tags of visitors.
     Storefront,
+    /// The cookies that open such a storefront, and the links that preview a theme.
+    StorefrontPass,
     /// The keys of the pieces of an archive.
     Archive,
     /// The fingerprint by which nodes compare their passphrases for backups.
@@ -65,31 +70,69 @@ impl Purpose {
             Purpose::RefreshToken => "refresh-token",
             Purpose::DeviceCode => "device-code",
             Purpose::UserCode => "user-code",
-            Purpose::Subscription => "subscription",
+            Purpose::Subscription | Purpose::Unsubscribe => "subscription",
             Purpose::Ticket => "ticket",
-            Purpose::Storefront => "storefront",
+            Purpose::Storefront | Purpose::StorefrontPass => "storefront",
             Purpose::Archive => "archive",
             Purpose::Passphrase => "passphrase",
             Purpose::Setting => "setting",
+        }
+    }
+
+    /// Returns whether a new [`TokenSalt`] ends what the key has signed.
+    const fn is_salted(self) -> bool {
+        match self {
+            Purpose::OrderToken
+            | Purpose::CartToken
+            | Purpose::Session
+            | Purpose::UndoEmailChange
+            | Purpose::StaffSession
+            | Purpose::RefreshToken
+            | Purpose::DeviceCode
+            | Purpose::Subscription
+            | Purpose::Ticket
+            | Purpose::StorefrontPass => true,
+            // The link in any email that was ever sent must still unsubscribe.
+            Purpose::Unsubscribe => false,
+            // These tags are stored, or compared with those of other nodes.
+            Purpose::MintedSecret
+            | Purpose::SignInAddress
+            | Purpose::SignInCode
+            | Purpose::StaffSecret
+            | Purpose::UserCode
+            | Purpose::Storefront
+            | Purpose::Archive
+            | Purpose::Passphrase
+            | Purpose::Setting => false,
         }
     }
 }
 
 /// A key for HMAC-SHA256 (RFC 2104), for one purpose.
 #[derive(Clone)]
-pub struct DerivedKey(hmac::Key);
+pub struct DerivedKey {
+    key: hmac::Key,
+    salt: Option<TokenSalt>,
+}
 
 impl DerivedKey {
     /// Returns the tag of `message`.
     pub fn sign(&self, message: &[u8]) -> [u8; 32] {
         let mut tag = [0; 32];
-        tag.copy_from_slice(hmac::sign(&self.0, message).as_ref());
+        tag.copy_from_slice(hmac::sign(&self.key, &self.salted(message)).as_ref());
         tag
     }
 
     /// Returns whether `tag` is the tag of `message`. The comparison takes constant time.
     pub fn verify(&self, message: &[u8], tag: &[u8]) -> bool {
-        hmac::verify(&self.0, message, tag).is_ok()
+        hmac::verify(&self.key, &self.salted(message), tag).is_ok()
+    }
+
+    fn salted<'a>(&self, message: &'a [u8]) -> Cow<'a, [u8]> {
+        match self.salt.as_ref().and_then(TokenSalt::get) {
+            Some(salt) => Cow::Owned([&salt[..], message].concat()),
+            None => Cow::Borrowed(message),
+        }
     }
 }
 
@@ -120,6 +163,7 @@ impl SealKey {
             .expand(&info, DerivedBytes)
             .and_then(|key| key.fill(bytes.as_mut_slice()))
             .map_err(|_| SealError::Refused)?;
-        Ok(DerivedKey(hmac::Key::new(hmac::HMAC_SHA256, bytes.as_slice())))
+        let key = hmac::Key::new(hmac::HMAC_SHA256, bytes.as_slice());
+        Ok(DerivedKey { key, salt: self.salt.clone().filter(|_| purpose.is_salted()) })
     }
 }

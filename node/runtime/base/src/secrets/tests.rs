@@ -2,7 +2,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use zeroize::Zeroizing;
 
-use super::{Purpose, SealError, SealKey, SealKeyError};
+use super::{Purpose, SealError, SealKey, SealKeyError, TokenSalt};
 use crate::config::SecretFile;
 
 fn key(byte: u8) -> SealKey {
@@ -57,6 +57,29 @@ fn the_first_form_stays_readable() {
     .concat();
     assert_eq!(key(7).open("golden", &golden).unwrap().as_slice(), b"golden");
     assert_eq!(key(7).id().to_string(), "e13de870");
+}
+
+#[test]
+fn a_new_salt_ends_tokens_and_keeps_what_is_stored() {
+    let salt = TokenSalt::default();
+    let shop = key(1).with_salt(salt.clone());
+    let links = shop.derive(Purpose::OrderToken).unwrap();
+    // Without a salt, the tokens are those of earlier releases.
+    let mut link = key(1).derive(Purpose::OrderToken).unwrap().sign(b"ord_1");
+    let mut code = key(1).seal("code", b"ada").unwrap();
+    let address = key(1).derive(Purpose::SignInAddress).unwrap().sign(b"ada");
+    let stored = shop.seal("stripe", b"key").unwrap();
+    for next in [[2; 32], [3; 32]] {
+        assert!(links.verify(b"ord_1", &link));
+        assert_eq!(shop.for_tokens().open("code", &code).unwrap().as_slice(), b"ada");
+        salt.set(Some(next));
+        assert!(!links.verify(b"ord_1", &link));
+        assert!(shop.for_tokens().open("code", &code).is_err());
+        assert!(shop.derive(Purpose::SignInAddress).unwrap().verify(b"ada", &address));
+        assert_eq!(shop.open("stripe", &stored).unwrap().as_slice(), b"key");
+        link = links.sign(b"ord_1");
+        code = shop.for_tokens().seal("code", b"ada").unwrap();
+    }
 }
 
 #[test]

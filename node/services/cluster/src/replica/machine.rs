@@ -8,8 +8,9 @@ use shop::command::{Envelope, Trace};
 use shop::{Command, EntryInfo, Event, Shop, payment};
 use shopnode_auth::{CredentialCache, changes_signing};
 use shopnode_base::clock::wall_us;
+use shopnode_base::terms::STORE;
 use shopnode_telemetry::{CommandSpan, Metrics, remember_tracestate};
-use storage::{Fault, Txn};
+use storage::{Fault, Store, Txn};
 use tokio::sync::watch;
 
 use crate::replica::changes::Changes;
@@ -17,6 +18,7 @@ use crate::replica::changes::Changes;
 /// The state machine that raft drives.
 pub struct ShopMachine {
     shop: Shop,
+    store: Arc<Store>,
     /// Signals that the records of the nodes or of their authorities may have changed.
     cluster_changed: watch::Sender<()>,
     credentials: Arc<CredentialCache>,
@@ -30,6 +32,7 @@ pub struct ShopMachine {
 
 impl ShopMachine {
     pub fn new(
+        store: Arc<Store>,
         cluster_changed: watch::Sender<()>,
         credentials: Arc<CredentialCache>,
         changes: Arc<Changes>,
@@ -37,6 +40,7 @@ impl ShopMachine {
     ) -> ShopMachine {
         ShopMachine {
             shop: Shop::collecting_events(),
+            store,
             cluster_changed,
             credentials,
             changes,
@@ -84,6 +88,7 @@ impl Machine for ShopMachine {
         self.credentials.committed(&batches);
         if std::mem::take(&mut self.signing_changed) {
             self.credentials.signing_changed();
+            read_salt(&self.store, &self.credentials);
         }
         let mut events = batches.iter().flat_map(|batch| &batch.events);
         if std::mem::take(&mut self.config_changed) || events.any(|event| matches!(event, Event::Cluster(_)))
@@ -97,7 +102,15 @@ impl Machine for ShopMachine {
         self.changes.replaced();
         self.credentials.forget();
         self.credentials.signing_changed();
+        read_salt(&self.store, &self.credentials);
         self.cluster_changed.send_replace(());
+    }
+}
+
+/// Makes this node's tokens depend on the salt in its state.
+pub(super) fn read_salt(store: &Store, credentials: &CredentialCache) {
+    if let Err(fault) = credentials.read_salt(&store.view().in_scope(STORE)) {
+        tracing::error!(%fault, code = fault.code(), "links and sessions fail here: their salt cannot be read");
     }
 }
 

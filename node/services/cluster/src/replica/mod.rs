@@ -38,7 +38,7 @@ use crate::health::HealthRecorder;
 use crate::peers::{Peers, Release};
 use crate::replica::changes::Changes;
 use crate::replica::compaction::segments::open_state;
-use crate::replica::machine::ShopMachine;
+use crate::replica::machine::{ShopMachine, read_salt};
 use crate::replica::proposer::Proposer;
 
 /// The reason why a replica cannot be opened or cannot continue. Each is a local fault that ends the process.
@@ -172,8 +172,13 @@ impl Replica {
         }
         let cluster_changed = tokio::sync::watch::Sender::new(());
         let (known, changes): (Arc<CredentialCache>, Arc<Changes>) = Default::default();
-        let machine =
-            ShopMachine::new(cluster_changed.clone(), known.clone(), changes.clone(), metrics.clone());
+        let machine = ShopMachine::new(
+            store.clone(),
+            cluster_changed.clone(),
+            known.clone(),
+            changes.clone(),
+            metrics.clone(),
+        );
         let health = Arc::new(HealthRecorder::new(metrics.clone()));
         let settings = raft::Config {
             timings: timings(config.raft.profile),
@@ -198,6 +203,7 @@ impl Replica {
         if took_copy {
             fresh_copy::done(directory.root())?;
         }
+        read_salt(&store, &known);
         let program = Release::current(clock.now_ms());
         let quarantine = Quarantine::default();
         let peers = Peers::new(host.clone(), transport, program, clock, quarantine.clone());

@@ -13,6 +13,7 @@ mod erase_mentions;
 pub mod fixtures;
 mod link_account;
 mod remove_signing_key;
+mod renew_token_salt;
 mod report_account_mails;
 mod request_sign_in_code;
 mod retire_signing_key;
@@ -56,6 +57,7 @@ crate::commands! {
     "approve_application" => decide_application::ApproveApplication { adds_data: false, audited: true, restore: Discard, since: 10, summary: "approved a business account" },
     "decline_application" => decide_application::DeclineApplication { adds_data: false, audited: true, restore: Discard, since: 10, summary: "declined a business account" },
     "set_api_version" => set_api_version::SetApiVersion { adds_data: false, audited: true, restore: Discard, since: 11, summary: "changed the version of an API client" },
+    "renew_token_salt" => renew_token_salt::RenewTokenSalt { adds_data: false, audited: true, restore: Repeat, since: 12, summary: "ended all links and sessions" },
 }
 
 pub use end_sessions::WhichSessions;

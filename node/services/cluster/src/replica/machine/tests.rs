@@ -13,7 +13,7 @@ use super::ShopMachine;
 use crate::replica::changes::{CATEGORIES, Changes, Slot};
 
 struct Harness {
-    store: Store,
+    store: Arc<Store>,
     machine: ShopMachine,
     cluster_changes: watch::Receiver<()>,
     changes: Arc<Changes>,
@@ -26,8 +26,14 @@ impl Harness {
         let (cluster_changed, cluster_changes) = watch::channel(());
         let metrics = Metrics::new().unwrap();
         let changes: Arc<Changes> = Arc::default();
-        let machine = ShopMachine::new(cluster_changed, Arc::default(), changes.clone(), metrics.clone());
-        let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();
+        let store = Arc::new(Store::open(Arc::new(MemoryEngine::new())).unwrap());
+        let machine = ShopMachine::new(
+            store.clone(),
+            cluster_changed,
+            Arc::default(),
+            changes.clone(),
+            metrics.clone(),
+        );
         Harness { store, machine, cluster_changes, changes, metrics, index: 0 }
     }
 
