@@ -22,6 +22,7 @@ use storage::{Fault, Read, Store, Txn, View};
 use super::access::Lineage;
 use super::narrow::still_holds;
 use super::report::{self, Report, Section};
+use super::resume::split_count;
 
 /// What the restore discards, and what it must do again.
 #[derive(Debug, Default)]
@@ -29,6 +30,8 @@ pub struct Later {
     /// The highest counters of any state that was seen, and the highest index of one.
     pub counters: Counters,
     pub index: u64,
+    /// The highest count of restores in the prefix of any state's invoices.
+    pub restores: usize,
     /// The commands that may take a right away or erase data, in their order and with their times.
     pub repeat: Vec<(Command, Timestamp)>,
     /// Where the commands of the timeline that is being read begin in `repeat`.
@@ -181,6 +184,8 @@ impl Search<'_> {
         later.counters.next_seq = later.counters.next_seq.max(counters.next_seq);
         later.counters.next_order_number = later.counters.next_order_number.max(counters.next_order_number);
         later.index = later.index.max(point.index);
+        let (_, restores) = split_count(&invoice::invoicing(&end)?.settings.invoice_prefix);
+        later.restores = later.restores.max(restores);
         // A gap may have kept the replay of another timeline before the restored point.
         if point.at >= self.restored.point.at {
             later.compare(&then, &end, lineage)?;

@@ -181,7 +181,8 @@ impl Restoring {
             needs_key |= resume::repeat(replica, &mut later, self.is_rehearsal).await?;
             let mark = match &self.from {
                 Origin::File { .. } => SeriesMark::Time(SystemClock::start().now()),
-                Origin::Archive { plan, .. } => SeriesMark::Count(plan.others.len() + 1),
+                // The timelines of earlier restores may have expired.
+                Origin::Archive { plan, .. } => SeriesMark::Count(plan.others.len().max(later.restores) + 1),
             };
             let prefix = resume::new_series(replica, &later, mark).await?;
             lines.extend(prefix.map(|prefix| format!("invoices continue in the new series {prefix}")));

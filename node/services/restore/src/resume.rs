@@ -190,11 +190,16 @@ pub async fn new_series(replica: &Replica, later: &Later, mark: SeriesMark) -> R
     Ok(Some(prefix))
 }
 
-/// Appends a mark such as `R1-` to a prefix, in place of the count of an earlier restore.
-fn next_prefix(prefix: &str, mark: SeriesMark) -> String {
+/// Returns a prefix without a mark such as `R1-`, and the count of restores in that mark.
+pub fn split_count(prefix: &str) -> (&str, usize) {
     let marked = prefix.strip_suffix('-').and_then(|rest| rest.rsplit_once('R'));
     let earlier = marked.and_then(|(stem, count)| Some((stem, usize::from(count.parse::<u8>().ok()?))));
-    let (stem, count) = earlier.unwrap_or((prefix, 0));
+    earlier.unwrap_or((prefix, 0))
+}
+
+/// Appends a mark such as `R1-` to a prefix, in place of the count of an earlier restore.
+fn next_prefix(prefix: &str, mark: SeriesMark) -> String {
+    let (stem, count) = split_count(prefix);
     let mark = match mark {
         SeriesMark::Count(restores) => format!("R{}-", restores.max(count + 1)),
         SeriesMark::Time(at) => format!("R{:X}-", at.millis() / 1_000),

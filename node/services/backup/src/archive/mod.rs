@@ -22,6 +22,7 @@ mod check;
 mod contents;
 mod files;
 mod inventory;
+mod old_timelines;
 mod piece;
 mod plan;
 mod replay;

@@ -19,14 +19,30 @@ pub(super) struct Expired {
 
 /// `backups` are in ascending order. The newest is always kept.
 pub(super) fn expired(backups: &[Point], settings: &Settings, now: Timestamp) -> Expired {
-    let oldest_moment = now.minus_millis(u64::from(settings.keep_days) * DAY_MILLIS);
     // A restore of the oldest moment starts from the backup before it.
-    let start = backups.iter().rposition(|backup| backup.at <= oldest_moment);
-    let Some(start) = start.filter(|_| settings.keep_days > 0) else { return Expired::default() };
+    let start = backups.iter().rposition(|backup| is_beyond_days(backup.at, settings, now));
+    let Some(start) = start else { return Expired::default() };
     let mut kept = first_of_each(backups, week, settings.keep_weeks, now);
     kept.extend(first_of_each(backups, month, settings.keep_months, now));
     let older = backups[..start].iter().copied();
     Expired { backups: older.filter(|backup| !kept.contains(backup)).collect(), log: backups[start].index }
+}
+
+/// Returns whether a moment lies before the days of which everything is kept.
+pub(super) fn is_beyond_days(at: Timestamp, settings: &Settings, now: Timestamp) -> bool {
+    settings.keep_days > 0 && at <= now.minus_millis(u64::from(settings.keep_days) * DAY_MILLIS)
+}
+
+/// Returns whether no rule keeps anything from this moment or before.
+pub(super) fn has_expired(at: Timestamp, settings: &Settings, now: Timestamp) -> bool {
+    is_beyond_days(at, settings, now)
+        && !is_within(at, week, settings.keep_weeks, now)
+        && !is_within(at, month, settings.keep_months, now)
+}
+
+/// Returns whether a moment is in the current period, or in one of the `count` periods before it.
+fn is_within(at: Timestamp, period: fn(Timestamp) -> u64, count: u32, now: Timestamp) -> bool {
+    count > 0 && period(at) + u64::from(count) >= period(now)
 }
 
 /// Returns the first backup of the current period, and of each of the `count` periods before it.
@@ -37,7 +53,7 @@ fn first_of_each(
     now: Timestamp,
 ) -> BTreeSet<Point> {
     let periods = backups.chunk_by(|one, next| period(one.at) == period(next.at));
-    let is_recent = |first: &Point| count > 0 && period(first.at) + u64::from(count) >= period(now);
+    let is_recent = |first: &Point| is_within(first.at, period, count, now);
     periods.map(|backups| backups[0]).filter(is_recent).collect()
 }
 

@@ -141,6 +141,29 @@ async fn other_shops_and_other_clusters_of_this_shop_are_told_apart() {
 }
 
 #[tokio::test]
+async fn an_earlier_timeline_of_the_shop_expires_and_another_shop_stays() {
+    let (server, port) = Server::start().await;
+    off(move || {
+        let [own, old, _other] =
+            [("a", 1), ("b", 1), ("c", 2)].map(|(id, seal)| Cluster::new(port, id, seal));
+        old.writer.add_image(BlobHash([1; 32]), vec![1]).unwrap();
+        old.back_up();
+        let files_on = |day: u64| {
+            own.writer.prune(Timestamp::from_millis(day * 86_400_000), || true).unwrap();
+            let stored = server.stored();
+            ["archive/a", "archive/b", "archive/c"]
+                .map(|start| stored.objects.keys().filter(|key| key.contains(start)).count())
+        };
+        // Each has its settings, a backup and five segments.
+        assert_eq!(files_on(1), [7, 9, 7]);
+        // Its first backup is that of January, which is kept until the end of April.
+        assert_eq!(files_on(110), [7, 9, 7]);
+        assert_eq!(files_on(125), [7, 0, 7]);
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_survey_finds_the_last_failed_test() {
     let (_server, port) = Server::start().await;
     off(move || {

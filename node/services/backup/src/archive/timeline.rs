@@ -116,7 +116,7 @@ impl Timeline {
     }
 
     /// Returns the nodes that have archived their settings.
-    fn nodes(&self) -> Result<Vec<u64>, BackupError> {
+    pub(super) fn nodes(&self) -> Result<Vec<u64>, BackupError> {
         let node = |name: &str| name.strip_prefix(self.cluster_id())?.strip_prefix(".node-")?.parse().ok();
         Ok(self.store.folder(ROOT)?.files.iter().filter_map(|(name, _)| node(name)).collect())
     }

@@ -175,8 +175,14 @@ impl ArchiveWriter {
         Ok(point)
     }
 
-    /// Removes the backups, the log and the private files that have expired. Images stay, because an earlier moment may show a deleted one.
+    /// Removes what has expired, in this timeline and in the shop's earlier ones.
     pub fn prune(&self, now: Timestamp, go_on: impl Fn() -> bool) -> Result<(), BackupError> {
+        self.prune_timeline(now, &go_on)?;
+        self.prune_old_timelines(now, &go_on)
+    }
+
+    /// Removes the backups, the log and the private files that have expired. Images stay, because an earlier moment may show a deleted one.
+    pub(super) fn prune_timeline(&self, now: Timestamp, go_on: &dyn Fn() -> bool) -> Result<(), BackupError> {
         let timeline = &self.timeline;
         let mut backups = timeline.backups()?;
         let expired = retention::expired(&backups, &self.service.settings, now);
@@ -188,7 +194,7 @@ impl ArchiveWriter {
         paths.extend(timeline.proofs()?.iter().rev().skip(1).map(|proof| timeline.proof_path(*proof)));
         paths.chunks(256).take_while(|_| go_on()).try_for_each(|paths| timeline.store.remove(paths))?;
         backups.retain(|backup| !expired.backups.contains(backup));
-        self.prune_files(&backups, expired.log, &go_on)
+        self.prune_files(&backups, expired.log, go_on)
     }
 
     /// Restores the end of the timeline into `scratch`, which compares its digests with those that the cluster had.
