@@ -264,7 +264,7 @@ pub struct RecoverArguments {
     /// How many orders only the lost nodes may have; their numbers are skipped
     #[arg(long, value_name = "ORDERS", default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(..=10_000_000))]
     pub margin: u64,
-    /// Recover even if the archive has later changes than this node, which are then lost
+    /// Recover even if the archive cannot be read or has later changes, which are then lost: revocations too
     #[arg(long)]
     pub ignore_archive: bool,
     /// Perform the recovery (default: only report what the node has and what may be lost)

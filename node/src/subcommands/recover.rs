@@ -18,7 +18,7 @@ use anyhow::{Context, Result, bail};
 use net::Isolated;
 use shop::restore::RecordRestore;
 use shop::{Command, Timestamp};
-use shopnode_backup::archive::{Point, Run, Timeline};
+use shopnode_backup::archive::Timeline;
 use shopnode_backup::{BackupError, BackupService};
 use shopnode_base::clock::SystemClock;
 use shopnode_base::config::{Config, Storage};
@@ -30,7 +30,7 @@ use shopnode_base::secrets::SealKey;
 use shopnode_cluster::enrolment::Credentials;
 use shopnode_cluster::replica::compaction::segments::open_state;
 use shopnode_cluster::replica::{Replica, first_commands, fresh_copy};
-use shopnode_restore::{begin, skip_numbers, start_new_series};
+use shopnode_restore::{REVIVED, begin, skip_numbers, start_new_series};
 use shopnode_telemetry::Metrics;
 use storage::Store;
 use tokio::time::timeout;
@@ -47,7 +47,7 @@ const READY_WITHIN: Duration = Duration::from_secs(600);
 /// mean.
 ///
 /// # Errors
-/// Without `--yes`, when the node was the only voter anyway, when the archive has later changes, or when its files cannot be used.
+/// Without `--yes`, when the node was the only voter anyway, when the archive has later changes or cannot be read, or when its files cannot be used.
 pub fn recover(arguments: &RecoverArguments) -> Result<()> {
     let (root, config) = load_config(Some(&arguments.data), arguments.config.as_deref())?;
     let directory = DataDir::open(&root)?;
@@ -147,7 +147,9 @@ impl Recovery {
                 self.root.join(BEFORE_RECOVERY).display()
             );
         }
-        if !arguments.ignore_archive {
+        if arguments.ignore_archive {
+            eprintln!("warning: the archive is ignored, so {REVIVED}");
+        } else {
             self.check_archive(last).await?;
         }
         let others: Vec<_> = voters.iter().filter(|voter| **voter != node).map(u64::to_string).collect();
@@ -157,8 +159,8 @@ impl Recovery {
         );
         eprintln!(
             "its log has {} more, which may have been committed: the new cluster keeps them. Later changes \
-             that only the other nodes ({}) have will be lost, and may include orders that customers have \
-             paid for",
+             that only the other nodes ({}) have will be lost, and may include revocations, erasures, \
+             and orders that customers have paid for",
             last - applied,
             others.join(", ")
         );
@@ -176,25 +178,21 @@ impl Recovery {
         Ok(Timestamp::from_millis(applied_at_ms))
     }
 
-    /// Refuses if a restore would lose less. `last` is the end of this node's log.
+    /// Refuses unless the backups show that a restore would not lose less. `last` is the end of this node's log.
     async fn check_archive(&self, last: u64) -> Result<()> {
         let identity = Identity::load(&self.root)?;
         let cluster_id = identity.cluster.map(|cluster| cluster.to_string()).unwrap_or_default();
         let seal = SealKey::load(self.config.node.seal_key_file.as_ref(), &self.directory.secrets())?;
         let backups =
             BackupService::new(&self.config, &self.root, Arc::new(seal), cluster_id, identity.node)?;
-        match tokio::task::spawn_blocking(move || end_of_archive(&backups)).await? {
-            Ok(Some(end)) if end.index > last => bail!(
-                "the archive goes on until {end}, but this node ends at index {last}: restore from the \
-                 archive with `shopnode restore`, which loses less. If you cannot, add --ignore-archive"
+        let end = tokio::task::spawn_blocking(move || end_of_archive(&backups)).await?;
+        match objection(end, last, self.config.archives()) {
+            Some((cause, remedy)) => bail!(
+                "{cause}, so {REVIVED}: {remedy}. If you cannot, add --ignore-archive, and repeat those changes \
+                 yourself before you reopen the shop"
             ),
-            Ok(_) | Err(BackupError::NotConfigured(_)) => {}
-            // The destination may have been lost with the other machines.
-            Err(error) => eprintln!(
-                "warning: cannot tell whether the archive has later changes than this node: {error}"
-            ),
+            None => Ok(()),
         }
-        Ok(())
     }
 
     /// Applies the whole log, and copies the shop's records.
@@ -263,15 +261,42 @@ impl Recovery {
     }
 }
 
-/// Returns the last point that this cluster has archived. It needs only the names of files. The call blocks.
-fn end_of_archive(backups: &BackupService) -> Result<Option<Point>, BackupError> {
-    let mut end = None;
-    for timeline in Timeline::all(&backups.open_store()?)? {
+/// Returns the last index that this cluster has archived or backed up. It needs no passphrase. The call blocks.
+fn end_of_archive(backups: &BackupService) -> Result<Option<u64>, BackupError> {
+    let store = backups.open_store()?;
+    let mut ends = Vec::new();
+    for timeline in Timeline::all(&store)? {
         if timeline.is_of(&backups.cluster_id) {
-            end = end.max(timeline.runs()?.last().map(Run::end));
+            ends.extend(timeline.runs()?.last().map(|run| run.end().index));
+            ends.extend(timeline.backups()?.last().map(|backup| backup.index));
         }
     }
-    Ok(end)
+    for manifest in store.list(None, usize::MAX)?.into_iter().filter_map(|stored| stored.manifest) {
+        if manifest.cluster_id == backups.cluster_id {
+            ends.push(manifest.index);
+        }
+    }
+    Ok(ends.into_iter().max())
+}
+
+/// Returns why a recovery may lose changes that the archive has, and the way out. `last` is the end of this node's log.
+fn objection(
+    end: Result<Option<u64>, BackupError>,
+    last: u64,
+    has_archive: bool,
+) -> Option<(String, &'static str)> {
+    const CONNECT: &str = "make the destination available on this machine";
+    match end {
+        Ok(Some(end)) if end > last => Some((
+            format!("the archive goes on until index {end}, but this node ends at index {last}"),
+            "restore from the archive with `shopnode restore`, which has those changes",
+        )),
+        Ok(None) if has_archive => {
+            Some(("the destination has no archive of this cluster".to_owned(), CONNECT))
+        }
+        Ok(_) | Err(BackupError::NotConfigured(_)) => None,
+        Err(error) => Some((format!("the archive cannot be read ({error})"), CONNECT)),
+    }
 }
 
 /// Starts new series of invoices, and has the payments since `moment` compared with the card processor's, as after a
@@ -310,4 +335,20 @@ fn copy(store: &Store, new: &Path, settings: &Storage, info: raft::NodeInfo, mar
     raft::restore_as_new_group(&into, incoming.finish()?, index, Identity::FIRST.node, info)?;
     skip_numbers(&into, index, margin)?;
     Ok(into.flush()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{BackupError, objection};
+
+    #[test]
+    fn a_recovery_is_refused_unless_the_archive_shows_that_it_has_no_more() {
+        let is_refused = |end, has_archive| objection(end, 7, has_archive).is_some();
+        assert!(!is_refused(Ok(Some(7)), true));
+        assert!(is_refused(Ok(Some(8)), true));
+        assert!(is_refused(Ok(None), true));
+        assert!(is_refused(Err(BackupError::Piece("archive".to_owned())), true));
+        assert!(!is_refused(Ok(None), false));
+        assert!(!is_refused(Err(BackupError::NotConfigured("no destination")), false));
+    }
 }

@@ -57,7 +57,8 @@ use zeroize::Zeroizing;
 
 use self::later::{Later, Search};
 use self::resume::SeriesMark;
-use self::unknown::{REVIVED, Unknown};
+pub use self::unknown::REVIVED;
+use self::unknown::Unknown;
 
 /// The result of jobs that were running when the backup was made.
 const JOB_ENDED: &str = "the shop was restored from a backup made while this job was running: start it again";
