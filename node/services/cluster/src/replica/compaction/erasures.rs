@@ -4,6 +4,8 @@ use std::time::{Duration, Instant};
 
 /// Many erasures share one removal, because a node that is down during it needs a whole copy of the state.
 const PAUSE: Duration = Duration::from_secs(24 * 3_600);
+/// The pause after a start: enough for a rolling restart to end, and short enough for a node that restarts every day.
+const FIRST_PAUSE: Duration = Duration::from_secs(3_600);
 
 #[derive(Debug)]
 pub(super) struct Erasures {
@@ -14,7 +16,7 @@ pub(super) struct Erasures {
 
 impl Erasures {
     pub(super) fn starting(now: Instant) -> Erasures {
-        Erasures { handled: None, earliest: now + PAUSE }
+        Erasures { handled: None, earliest: now + FIRST_PAUSE }
     }
 
     /// Returns whether a removal must begin now. `last` is the index of the last erasure.
@@ -31,7 +33,15 @@ impl Erasures {
 mod tests {
     use std::time::Instant;
 
-    use super::{Erasures, PAUSE};
+    use super::{Erasures, FIRST_PAUSE, PAUSE};
+
+    #[test]
+    fn a_node_that_restarts_every_day_removes_erased_data() {
+        let start = Instant::now();
+        let mut erasures = Erasures::starting(start);
+        assert!(!erasures.take_due(start + FIRST_PAUSE / 2, 0));
+        assert!(erasures.take_due(start + PAUSE / 2, 0));
+    }
 
     #[test]
     fn a_removal_follows_a_start_or_an_erasure_at_most_once_a_day() {

@@ -1,24 +1,54 @@
 //! Removes the log from before a requested compaction or an erasure, because its commands can contain erased data.
 
+use raft::Host;
+use shop::Envelope;
 use shopnode_api_types::cluster::ArchiveCondition;
 use tracing::{info, warn};
 
 use super::{Resources, is_out_of_service};
+
+/// How much of the log is in memory while it is searched.
+const READ_BYTES: usize = 1 << 20;
 
 /// Closes the log's open file. Returns the last index of the old log, unless the log must stay.
 ///
 /// Call this before the lease is released. That command takes the archive past the index, also in a quiet shop.
 pub(super) async fn close(resources: &Resources) -> Option<u64> {
     let host = resources.replica.host.clone();
+    let closed = tokio::task::spawn_blocking(move || if must_stay(&host) { None } else { host.roll_log() });
+    closed.await.ok().flatten()
+}
+
+/// Returns whether the log is the only thing that could rebuild a damaged state, and has no erasure. The call blocks.
+fn must_stay(host: &Host) -> bool {
     let status = host.status();
-    if status.members.len() == 1 && !host.has_archive() && status.purged_index == 0 {
-        warn!(
-            "the log is kept, with any erased data in it, because only it can fully rebuild a damaged state: \
-             configure continuous backup, and compact again"
-        );
-        return None;
+    if status.members.len() > 1 || host.has_archive() || status.purged_index > 0 {
+        return false;
     }
-    tokio::task::spawn_blocking(move || host.roll_log()).await.ok().flatten()
+    match has_erasure(host, status.applied_index) {
+        Ok(has_erasure) => !has_erasure,
+        Err(error) => {
+            warn!(%error, "the log is kept, because it cannot be searched for erasures");
+            true
+        }
+    }
+}
+
+/// Searches the log itself, because a node forgets its erasures when it restarts.
+fn has_erasure(host: &Host, last: u64) -> anyhow::Result<bool> {
+    let mut next = 1;
+    while next <= last {
+        let Some(entries) = host.read_log(next..=last, READ_BYTES)? else {
+            anyhow::bail!("it lacks the entry {next}");
+        };
+        for command in entries.iter().filter_map(|entry| entry.command()) {
+            if Envelope::decode(command)?.command.properties().erases {
+                return Ok(true);
+            }
+        }
+        next += entries.len() as u64;
+    }
+    Ok(false)
 }
 
 /// Removes the log up to `last`. `Err` has the reason why it must stay for now.
@@ -45,7 +75,7 @@ pub(super) async fn remove(resources: &Resources, last: u64) -> Result<(), &'sta
     if host.has_archive() && !is_archived {
         return Err("no node reports that the archive has it");
     }
-    if status.purged_index == 0 && !is_archived && !is_on_a_peer {
+    if status.members.len() > 1 && status.purged_index == 0 && !is_archived && !is_on_a_peer {
         return Err("no other node responds");
     }
     if !host.purge_log(last).await {

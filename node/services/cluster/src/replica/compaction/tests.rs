@@ -214,6 +214,28 @@ async fn alone_it_compacts_as_it_leads_but_not_while_a_copy_is_read() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn alone_it_gives_up_its_complete_log_for_an_erasure() {
+    let cluster = Cluster::over_quic(1).await;
+    let resources = resources(&cluster, 1);
+    let proposer = &resources.replica.proposer;
+    proposer.run(Actor::System, category("before-the-erasure")).await.unwrap();
+    assert_eq!(super::old_log::close(&resources).await, None);
+
+    let erase = shop::order::EraseOrders { orders: Vec::new() };
+    proposer.run(Actor::System, erase.into()).await.unwrap();
+    proposer.run(Actor::System, category("after-the-erasure")).await.unwrap();
+    let last = super::old_log::close(&resources).await.unwrap();
+    proposer.run(Actor::System, category("in-the-new-log")).await.unwrap();
+    let deadline = std::time::Instant::now() + LIMIT;
+    while let Err(why) = super::old_log::remove(&resources, last).await {
+        assert!(std::time::Instant::now() < deadline, "{why}");
+        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+    }
+    assert!(resources.replica.host.status().purged_index >= last);
+    cluster.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_that_is_told_to_stop_changes_nothing_and_is_asked_still() {
     let cluster = Cluster::over_quic(1).await;
     let mut one = One::new(&cluster, 1);
