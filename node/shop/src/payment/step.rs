@@ -219,6 +219,7 @@ pub(crate) fn is_too_old(sent: &Sent, now: Timestamp) -> bool {
 
 fn expiry(order: &Order) -> Option<Timestamp> {
     match (order.status, order.hold) {
+        _ if order.restore_hold.is_some() => None,
         (Status::PendingPayment, Hold::Active { expires_at }) if !order.is_pinned() => Some(expires_at),
         _ => order.pay_by(),
     }

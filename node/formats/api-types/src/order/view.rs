@@ -89,7 +89,7 @@ pub struct OrderView {
     /// The latest `ships_from` of the lines that are still to be shipped. Omitted if none is a pre-order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ships_from: Option<shop::calendar::Date>,
-    /// When the stock hold expires. Set only while the order is unpaid and no payment is in flight.
+    /// When the stock hold expires. Set only while the order is unpaid, no payment is in flight, and no restore holds the order.
     pub held_until: Option<Timestamp>,
     /// When the order will be canceled if it is still unpaid. Set only for orders with the provider `manual`
     /// of which nothing has shipped.
@@ -208,7 +208,9 @@ impl OrderView {
                 .filter_map(|line| line.ships_from)
                 .max(),
             held_until: match order.hold {
-                Hold::Active { expires_at } if !order.is_pinned() => Some(expires_at),
+                Hold::Active { expires_at } if !order.is_pinned() && order.restore_hold.is_none() => {
+                    Some(expires_at)
+                }
                 Hold::Active { .. } | Hold::Committed | Hold::Released | Hold::Expired => None,
             },
             pay_by: order.pay_by(),

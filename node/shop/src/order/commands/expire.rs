@@ -36,6 +36,8 @@ impl Execute for ExpireOrder {
             return Ok(order::Outcome::of(draft.save(ctx)?));
         }
         let expires_at = match (draft.order.status, draft.order.hold) {
+            // The restore may have discarded its payment.
+            _ if draft.order.restore_hold.is_some() => return Ok(Outcome::Done),
             (Status::PendingPayment, Hold::Active { expires_at }) => expires_at,
             _ => return Ok(Outcome::Done),
         };
@@ -58,9 +60,11 @@ impl Execute for ExpireOrder {
 mod tests {
     use super::ExpireOrder;
     use crate::codes::Code;
-    use crate::order::Status;
     use crate::order::testing::{Desk, fence, lines};
+    use crate::order::{Order, Orders, PlaceOrder, Status};
     use crate::outcome::Outcome;
+    use crate::payment::{Step, next_step};
+    use crate::time::Timestamp;
 
     #[test]
     fn an_order_expires_when_its_time_is_over_and_only_once() {
@@ -73,6 +77,23 @@ mod tests {
         assert_eq!((desk.order(order).status, desk.levels("TEA-1").held), (Status::Expired, 0));
         assert_eq!(desk.order(order).attempts[0].state, crate::payment::State::Canceled);
         assert_eq!(desk.harness.ok(expire()), Outcome::Done);
+    }
+
+    #[test]
+    fn an_order_that_a_restore_holds_does_not_expire() {
+        let mut desk = Desk::new();
+        desk.harness.active_version = crate::VERSIONS.most;
+        let order = desk.place(PlaceOrder { payment: None, ..lines(&[("TEA-1", 2)]) });
+        let free = desk.order(order);
+        let held = Order { restore_hold: Some(Box::default()), ..free.clone() };
+        let much_later = Timestamp::from_millis(1 << 42);
+        assert!(matches!(next_step(order, &free, much_later), Some(Step::Expire)));
+        assert!(next_step(order, &held, much_later).is_none());
+
+        desk.write::<Orders>(&order, &held);
+        desk.harness.pass_millis(86_400_000);
+        desk.harness.ok(ExpireOrder { fence: fence(), order });
+        assert_eq!((desk.order(order).status, desk.levels("TEA-1").held), (Status::PendingPayment, 2));
     }
 
     #[test]
