@@ -268,6 +268,7 @@ registry! {
         9 => catalog::DeletedImages;
         10 => catalog::NewImages;
         11 => user::TokenSalts;
+        12 => order::downloads::ReleasedFiles;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

@@ -216,6 +216,8 @@ pub const REQUIRED_WEIGHTS_SINCE: u32 = 12;
 pub const IMPORT_REVISIONS_SINCE: u32 = 12;
 /// A new grant of a staff member with a company account lasts as long as a session.
 pub const COMPANY_GRANTS_SINCE: u32 = 12;
+/// The files of a pre-order are recorded on its day.
+pub const RELEASED_FILES_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.
 pub const IMAGE_REMOVAL_SINCE: u32 = 12;
 /// A shipment and a label carry their [safeguards](crate::order::Safeguards), and apply checks them.

@@ -115,7 +115,7 @@ async fn a_large_download_is_resumed_on_a_node_that_missed_the_upload() -> Resul
 
     all_nodes_hold(&dev, PIECES).await?;
     ctl(&dev, &["product", "variant", "FILM", "--downloads", ""])?;
-    ctl(&dev, &["file", "delete", "film"])?;
+    ctl(&dev, &["file", "delete", "film", "--revoke-access"])?;
     all_nodes_hold(&dev, 0).await
 }
 

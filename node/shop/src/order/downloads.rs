@@ -14,11 +14,27 @@ use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
 use crate::order::{Line, LocationEvidence, Order, Orders, Status};
 use crate::rejection::Halt;
+use crate::table;
 use crate::time::Timestamp;
-use crate::version::SERVICE_LINES_SINCE;
+use crate::version::{RELEASED_FILES_SINCE, SERVICE_LINES_SINCE};
 
 /// How many exchanges are followed back to the order that was paid with money.
 const MAX_EXCHANGES: usize = 10;
+
+table!(
+    /// The files with which a pre-order was released, by the order's number and the line's position.
+    ReleasedFiles: (u64, u64) => Edition,
+    audit: None, secrets: None, files: None, personal: None;
+);
+
+/// The files that a variant had at one time.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Edition {
+    pub keys: Vec<Slug>,
+    pub at: Timestamp,
+}
+
+storage::versioned!(Edition, 1);
 
 /// Whether the buyer can download the files of a line, or else why not. New releases may add values.
 // A hold stores these by position, so append new ones.
@@ -40,7 +56,7 @@ pub enum Access {
     Erased,
     /// The order was paid with test money, and the shop is no longer in test mode, or was open to the public.
     TestOrder,
-    /// The variant no longer has a file.
+    /// The files were deleted, or those of a pre-order are late.
     NoFile,
 }
 
@@ -220,7 +236,7 @@ pub fn of_order(
     positions.filter_map(|position| of_line(read, order, position, now, allows_test).transpose()).collect()
 }
 
-/// Returns the files that the line's variant has today. If it is deleted, they are those that were ordered.
+/// Returns the files of a line, and the access to them.
 pub fn of_line(
     read: &dyn ReadBytes,
     order: &Order,
@@ -231,14 +247,7 @@ pub fn of_line(
     let Some(line) = order.lines.get(usize::from(position)).filter(|line| line.may_have_files()) else {
         return Ok(None);
     };
-    // Another product may have taken the SKU.
-    let record = read.get::<Skus>(&line.current_sku(read)?)?.filter(|record| record.product == line.product);
-    let mut files = Vec::new();
-    for key in record.as_ref().map_or(&line.downloads, |record| &record.details.downloads) {
-        // The key of an ordered file may have gone to another one.
-        let is_bought = |file: &PrivateFile| record.is_some() || file.existed_at(order.ordered_at(position));
-        files.extend(private_file(read, key)?.filter(is_bought).map(|file| (key.clone(), file)));
-    }
+    let files = files_of(read, order, line, position)?;
     if files.is_empty() && line.downloads.is_empty() {
         return Ok(None);
     }
@@ -251,6 +260,57 @@ pub fn of_line(
         access => access,
     };
     Ok(Some(Download { position, access, available_on, files }))
+}
+
+/// Records the files with which a pre-order is released. Later changes of the variant do not reach its buyer.
+pub(crate) fn record_release(ctx: &mut Ctx<'_, '_>, order: &Order, position: u16) -> Result<(), Fault> {
+    let key = (order.number, u64::from(position));
+    if ctx.active_version < RELEASED_FILES_SINCE || ctx.tx.contains::<ReleasedFiles>(&key)? {
+        return Ok(());
+    }
+    let Some(line) = order.lines.get(usize::from(position)) else { return Ok(()) };
+    let keys = Vec::from_iter(files_of(&*ctx.tx, order, line, position)?.into_iter().map(|(key, _)| key));
+    if keys.is_empty() || release::expected_on(&*ctx.tx, line, ctx.now)?.is_some() {
+        return Ok(());
+    }
+    ctx.tx.put::<ReleasedFiles>(&key, &Edition { keys, at: ctx.now })
+}
+
+/// Returns the files that were ordered, or with which a pre-order was released. Until there are any, the line follows its
+/// variant.
+fn files_of(
+    read: &dyn ReadBytes,
+    order: &Order,
+    line: &Line,
+    position: u16,
+) -> Result<Vec<(Slug, PrivateFile)>, Fault> {
+    // Another product may have taken the SKU.
+    let record = read.get::<Skus>(&line.current_sku(read)?)?.filter(|record| record.product == line.product);
+    let released = read.get::<ReleasedFiles>(&(order.number, u64::from(position)))?;
+    let is_waiting = released.is_none() && (line.ships_from.is_some() || line.downloads.is_empty());
+    if is_waiting && let Some(record) = &record {
+        return existing_files(read, &record.details.downloads);
+    }
+    let offered = record.map(|record| record.details.downloads).unwrap_or_default();
+    let bought =
+        released.unwrap_or_else(|| Edition { keys: line.downloads.clone(), at: order.ordered_at(position) });
+    let mut files = existing_files(read, &bought.keys)?;
+    // The key of a deleted file may have gone to another one.
+    files.retain(|(key, file)| file.existed_at(bought.at) || offered.contains(key));
+    if files.is_empty() {
+        // Before active version 12, a variant's next file took the place of a deleted one.
+        files = existing_files(read, &offered)?;
+        files.retain(|(_, file)| file.created_at.is_none());
+    }
+    Ok(files)
+}
+
+fn existing_files(read: &dyn ReadBytes, keys: &[Slug]) -> Result<Vec<(Slug, PrivateFile)>, Fault> {
+    let mut files = Vec::new();
+    for key in keys {
+        files.extend(private_file(read, key)?.map(|file| (key.clone(), file)));
+    }
+    Ok(files)
 }
 
 fn is_exchange_of_lost_payment(read: &dyn ReadBytes, order: &Order) -> Result<bool, Fault> {

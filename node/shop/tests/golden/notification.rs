@@ -90,6 +90,13 @@ fn notification() {
             },
         ),
         value("PreOrderCheck", &PreOrderCheck { after: Some(ORDER) }),
+        value(
+            "Edition",
+            &shop::order::downloads::Edition {
+                keys: vec!["guide".parse().unwrap()],
+                at: Timestamp::from_millis(1),
+            },
+        ),
     ];
     check("notification", golden);
 }

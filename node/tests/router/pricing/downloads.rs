@@ -238,7 +238,7 @@ async fn a_link_follows_the_catalog_and_opens_one_file() {
     assert_eq!(shop.fetch(&shop.links(&order).await[0]).await, "a map");
 
     let token = link.rsplit('/').nth(1).unwrap();
-    let other = shop.links(&earlier).await.remove(1);
+    let other = shop.links(&earlier).await.remove(0);
     let mixed = format!("{}{}", &other.rsplit('/').nth(1).unwrap()[..24], &token[24..]);
     for wrong in [mixed.as_str(), &token[..24], "x"] {
         assert_eq!(shop.fetch(&link.replace(token, wrong)).await, "not_found");
@@ -256,6 +256,24 @@ async fn a_link_follows_the_catalog_and_opens_one_file() {
             .is_success()
     );
     assert_eq!(shop.access(&earlier).await, json!(["no_file"]));
+}
+
+#[tokio::test]
+async fn buyers_keep_their_edition_when_the_variant_gets_another() {
+    let (shop, product) = Shop::with_e_book().await;
+    let order = shop.paid_by_card().await;
+    let links = shop.links(&order).await;
+    shop.upload("next", "second edition").await;
+    let details = json!({"needs_shipping": false, "tracks_stock": false, "downloads": ["next"]});
+    let variant = json!({"sku": "S0", "prices": [eur(600)], "details": details});
+    shop.change(&format!("PATCH {product}"), json!({"variants": [variant]})).await;
+    assert_eq!(shop.links(&order).await, links);
+    assert_eq!(shop.fetch(&links[0]).await, "first edition");
+
+    shop.harness.admin("DELETE /admin/v1/files/guide", &[], "").await.expect(409);
+    let deleted = shop.harness.admin("DELETE /admin/v1/files/guide?revoke_access=true", &[], "").await;
+    assert!(deleted.status.is_success());
+    assert_eq!(shop.access(&order).await, json!(["no_file"]));
 }
 
 #[tokio::test]

@@ -5,7 +5,7 @@ use crate::command::Execute;
 use crate::email::pre_orders::{self, Awaited, PreOrderCheck, PreOrderChecks, PreOrders};
 use crate::email::queue::queue;
 use crate::lease::Fence;
-use crate::order::Orders;
+use crate::order::{Orders, downloads};
 use crate::{Ctx, Halt, Outcome};
 
 const ORDERS_PER_STEP: usize = 50;
@@ -31,6 +31,9 @@ impl Execute for CheckPreOrders {
         let step = ctx.tx.scan(span).take(ORDERS_PER_STEP).collect::<Result<Vec<_>, _>>()?;
         for ((_, id), told) in &step {
             let Some(order) = ctx.tx.get::<Orders>(id)? else { continue };
+            for position in &told.files {
+                downloads::record_release(ctx, &order, *position)?;
+            }
             let awaited = Awaited::of(ctx, &order, product)?;
             if self.sends_mail {
                 for kind in awaited.news(ctx, &order, product, told)? {
@@ -58,7 +61,7 @@ mod tests {
     use crate::email::{Event, ListPreOrders, pre_orders};
     use crate::ids::OrderId;
     use crate::order::testing::{Desk, fence, lines, sku};
-    use crate::order::{CancelOrder, FulfilOrder};
+    use crate::order::{CancelOrder, FulfilOrder, downloads, queries};
 
     const DAY_MILLIS: u64 = 86_400_000;
 
@@ -110,6 +113,35 @@ mod tests {
         assert_eq!(move_to(&mut desk, "2026-01-20"), all);
         assert!(emails_after(&mut desk, 25).is_empty());
         assert_eq!(move_to(&mut desk, "2026-02-20"), all);
+    }
+
+    #[test]
+    fn a_pre_order_keeps_the_files_of_its_release() {
+        let mut desk = Desk::new();
+        desk.harness.active_version = 12;
+        let offer = |desk: &mut Desk, key: &str| {
+            for command in upload_file(key) {
+                desk.harness.ok(crate::Command::Catalog(command));
+            }
+            change(desk, |content| {
+                content.variants[0].details.needs_shipping = false;
+                content.variants[0].details.tracks_stock = false;
+                content.variants[0].details.downloads = vec![key.parse().unwrap()];
+            });
+        };
+        offer(&mut desk, "draft");
+        move_to(&mut desk, "2026-01-10");
+        let id = buy(&mut desk);
+        change(&mut desk, |content| content.variants[0].details.downloads.clear());
+        assert!(emails_after(&mut desk, 13).is_empty());
+        offer(&mut desk, "first");
+        assert_eq!(emails_after(&mut desk, 0), ["download_released"]);
+
+        offer(&mut desk, "second");
+        let view = desk.harness.view();
+        let order = queries::get(&view, id).unwrap().unwrap();
+        let download = downloads::of_line(&view, &order, 0, desk.harness.now(), true).unwrap().unwrap();
+        assert_eq!(Vec::from_iter(download.files.iter().map(|(key, _)| key.as_str())), ["first"]);
     }
 
     #[test]
