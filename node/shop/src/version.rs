@@ -212,6 +212,8 @@ pub const POINT_ADVICE_SINCE: u32 = 12;
 pub const PERSONAL_USES_SINCE: u32 = 12;
 /// A variant cannot go on sale without a weight while a shipping method depends on it.
 pub const REQUIRED_WEIGHTS_SINCE: u32 = 12;
+/// A reset ends the credentials of the only owner at once.
+pub const OWNER_RESET_SINCE: u32 = 12;
 /// A step of an import names the revisions of the products that it has read.
 pub const IMPORT_REVISIONS_SINCE: u32 = 12;
 /// A new grant of a staff member with a company account lasts as long as a session.

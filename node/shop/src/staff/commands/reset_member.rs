@@ -1,8 +1,10 @@
 use serde::{Deserialize, Serialize};
 
+use crate::actor::Actor;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
+use crate::detail;
 use crate::ids::StaffId;
 use crate::passkey::{Owner, remove_all};
 use crate::rejection::{Halt, Rejection};
@@ -12,11 +14,12 @@ use crate::staff::outside_account::unlink_all;
 use crate::staff::session::sign_out;
 use crate::staff::{Event, INVITATION_MILLIS, Members, Outcome};
 use crate::user::Scopes;
+use crate::version::OWNER_RESET_SINCE;
 
 /// Invites a member again who has lost password, phone or invitation. What the member had before opens nothing any more.
 ///
-/// The only owner who can sign in keeps password, phone and passkeys until the invitation is accepted. Without them, an
-/// invitation that is lost or expires would leave the shop without an owner.
+/// The only owner who can sign in cannot reset themself: if the invitation were lost, nobody might be left to send another.
+/// Before active version 12, that owner keeps password, phone and passkeys until the invitation is accepted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResetMember {
     /// What the sender may do.
@@ -36,7 +39,15 @@ impl Execute for ResetMember {
                 Rejection::new(Code::Conflict, "the staff member is disabled: enable them first").into()
             );
         }
-        if !is_last_owner(&*ctx.tx, self.id, &member)? {
+        let is_only_owner = is_last_owner(&*ctx.tx, self.id, &member)?;
+        let ends_at_once = ctx.active_version >= OWNER_RESET_SINCE;
+        if ends_at_once && is_only_owner && ctx.actor == Actor::Staff(self.id) {
+            let detail = detail!(
+                "you are the only owner: change your credentials in your account, or reset them with the admin key"
+            );
+            return Err(Rejection::new(Code::LastOwner, detail).into());
+        }
+        if ends_at_once || !is_only_owner {
             member.credentials = None;
             remove_all(ctx.tx, Owner::Staff(self.id))?;
             unlink_all(ctx.tx, self.id)?;
@@ -53,6 +64,7 @@ impl Execute for ResetMember {
 #[cfg(test)]
 mod tests {
     use super::ResetMember;
+    use crate::actor::Actor;
     use crate::oauth::commands::fixtures::{code, create_app, web_app};
     use crate::oauth::{Person, grants_of};
     use crate::passkey::{AddPasskey, Owner, passkeys_of};
@@ -94,8 +106,25 @@ mod tests {
     }
 
     #[test]
-    fn the_last_owner_keeps_the_old_credentials_until_there_are_new_ones() {
+    fn the_only_owner_s_credentials_end_at_once_and_only_others_can_end_them() {
         let mut harness = harness();
+        harness.active_version = 12;
+        let (id, _) = joined(&mut harness, 1, "owner");
+        let stolen = sign_in(&harness, id, 5);
+        let reset = |number| ResetMember { by: Scopes::EVERY, id, secret_sha256: [number; 32], mail: None };
+        harness.actor = Actor::Staff(id);
+        assert_eq!(harness.refused(reset(7)).code.as_str(), "last_owner");
+        harness.actor = Actor::System;
+        harness.ok(reset(7));
+        assert_eq!(harness.refused(stolen).code.as_str(), "sign_in_failed");
+        harness.ok(reset(8));
+        harness.ok(accept(8));
+    }
+
+    #[test]
+    fn before_version_12_the_last_owner_keeps_the_old_credentials_until_there_are_new_ones() {
+        let mut harness = harness();
+        harness.active_version = 11;
         let (id, first) = joined(&mut harness, 1, "owner");
         harness.ok(AddPasskey {
             owner: Owner::Staff(id),
