@@ -89,6 +89,20 @@ async fn a_file_is_served_in_any_range_as_an_attachment() {
 }
 
 #[tokio::test]
+async fn a_resumed_download_does_not_join_two_versions() {
+    let shop = shop(|_| {});
+    put(&shop, "guide", "the first edition").await;
+    assert_eq!(shop.admin(CONTENT, &["range: bytes=4-"], "").await.status, 206);
+    // The log's time has milliseconds.
+    tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+    let version = format!("if-range: {}", put(&shop, "guide", "second").await["checksum"]);
+    for (range, status) in [("range: bytes=4-", 412), ("range: bytes=10-", 412), ("range: bytes=0-", 206)] {
+        assert_eq!(shop.admin(CONTENT, &[range], "").await.status, status, "{range}");
+    }
+    assert_eq!(shop.admin(CONTENT, &["range: bytes=4-", &version], "").await.text, "nd");
+}
+
+#[tokio::test]
 async fn neither_a_file_nor_its_key_is_public_and_a_variant_keeps_its_file() {
     let shop = shop(|_| {});
     let image = "GIF89a\u{1}\0\u{1}\0\0\0\0;";

@@ -103,8 +103,11 @@ async fn a_large_download_is_resumed_on_a_node_that_missed_the_upload() -> Resul
     })?;
     dev.run(2).await?;
     dev.admin_at(2).served("/admin/v1/files", None).await?;
+    let file = dev.admin_at(2).get("/admin/v1/files/film").await?.expect(200)?;
+    let version = format!("If-Range: {}", file["checksum"]);
     in_little_memory("rest", &dev.pids()[1..], || {
         let rest = curl(&dev, 2)
+            .args(["-H", version.as_str()])
             .args(["-C", "-", "-w", "%{http_code} %{size_download}", "-o"])
             .arg(&copy)
             .output()?;

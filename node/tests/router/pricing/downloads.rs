@@ -246,7 +246,8 @@ async fn a_link_follows_the_catalog_and_opens_one_file() {
 
     shop.change(&patch, json!({"status": "archived"})).await;
     assert!(shop.harness.admin(&format!("DELETE {product}"), &["if-match: *"], "").await.status.is_success());
-    assert_eq!(shop.harness.call(&other, &["range: bytes=7-"], "").await.text, "edition");
+    let version = format!("if-range: {}", shop.harness.call(&other, &[], "").await.header("etag"));
+    assert_eq!(shop.harness.call(&other, &["range: bytes=7-", &version], "").await.text, "edition");
     shop.harness.admin("DELETE /admin/v1/files/guide", &[], "").await.expect(409);
     assert!(
         shop.harness

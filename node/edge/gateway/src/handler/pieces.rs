@@ -10,7 +10,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
-use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
+use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue, IF_RANGE};
 use http::{Method, StatusCode};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use shop::Code;
@@ -29,6 +29,8 @@ use crate::connection::idle::LongDownload;
 const CHUNK_BYTES: usize = 64 << 10;
 /// How often a piece is requested while other nodes are busy or unreachable.
 const ATTEMPTS: usize = 3;
+/// How long after a replacement a client may still be resuming the old content.
+const RESUMED_WITHIN_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Reads a range of a file. Each piece is verified before its first byte, and fetched if this node lacks it.
 pub fn read_pieces(
@@ -62,8 +64,8 @@ async fn open(blobs: &dyn Images, hash: BlobHash) -> io::Result<tokio::fs::File>
 /// Responds with a private file, or with the requested range of it. The caller has checked who may download it.
 ///
 /// # Errors
-/// `range_not_satisfiable`; `rate_limited` or `overloaded` if too many downloads are running; `not_ready` if the first piece
-/// cannot be read.
+/// `range_not_satisfiable`; `precondition_failed` if the range may continue an earlier version; `rate_limited` or
+/// `overloaded` if too many downloads are running; `not_ready` if the first piece cannot be read.
 pub async fn send_private_file(call: &Call, file: PrivateFile) -> Result<Response, Problem> {
     let files = &call.app.files;
     let tag = format!("\"{}\"", file_checksum(&file.pieces));
@@ -81,7 +83,12 @@ pub async fn send_private_file(call: &Call, file: PrivateFile) -> Result<Respons
     if call.method == Method::HEAD {
         return Ok(response);
     }
-    refuse_beyond_end(&call.headers, &tag, file.bytes)?;
+    let beyond_end = refuse_beyond_end(&call.headers, &tag, file.bytes);
+    // A client takes 416 to mean that it has the whole file.
+    if range.start > 0 || beyond_end.is_err() {
+        refuse_mixed_versions(call, &file)?;
+    }
+    beyond_end?;
     // A download that has begun gets the same content to its end, even if the file is replaced.
     let held = (files.admit(call.address)?, files.pieces.blobs().hold(file.hashes().collect()));
     let mut chunks = read_pieces(files.pieces.clone(), file.hashes().collect(), FILE_PIECE_BYTES, range);
@@ -99,6 +106,18 @@ pub async fn send_private_file(call: &Call, file: PrivateFile) -> Result<Respons
     *response.body_mut() = Body::from_stream(body);
     response.extensions_mut().insert(LongDownload);
     Ok(response)
+}
+
+/// Rejects a request that continues a download without saying of which version, as `curl -C -` does. Sending the whole file
+/// would not help: Wget skips the bytes that it has.
+fn refuse_mixed_versions(call: &Call, file: &PrivateFile) -> Result<(), Problem> {
+    let was_replaced = file.created_at != Some(file.updated_at);
+    let is_recent = call.app.clock.now() < file.updated_at.plus_millis(RESUMED_WITHIN_MILLIS);
+    if was_replaced && is_recent && !call.headers.contains_key(IF_RANGE) {
+        let detail = "the file has just been replaced: download it from the start, or send If-Range";
+        return Err(Problem::new(Code::PreconditionFailed, detail));
+    }
+    Ok(())
 }
 
 /// Phones choose an app by the type. None of these can run in the shop's origin.
