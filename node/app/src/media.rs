@@ -7,6 +7,7 @@
 //! "media 1 " | media type | "\n" | the file's length u64 BE | hash 32 of each piece of 1 MiB
 //! ```
 
+use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
 
@@ -14,6 +15,7 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use futures::stream::BoxStream;
 use shop::Code;
+use shop::catalog::RecordImageUpload;
 use shopnode_api_types::media::{MediaFormat, MediaKind, MediaName, MediaView};
 use shopnode_base::unavailable::Unavailable;
 use shopnode_gateway::{App, Problem, read_pieces};
@@ -22,9 +24,13 @@ use storage::{BlobHash, BlobStore, Fault};
 use tokio::fs::File;
 use tokio::io::AsyncReadExt;
 
+use crate::catalog::deleted_images::{catch_up, is_deleted, is_deleted_here, submit};
+
 const PIECE_BYTES: u64 = 1 << 20;
 /// More than the list of the largest file.
 const MAX_LIST_BYTES: u64 = 64 << 10;
+/// More than the first line of a list.
+const MAX_HEADER_BYTES: u64 = 64;
 
 fn header(format: MediaFormat) -> Vec<u8> {
     format!("media 1 {}\n", format.as_str()).into_bytes()
@@ -51,14 +57,71 @@ pub async fn store_media(app: &App, file: Bytes, format: MediaFormat) -> Result<
         MediaKind::Font => file,
     };
     let bytes = file.len() as u64;
+    // Another node may just have deleted the same file.
+    catch_up(app).await?;
     let mut pieces = Vec::new();
     for piece in file.chunks(PIECE_BYTES as usize) {
-        pieces.push(app.images.keep(file.slice_ref(piece)).await?);
+        pieces.push(keep(app, file.slice_ref(piece)).await?);
     }
     let list = list_of(format, bytes, &pieces);
     // The list comes last, so a URL never names a partial upload.
-    let name = MediaName { hash: app.images.keep(list.into()).await?, format };
+    let name = MediaName { hash: keep(app, list.into()).await?, format };
     Ok(MediaView { url: name.url(), content_type: format.as_str().to_owned(), bytes })
+}
+
+/// Stores a blob. If it was deleted, that is taken back first, or the nodes would remove it again.
+async fn keep(app: &App, bytes: Bytes) -> Result<BlobHash, Problem> {
+    let hashed = bytes.clone();
+    let hash = tokio::task::spawn_blocking(move || BlobHash::of(&hashed)).await;
+    let hash = hash.map_err(|_| Unavailable::NotReady)?;
+    if is_deleted_here(app, hash)? {
+        let record = RecordImageUpload { hash: hash.0, copy: None, is_new: true, is_media: true };
+        Box::pin(submit(app, record.into())).await?;
+    }
+    Ok(app.images.keep(bytes).await?)
+}
+
+/// The blobs that go with a deleted video or font.
+pub(crate) struct MediaBlobs {
+    /// Its own list, and those of the same video with other metadata.
+    pub lists: BTreeSet<BlobHash>,
+    /// The pieces that no other file has.
+    pub pieces: BTreeSet<BlobHash>,
+}
+
+/// Returns `None` if the hash is not that of a video or a font.
+pub(crate) async fn blobs_to_delete(app: &App, hash: BlobHash) -> Result<Option<MediaBlobs>, Problem> {
+    // Files can share pieces, so all must be known.
+    if !app.images.gather().await {
+        return Err(Unavailable::NotReady.into());
+    }
+    let store = app.images.blobs().clone();
+    let found = tokio::task::spawn_blocking(move || StoredMedia::at(&store, hash)).await;
+    let Some((name, file)) = found.map_err(|_| Unavailable::NotReady)? else { return Ok(None) };
+    let shown = shown_name(app, name).await?.unwrap_or(name);
+    let store = app.images.blobs().clone();
+    let all = tokio::task::spawn_blocking(move || {
+        let hashes = store.list(None, usize::MAX);
+        Vec::from_iter(hashes.into_iter().filter_map(|hash| StoredMedia::at(&store, hash)))
+    });
+    let mut deleted = MediaBlobs { lists: BTreeSet::new(), pieces: BTreeSet::new() };
+    let mut needed = BTreeSet::new();
+    for (other, stored) in all.await.map_err(|_| Unavailable::NotReady)? {
+        if is_deleted_here(app, other.hash)? {
+            continue;
+        }
+        // Stripping a video keeps its length.
+        let is_same =
+            other == name || (stored.length == file.length && shown_name(app, other).await? == Some(shown));
+        if is_same {
+            deleted.lists.insert(other.hash);
+            deleted.pieces.extend(stored.pieces);
+        } else {
+            needed.extend(stored.pieces);
+        }
+    }
+    deleted.pieces.retain(|piece| !needed.contains(piece));
+    Ok(Some(deleted))
 }
 
 /// Returns the name of what visitors get for a stored file. The videos of earlier releases were stored with their metadata,
@@ -67,6 +130,9 @@ pub async fn store_media(app: &App, file: Bytes, format: MediaFormat) -> Result<
 /// # Errors
 /// `not_ready` and `no_quorum`, and when the copy cannot be stored.
 pub async fn shown_name(app: &App, name: MediaName) -> Result<Option<MediaName>, Problem> {
+    if is_deleted(app, name.hash).await? {
+        return Ok(None);
+    }
     if name.format.kind() == MediaKind::Font {
         return Ok(Some(name));
     }
@@ -140,6 +206,15 @@ impl StoredMedia {
         file.into_iter().flat_map(|file| file.pieces).chain([name.hash]).collect()
     }
 
+    /// Returns the file whose list this blob is. This call blocks.
+    fn at(store: &BlobStore, hash: BlobHash) -> Option<(MediaName, Self)> {
+        let start = store.peek(hash, MAX_HEADER_BYTES)?;
+        let media_type = start.strip_prefix(b"media 1 ")?.split(|byte| *byte == b'\n').next()?;
+        let (_, extension) = str::from_utf8(media_type).ok()?.split_once('/')?;
+        let name: MediaName = format!("{hash}.{extension}").parse().ok()?;
+        Some((name, Self::parse(&store.peek(hash, MAX_LIST_BYTES)?, name)?))
+    }
+
     fn parse(list: &[u8], name: MediaName) -> Option<Self> {
         let parts =
             list.strip_prefix(header(name.format).as_slice()).and_then(<[u8]>::split_first_chunk::<8>);
@@ -157,6 +232,9 @@ impl StoredMedia {
 
 /// Returns whether a file exists, and makes sure that a majority of the voters stores all of it.
 pub(crate) async fn confirm_media(app: &App, name: MediaName) -> Result<bool, Problem> {
+    if is_deleted(app, name.hash).await? {
+        return Ok(false);
+    }
     let Some(StoredMedia { mut pieces, .. }) = StoredMedia::find(app, name).await? else { return Ok(false) };
     pieces.push(name.hash);
     Ok(app.images.confirm(pieces).await?.is_empty())

@@ -4,6 +4,7 @@ use axum::body::Body;
 use http::Request;
 use serde_json::json;
 use shopnode_api_types::media::{read_font, read_video};
+use shopnode_app::catalog::deleted_images;
 use shopnode_gateway::testing::TestResponse;
 use storage::{BlobHash, MAX_BLOB_BYTES};
 
@@ -53,6 +54,35 @@ async fn a_video_larger_than_a_blob_is_served_in_any_range() {
     }
     for other in [url.replace(".mp4", ".woff2"), url.replace("media", "images").replace(".mp4", "")] {
         assert_eq!(harness.call(&format!("GET {other}"), &[], "").await.status, 404, "{other}");
+    }
+}
+
+#[tokio::test]
+async fn a_deleted_file_goes_with_the_pieces_that_no_other_has_until_it_is_uploaded_again() {
+    let harness = Harness::new();
+    let shared = [b"OTTO".to_vec(), vec![0; (1 << 20) - 4]].concat();
+    let font = |end: &[u8]| [shared.as_slice(), end].concat();
+    let store = async |file: &[u8]| {
+        upload(&harness, "media", file).await.expect(201)["url"].as_str().unwrap().to_owned()
+    };
+    let get = async |url: &str| {
+        let request = Request::get(url).header("host", "shop.example");
+        harness.send_for_bytes(request.body(Body::empty()).unwrap()).await
+    };
+    let kept = store(&font(b"kept")).await;
+    for file in [mp4(b"frame"), font(b"wrong")] {
+        let url = store(&file).await;
+        let hash = shop::catalog::hashes_in(url.as_bytes())[0];
+        let last_piece = BlobHash::of(file.chunks(1 << 20).next_back().unwrap());
+        assert_eq!(harness.admin(&format!("DELETE /admin/v1/images/{hash}"), &[], "").await.status, 204);
+        assert_eq!(get(&url).await.0, 404);
+        deleted_images::pass(&harness.app).await.unwrap();
+        assert!(!harness.app.images.blobs().contains(last_piece));
+        assert!(get(&kept).await.2 == font(b"kept"));
+
+        assert_eq!(store(&file).await, url);
+        deleted_images::pass(&harness.app).await.unwrap();
+        assert!(get(&url).await.2 == file);
     }
 }
 

@@ -25,9 +25,9 @@ pub const IMAGE: Verb = verb! {
 };
 
 pub const DELETE_IMAGE: Verb = verb! {
-    /// Delete an image that no product or page shows, with its original and its smaller copies
+    /// Delete an image, a video or a font that no product or page shows, with all its copies
     "delete-image"(
-        /// URL or hash of the image
+        /// URL or hash of the file
         image: String => path,
     ) => change(op::DeleteImage) via delete()
 };

@@ -1,4 +1,4 @@
-//! Deletes images, and removes their files from this node.
+//! Deletes images, videos and fonts, and removes their files from this node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,30 +19,38 @@ use storage::{BlobHash, Fault, Read, Span, View};
 use tokio::task::spawn_blocking;
 
 use super::lost_images::places_with;
+use crate::media::{MediaBlobs, blobs_to_delete};
 
 const EVERY: Duration = Duration::from_secs(10);
 /// The most originals of one image that a command deletes.
 const MAX_ORIGINALS: usize = 1_000;
 
-/// Deletes an image, which is named by its own hash or by that of its original.
+/// Deletes an image, a video or a font, which is named by its own hash or by that of its original.
 ///
 /// # Errors
 /// `not_found`, and `conflict` while a product or a page shows it.
 pub async fn delete_image(call: &Call, hash: BlobHash) -> Result<CommandResult, Problem> {
     let app = &call.app;
     call.linearizable().catch_up().await?;
-    // Pieces of videos and fonts are stored among the images.
-    let is_stored = app.images.find(hash).await?.is_some_and(|image| image.format.is_some());
-    if !is_stored || is_deleted(app, hash).await? {
-        return Err(Problem::new(Code::NotFound, detail!("the shop has no image with this address")));
+    let missing = || Problem::new(Code::NotFound, detail!("the shop has no image with this address"));
+    if is_deleted(app, hash).await? {
+        return Err(missing());
     }
+    let is_image = app.images.find(hash).await?.ok_or_else(missing)?.format.is_some();
     let mut hashes = BTreeSet::from([hash]);
-    hashes.extend(stripped_hash(app, hash).await?);
+    let mut own_pieces = BTreeSet::new();
+    if is_image {
+        hashes.extend(stripped_hash(app, hash).await?);
+    } else {
+        let MediaBlobs { lists, pieces } = Box::pin(blobs_to_delete(app, hash)).await?.ok_or_else(missing)?;
+        hashes.extend(lists);
+        own_pieces.extend(pieces);
+    }
     if let Some(place) = showing(app, hashes.clone()).await?.keys().next() {
         let detail = detail!("the {place} shows this image: remove it there first", place = place.as_str());
         return Err(Problem::new(Code::Conflict, detail));
     }
-    let hashes = Vec::from_iter(hashes.into_iter().map(|hash| hash.0));
+    let hashes = Vec::from_iter(hashes.union(&own_pieces).map(|hash| hash.0));
     call.execute(DeleteImage { hashes }, call.no_body()).await
 }
 
@@ -57,7 +65,7 @@ pub async fn is_deleted(app: &App, hash: BlobHash) -> Result<bool, Problem> {
     is_deleted_here(app, hash)
 }
 
-fn is_deleted_here(app: &App, hash: BlobHash) -> Result<bool, Problem> {
+pub(crate) fn is_deleted_here(app: &App, hash: BlobHash) -> Result<bool, Problem> {
     Ok(app.read_now(|view| Ok(view.contains::<DeletedImages>(&hash.0)?))?.value)
 }
 
@@ -177,11 +185,11 @@ fn removed(view: &View<'_>) -> Result<BTreeSet<BlobHash>, Problem> {
     Ok(removed_images(view)?)
 }
 
-pub(super) async fn catch_up(app: &App) -> Result<(), Unavailable> {
+pub(crate) async fn catch_up(app: &App) -> Result<(), Unavailable> {
     app.core.barrier(Consistency::Linearizable, None, Instant::now() + READ_TIMEOUT).await
 }
 
-pub(super) async fn submit(app: &App, command: Command) -> Result<(), Problem> {
+pub(crate) async fn submit(app: &App, command: Command) -> Result<(), Problem> {
     let deadline = Instant::now() + SUBMIT_TIMEOUT;
     let reply = app.submit_as(Actor::Worker, app.fresh_request()?, command, deadline).await?;
     CommandResult::of(reply).map(drop)

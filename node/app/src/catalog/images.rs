@@ -84,7 +84,7 @@ pub(crate) async fn upload_record(
     let hash = tokio::task::spawn_blocking(move || BlobHash::of(&bytes)).await;
     let hash = hash.map_err(|_| Unavailable::NotReady)?;
     let is_new = !app.images.blobs().contains(hash);
-    Ok(Some(RecordImageUpload { hash: hash.0, copy: copy.map(|copy| copy.0), is_new }))
+    Ok(Some(RecordImageUpload { hash: hash.0, copy: copy.map(|copy| copy.0), is_new, is_media: false }))
 }
 
 async fn record_size(call: &Call, hash: BlobHash, size: ImageSize) -> Result<(), Problem> {

@@ -92,7 +92,7 @@ operations! {
         (Unread<ImageBytes> as IMAGES = "At most 25 MiB, in the format specified by Content-Type")
         -> 201 "The image, even if it was already uploaded": ImageView;
 
-    /// Deletes an image with its original and its scaled copies.
+    /// Deletes an image with its original and its scaled copies, or a video or a font.
     ///
     /// It is a `conflict` while a product, a collection, a page, an article or the live design shows the image. The same
     /// file can be uploaded again.

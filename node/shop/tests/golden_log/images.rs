@@ -21,10 +21,10 @@ pub fn play() -> Vec<Entry> {
         player.refused(DeleteImage { hashes: vec![deleted] }, "level_too_low");
         player.ok(RaiseActiveVersion { to, program: "0.6.0".into() });
     }
-    player.ok(RecordImageUpload { hash: deleted, copy: None, is_new: true });
+    player.ok(RecordImageUpload { hash: deleted, copy: None, is_new: true, is_media: false });
     // 2 is deleted as its original. 3 expires with its original 4. 5 and 6 are in use.
     for (byte, copy) in [(2, Some(deleted)), (3, None), (4, Some([3; 32])), (5, None), (6, None)] {
-        player.ok(RecordImageUpload { hash: [byte; 32], copy, is_new: true });
+        player.ok(RecordImageUpload { hash: [byte; 32], copy, is_new: true, is_media: false });
     }
     player.ok(DeleteImage { hashes: vec![deleted] });
     player.ok(DeleteOriginals { of: deleted, originals: vec![[2; 32]] });
@@ -36,7 +36,7 @@ pub fn play() -> Vec<Entry> {
         player.ok(ExpireImages { named: vec![[5; 32]], unnamed: vec![[3; 32], [6; 32], [4; 32]] });
         player.now_ms += 3 * DAY_MS;
     }
-    player.ok(RecordImageUpload { hash: deleted, copy: None, is_new: false });
+    player.ok(RecordImageUpload { hash: deleted, copy: None, is_new: false, is_media: false });
     let removed = removed_images(&player.view()).expect("the images");
     assert_eq!(Vec::from_iter(removed.iter().map(|hash| hash.0[0])), [2, 3, 4]);
     player.into_entries()

@@ -186,7 +186,12 @@ fn a_deleted_image_stays_so_unless_it_was_uploaded_again() {
         |_| (),
         |desk, ()| {
             desk.harness.ok(catalog::DeleteImage { hashes: vec![[1; 32], [2; 32]] });
-            desk.harness.ok(catalog::RecordImageUpload { hash: [2; 32], copy: None, is_new: false });
+            desk.harness.ok(catalog::RecordImageUpload {
+                hash: [2; 32],
+                copy: None,
+                is_new: false,
+                is_media: false,
+            });
         },
         |desk, (), _| {
             let removed = catalog::removed_images(&desk.harness.view()).unwrap();

@@ -54,7 +54,7 @@ mod tests {
     fn uploaded(is_new: bool) -> Harness {
         let mut harness = Harness::new();
         harness.active_version = 12;
-        harness.ok(RecordImageUpload { hash: HASH, copy: None, is_new });
+        harness.ok(RecordImageUpload { hash: HASH, copy: None, is_new, is_media: false });
         harness
     }
 
