@@ -10,7 +10,7 @@ use shopnode_api_types::{Cursor, Page, Sort};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
 
 use super::{current_customer, customer_not_found};
-use crate::orders::is_current_token;
+use crate::orders::{is_buyer_hidden, is_current_token};
 
 /// Returns a page of the customer's own orders.
 ///
@@ -38,7 +38,9 @@ pub async fn own_orders(call: &Call, query: &MyOrdersQuery) -> Result<ReadResult
 pub async fn claim(call: &Call, order: OrderId, token: Option<&str>) -> Result<CommandResult, Problem> {
     let customer = current_customer(call)?;
     // A claim lasts, so a node that is behind must not accept a link that has ended.
-    let has_token = is_current_token(&call.linearizable(), order, token).await?;
+    let is_current = is_current_token(&call.linearizable(), order, token).await?;
+    // The account would show what an old link hides.
+    let has_token = is_current && !is_buyer_hidden(call, order).await?;
     call.execute(ClaimOrder { order, customer, has_token }, call.no_body()).await
 }
 

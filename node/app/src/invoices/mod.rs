@@ -18,7 +18,7 @@ use storage::{Fault, View};
 
 use self::files::{document, render};
 use crate::names::Nameable;
-use crate::orders::{caller, order_not_found};
+use crate::orders::{caller, is_buyer_hidden, order_not_found};
 
 fn invoice_not_found() -> Problem {
     Problem::new(Code::NotFound, "no invoice or credit note has this id or number")
@@ -89,7 +89,12 @@ pub async fn own_invoices(
     id: OrderId,
 ) -> Result<ReadResult<Vec<(InvoiceId, Invoice)>>, Problem> {
     let caller = caller(call, id, Scope::OrdersView).await?;
-    call.read(move |view| documents_for(view, id, caller)).await
+    let is_hidden = is_buyer_hidden(call, id).await?;
+    let found = call.read(move |view| {
+        let documents = documents_for(view, id, caller)?;
+        Ok(if is_hidden { Vec::new() } else { documents })
+    });
+    found.await
 }
 
 /// As [`own_invoices`], for a caller who is known.

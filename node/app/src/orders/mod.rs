@@ -8,6 +8,7 @@ pub mod downloads;
 pub mod edit;
 pub mod explanation;
 pub mod history;
+pub mod old_links;
 pub mod packing;
 pub mod shipments;
 pub(crate) mod undelivered;
@@ -60,6 +61,12 @@ pub(crate) async fn is_current_token(call: &Call, id: OrderId, token: Option<&st
     let Some(token) = token else { return Ok(false) };
     let generation = call.read_records(|view| Ok(queries::link_generation(view, id)?)).await?.value;
     Ok(call.app.keys.guests.opens_order(id, generation, token))
+}
+
+/// As [`old_links::hides_buyer`], for an order that is not read yet.
+pub(crate) async fn is_buyer_hidden(call: &Call, id: OrderId) -> Result<bool, Problem> {
+    let found = call.read_records(|view| Ok(queries::get(view, id)?)).await?.value;
+    Ok(found.is_some_and(|order| old_links::hides_buyer(call, &order)))
 }
 
 /// Returns whether the order belongs to the signed-in customer.
@@ -125,7 +132,7 @@ pub struct VisibleOrder {
 /// `not_found`, and as [`Call::read`].
 pub async fn find_order(call: &Call, id: OrderId) -> Result<VisibleOrder, Problem> {
     let caller = caller(call, id, Scope::OrdersView).await?;
-    let mut seen = call.read_records(|view| visible(view, id, caller)).await?;
+    let mut seen = call.read_records(|view| visible(call, view, id, caller)).await?;
     let awaits_provider_library =
         matches!(caller, Caller::Shopper(_)) && client_library::is_awaited(&seen.value);
     if awaits_provider_library {
@@ -140,13 +147,13 @@ pub async fn find_order(call: &Call, id: OrderId) -> Result<VisibleOrder, Proble
 /// As [`find_order`].
 pub async fn check_own_order(call: &Call, id: OrderId) -> Result<(), Problem> {
     let caller = caller(call, id, Scope::OrdersView).await?;
-    call.read_records(|view| visible(view, id, caller)).await.map(drop)
+    call.read_records(|view| visible(call, view, id, caller)).await.map(drop)
 }
 
-fn visible(view: &storage::View<'_>, id: OrderId, caller: Caller) -> Result<OrderView, Problem> {
+fn visible(call: &Call, view: &storage::View<'_>, id: OrderId, caller: Caller) -> Result<OrderView, Problem> {
     let order =
         queries::get(view, id)?.filter(|order| caller.may_touch(order.owner)).ok_or_else(order_not_found)?;
-    Ok(OrderView::of(id, &order))
+    Ok(old_links::view_for(call, id, &order))
 }
 
 /// Returns the ledger of an order, for staff.

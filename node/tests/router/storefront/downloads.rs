@@ -94,6 +94,31 @@ async fn the_waiver_is_asked_for_and_confirmed_and_the_link_comes_with_the_money
 }
 
 #[tokio::test]
+async fn an_old_link_has_the_downloads_but_not_the_buyer() {
+    let shop = Shop::open().await;
+    shop.sell_e_book().await;
+    let order = buy_without_waiver(&shop).await;
+    shop.receive_transfer(&order).await;
+    let (path, token) = order.rsplit_once('/').unwrap();
+    let token = format!("shopnode-order-token: {token}");
+    for (days, shows_buyer) in [(179, true), (181, false)] {
+        shop.harness.core.ahead_ms.store(days * 86_400_000, std::sync::atomic::Ordering::Relaxed);
+        let page = shop.browser().page(&order).await;
+        has(&page, &["/store/v1/downloads/"]);
+        let view = shop.harness.call(&format!("GET /store/v1{path}"), &[&token], "").await.expect(200);
+        for text in [page, view.to_string()] {
+            assert_eq!(
+                [text.contains("Weg 3"), text.contains("ada@example.com")],
+                [shows_buyer; 2],
+                "{text}"
+            );
+        }
+    }
+    let view = shop.harness.admin(&format!("GET /admin/v1{path}"), &[], "").await.expect(200);
+    assert_eq!(view["email"], "ada@example.com");
+}
+
+#[tokio::test]
 async fn a_withdrawal_respects_the_waiver() {
     let shop = Shop::open().await;
     let product = shop.sell_e_book().await;

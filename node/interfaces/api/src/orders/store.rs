@@ -9,6 +9,7 @@ use shopnode_api_types::order::{OrderView, OwnOrdersQuery};
 use shopnode_api_types::payment::AttemptView;
 use shopnode_api_types::user::AddressWarning;
 use shopnode_api_types::{Cursor, Page, Sort};
+use shopnode_app::orders::old_links::view_for;
 use shopnode_app::orders::{
     VisibleOrder, cancel_order, cancel_payment, find_order, order_of, pay_order, place_order,
 };
@@ -47,12 +48,12 @@ pub fn routes(api: &mut Api) {
     api.add(op::CancelOwnPayment, async |call, (order, _)| {
         let done = cancel_payment(&call, order).await?;
         let (id, order) = order_of(&done)?;
-        done.answer(StatusCode::OK, &OrderView::of(id, order))
+        done.answer(StatusCode::OK, &view_for(&call, id, order))
     });
     api.add(op::CancelOwnOrder, async |call, (order, body)| {
         let done = cancel_order(&call, order, body.fingerprint).await?;
         let (id, order) = order_of(&done)?;
-        done.answer(StatusCode::OK, &OrderView::of(id, order))
+        done.answer(StatusCode::OK, &view_for(&call, id, order))
     });
 }
 

@@ -19,11 +19,12 @@ use shopnode_api_types::order::LineInput;
 use shopnode_api_types::settings::time_zone;
 use shopnode_app::invoices::documents_for;
 use shopnode_app::invoices::files::pdf_of;
+use shopnode_app::orders::old_links::{blank_buyer, hides_buyer};
 use shopnode_app::orders::waiting::wait_while;
 use shopnode_app::orders::{cancel_order, cancel_payment, pay_order};
 use shopnode_app::payments::returning::look_up_session;
 use shopnode_auth::ORDER_TOKEN;
-use shopnode_gateway::{Call, Problem, ReadResult, url_value};
+use shopnode_gateway::{Call, Problem, ReadResult, signed_in_customer, url_value};
 use shopnode_theme::{PaymentDue, address};
 
 use super::bill::{Amount, BillView, other_refunds};
@@ -149,7 +150,7 @@ struct OrderPage {
     /// Whether a refund returns an overpayment. Omitted otherwise.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     was_overpaid: bool,
-    /// Null after the personal data was erased.
+    /// Null after the personal data was erased, or if the link is old.
     email: Option<String>,
     /// Empty unless the order is picked up.
     pickup_place: Vec<String>,
@@ -209,6 +210,8 @@ pub(super) struct Opened {
     pub call: Call,
     pub id: OrderId,
     pub order: Order,
+    /// Whether the link is too old to show the buyer and the invoices.
+    is_buyer_hidden: bool,
     /// The page's path without the language.
     path: String,
 }
@@ -352,6 +355,11 @@ pub async fn cancel(visit: Visit, call: Call, link: Link, form: Form) -> Result<
     remember(&visit, created.id, &created.cart, to_cart)
 }
 
+async fn is_signed_in_buyer(call: &Call, order: &Order) -> Result<bool, Problem> {
+    let visitor = signed_in_customer(&call.app, &call.headers).await?;
+    Ok(order.customer.is_some() && visitor.and_then(|visitor| visitor.customer()) == order.customer)
+}
+
 impl Opened {
     pub async fn read(
         visit: &Visit,
@@ -363,12 +371,18 @@ impl Opened {
         };
         let opens = |order: &Order| call.app.keys.guests.opens_order(id, order.link_generation, &token);
         let order = call.find_record(|view| Ok(queries::get(view, id)?.filter(opens))).await?;
+        let Some(mut order) = order else { return Ok(None) };
+        let is_buyer_hidden = hides_buyer(call, &order) && !is_signed_in_buyer(call, &order).await?;
+        if is_buyer_hidden {
+            blank_buyer(&mut order);
+        }
         let path = format!("/orders/{id}/{token}");
-        Ok(order.map(|order| Opened {
+        Ok(Some(Opened {
             visit: visit.clone(),
             call: call.with_header(ORDER_TOKEN, header),
             id,
             order,
+            is_buyer_hidden,
             path,
         }))
     }
@@ -382,10 +396,11 @@ impl Opened {
     /// The link opens the order, whoever else the visitor is signed in as.
     async fn documents(&self) -> Result<ReadResult<Vec<(InvoiceId, Invoice)>>, Problem> {
         let id = self.id;
-        self.visit
-            .app
-            .read_lines(self.order.lines.len(), move |view| documents_for(view, id, Caller::Staff))
-            .await
+        let is_hidden = self.is_buyer_hidden;
+        let found = self.visit.app.read_lines(self.order.lines.len(), move |view| {
+            if is_hidden { Ok(Vec::new()) } else { documents_for(view, id, Caller::Staff) }
+        });
+        found.await
     }
 
     pub fn url(&self) -> String {
@@ -441,7 +456,11 @@ impl Opened {
         Ok(if self.order.owner.is_none() { offered } else { Vec::new() })
     }
 
-    async fn page(self, problem: Option<&'static str>) -> Result<Response, Problem> {
+    async fn page(mut self, problem: Option<&'static str>) -> Result<Response, Problem> {
+        // The order may have been read again.
+        if self.is_buyer_hidden {
+            blank_buyer(&mut self.order);
+        }
         let visit = &self.visit;
         let order = &self.order;
         let reader = visit.clone();
@@ -558,7 +577,7 @@ impl Opened {
                 .refunds
                 .iter()
                 .any(|refund| refund.cause == RefundCause::PaidTwice && !refund.is_replaced()),
-            email: personal.map(|personal| personal.email.clone()),
+            email: personal.filter(|_| !self.is_buyer_hidden).map(|personal| personal.email.clone()),
             pickup_place: pickup_place(visit, order),
             shipping_address: written(personal.and_then(|personal| personal.shipping_address.as_ref()))
                 .unwrap_or_default(),
