@@ -39,6 +39,14 @@ async fn metrics_need_no_token_only_straight_from_a_private_network() {
 }
 
 #[tokio::test]
+async fn a_visitor_behind_a_tcp_proxy_is_known_by_the_shop_s_name() {
+    for (url, expected) in [("https://shop.example", 401), ("https://other.example", 200)] {
+        let harness = Harness::with(|config| config.http.public_url = Some(url.parse().unwrap()));
+        assert_eq!(status(&harness, "172.17.0.1", &[]).await, expected, "{url}");
+    }
+}
+
+#[tokio::test]
 async fn a_token_with_the_scope_reads_metrics_from_anywhere() {
     let harness = Harness::new();
     for (scope, expected) in [("cluster:read", 200), ("catalog:read", 401)] {

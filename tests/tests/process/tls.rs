@@ -40,13 +40,17 @@ fn put(directory: &Path, issued: &CertifiedKey<KeyPair>) -> Result<()> {
 /// Sends a request as a new client that trusts only these certificates. A client with a session would resume it, and
 /// would not check the certificate.
 async fn get(url: &str, trusted: &[&Certificate]) -> Result<Response> {
+    Ok(client(trusted)?.get(url).send().await?)
+}
+
+fn client(trusted: &[&Certificate]) -> Result<Client> {
     let client = Client::builder()
         .tls_certs_only(trusted.iter().map(|certificate| (*certificate).clone()))
         .resolve(HOST, ([127, 0, 0, 1], 0).into())
         .redirect(Policy::none())
         .timeout(Duration::from_secs(20))
         .no_proxy();
-    Ok(client.build()?.get(url).send().await?)
+    Ok(client.build()?)
 }
 
 #[tokio::test]
@@ -109,7 +113,9 @@ async fn a_certificate_is_replaced_while_clients_use_it() -> Result<()> {
         node.output().contains("cert.pem contains no PEM certificate").then_some(())
     });
     told.await.with_context(|| node.output())?;
-    let metrics = get(&format!("{public}/metrics"), &[&new]).await?.text().await?;
+    let key = node.api.token().context("no admin key")?;
+    let scrape = client(&[&new])?.get(format!("{public}/metrics")).bearer_auth(key);
+    let metrics = scrape.send().await?.text().await?;
     ensure!(metrics.contains("\nshopnode_tls_certificate_refused 1\n"), "{metrics}");
 
     is_over.store(true, Ordering::Relaxed);

@@ -44,7 +44,7 @@ pub fn clean(app: &App, request: &mut Request) -> Result<(), Problem> {
         request.extensions().get::<Peer>().map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |peer| peer.0.ip());
     let address = client_address(peer.to_canonical(), request.headers(), &app.http.trusted_proxies);
     request.extensions_mut().insert(ClientAddress(address));
-    internal::mark(request);
+    internal::mark(&app.http, request);
     strip(request.headers_mut());
     proxy_credentials::take(request);
     Ok(())
