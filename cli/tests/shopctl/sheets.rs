@@ -104,7 +104,7 @@ fn a_tax_rate_and_a_shipping_method_keep_what_the_file_has_no_column_for() {
         {"area": "FR", "name": "TVA", "percent": "20"},
     ]);
     let tax = json!({"home": "DE", "prices_include_tax": true, "rates": rates});
-    let (ran, sent) = import("tax", &[tax], "area,name,percent\nde,VAT,21\n");
+    let (ran, sent) = import("tax --overwrite", &[tax], "area,name,percent\nde,VAT,21\n");
     assert_eq!(sent[0]["rates"][0]["shipping"], "taxed", "{ran:?}");
     assert!(ran.stderr.contains("warning") && ran.stderr.contains("FR"), "{ran:?}");
 
@@ -212,4 +212,29 @@ fn a_file_that_the_shop_would_refuse_halfway_changes_nothing() {
     let (ran, sent) =
         import("promotion", &[vip()], "name,code,kind\na,A,free_shipping\nb,vip50,free_shipping\n");
     assert!(ran.code == 1 && sent.is_empty() && ran.stderr.contains("VIP50"), "{ran:?}");
+}
+
+#[test]
+fn only_a_current_export_removes_rules_unasked() {
+    let method = |name, zone| json!({"name": name, "zone": [zone], "price": euros(490)});
+    let shipping = [json!({"methods": [method("post", "DE"), method("post", "AT"), method("bike", "DE")]})];
+    let rule = |least| json!({"list": "trade", "price": euros(650), "min_quantity": least});
+    let prices = [page(json!([{"sku": "TEA-1", "rules": [rule(10), rule(50)]}])), catalog()];
+    for (noun, stored, file, named) in [
+        ("shipping", &shipping[..], "name,zone,price\npost,DE,5 EUR\npost,AT,9 EUR\n", "bike"),
+        ("shipping", &shipping[..], "name,zone,price\npost,DE,5 EUR\nbike,DE,1 EUR\n", "post"),
+        ("price", &prices[..], "sku,list,price,min_quantity\nTEA-1,trade,6 EUR,10\n", "TEA-1 trade"),
+    ] {
+        let (ran, sent) = import(noun, stored, file);
+        assert!(ran.code == 1 && sent.is_empty() && ran.stderr.contains(named), "{ran:?}");
+        let (ran, sent) = import(&format!("{noun} --overwrite"), stored, file);
+        assert_eq!(sent.len(), 1, "{ran:?}");
+    }
+
+    let body = shipping[0].to_string();
+    let shop = FakeShop::start(vec![Canned::Answer { status: 200, headers: Vec::new(), body }]);
+    let exported = User::new().run(&["--server", &shop.url(), "shipping", "export"]).stdout;
+    let kept = Vec::from_iter(exported.lines().filter(|line| !line.contains("bike")));
+    let (ran, sent) = import("shipping", &shipping, kept.join("\n"));
+    assert_eq!(sent[0]["methods"].as_array().unwrap().len(), 2, "{ran:?}");
 }

@@ -21,7 +21,7 @@ arguments! {
         --encoding "NAME": Option<Encoding>,
         /// How to read dates such as 01/02/2027 if the file is ambiguous: day-first or month-first
         --date_order "ORDER": Option<DateOrder> = word,
-        /// Import an exported file even if that undoes changes that were made since
+        /// Import the file even if that removes rules that it lacks, or undoes changes since its export
         --overwrite: bool,
     }
 }
@@ -34,19 +34,38 @@ impl Sheet {
 
     /// Returns the records to import, with the number of each row.
     pub fn numbered<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<(u32, T)>, Failure> {
-        Ok(self.current(context, stored)?.rows)
+        let sheet = self.current(context, stored)?;
+        self.check_removal(context, &sheet.shortened, sheet.is_current_export)?;
+        Ok(sheet.rows)
     }
 
-    /// Like [`Sheet::numbered`], for a file that replaces all of `stored`. Warns about the rows it removes.
+    /// Like [`Sheet::numbered`], for a file that replaces all of `stored`.
     pub fn replacing<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<(u32, T)>, Failure> {
         let sheet = self.current(context, stored)?;
-        if !sheet.unlisted.is_empty() {
-            context.output.say(&format!(
-                "warning: the file replaces all rows, which removes {}",
-                some(&sheet.unlisted)
-            ));
-        }
+        let removed = [sheet.unlisted, sheet.shortened].concat();
+        self.check_removal(context, &removed, sheet.is_current_export)?;
         Ok(sheet.rows)
+    }
+
+    /// A row that was deleted from a current export is meant to go. The author of another file may not know of it.
+    fn check_removal(
+        &self,
+        context: &Context,
+        keys: &[String],
+        is_current_export: bool,
+    ) -> Result<(), Failure> {
+        if keys.is_empty() {
+            return Ok(());
+        }
+        if !is_current_export && !self.overwrite {
+            return Err(Failure::Failed(format!(
+                "nothing was changed, because {} would remove rules for {}: edit a new export instead, or pass --overwrite",
+                self.file.display(),
+                some(keys)
+            )));
+        }
+        context.output.say(&format!("warning: the file removes rules for {}", some(keys)));
+        Ok(())
     }
 
     /// Reads the file, unless it would undo later changes.

@@ -118,6 +118,10 @@ pub struct Sheet<T> {
     pub rows: Vec<(u32, T)>,
     /// The keys of the shop's records that the file does not have.
     pub unlisted: Vec<String>,
+    /// The keys for which the file has only some of the shop's records.
+    pub shortened: Vec<String>,
+    /// Whether the file was exported from the records that the shop has now, so that its author has seen them all.
+    pub is_current_export: bool,
     /// What was assumed in reading the file, for people.
     pub notes: Vec<String>,
     /// Whether the file would undo changes that were made since it was exported.
@@ -161,7 +165,15 @@ pub fn read<T: Row>(bytes: &[u8], hints: Hints, stored: &[T]) -> Result<Sheet<T>
     }
     // Importing the same file again changes nothing.
     let is_outdated = is_old && stamp(rows.iter().map(|(_, row)| row)) != current;
-    Ok(Sheet { rows, unlisted: stored.unlisted(), notes, is_outdated })
+    let is_current_export = !stamps.is_empty() && !is_old;
+    Ok(Sheet {
+        rows,
+        unlisted: stored.unlisted(),
+        shortened: stored.shortened(),
+        is_current_export,
+        notes,
+        is_outdated,
+    })
 }
 
 fn known<T: Row>(name: &str) -> Option<&'static Column> {

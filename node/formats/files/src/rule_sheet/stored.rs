@@ -17,6 +17,8 @@ pub(super) struct Stored {
     records: BTreeMap<Vec<String>, Vec<(Vec<String>, Value)>>,
     /// The conditions of the file's rows, by key.
     listed: BTreeMap<Vec<String>, BTreeSet<Vec<String>>>,
+    /// The number of the file's rows, by key.
+    counts: BTreeMap<Vec<String>, usize>,
 }
 
 impl Stored {
@@ -35,6 +37,7 @@ impl Stored {
             missing: missing.into_iter().map(|column| (column, T::CONDITIONS.contains(&column.0))).collect(),
             records: BTreeMap::new(),
             listed: BTreeMap::new(),
+            counts: BTreeMap::new(),
         };
         for record in records.iter().map(|record| json!(record)) {
             let (key, conditions) = stored.identity(&record);
@@ -42,6 +45,7 @@ impl Stored {
         }
         for row in rows {
             let (key, conditions) = stored.identity(row);
+            *stored.counts.entry(key.clone()).or_default() += 1;
             stored.listed.entry(key).or_default().insert(conditions);
         }
         stored
@@ -85,6 +89,16 @@ impl Stored {
     /// Returns the keys that no row has.
     pub(super) fn unlisted(&self) -> Vec<String> {
         self.records.keys().filter(|key| !self.listed.contains_key(*key)).map(|key| key.join(" ")).collect()
+    }
+
+    /// Returns the keys that have rows, but fewer than the shop has records.
+    pub(super) fn shortened(&self) -> Vec<String> {
+        let stored = |key: &Vec<String>| self.records.get(key).map_or(0, Vec::len);
+        self.counts
+            .iter()
+            .filter(|(key, count)| **count < stored(key))
+            .map(|(key, _)| key.join(" "))
+            .collect()
     }
 
     fn identity(&self, record: &Value) -> (Vec<String>, Vec<String>) {
