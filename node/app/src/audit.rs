@@ -13,6 +13,7 @@ use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
 use storage::{Fault, View};
 
 use crate::names::{Nameable, ambiguous};
+use crate::pricing::tax_table;
 
 /// An entry with its changes as merchants read them.
 #[derive(Debug, Serialize)]
@@ -115,7 +116,10 @@ pub async fn undo_change(call: &Call, index: u64) -> Result<CommandResult, Probl
         return Err(Problem::new(Code::Forbidden, format!("these credentials lack the scope {scope}")));
     }
     let command = match undo.commands {
-        Ok(commands) => UndoChange { commands },
+        Ok(commands) => {
+            tax_table::check_undo(call, &commands).await?;
+            UndoChange { commands }
+        }
         // The record may have changed since the first attempt, which gets its stored response.
         Err(_) if call.is_repeated(UndoChange { commands: Vec::new() }).await? => {
             UndoChange { commands: Vec::new() }

@@ -1,8 +1,8 @@
 //! Replaces the tax table.
 
-use shop::Code;
 use shop::pricing::tax::{Importer, Tax, TaxProvider, TaxTable};
 use shop::version::PARCEL_LIMIT_SINCE;
+use shop::{Code, Command, pricing};
 use shopnode_api_types::pricing::set_tax;
 use shopnode_gateway::{Call, CommandResult, Problem};
 use storage::Read;
@@ -41,4 +41,20 @@ pub async fn put_tax_table(
     let done = call.execute(command, fingerprint).await?;
     crate::invoices::settings::issue_waiting(call, done.index).await?;
     Ok(done)
+}
+
+/// Refuses an undo whose old table lacks rates that the shop needs by now.
+pub(crate) async fn check_undo(call: &Call, commands: &[Command]) -> Result<(), Problem> {
+    for command in commands {
+        if let Command::Pricing(pricing::Command::SetTax(set)) = command
+            && let Some(table) = &set.table
+        {
+            let current = call.read_records(|view| Ok(view.get::<Tax>(&())?)).await?.value;
+            let used = used_tax_categories(&call.app).await?;
+            table
+                .check_new_gaps(current.as_ref(), &used, call.app.clock.now())
+                .map_err(|gap| Problem::new(Code::Conflict, gap.detail))?;
+        }
+    }
+    Ok(())
 }

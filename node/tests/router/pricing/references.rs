@@ -138,3 +138,17 @@ async fn the_collection_all_has_every_product_until_a_category_replaces_it() {
     shop.change("POST /admin/v1/categories", json!({"title": "All", "slug": "all"})).await;
     assert_eq!(due(&shop.quote(json!({})).await).1, 2000);
 }
+
+#[tokio::test]
+async fn an_undo_takes_no_rate_from_a_category_in_use() {
+    let mut shop = Shop::with(&[]).await;
+    let standard = json!({"area": "DE", "name": "VAT", "percent": "19"});
+    let books = json!({"area": "DE", "name": "VAT", "percent": "7", "category": "books"});
+    shop.tax(json!({"rates": [standard]})).await;
+    let table = json!({"home": "DE", "prices_include_tax": true, "rates": [standard, books]});
+    let added = shop.send("PUT /admin/v1/tax", table).await;
+    shop.add(1000, 1, json!({"tax_category": "books"})).await;
+    let undo = format!("POST /admin/v1/audit/{}/undo", added.header("shopnode-index"));
+    let refused = shop.harness.admin(&undo, &["idempotency-key: undo"], "").await.expect(409);
+    assert!(refused.to_string().contains("books has no rate for DE"), "{refused}");
+}
