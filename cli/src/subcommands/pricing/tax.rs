@@ -43,7 +43,7 @@ pub const NOUN: Verb = noun! {
         --area: Option<Area>,
         ..settings: Settings
     ) => run(fill(choices, area, settings));
-    /// Correct the rates of regions such as Madeira, Jungholz and the Greek islands
+    /// Replace former standard rates, and correct those of regions such as Madeira and Jungholz
     "correct"(
         /// List the corrections without applying them
         --dry_run: bool,
@@ -114,9 +114,7 @@ impl Stored {
         let answer = context.client.write_back(&op::PutTax.at([]), Payload::json(&body)?, &self.0).await?;
         view::warn_of_impossible(context, table.rates.iter().map(|rate| &rate.area));
         if !table.urgent_corrections().is_empty() {
-            context
-                .output
-                .say("warning: some regions need different rates: see `shopctl tax correct --dry-run`");
+            context.output.say("warning: some rates need a correction: see `shopctl tax correct --dry-run`");
         }
         context.ended(
             &answer,

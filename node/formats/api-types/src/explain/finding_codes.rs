@@ -241,8 +241,8 @@ pub const FINDING_CODES: &[LocalCode] = &[
     ),
     page(
         "tax_rates_outdated",
-        "The tax table has wrong or missing rates for a region",
-        "`shopctl tax correct --dry-run` lists the corrections, and `shopctl tax correct` applies them. To keep a rate of your own for such a region, add it for that area. A shop with an establishment in Jungholz or Mittelberg keeps 19 % with `shopctl tax register AT/6691`.",
+        "The tax table has a former standard rate, or wrong or missing rates for a region",
+        "`shopctl tax correct --dry-run` lists the corrections, and `shopctl tax correct` applies them. If a former rate applies again, give it that date in `from`. To keep a rate of your own for a region, add it for that area. A shop with an establishment in Jungholz or Mittelberg keeps 19 % with `shopctl tax register AT/6691`.",
     ),
     page(
         "promotion_open_to_guests",

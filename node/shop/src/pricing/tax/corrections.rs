@@ -1,10 +1,24 @@
 //! Corrections that a shop's rates need. The table is the merchant's own copy, so they are offered and never applied unasked.
 //!
 //! Sources: the Portuguese VAT Code, article 18; the Austrian VAT Act, section 10 (4); the Greek VAT Code, article 26, and
-//! circular E.2113/2025.
+//! circular E.2113/2025. Former rates: the European Commission's Taxes in Europe Database, the Swiss Federal Tax Administration's
+//! list of rates, and the Canada Revenue Agency's GST/HST Notice 342.
 
-use super::{TaxProvider, TaxRate, TaxTable};
+use super::{TaxProvider, TaxRate, TaxTable, defaults};
 use crate::pricing::{Area, Percent};
+use crate::time::Timestamp;
+
+/// Standard rates that no longer apply, each with its end. A release that changes a rate in `defaults.rs` adds the old one here.
+const FORMER_RATES: [(&str, &str, &str); 8] = [
+    ("CA-NS", "15", "2025-04-01T00:00:00-03:00"),
+    ("CH", "7.7", "2024-01-01T00:00:00+01:00"),
+    ("EE", "20", "2024-01-01T00:00:00+02:00"),
+    ("EE", "22", "2025-07-01T00:00:00+03:00"),
+    ("FI", "24", "2024-09-01T00:00:00+03:00"),
+    ("LU", "16", "2024-01-01T00:00:00+01:00"),
+    ("RO", "19", "2025-08-01T00:00:00+03:00"),
+    ("SK", "20", "2025-01-01T00:00:00+01:00"),
+];
 
 /// A part of a country with lower rates.
 struct Region {
@@ -59,16 +73,56 @@ impl Correction {
 impl TaxTable {
     /// Returns the corrections for the rates.
     pub fn corrections(&self) -> Vec<Correction> {
+        [self.regional_corrections(), self.replacements()].concat()
+    }
+
+    pub(super) fn regional_corrections(&self) -> Vec<Correction> {
         REGIONS.iter().flat_map(|region| region.corrections(self)).collect()
+    }
+
+    /// Replaces former standard rates, also where a category has a copy of one.
+    fn replacements(&self) -> Vec<Correction> {
+        let built_in = defaults::rates();
+        let mut corrections = Vec::new();
+        for (area, percent, end) in FORMER_RATES {
+            let Some(current) =
+                built_in.iter().find(|rate| area.parse::<Area>().is_ok_and(|area| area == rate.area))
+            else {
+                continue;
+            };
+            let end = end.parse::<Timestamp>().ok();
+            // A rate that begins after the end is the merchant's decision.
+            let is_former = |rate: &&TaxRate| {
+                rate.area == current.area && percent.parse() == Ok(rate.percent) && rate.from < end
+            };
+            for rate in self.rates.iter().filter(is_former).filter(|rate| !self.has_successor(rate)) {
+                corrections.push(Correction::Remove(rate.clone()));
+                corrections.push(Correction::Add(TaxRate { percent: current.percent, ..rate.clone() }));
+            }
+        }
+        corrections
+    }
+
+    fn has_successor(&self, rate: &TaxRate) -> bool {
+        self.rates.iter().any(|other| {
+            other.area == rate.area
+                && other.category == rate.category
+                && other.name == rate.name
+                && other.from > rate.from
+        })
     }
 
     /// Returns the corrections for countries in which the shop charges tax by its own rates.
     pub fn urgent_corrections(&self) -> Vec<Correction> {
-        let mut corrections = self.corrections();
+        if self.provider == TaxProvider::Outside {
+            return Vec::new();
+        }
+        let mut corrections = self.regional_corrections();
         corrections.retain(|correction| {
-            self.provider != TaxProvider::Outside
-                && (self.one_stop_shop || self.taxes_in_country(correction.rate().area.country()))
+            self.one_stop_shop || self.taxes_in_country(correction.rate().area.country())
         });
+        corrections
+            .extend(self.replacements().into_iter().filter(|correction| self.charges(correction.rate())));
         corrections
     }
 
@@ -117,7 +171,7 @@ impl Region {
 mod tests {
     use serde_json::{from_value, json};
 
-    use super::{Correction, TaxTable};
+    use super::{Correction, FORMER_RATES, TaxTable};
 
     /// Returns the corrections for a new table with these further rates, and checks that none remain after them.
     fn corrections(home: &str, further: &[(&str, Option<&str>, &str)]) -> Vec<String> {
@@ -134,6 +188,24 @@ mod tests {
         table.correct();
         assert_eq!(table.corrections(), []);
         told
+    }
+
+    #[test]
+    fn a_former_standard_rate_is_replaced_unless_it_has_a_successor() {
+        let table = |home: &str, rates: serde_json::Value| -> TaxTable {
+            from_value(json!({"home": home, "prices_include_tax": true, "rates": rates})).unwrap()
+        };
+        for (area, percent, end) in FORMER_RATES {
+            let former = json!({"area": area, "name": "VAT", "percent": percent});
+            let next = json!({"area": area, "name": "VAT", "percent": percent, "from": end});
+            assert_eq!(table(area, json!([former, next])).corrections(), [], "{area}");
+            assert_eq!(table("DE", json!([former])).urgent_corrections(), [], "{area}");
+            let mut outdated = table(area, json!([former]));
+            assert_eq!(outdated.urgent_corrections().len(), 2, "{area}");
+            outdated.correct();
+            assert_eq!((outdated.rates.len(), outdated.corrections().len()), (1, 0), "{area}");
+        }
+        assert_eq!(corrections("DE", &[("RO", Some("toys"), "19")]), ["-RO 19", "+RO 21"]);
     }
 
     #[test]

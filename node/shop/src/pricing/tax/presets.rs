@@ -51,7 +51,7 @@ impl TaxTable {
         };
         self.rates.extend(added);
         // Madeira and the Azores have reduced rates of their own.
-        for correction in self.corrections() {
+        for correction in self.regional_corrections() {
             if let Correction::Add(rate) = correction
                 && rate.category.as_ref() == Some(category)
             {
