@@ -100,6 +100,19 @@ async fn a_code_never_raises_the_total() {
 }
 
 #[tokio::test]
+async fn an_automatic_discount_stays_out_if_it_costs_more_in_shipping() {
+    let shop = Shop::with(&[(6000, 1)]).await;
+    let method = json!({"name": "post", "zone": ["DE"], "price": eur(990), "free_from": eur(5000)});
+    shop.change("PUT /admin/v1/shipping", json!({"thresholds_after_discounts": true, "methods": [method]}))
+        .await;
+    shop.promote("six", json!({"kind": "order_amount", "amounts": [eur(600)]})).await;
+    for (amount, total) in [(400, 5000), (500, 5400), (2000, 4390)] {
+        shop.promote("other", json!({"kind": "order_amount", "amounts": [eur(amount)]})).await;
+        assert_eq!(due(&shop.quote(json!({})).await).1, total);
+    }
+}
+
+#[tokio::test]
 async fn a_simulation_knows_what_was_reduced_and_what_was_picked_up() {
     let shop = Shop::with(&[(1000, 1)]).await;
     let sale = json!({"variants": [{"sku": "S0", "rules": [{"list": "sale", "price": eur(800)}]}]});

@@ -2,11 +2,15 @@
 //!
 //! Promotions agree by class, so few combinations need a look. For each set of classes, a class contributes either all
 //! of its promotions that combine with their own class, or one that does not. Where a discount can cost free shipping,
-//! each code may also stay out, so that entering one never raises the total.
+//! each code may also stay out, so that entering one never raises the total. So may a few automatic discounts.
 
 use super::PromotionClass::{self, Order, Product, Shipping};
 use super::discount::Discount;
 use crate::pricing::shipping::Delivery;
+use crate::version::OPTIONAL_DISCOUNTS_SINCE;
+
+/// How many automatic discounts of a cart may stay out. Each doubles the combinations, as each code does.
+const MAX_OPTIONAL: usize = 5;
 
 type Choice<'a> = Vec<&'a Discount<'a>>;
 
@@ -25,6 +29,7 @@ pub(super) fn combination<'a>(
     eligible: &'a [Discount<'a>],
     subtotals: &[i64],
     delivery: &Delivery<'_>,
+    active_version: u32,
 ) -> Choice<'a> {
     let subtotal: i64 = subtotals.iter().sum();
     // A discount that costs the shopper free shipping, and more than it saves, is left out.
@@ -37,10 +42,12 @@ pub(super) fn combination<'a>(
         let goods = goods_after(&[only], subtotals);
         return if goods + delivery.price(goods) < least { vec![only] } else { best };
     }
+    let optional =
+        if delivery.counts_discounts() { optional_positions(eligible, active_version) } else { Vec::new() };
     let is_there = |class: &PromotionClass| eligible.iter().any(|discount| discount.class() == *class);
     for classes in CLASSES.into_iter().filter(|classes| classes.iter().all(is_there)) {
-        let [products, orders, shippings] = [Product, Order, Shipping]
-            .map(|class| choices(eligible, class, classes, delivery.counts_discounts()));
+        let [products, orders, shippings] =
+            [Product, Order, Shipping].map(|class| choices(eligible, class, classes, &optional));
         if orders.is_empty() || shippings.is_empty() {
             continue;
         }
@@ -65,12 +72,21 @@ pub(super) fn combination<'a>(
     best
 }
 
+/// Returns the positions of the discounts that may stay out of a combination that accepts them.
+fn optional_positions(eligible: &[Discount<'_>], active_version: u32) -> Vec<usize> {
+    let codes = eligible.iter().filter(|discount| discount.promotion.code.is_some());
+    let automatic =
+        eligible.iter().filter(|discount| discount.promotion.code.is_none() && discount.class() != Shipping);
+    let most = if active_version >= OPTIONAL_DISCOUNTS_SINCE { MAX_OPTIONAL } else { 0 };
+    codes.chain(automatic.rev().take(most)).map(|discount| discount.position).collect()
+}
+
 /// Returns what one class can contribute to a combination of `classes`.
 fn choices<'a>(
     eligible: &'a [Discount<'a>],
     class: PromotionClass,
     classes: &[PromotionClass],
-    may_leave_codes: bool,
+    optional: &[usize],
 ) -> Vec<Choice<'a>> {
     if !classes.contains(&class) {
         return vec![Vec::new()];
@@ -81,12 +97,12 @@ fn choices<'a>(
     };
     let (together, alone): (Choice<'a>, Choice<'a>) =
         eligible.iter().filter(fits).partition(|discount| accepts(discount, class));
-    let codes = together.iter().filter(|discount| may_leave_codes && discount.promotion.code.is_some());
     let mut sets = vec![together.clone()];
-    // A cart has at most `MAX_CODES`, so all classes together have 32 times the combinations at most.
-    for code in codes {
-        let without =
-            |set: &Choice<'a>| set.iter().copied().filter(|other| other.position != code.position).collect();
+    // With `MAX_CODES` and `MAX_OPTIONAL`, all classes together have 1,024 times the combinations at most.
+    for left_out in together.iter().filter(|discount| optional.contains(&discount.position)) {
+        let without = |set: &Choice<'a>| {
+            set.iter().copied().filter(|other| other.position != left_out.position).collect()
+        };
         let fewer: Vec<Choice<'a>> = sets.iter().map(without).collect();
         sets.extend(fewer);
     }

@@ -65,7 +65,7 @@ pub(super) fn apply(
 
     let mut left: Vec<i64> = lines.iter().map(|line| line.subtotal).collect();
     let mut shipping_discount = 0;
-    for discount in best::combination(&eligible, &left, delivery) {
+    for discount in best::combination(&eligible, &left, delivery, basket.active_version) {
         let result = &mut results[discount.position];
         if discount.class() == PromotionClass::Shipping {
             let goods = left.iter().sum();
