@@ -15,7 +15,7 @@ use crate::verb::{Request, Verb};
 pub const EDIT: Verb = verb! {
     /// Add, swap or remove items of an order that has not shipped
     ///
-    /// The difference is refunded, or the customer is asked for it by email.
+    /// The difference is refunded, or the customer is asked for it by email. The shipping charge stays the same.
     "edit"(
         ..ORDER,
         /// Item to add, e.g. TEA-1 or TEA-1=3. Can be repeated
@@ -39,6 +39,7 @@ async fn edit(
     request.set(&["add"], json!(add));
     if request.is_given("dry_run") {
         let answer = request.send_to(&op::PreviewOrderEdit.at([&request.id()])).await?;
+        request.context.output.say("the shipping charge stays the same");
         return request.context.output.answer(&answer.body, preview);
     }
     confirm_risks(&request, request.id(), "Edit it anyway?").await?;
