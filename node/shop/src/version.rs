@@ -224,6 +224,8 @@ pub const RELEASED_FILES_SINCE: u32 = 12;
 pub const IMAGE_REMOVAL_SINCE: u32 = 12;
 /// A shipment and a label carry their [safeguards](crate::order::Safeguards), and apply checks them.
 pub const SAFEGUARDS_SINCE: u32 = 12;
+/// The reversal of a payment replaces the invoices that show it.
+pub const REVERSED_INVOICES_SINCE: u32 = 12;
 /// An automatic discount stays out if it would cost more in shipping than it saves, although it combines with others.
 pub const OPTIONAL_DISCOUNTS_SINCE: u32 = 12;
 

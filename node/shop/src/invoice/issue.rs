@@ -346,7 +346,10 @@ fn reason(order: &Order, now: Timestamp, total: i64) -> Option<Reason> {
 }
 
 /// Returns the order's invoices that were not replaced, oldest first.
-fn invoices(read: &dyn ReadBytes, invoiced: &Invoiced) -> Result<Vec<(InvoiceId, Invoice)>, Fault> {
+pub(super) fn invoices(
+    read: &dyn ReadBytes,
+    invoiced: &Invoiced,
+) -> Result<Vec<(InvoiceId, Invoice)>, Fault> {
     let mut invoices = Vec::new();
     for id in invoiced.documents.iter().skip(invoiced.replaced.into()) {
         let invoice = read.get::<Invoices>(id)?.filter(|invoice| invoice.kind == Kind::Invoice);

@@ -22,6 +22,7 @@ mod numbers;
 mod properties;
 pub mod queries;
 mod retention;
+mod reversal;
 mod settings;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
@@ -43,6 +44,10 @@ pub use national::{Company, Note, NumberKind};
 pub use numbers::{Counter, Counters, Series, next_number};
 pub use retention::InvoicesToErase;
 pub(crate) use retention::erase_later;
+pub(crate) use reversal::cancel_if_wrongly_paid;
 pub(crate) use settings::check_seller;
 pub use settings::{InvoiceSettings, Invoicing, InvoicingTable, IssueOn, invoicing, seller};
 pub use waiting::{Missing, MissingRate, WaitingInvoices};
+
+/// The maximum number of documents that an order can have when staff ask for more.
+const MAX_DOCUMENTS: usize = 250;

@@ -6,16 +6,13 @@ use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::ids::OrderId;
 use crate::invoice::issue::Issuer;
-use crate::invoice::{self, Invoiced, IssueOn, Ledgers, invoicing, settings};
+use crate::invoice::{self, Invoiced, IssueOn, Ledgers, MAX_DOCUMENTS, invoicing, settings};
 use crate::order::record::Draft;
 use crate::order::{Status, record};
 use crate::outcome::Outcome;
 use crate::rejection::{Halt, Rejection};
 use crate::version::LEDGER_SINCE;
 use crate::{detail, ledger};
-
-/// The maximum number of documents that an order can have when staff ask for more.
-const MAX_DOCUMENTS: usize = 250;
 
 /// Invoices all of an order now: one from before invoices were switched on, or one whose buyer pays against an invoice.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -14,7 +14,7 @@ use crate::payment::settle::{check_at_rest, give_back};
 use crate::payment::{
     self, Attempt, Provider, Purpose, Refund, RefundCause, RefundState, State, is_to_send, is_wanted, purpose,
 };
-use crate::{Code, Ctx, Detail, Event, Halt, Money, Outcome, Rejection, detail};
+use crate::{Code, Ctx, Detail, Event, Halt, Money, Outcome, Rejection, detail, invoice};
 
 /// Takes back all or part of a manual payment that staff have recorded by mistake. No money moves.
 ///
@@ -68,6 +68,7 @@ impl Execute for ReversePayment {
                 ask_again(ctx, &mut draft, position)?;
             }
         }
+        invoice::cancel_if_wrongly_paid(ctx, order_id, &draft.order)?;
         Ok(Outcome::Payment(payment::Outcome::Attempt(self.payment, draft.save(ctx)?.1)))
     }
 }

@@ -4,7 +4,7 @@ use super::offline::{desk, receive, ship, tea, to_send};
 use crate::Code;
 use crate::actor::Caller;
 use crate::ids::{OrderId, PaymentId, RefundId};
-use crate::invoice::IssueOn;
+use crate::invoice::{Invoice, IssueOn, Kind};
 use crate::order::scenario::take_back;
 use crate::order::testing::{Desk, edit, lines};
 use crate::order::{CancelOrder, CancelUnits, RecordPayment, Status};
@@ -33,6 +33,20 @@ fn money(desk: &Desk, id: OrderId) -> (i64, i64, Vec<i64>) {
     (held, order.manual_payment_due().map_or(0, |due| due.amount), to_send(desk, id))
 }
 
+/// Checks that the documents are as before, unless they showed money as paid that is `due` again.
+fn check_documents(desk: &Desk, order: OrderId, before: &[Invoice], due: i64) {
+    let documents = desk.documents(order);
+    let (kept, new) = documents.split_at(before.len());
+    assert_eq!(kept, before);
+    let new = Vec::from_iter(new.iter().map(|document| document.kind));
+    if due == 0 || before.is_empty() {
+        assert!(new.is_empty(), "{new:?}");
+    } else {
+        assert_eq!(new, [Kind::CreditNote, Kind::Invoice]);
+        assert_eq!(documents.last().unwrap().open_amount(), due);
+    }
+}
+
 #[test]
 fn an_excess_can_be_rejected() {
     let (mut desk, order) = recorded(&[998]);
@@ -56,10 +70,8 @@ fn a_reversal_ends_like_the_right_entry() {
         let documents = desk.documents(order);
         desk.harness.ok(reverse(order, received));
         assert_eq!(money(&desk, order), expected);
-        assert_eq!(
-            (desk.documents(order), desk.order(order).pay_by().is_some()),
-            (documents, expected.0 == 0)
-        );
+        assert_eq!(desk.order(order).pay_by().is_some(), expected.0 == 0);
+        check_documents(&desk, order, &documents, expected.1);
     }
 }
 
@@ -93,7 +105,8 @@ fn a_return_lowers_what_is_due_again() {
         let documents = desk.documents(order);
         desk.harness.ok(reverse(order, received));
         assert_eq!(money(&desk, order), expected);
-        assert_eq!((desk.documents(order), desk.order(order).returnable_units(0)), (documents, 1));
+        assert_eq!(desk.order(order).returnable_units(0), 1);
+        check_documents(&desk, order, &documents, expected.1);
     }
 }
 
