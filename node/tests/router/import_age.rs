@@ -116,3 +116,44 @@ async fn another_woocommerce_shop_overwrites_no_product_with_its_id() {
     refuses(&import(&shop, AFTER, &file.replace("Hood", "Lamp")).await, "only the ID or only the name");
     assert_eq!(import(&shop, AFTER, file).await["progress"]["unchanged"], 1);
 }
+
+#[tokio::test]
+async fn an_older_file_keeps_the_price_and_the_stock_of_a_newer_one() {
+    let shop = selling().await;
+    import(&shop, BEFORE, SHIRTS).await;
+    import(&shop, AFTER, "SKU,Price\nS-S,149\n").await;
+    refuses(&import(&shop, BEFORE, SHIRTS).await, "would undo the edit");
+    assert_eq!(price(&shop).await, 14_900);
+    let other_field = import(&shop, BEFORE, "SKU,Price\nS-M,130\n").await;
+    assert_eq!(other_field["progress"]["updated"], 1, "{other_field:#}");
+
+    import(&shop, AFTER, "SKU,Stock\nTEA-1,4\n").await;
+    import(&shop, BEFORE, "SKU,Stock\nTEA-1,30\n").await;
+    assert_eq!(get(&shop, "stock?sku=TEA-1").await["data"][0]["on_hand"], 4);
+}
+
+#[tokio::test]
+async fn only_a_newer_file_brings_back_a_deleted_product() {
+    let shop = selling().await;
+    import(&shop, BEFORE, SHIRTS).await;
+    let archived = r#"{"status": "archived"}"#;
+    shop.admin("PATCH /admin/v1/products/shirt", &["if-match: *"], archived).await.expect(200);
+    let id = get(&shop, "products/shirt").await["id"].take();
+    let delete = format!("DELETE /admin/v1/products/{}", id.as_str().unwrap());
+    shop.admin(&delete, &["if-match: *"], "").await.expect(204);
+    refuses(&import(&shop, BEFORE, SHIRTS).await, "deleted or erased");
+    let other = import(&shop, BEFORE, "Handle,Title,SKU,Price\ncap,Cap,CAP,9\n").await;
+    assert_eq!(other["progress"]["created"], 1, "{other:#}");
+    assert_eq!(import(&shop, AFTER, SHIRTS).await["progress"]["created"], 1);
+}
+
+#[tokio::test]
+async fn an_older_file_brings_back_no_erased_customer() {
+    let shop = selling().await;
+    let path = |made_at: &str| format!("/admin/v1/imports?kind=customers&made_at={made_at}");
+    let file = "Email,Last Name\nada@example.com,King\n";
+    upload(&shop, &path(BEFORE), file).await;
+    shop.admin("POST /admin/v1/customers/ada@example.com/erase", &[], "").await.expect(204);
+    refuses(&upload(&shop, &path(BEFORE), file).await, "deleted or erased");
+    assert_eq!(upload(&shop, &path(AFTER), file).await["progress"]["created"], 1);
+}

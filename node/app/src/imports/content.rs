@@ -10,7 +10,7 @@ use shop::job::Progress;
 use shop::settings::settings;
 use shop::user::Scope;
 use shop::{Code, detail};
-use shopnode_api_types::change::FileAge;
+use shopnode_api_types::change::{FileAge, LaterWrites};
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::{
@@ -100,10 +100,21 @@ async fn import(
     let mut has_foreign_images = false;
     let made_at = query.made_at.filter(|_| file.is_judged_by_age());
     let overwrites = query.made_at.is_none();
+    let has_customers = query.kind == Some(ContentKind::Customers);
+    let later = job.app.read_local(move |view| {
+        let Some(made_at) = made_at else { return Ok(LaterWrites::default()) };
+        let mut later = LaterWrites::read(view, made_at)?;
+        if has_customers {
+            later.add_erasures(view, made_at)?;
+        }
+        Ok(later)
+    });
+    let later = Arc::new(later.await?.value);
     for first in (0..file.count()).step_by(file.batch_size()) {
         // Without a majority, the import cannot write either.
         let _ = job.app.core.barrier(Consistency::Linearizable, None, Instant::now() + LATEST_WITHIN).await;
         let read = Arc::clone(&file);
+        let later = Arc::clone(&later);
         let base = job.app.public_base.clone();
         let active_version = job.app.health.active_version();
         let now = job.app.clock.now();
@@ -111,7 +122,7 @@ async fn import(
             let shop = Shop { currency: settings(view)?.currency, base, active_version, now, overwrites };
             let mut plan = read.plan(view, &shop, first)?;
             if let Some(made_at) = made_at {
-                check_plan(view, &mut plan, FileAge { made_at, may_be_older: true })?;
+                check_plan(view, &mut plan, FileAge { made_at, may_be_older: true }, &later)?;
             }
             Ok(plan)
         });

@@ -15,7 +15,7 @@ use shop::job::{JobError, MAX_JOB_ERRORS, Progress};
 use shop::rejection::At;
 use shop::{Code, Command, Detail, Halt, Rejection, detail};
 use shopnode_api_types::catalog::HasImages;
-use shopnode_api_types::change::FileAge;
+use shopnode_api_types::change::{FileAge, LaterWrites};
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::{Counted, Edits, Found, Inventory, Listed, Notes, Place, Places, Survey};
@@ -67,6 +67,7 @@ pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
         refused: BTreeSet::new(),
         gave_up: BTreeSet::new(),
         claimed: BTreeSet::new(),
+        later: None,
         has_foreign_images: false,
         summary: Summary::default(),
     };
@@ -93,6 +94,8 @@ struct Run {
     gave_up: BTreeSet<ProductId>,
     /// Products of the shop that a handle of the file has taken, although it would get another slug today.
     claimed: BTreeSet<Slug>,
+    /// `None` until the first batch needs it.
+    later: Option<Arc<LaterWrites>>,
     has_foreign_images: bool,
     summary: Summary,
 }
@@ -335,10 +338,15 @@ impl Run {
         let Some(made_at) = about.made_at.filter(|_| !survey.has_stamps()) else { return Ok(products) };
         // A feed may repeat its prices every night.
         let age = FileAge { made_at, may_be_older: !survey.is_list() };
+        if self.later.is_none() {
+            let read = self.job.app.read_local(move |view| Ok(LaterWrites::read(view, made_at)?));
+            self.later = Some(Arc::new(read.await?.value));
+        }
+        let later = self.later.clone().unwrap_or_default();
         let look = move |view: &View<'_>| {
             let mut checked = Vec::new();
             for content in products {
-                let cause = edits::check_product(view, &content, age)?;
+                let cause = edits::check_product(view, &content, age, &later)?;
                 checked.push((content, cause));
             }
             Ok(checked)

@@ -1,11 +1,12 @@
 //! Finds the edits in the shop that an import would undo. The audit trail tells which fields were edited, and when.
 //!
-//! What jobs have written is not an edit. Otherwise the files of one move would block each other, and an undo the next try.
+//! What jobs have written is an edit only if it is from a newer file. Otherwise the files of one move would block each other, and an undo the next try.
 
 use shop::audit::queries::{self, Filter};
 use shop::audit::{Entry, Kept};
 use shop::catalog::{self, Sku};
-use shop::ids::{CustomerId, LocationId, ProductId, RequestId};
+use shop::ids::{CustomerId, JobId, LocationId, ProductId, RequestId};
+use shop::import::{Import, Imports};
 use shop::inventory::Stock;
 use shop::inventory::queries::movements;
 use shop::user::{self, Customers};
@@ -13,6 +14,7 @@ use shop::{Actor, Command, Timestamp};
 use storage::{Fault, Read, ReadBytes};
 
 use super::difference::{FieldChange, RecordChange};
+use super::later_writes::{LaterWrites, has_newer_file};
 use super::preview::preview;
 use crate::audit::AuditAction;
 
@@ -43,6 +45,7 @@ pub fn undone_edit(
     read: &dyn ReadBytes,
     command: &Command,
     age: FileAge,
+    later: &LaterWrites,
 ) -> Result<Option<Timestamp>, Fault> {
     if let Command::User(user::Command::UpdateCustomer(update)) = command {
         return customer_edited_at(read, update.id, age.made_at);
@@ -50,6 +53,12 @@ pub fn undone_edit(
     for planned in preview(read, command)? {
         if planned.action != AuditAction::Changed {
             continue;
+        }
+        for (at, change) in later.imported(read, &planned.object)? {
+            let edit = Edit { at, is_complete: change.more_fields == 0, change };
+            if edit.touches(&planned) {
+                return Ok(Some(at));
+            }
         }
         let edits = edits_of(read, &planned.object)?;
         if let Some(edit) = edits.iter().find(|edit| edit.at > age.made_at && edit.touches(&planned)) {
@@ -71,7 +80,7 @@ pub fn undone_edit(
     Ok(None)
 }
 
-/// The trail has no personal data, so any later change of a customer counts, unless a job has made the last one.
+/// The trail has no personal data, so any later change of a customer counts, unless the last one is from a file that is not newer.
 fn customer_edited_at(
     read: &dyn ReadBytes,
     id: CustomerId,
@@ -83,8 +92,13 @@ fn customer_edited_at(
     };
     let filter = Filter { object: Some(id.to_string()), ..Filter::default() };
     let is_imported = match queries::list(read, filter, None, 1)?.items.pop() {
-        Some((index, entry)) => entry.until >= at && is_of_job(read, entry.actor, entry.request, index)?,
-        None => false,
+        Some((index, entry)) if entry.until >= at => {
+            match job_start(read, entry.actor, entry.request, index)? {
+                Some(start) => newer_import(read, &start, since)?.is_none(),
+                None => false,
+            }
+        }
+        _ => false,
     };
     Ok((!is_imported).then_some(at))
 }
@@ -102,8 +116,14 @@ pub fn has_stock_changed(
         if event.at <= since || movement.previous == 0 {
             return Ok(false);
         }
-        if movement.change.on_hand != 0 && !is_of_job(read, event.actor, event.request, event.index)? {
-            return Ok(true);
+        if movement.change.on_hand != 0 {
+            let Some(start) = job_start(read, event.actor, event.request, event.index)? else {
+                return Ok(true);
+            };
+            // An import that was undone has no writes left.
+            if newer_import(read, &start, since)?.is_some_and(|import| import.left > 0) {
+                return Ok(true);
+            }
         }
         seq = movement.previous;
     }
@@ -173,9 +193,27 @@ fn was_edited_in_bulk(read: &dyn ReadBytes, object: &str, at: Timestamp) -> Resu
     Ok(false)
 }
 
-/// A job writes under the request that has created it.
 fn is_of_job(read: &dyn ReadBytes, actor: Actor, request: RequestId, index: u64) -> Result<bool, Fault> {
+    Ok(job_start(read, actor, request, index)?.is_some())
+}
+
+/// Returns the import that an entry has started, if its file was made after a time.
+fn newer_import(read: &dyn ReadBytes, start: &Entry, than: Timestamp) -> Result<Option<Import>, Fault> {
+    let Some(id) = start.objects.iter().find_map(|object| object.parse::<JobId>().ok()) else {
+        return Ok(None);
+    };
+    Ok(read.get::<Imports>(&id)?.filter(|import| has_newer_file(import, than)))
+}
+
+/// Returns the entry that has started the job of a write. A job writes under the request that has created it.
+fn job_start(
+    read: &dyn ReadBytes,
+    actor: Actor,
+    request: RequestId,
+    index: u64,
+) -> Result<Option<Entry>, Fault> {
     let filter = Filter { actor: Some(actor.to_string()), ..Filter::default() };
     let earlier = queries::list(read, filter, Some(index), MAX_ENTRIES_OF_ACTOR)?.items;
-    Ok(earlier.iter().any(|(_, entry)| entry.request == request && entry.command == "broker.create_job"))
+    let mut entries = earlier.into_iter().map(|(_, entry)| entry);
+    Ok(entries.find(|entry| entry.request == request && entry.command == "broker.create_job"))
 }

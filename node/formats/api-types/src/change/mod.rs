@@ -6,6 +6,7 @@
 
 mod difference;
 mod later;
+mod later_writes;
 mod preview;
 mod product;
 mod subject;
@@ -15,5 +16,6 @@ mod undo;
 
 pub use difference::{FieldChange, RecordChange};
 pub use later::{FileAge, has_stock_changed, undone_edit};
+pub use later_writes::LaterWrites;
 pub use preview::preview;
 pub use undo::{Undo, undo_entry, undo_written};
