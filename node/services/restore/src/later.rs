@@ -23,6 +23,7 @@ use super::access::Lineage;
 use super::narrow::still_holds;
 use super::report::{self, Report, Section};
 use super::resume::split_count;
+use super::stock::Units;
 
 /// What the restore discards, and what it must do again.
 #[derive(Debug, Default)]
@@ -63,6 +64,8 @@ pub struct Later {
     pub promotion_uses: Vec<(Counter, u64)>,
     /// The ids of the offline methods whose money went elsewhere later.
     pub moved_methods: BTreeSet<String>,
+    /// The units that each order has shipped, beyond those that it claims in the restored state.
+    pub shipped: BTreeMap<OrderId, Units>,
 }
 
 struct Watcher(Arc<Mutex<Later>>);
@@ -206,6 +209,7 @@ impl Later {
         self.drop_reversed(then, end)?;
         self.compare_access(then, end, lineage)?;
         self.compare_spent(then, end)?;
+        self.compare_stock(then, end)?;
         self.compare_bank_accounts(then, end)
     }
 
@@ -237,6 +241,7 @@ impl Later {
         self.carry_over_contacts(tx)?;
         self.carry_over_holds(tx, now)?;
         self.carry_over_spent(tx, now)?;
+        self.carry_over_stock(tx)?;
         self.carry_over_bank_accounts(tx)?;
         for id in &self.sign_in_codes {
             let Some(code) = tx.get::<SignInCodes>(id)? else { continue };

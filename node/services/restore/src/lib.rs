@@ -16,6 +16,7 @@ pub mod report;
 mod resume;
 mod rules;
 mod spent;
+mod stock;
 mod subscribers;
 mod told;
 mod unknown;

@@ -6,6 +6,7 @@ use shop::audit::UndoChange;
 use shop::catalog::{self, FieldDefinition, FieldType, PutField, Slug};
 use shop::email::{self, QueueReminders};
 use shop::ids::OrderId;
+use shop::inventory::{Levels, SetStock};
 use shop::order::testing::{Desk, fence, lines};
 use shop::order::{
     CancelOrder, Contact, CorrectContact, DeleteNote, FulfilOrder, Orders, PlaceOrder, downloads,
@@ -347,6 +348,47 @@ fn pay_with(provider: Provider, method: &str) -> PlaceOrder {
 
 fn ship(order: OrderId) -> FulfilOrder {
     FulfilOrder::new(order, Vec::new())
+}
+
+#[test]
+fn shipped_units_are_not_sold_again_and_a_wrong_count_is_undone() {
+    let sell = |desk: &mut Desk, name: &str, units: u32| {
+        let order = desk.place(lines(&[(name, units)]));
+        desk.pay(order);
+        order
+    };
+    restore(
+        |desk| sell(desk, "TEA-1", 2),
+        |desk, known| {
+            desk.harness.ok(ship(known));
+            desk.rename("TEA-1", "TEA-2");
+            let discarded = sell(desk, "TEA-2", 3);
+            desk.harness.ok(ship(discarded));
+            let sku = shop::order::testing::sku("POT-1");
+            desk.harness.ok(SetStock { sku, location: None, on_hand: 0, if_on_hand: None });
+        },
+        |desk, _, report| {
+            assert_eq!(desk.levels("TEA-1"), Levels::new(7, 0, 2));
+            assert_eq!(desk.levels("POT-1"), Levels::new(10, 0, 0));
+            assert!(report.contains("3 shipped, 7 left on hand"), "{report}");
+        },
+    );
+}
+
+#[test]
+fn units_that_a_canceled_order_left_to_another_are_gone() {
+    restore(
+        |desk| desk.place(lines(&[("TEA-1", 4)])),
+        |desk, canceled| {
+            desk.harness.ok(CancelOrder { order: canceled, caller: Caller::Staff });
+            for units in [4, 4] {
+                let order = desk.place(lines(&[("TEA-1", units)]));
+                desk.pay(order);
+                desk.harness.ok(ship(order));
+            }
+        },
+        |desk, _, _| assert_eq!(desk.levels("TEA-1").free(), -2),
+    );
 }
 
 fn paid_order(desk: &mut Desk) -> OrderId {
