@@ -175,6 +175,7 @@ fn changes(view: &View<'_>, limit: usize) -> Result<String> {
         )?;
     }
     eprintln!("to undo a change and all after it, restore with --until-index and its index minus 1");
+    eprintln!("add --republish if it hid or deleted products, pages or articles");
     eprintln!("this does not undo what erases data or takes a right away: a restore repeats such changes");
     Ok(text)
 }

@@ -160,6 +160,9 @@ pub struct RestoreArguments {
     /// Restore even if the later archive is missing or needs a newer passphrase; what was revoked or erased later is then back
     #[arg(long)]
     pub revive_revoked: bool,
+    /// Publish the products, pages and articles again that were hidden or deleted after the restored moment
+    #[arg(long)]
+    pub republish: bool,
     /// The data directory to create
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,

@@ -30,6 +30,7 @@ pub fn restore(arguments: &RestoreArguments) -> Result<()> {
             is_rehearsal: arguments.rehearse,
             wants_key: arguments.new_admin_key,
             revives_revoked: arguments.revive_revoked,
+            republishes: arguments.republish,
         }
         .run()
         .await

@@ -1,18 +1,16 @@
 //! Lists the settings and the content that return to the restored moment.
 
-use std::fmt::Display;
-
 use serde::Serialize;
 use shop::audit::Trail;
-use shop::catalog::{Products, Status};
+use shop::catalog::Products;
 use shop::ids::{OrderId, ProductId};
 use shop::settings::{Hidden, settings};
-use shop::storefront::{Articles, Pages, storefront};
+use shop::storefront::storefront;
 use shop::user::{Customer, Customers};
 use shop::{email, invoice, returns};
-use storage::{Fault, Read, Span, Table, View};
+use storage::{Fault, Read, Span, View};
 
-use super::access::{Lineage, each_changed};
+use super::access::each_changed;
 use super::later::Later;
 use super::report::{Section, changed_fields};
 use super::rules::Revocable;
@@ -58,45 +56,6 @@ impl Later {
                 self.report.add(Section::Settings, id, format!("membership of the group {new}"));
             }
         })
-    }
-
-    /// These are only listed, because an import that has hidden the catalogue may be the reason for the restore.
-    pub fn list_republished(
-        &mut self,
-        then: &View<'_>,
-        end: &View<'_>,
-        lineage: Lineage,
-    ) -> Result<(), Fault> {
-        self.list_public::<Products, _>(then, end, lineage, "product", |_, product| {
-            (product.status == Status::Published).then_some(product.slug)
-        })?;
-        self.list_public::<Pages, _>(then, end, lineage, "page", |slug, page| {
-            (!page.content.hidden).then(|| slug.clone())
-        })?;
-        self.list_public::<Articles, _>(then, end, lineage, "article", |(blog, slug), article| {
-            (!article.content.hidden).then(|| format!("{blog}/{slug}"))
-        })
-    }
-
-    /// `public_name` returns `None` for a record that visitors cannot see.
-    fn list_public<T: Table, N: Display>(
-        &mut self,
-        then: &View<'_>,
-        end: &View<'_>,
-        lineage: Lineage,
-        kind: &str,
-        public_name: fn(&T::Key, T::Value) -> Option<N>,
-    ) -> Result<(), Fault> {
-        for record in then.scan::<T>(Span::all()) {
-            let (key, first) = record?;
-            let Some(name) = public_name(&key, first) else { continue };
-            // Another timeline may never have had what it lacks.
-            if end.get::<T>(&key)?.map_or(lineage == Lineage::Same, |last| public_name(&key, last).is_none())
-            {
-                self.report.add(Section::Republished, name, kind);
-            }
-        }
-        Ok(())
     }
 
     /// Lists the objects that the later entries of the audit trail name.

@@ -24,6 +24,7 @@ use super::narrow::still_holds;
 use super::report::{self, Report, Section};
 use super::resume::split_count;
 use super::stock::Units;
+use super::withdrawn::Withdrawn;
 
 /// What the restore discards, and what it must do again.
 #[derive(Debug, Default)]
@@ -66,6 +67,8 @@ pub struct Later {
     pub moved_methods: BTreeSet<String>,
     /// The units that each order has shipped, beyond those that it claims in the restored state.
     pub shipped: BTreeMap<OrderId, Units>,
+    /// The public records that were hidden or deleted.
+    pub withdrawn: Withdrawn,
 }
 
 struct Watcher(Arc<Mutex<Later>>);
@@ -203,7 +206,7 @@ impl Later {
         self.compare_orders(then, end, lineage)?;
         self.list_settings(then, end)?;
         self.list_groups(then, end)?;
-        self.list_republished(then, end, lineage)?;
+        self.compare_published(then, end, lineage)?;
         self.compare_guard(then, end)?;
         self.compare_kafka_groups(then, end)?;
         self.drop_reversed(then, end)?;

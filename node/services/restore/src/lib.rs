@@ -20,6 +20,7 @@ mod stock;
 mod subscribers;
 mod told;
 mod unknown;
+mod withdrawn;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -92,6 +93,8 @@ pub struct Restoring {
     pub wants_key: bool,
     /// Whether to go ahead although what was revoked after the restored point cannot be read.
     pub revives_revoked: bool,
+    /// Whether products, pages and articles that were hidden or deleted later are published again.
+    pub republishes: bool,
 }
 
 /// What the operator is told.
@@ -344,6 +347,7 @@ impl Restoring {
             }
         }
         let mut later = self.find_later(plan, &restored, config, store)?;
+        later.settle_withdrawn(self.republishes);
         // Each entry that was not replayed may have been an order.
         let orders = margin + plan.largest_index().saturating_sub(later.index);
         let next = Counters {

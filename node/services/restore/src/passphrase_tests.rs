@@ -146,6 +146,7 @@ async fn a_file_from_before_a_change_restores_with_both_passphrases() {
                 is_rehearsal: false,
                 wants_key: false,
                 revives_revoked: false,
+                republishes: false,
             };
             restoring.run().await
         };

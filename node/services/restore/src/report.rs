@@ -42,6 +42,7 @@ pub enum Section {
     NotRepeated,
     Config,
     GuardRules,
+    Hidden,
     Republished,
     Settings,
     Disputes,
@@ -182,6 +183,10 @@ fn title(section: Section) -> &'static str {
         Section::Gaps => "Timelines that this report covers only in part; check their revocations yourself",
         Section::NotRepeated => "Revocations that could not be repeated; do these yourself",
         Section::GuardRules => "Guard rules that were added or changed later; set those again that you need",
+        Section::Hidden => {
+            "Content that was hidden or deleted later, and comes back hidden; if that was the mistake, publish it, \
+             or restore again with --republish"
+        }
         Section::Republished => {
             "Content that was hidden or deleted later, and is published again; hide what must not be seen"
         }

@@ -85,6 +85,10 @@ fn effect(command: &Command, state: &View<'_>) -> Result<Option<String>, Fault> 
             let group = state.get::<user::Customers>(&update.id)?.and_then(|now| now.personal?.0.terms.group);
             return Ok(group.map(|group| format!("left the group {group} and is now in none")));
         }
+        Command::Catalog(shop::catalog::Command::UpdateProduct(_))
+        | Command::Storefront(storefront::Command::PutPage(_) | storefront::Command::PutArticle(_)) => {
+            return Ok(Some("stays hidden".into()));
+        }
         Command::Catalog(shop::catalog::Command::PutField(_)) => return Ok(Some("stays private".into())),
         Command::Pricing(shop::pricing::Command::PutPromotion(_)) => return Ok(Some("is paused".into())),
         Command::Order(shop::order::Command::CorrectContact(_)) => {
@@ -133,6 +137,13 @@ fn subject(command: &Command) -> Option<String> {
             storefront::Access::Password => "storefront (now behind its password)".to_owned(),
             storefront::Access::Open => "storefront".to_owned(),
         },
+        Command::Storefront(storefront::Command::PutPage(put)) => format!("page {}", put.slug),
+        Command::Storefront(storefront::Command::PutArticle(put)) => {
+            format!("article {}/{}", put.key.0, put.key.1)
+        }
+        Command::Catalog(shop::catalog::Command::UpdateProduct(update)) => {
+            format!("product {}", update.content.slug)
+        }
         Command::Catalog(shop::catalog::Command::PutField(put)) => {
             format!("custom field {}", put.definition.key)
         }

@@ -51,6 +51,7 @@ fn restoring(file: &Path, root: &Path) -> Restoring {
         is_rehearsal: false,
         wants_key: false,
         revives_revoked: true,
+        republishes: false,
     }
 }
 

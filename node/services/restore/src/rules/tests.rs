@@ -18,7 +18,9 @@ use shop::payment::{Choice, IssueGiftCard, MarkPaid, PaymentDeadlines, Provider,
 use shop::pricing::promotion::Promotion;
 use shop::pricing::promotion::uses::{self, PromotionUses, Uses};
 use shop::settings::{Hidden, Settings, UpdateSettings, settings};
-use shop::storefront::{Access, PageContent, StorefrontSettings, UpdateStorefront, storefront};
+use shop::storefront::{
+    Access, PageContent, Pages, PutPage, StorefrontSettings, UpdateStorefront, storefront,
+};
 use shop::user::{self, CustomerTerms};
 use shop::{Currency, Envelope, Money, Private, staff};
 use shopnode_base::terms::STORE;
@@ -63,6 +65,7 @@ fn restore<T>(
                 later.compare_across_gap(&then, &end, Lineage::Same).unwrap();
             }
         }
+        later.settle_withdrawn(false);
         change(&store, |tx| later.carry_over(tx, AT)).unwrap();
         for (command, _) in later.repeat {
             let narrowed = narrow(command, 0, &restored.harness.view()).unwrap();
@@ -202,27 +205,55 @@ fn a_deleted_image_stays_so_unless_it_was_uploaded_again() {
 }
 
 #[test]
-fn a_page_that_is_published_again_is_reported() {
-    let put = |desk: &mut Desk, hidden| {
+fn a_hidden_or_deleted_page_comes_back_hidden_unless_it_is_a_policy() {
+    let put = |desk: &mut Desk, slug: &Slug, hidden| {
         let content = PageContent { hidden, ..PageContent::default() };
-        let page = shop::storefront::Page { content, created_at: AT, updated_at: AT, revision: 1 };
-        desk.write::<shop::storefront::Pages>(&slugs("offer")[0], &page);
+        desk.harness.ok(PutPage { slug: slug.clone(), if_revision: None, content });
     };
+    let pages = slugs("hidden deleted refund-policy untouched");
     restore(
-        |desk| put(desk, false),
-        |desk, ()| put(desk, true),
-        |_, (), report| assert!(report.contains("offer: page"), "{report}"),
-    );
-    restore(
-        |desk| put(desk, false),
-        |desk, ()| {
-            change(&desk.harness.store, |tx| {
-                tx.delete::<shop::storefront::Pages>(&slugs("offer")[0]).map(drop)
-            })
-            .unwrap()
+        |desk| {
+            for slug in &pages {
+                put(desk, slug, false);
+            }
         },
-        |_, (), report| assert!(report.contains("offer: page"), "{report}"),
+        |desk, ()| {
+            put(desk, &pages[0], true);
+            for slug in &pages[1..3] {
+                change(&desk.harness.store, |tx| tx.delete::<Pages>(slug).map(drop)).unwrap();
+            }
+        },
+        |desk, (), report| {
+            let view = desk.harness.view();
+            let is_hidden = |slug: &Slug| view.get::<Pages>(slug).unwrap().unwrap().content.hidden;
+            assert_eq!(Vec::from_iter(pages.iter().map(is_hidden)), [true, true, false, false]);
+            assert!(report.contains("deleted: page") && report.contains("refund-policy: page"), "{report}");
+        },
     );
+}
+
+#[test]
+fn an_archived_product_is_sold_again_only_on_request() {
+    let tea = |desk: &Desk| {
+        catalog::sku(&desk.harness.view(), &shop::order::testing::sku("TEA-1")).unwrap().unwrap()
+    };
+    for republishes in [false, true] {
+        let mut restored = Desk::new();
+        let mut old = Desk::new();
+        let id = tea(&old).product;
+        let product = catalog::product(&old.harness.view(), id).unwrap().unwrap();
+        let mut content = product.content();
+        content.status = catalog::Status::Archived;
+        old.harness.ok(catalog::UpdateProduct { id, if_revision: product.revision, content });
+        let mut later = Later::default();
+        later.compare_published(&restored.harness.view(), &old.harness.view(), Lineage::Same).unwrap();
+        later.settle_withdrawn(republishes);
+        assert!(later.report.text(9).contains("tea-1: product"));
+        for (command, _) in later.repeat {
+            restored.harness.ok(command);
+        }
+        assert_eq!(tea(&restored).sellable, republishes);
+    }
 }
 
 #[test]
