@@ -6,11 +6,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use shop::command::AfterRestore;
 use shop::email::{self, Kind};
 use shop::event::{Batch, Counters};
-use shop::ids::{AccountMailId, GiftCardId, OrderId, SignInCodeId, StaffId};
+use shop::ids::{AccountMailId, GiftCardId, OrderId, SignInCodeId, StaffId, SubscriberId};
 use shop::order::downloads::Access;
 use shop::order::{self, Orders};
 use shop::payment::gift_card::GiftCard;
 use shop::pricing::promotion::uses::Counter;
+use shop::subscriber::{self, EmailKey, Subscriber};
 use shop::user::{AccountMails, SignInCodes, SignInCodesByAddress};
 use shop::{Command, Envelope, Timestamp, audit, invoice, staff};
 use shopnode_backup::Passphrase;
@@ -29,6 +30,8 @@ use super::withdrawn::Withdrawn;
 /// What the restore discards, and what it must do again.
 #[derive(Debug, Default)]
 pub struct Later {
+    /// The restored moment.
+    pub moment: Timestamp,
     /// The highest counters of any state that was seen, and the highest index of one.
     pub counters: Counters,
     pub index: u64,
@@ -51,7 +54,11 @@ pub struct Later {
     /// The waiting emails about accounts that were sent, or expired.
     pub account_mails: Vec<AccountMailId>,
     /// The notices that have ended, or were deleted.
-    pub notices: Vec<(shop::ids::NoticeId, Option<shop::subscriber::Notice>)>,
+    pub notices: Vec<(shop::ids::NoticeId, Option<subscriber::Notice>)>,
+    /// Those who have confirmed a subscription, as the newest state has them.
+    pub subscribers: Vec<(SubscriberId, Subscriber)>,
+    /// The [addresses](EmailKey::address) that imports have subscribed.
+    pub imported_addresses: BTreeSet<[u8; 32]>,
     pub report: Report,
     /// The orders with events since the last comparison.
     pub orders: BTreeSet<OrderId>,
@@ -95,7 +102,7 @@ impl Search<'_> {
     pub fn run(self, plan: &Plan) -> Result<Later, BackupError> {
         let point = self.restored.point;
         let counters = shop::apply::read_counters(&self.store.view().in_scope(STORE))?;
-        let mut later = Later { counters, index: point.index, ..Later::default() };
+        let mut later = Later { moment: point.at, counters, index: point.index, ..Later::default() };
         if point.index < plan.end.index {
             let export = self.store.export()?;
             let mut frames = export.reader(&[])?;
@@ -224,6 +231,8 @@ impl Later {
         } else if let Command::Audit(audit::Command::UndoChange(undo)) = command {
             // Undoing a grant takes it away.
             undo.commands.iter().for_each(|inner| self.keep(inner, at));
+        } else if let Command::Subscriber(subscriber::Command::ImportSubscriber(import)) = command {
+            self.imported_addresses.insert(EmailKey::of(import.email.reveal()).address);
         } else if command.properties().restore == AfterRestore::Repeat {
             self.repeat.push((command.clone(), at));
         }
@@ -260,8 +269,11 @@ impl Later {
         for id in &self.account_mails {
             tx.delete::<AccountMails>(id)?;
         }
+        for (id, last) in &self.subscribers {
+            subscriber::store_after_restore(tx, *id, last)?;
+        }
         for (id, notice) in &self.notices {
-            shop::subscriber::store_notice(tx, *id, notice.as_ref())?;
+            subscriber::store_notice(tx, *id, notice.as_ref())?;
         }
         // A replaced password and a used code must not work again.
         for (id, credentials) in &self.credentials {

@@ -1,7 +1,8 @@
-//! Keeps a restore from emailing people who have unsubscribed or were erased, and from sending a notice twice.
+//! Keeps a restore from emailing people who have unsubscribed or were erased, from losing later consents, and from sending a
+//! notice twice.
 
 use shop::subscriber::{EmailKey, EraseSubscriber, Notices, Status, Subscribers, Unsubscribe};
-use storage::{Fault, Read, View};
+use storage::{Fault, Read, Span, View};
 
 use super::access::{Lineage, each_changed, gone};
 use super::later::Later;
@@ -32,6 +33,24 @@ impl Later {
                 }
             }
         }
+        if lineage != Lineage::Parallel {
+            self.find_sign_ups(end)?;
+        }
+        Ok(())
+    }
+
+    /// Only the newest state counts, so that nobody returns who was erased in it.
+    fn find_sign_ups(&mut self, end: &View<'_>) -> Result<(), Fault> {
+        self.subscribers.clear();
+        for record in end.scan::<Subscribers>(Span::all()) {
+            let (id, last) = record?;
+            // An import may be the reason for the restore. Without the log, it shows by a missing wording.
+            let is_imported = last.consent.wording.is_empty()
+                || self.imported_addresses.contains(&EmailKey::of(last.email.reveal()).address);
+            if last.confirmed_at > Some(self.moment) && !is_imported {
+                self.subscribers.push((id, last));
+            }
+        }
         Ok(())
     }
 }
@@ -40,13 +59,51 @@ impl Later {
 mod tests {
     use shop::ids::SubscriberId;
     use shop::subscriber::{
-        Consent, EmailKey, EraseSubscriber, Source, Subscriber, Subscribers, Unsubscribe,
+        Consent, EmailKey, EraseSubscriber, ImportSubscriber, Source, Subscriber, Subscribers, Unsubscribe,
+        queries,
     };
     use shop::{Command, Private};
     use shopnode_base::terms::STORE;
 
     use super::{Later, Lineage};
+    use crate::change;
     use crate::narrow::tests::{AT, State};
+
+    #[test]
+    fn a_later_sign_up_keeps_its_id_and_an_import_is_discarded() {
+        let later_at = AT.plus_millis(1);
+        let record = |name: &str, confirmed_at| Subscriber {
+            email: Private(format!("{name}@example.com")),
+            consent: Consent {
+                requested_at: AT,
+                source: Source::Form,
+                language: "en".into(),
+                wording: "Yes".into(),
+                allows_reminders: false,
+            },
+            confirmed_at,
+            unsubscribed_at: None,
+        };
+        let id = |number: u8| SubscriberId([number; 16]);
+        let imported = record("imported", Some(later_at));
+        let then = State::empty();
+        let end = State::empty()
+            .with::<Subscribers>(id(1), record("confirmed", Some(later_at)))
+            .with::<Subscribers>(id(2), record("pending", None))
+            .with::<Subscribers>(id(3), imported.clone());
+        let mut later = Later { moment: AT, ..Later::default() };
+        let import =
+            ImportSubscriber { email: imported.email, consent: imported.consent, confirmed_at: later_at };
+        later.keep(&Command::from(import), later_at);
+        let view = || then.0.view().in_scope(STORE);
+        later.compare_subscribers(&view(), &end.0.view().in_scope(STORE), Lineage::Same).unwrap();
+        change(&then.0, |tx| later.carry_over(tx, later_at)).unwrap();
+        let find =
+            |name: &str| queries::subscriber(&view(), &EmailKey::of(&format!("{name}@example.com"))).unwrap();
+        assert_eq!(find("confirmed"), Some((id(1), record("confirmed", Some(later_at)))));
+        assert_eq!(find("pending"), None);
+        assert_eq!(find("imported"), None);
+    }
 
     #[test]
     fn an_unsubscription_and_an_erasure_are_found_without_the_log() {

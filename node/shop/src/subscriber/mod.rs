@@ -22,8 +22,8 @@ pub(crate) use limits::Limits;
 pub use limits::{FormCount, FormCounts};
 pub use model::{Consent, EmailKey, Forms, Source, Status, Subscriber, Subscribers, SubscribersByEmail};
 pub use notice::{Content, Notice, NoticeQueues, Notices, NoticesByEmail, State, StockWaitlist};
-pub use record::store_notice;
 pub(crate) use record::{add_notice, erase};
+pub use record::{store_after_restore, store_notice};
 pub(crate) use reminder::schedule_reminder;
 
 const HOUR_MILLIS: u64 = 3_600_000;

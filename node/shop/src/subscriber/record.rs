@@ -8,6 +8,7 @@ use super::{
 };
 use crate::ids::{NoticeId, SubscriberId};
 use crate::tables::Present;
+use crate::user::Customers;
 use crate::{Ctx, Private, Timestamp};
 
 /// Stores a subscriber under the id that their address has, or else under a new one.
@@ -21,6 +22,23 @@ pub(super) fn store_subscriber(
     ctx.tx.put::<SubscribersByEmail>(&address, &id)?;
     ctx.tx.put::<Subscribers>(&id, subscriber)?;
     Ok(id)
+}
+
+/// Stores a later subscriber in a restored state. They keep their id, because their unsubscribe links have it.
+pub fn store_after_restore(tx: &mut Txn<'_>, id: SubscriberId, subscriber: &Subscriber) -> Result<(), Fault> {
+    let email = subscriber.email.reveal();
+    let address = EmailKey::of(email).address;
+    if let Some(known) = tx.get::<SubscribersByEmail>(&address)? {
+        tx.delete::<Subscribers>(&known)?;
+    }
+    tx.put::<SubscribersByEmail>(&address, &id)?;
+    tx.put::<Subscribers>(&id, subscriber)?;
+    for (customer_id, mut customer) in queries::customers_of(&*tx, email)? {
+        let Some(personal) = &mut customer.personal else { continue };
+        personal.0.internal.marketing.email = Some(subscriber.status() == Status::Subscribed);
+        tx.put::<Customers>(&customer_id, &customer)?;
+    }
+    Ok(())
 }
 
 pub(crate) fn add_notice(
