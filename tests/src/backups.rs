@@ -104,6 +104,8 @@ impl Restored {
         let [http, cluster] = ports.map(|port| format!("127.0.0.1:{port}"));
         let mut restore = Command::new(binary("shopnode")?);
         restore.arg("restore").args(from).args(more).args(["--http", &http, "--cluster", &cluster]);
+        // Many tests keep the old shop running, to compare the two.
+        restore.arg("--ignore-running-shop");
         let ran = Ran::of(restore.arg("--data").arg(&data).stdin(Stdio::null()).output()?)?;
         Ok(Self { ran, data, ports, node: None, home })
     }

@@ -163,6 +163,9 @@ pub struct RestoreArguments {
     /// Publish the products, pages and articles again that were hidden or deleted after the restored moment
     #[arg(long)]
     pub republish: bool,
+    /// Restore even if the old shop still archives changes; stop it before you start the new one
+    #[arg(long)]
+    pub ignore_running_shop: bool,
     /// The data directory to create
     #[arg(long, value_name = "DIR")]
     pub data: PathBuf,

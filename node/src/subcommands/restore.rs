@@ -31,6 +31,7 @@ pub fn restore(arguments: &RestoreArguments) -> Result<()> {
             wants_key: arguments.new_admin_key,
             revives_revoked: arguments.revive_revoked,
             republishes: arguments.republish,
+            ignores_running_shop: arguments.ignore_running_shop,
         }
         .run()
         .await

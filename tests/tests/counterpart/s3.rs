@@ -109,6 +109,7 @@ impl Bucket {
         let run = Command::new(dev::binary("shopnode")?)
             .args([
                 "restore",
+                "--ignore-running-shop",
                 "--from",
                 &format!("s3://shop/{from}"),
                 "--s3-endpoint",

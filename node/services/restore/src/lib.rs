@@ -95,6 +95,8 @@ pub struct Restoring {
     pub revives_revoked: bool,
     /// Whether products, pages and articles that were hidden or deleted later are published again.
     pub republishes: bool,
+    /// Whether to go ahead although the old shop still archives changes.
+    pub ignores_running_shop: bool,
 }
 
 /// What the operator is told.
@@ -317,6 +319,7 @@ impl Restoring {
         store: &Arc<Store>,
         blobs: &BlobStores,
     ) -> Result<Prepared> {
+        let began_at = SystemClock::start().now();
         let mut progress = report::progress("replaying the log", plan.end.index);
         let restored =
             plan.restore(&self.passphrase, store.clone(), Some(blobs), &mut progress).map_err(with_code)?;
@@ -347,6 +350,7 @@ impl Restoring {
             }
         }
         let mut later = self.find_later(plan, &restored, config, store)?;
+        self.check_stopped(plan, began_at)?;
         later.settle_withdrawn(self.republishes);
         // Each entry that was not replayed may have been an order.
         let orders = margin + plan.largest_index().saturating_sub(later.index);
@@ -375,6 +379,21 @@ impl Restoring {
             later,
             lines,
         })
+    }
+
+    /// Looks back over the time that the replay has taken, so that no restore has to wait.
+    fn check_stopped(&self, plan: &Plan, began_at: Timestamp) -> Result<()> {
+        if self.is_rehearsal || self.ignores_running_shop {
+            return Ok(());
+        }
+        if let Some(name) = plan.running_timeline(began_at) {
+            bail!(
+                "the old shop has added changes to timeline {name} during this restore, so both shops would charge \
+                 cards and send email: stop all its nodes, and restore again. For a copy, add --rehearse. To restore \
+                 without its newest changes, add --ignore-running-shop"
+            );
+        }
+        Ok(())
     }
 
     fn find_later(&self, plan: &Plan, restored: &Restored, config: &Config, store: &Store) -> Result<Later> {

@@ -147,6 +147,7 @@ async fn a_file_from_before_a_change_restores_with_both_passphrases() {
                 wants_key: false,
                 revives_revoked: false,
                 republishes: false,
+                ignores_running_shop: false,
             };
             restoring.run().await
         };

@@ -52,6 +52,7 @@ fn restoring(file: &Path, root: &Path) -> Restoring {
         wants_key: false,
         revives_revoked: true,
         republishes: false,
+        ignores_running_shop: false,
     }
 }
 

@@ -4,7 +4,7 @@ use shop::Timestamp;
 
 use super::Point;
 use super::contents::{Contents, History, history_of};
-use super::timeline::Timeline;
+use super::timeline::{Run, Timeline};
 use crate::error::BackupError;
 use crate::manifest::Manifest;
 use crate::open::learn_keys;
@@ -149,6 +149,16 @@ impl Plan {
         let is_locked =
             |source: &&Source| matches!(learn_keys(source, passphrase), Err(BackupError::Passphrase(_)));
         newest.map(|(_, source)| source).find(is_locked)
+    }
+
+    /// Returns a timeline of the shop that has grown since this plan was made, by a change after `since`. A last upload of a
+    /// stopped shop may arrive late, but its changes are older. A timeline that cannot be listed shows nothing.
+    pub fn running_timeline(&self, since: Timestamp) -> Option<&str> {
+        let has_grown = |plan: &&Plan| {
+            let end = plan.timeline.runs().ok().and_then(|runs| runs.last().map(Run::end));
+            end.is_some_and(|end| end.index > plan.end.index && end.at > since)
+        };
+        self.others.iter().chain([self]).find(has_grown).map(|plan| plan.timeline.name.as_str())
     }
 
     /// Returns the largest index in any timeline of the shop.

@@ -11,7 +11,7 @@ use shopnode_base::secrets::SealKey;
 use storage::{BlobHash, BlobStore, MemoryEngine, Store};
 use zeroize::Zeroizing;
 
-use super::{ArchiveWriter, Checker, FailedTest, Inventory, Point};
+use super::{ArchiveWriter, Checker, FailedTest, History, Inventory, Point, Until};
 use crate::bucket::tests::server::Server;
 use crate::bucket::tests::{off, settings};
 use crate::{BackupService, RetryPolicy};
@@ -159,6 +159,22 @@ async fn an_earlier_timeline_of_the_shop_expires_and_another_shop_stays() {
         // Its first backup is that of January, which is kept until the end of April.
         assert_eq!(files_on(110), [7, 9, 7]);
         assert_eq!(files_on(125), [7, 0, 7]);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_shop_counts_as_running_only_if_it_changes_during_the_restore() {
+    let (_server, port) = Server::start().await;
+    off(move || {
+        let cluster = Cluster::new(port, "a", 1);
+        let plan = History::of(cluster.writer.timeline.clone()).unwrap().plan(Until::End).unwrap();
+        assert_eq!(plan.running_timeline(Timestamp::from_millis(0)), None);
+        let began_at = Timestamp::from_millis(6);
+        cluster.add(6);
+        assert_eq!(plan.running_timeline(began_at), None, "a late upload is no sign of life");
+        cluster.add(7);
+        assert_eq!(plan.running_timeline(began_at), Some("a"));
     })
     .await;
 }
