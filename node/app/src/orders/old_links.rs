@@ -27,7 +27,7 @@ pub fn hides_buyer(call: &Call, order: &Order) -> bool {
     };
     let shipped_at = order.fulfilments.iter().map(|fulfilment| fulfilment.shipped_at).max();
     let shown_until = shipped_at.unwrap_or(order.created_at).plus_millis(SHOWN_FOR_MILLIS);
-    is_finished && shown_until <= call.app.core.shop_time()
+    is_finished && shown_until <= call.app.health.shop_time()
 }
 
 /// Empties the buyer's data. Unlike an erased order, this one keeps its downloads.
