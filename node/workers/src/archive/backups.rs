@@ -126,6 +126,9 @@ fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
     if let Err(error) = writer.prune(now, goes_on) {
         warn!(code = error.code(), %error, "expired backups were not removed");
     }
+    if let Err(error) = writer.prune_images(&holder.node.replica.store, &goes_on) {
+        warn!(code = error.code(), %error, "deleted images were not removed from the archive");
+    }
     Ok(())
 }
 

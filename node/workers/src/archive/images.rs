@@ -23,7 +23,11 @@ pub(super) fn run(holder: &Holder, timeline: &str) {
             let held = files::hold(holder);
             let has_all = gather(holder);
             let copied = holder.step(&mut writer, timeline, RetryPolicy::Job, |writer| {
-                let known = archived.take().map_or_else(|| writer.images(), Ok)?;
+                let known = match archived.take() {
+                    // One that was pruned since may have been uploaded again.
+                    Some(earlier) => writer.still_archived(earlier),
+                    None => writer.images()?,
+                };
                 let images = copy_missing(holder, writer, known)?;
                 pieces = files::copy_missing(holder, writer, held?, &pieces)?;
                 Ok(images)

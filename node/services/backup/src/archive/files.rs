@@ -110,7 +110,10 @@ impl ArchiveWriter {
     }
 
     /// The outer error is one of the destination, the inner one is one of the list.
-    fn read_file_list(&self, path: &str) -> Result<Result<Vec<BlobHash>, BackupError>, BackupError> {
+    pub(super) fn read_file_list(
+        &self,
+        path: &str,
+    ) -> Result<Result<Vec<BlobHash>, BackupError>, BackupError> {
         let list = self
             .timeline
             .read_pieces(&self.service.keyring()?, &[path.to_owned()])?

@@ -18,6 +18,8 @@ pub struct Inventory {
     files: Arc<Mutex<Files>>,
     /// Held while pieces of private files are added or removed.
     pub(super) files_turn: Arc<Mutex<()>>,
+    /// Held while images are added or removed.
+    pub(super) images_turn: Arc<Mutex<()>>,
 }
 
 #[derive(Debug, Default)]
@@ -51,6 +53,13 @@ impl Inventory {
     pub(super) fn start_at(&self, backup: String, index: u64) {
         self.lock().needed.retain(|_, file| file.until > index);
         self.add(backup, index, None);
+    }
+
+    /// Expects a file no longer, and counts it as missing until it is written again.
+    pub(super) fn give_up(&self, path: String) {
+        let mut files = self.lock();
+        files.needed.remove(&path);
+        files.damaged.insert(path);
     }
 
     pub(super) fn mark_damaged(&self, paths: Vec<String>) {

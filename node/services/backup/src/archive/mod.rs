@@ -4,6 +4,7 @@
 //! archive/id                                              tells directories apart
 //! archive/CLUSTER.node-N                                  a piece with the settings of a node, as TOML
 //! archive/TIMELINE/backups/INDEX-TIME.shopbackup          a backup without images
+//! archive/TIMELINE/deleted-images/INDEX-TIME              a piece with hashes of `images/` that this backup has deleted
 //! archive/TIMELINE/failed-test                            a piece with the last test restore that failed: "TIME CAUSE"
 //! archive/TIMELINE/file-lists/INDEX-HASH                  a piece with hashes of `files/` that the state at INDEX needs
 //! archive/TIMELINE/files/HASH                             a piece with a part of a private file
@@ -21,6 +22,7 @@
 mod check;
 mod contents;
 mod files;
+mod images;
 mod inventory;
 mod old_timelines;
 mod piece;

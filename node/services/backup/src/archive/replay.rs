@@ -91,7 +91,9 @@ impl Plan {
         let mut restored = self.restore_state(passphrase, store.clone(), blobs, progress)?;
         let key = restored.keyring.clone();
         let timeline = &self.timeline;
-        let images = &std::mem::take(&mut restored.images) | &timeline.images()?;
+        let known = &std::mem::take(&mut restored.images) | &timeline.images()?;
+        let deleted = shop::catalog::removed_images(&store.view().in_scope(STORE))?;
+        let images = &known - &deleted;
         let pieces = shop::catalog::file_pieces(&store.view().in_scope(STORE))?;
         let into = blobs.map(|blobs| &blobs.images);
         let images = self.receive_blobs(&key, images, Timeline::image_path, into, progress)?;

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use raft::{ArchivedEntry, Position};
 use shop::Timestamp;
+use shop::catalog::{DeletedImages, ImageDeletion};
 use shopnode_base::config::{Config, SecretFile};
 use shopnode_base::data_dir::write_private;
 use shopnode_base::secrets::SealKey;
+use shopnode_base::terms::STORE;
 use storage::{BlobHash, BlobStore, MemoryEngine, Store};
 use zeroize::Zeroizing;
 
@@ -43,11 +45,37 @@ impl Cluster {
     }
 
     fn back_up(&self) {
-        let store = Store::open(Arc::new(MemoryEngine::new())).unwrap();
+        self.back_up_state(&state_without(&[]), Vec::new());
+    }
+
+    fn back_up_state(&self, state: &Store, images: Vec<BlobHash>) -> Point {
         let files = BlobStore::open(self.home.path()).unwrap();
-        self.writer
-            .add_backup(&store, Vec::new(), (&files, &|_| Ok(None)), Timestamp::from_millis(0), || true)
-            .unwrap();
+        let now = Timestamp::from_millis(0);
+        self.writer.add_backup(state, images, (&files, &|_| Ok(None)), now, || true).unwrap()
+    }
+
+    /// Backs up a shop that has deleted these images.
+    fn back_up_without(&self, deleted: &[u8]) -> Point {
+        self.back_up_state(&state_without(deleted), Vec::from_iter(self.writer.images().unwrap()))
+    }
+
+    fn remove_backups_before(&self, kept: Point) {
+        let timeline = &self.writer.timeline;
+        for backup in timeline.backups().unwrap().into_iter().filter(|backup| *backup < kept) {
+            timeline.store.remove(&[timeline.backup_path(backup)]).unwrap();
+        }
+    }
+
+    fn add_images(&self, names: &[u8]) {
+        for hash in pieces(names) {
+            self.writer.add_image(hash, hash.0.to_vec()).unwrap();
+        }
+    }
+
+    /// Prunes for a shop that has deleted these images, and returns those that are left.
+    fn prune_images(&self, deleted: &[u8]) -> BTreeSet<BlobHash> {
+        self.writer.prune_images(&state_without(deleted), &|| true).unwrap();
+        self.writer.timeline.images().unwrap()
     }
 
     fn add(&self, index: u64) {
@@ -248,6 +276,89 @@ async fn a_backup_does_not_count_while_a_piece_of_its_files_is_lost() {
         server.stored().objects.retain(|key, _| !key.contains("/files/"));
         assert!(cluster.check(6).unwrap().contains("/files/"));
         assert_eq!(cluster.writer.survey().unwrap().backup, None);
+    })
+    .await;
+}
+
+/// Returns the state of a shop that has deleted these images.
+fn state_without(deleted: &[u8]) -> Store {
+    let state = Store::open(Arc::new(MemoryEngine::new())).unwrap();
+    set_deleted(&state, deleted, true);
+    state
+}
+
+fn set_deleted(state: &Store, images: &[u8], is_deleted: bool) {
+    let mut tx = state.begin();
+    tx.set_scope(STORE);
+    for hash in pieces(images) {
+        if is_deleted {
+            tx.put::<DeletedImages>(&hash.0, &ImageDeletion::ByStaff).unwrap();
+        } else {
+            tx.delete::<DeletedImages>(&hash.0).unwrap();
+        }
+    }
+    state.commit(tx).unwrap();
+}
+
+#[tokio::test]
+async fn a_deleted_image_stays_until_no_backup_has_it() {
+    let (_server, port) = Server::start().await;
+    off(move || {
+        let mut cluster = Cluster::new(port, "a", 1);
+        cluster.add_images(&[1, 2, 3, 4]);
+        let second = cluster.back_up_without(&[1, 2, 3]);
+        assert_eq!(cluster.prune_images(&[1, 2, 3]), pieces(&[1, 2, 3, 4]), "the first backup may show them");
+        // The second image is back for one backup, and the third after the last one.
+        cluster.back_up_without(&[1, 3]);
+        let last = cluster.back_up_without(&[1, 2, 3]);
+        cluster.remove_backups_before(second);
+        assert_eq!(cluster.prune_images(&[1, 2]), pieces(&[2, 3, 4]));
+        cluster.remove_backups_before(last);
+        assert_eq!(cluster.prune_images(&[1, 2]), pieces(&[3, 4]));
+        assert_eq!(cluster.writer.timeline.points("deleted-images", "").unwrap(), [last]);
+        assert_eq!(cluster.check(6), None, "a removed image is no loss");
+        assert_eq!(cluster.writer.survey().unwrap().backup, Some(last));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_removed_image_that_is_uploaded_again_is_archived_and_watched_again() {
+    let (server, port) = Server::start().await;
+    off(move || {
+        let mut cluster = Cluster::new(port, "a", 1);
+        cluster.add_images(&[1, 2]);
+        let remembered = cluster.writer.images().unwrap();
+        cluster.remove_backups_before(cluster.back_up_without(&[1]));
+        assert_eq!(cluster.prune_images(&[1]), pieces(&[2]));
+        assert_eq!(cluster.writer.still_archived(remembered), pieces(&[2]));
+        cluster.add_images(&[1]);
+        assert_eq!(cluster.prune_images(&[]), pieces(&[1, 2]));
+        assert_eq!(cluster.writer.images().unwrap(), pieces(&[1, 2]));
+        let path = cluster.writer.timeline.image_path(BlobHash([1; 32]));
+        server.stored().objects.retain(|key, _| !key.ends_with(&path));
+        assert!(cluster.check(6).unwrap().contains(&path));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn an_image_stays_if_it_is_uploaded_during_the_pruning_or_a_list_is_damaged() {
+    let (server, port) = Server::start().await;
+    off(move || {
+        let cluster = Cluster::new(port, "a", 1);
+        cluster.add_images(&[1, 2]);
+        cluster.remove_backups_before(cluster.back_up_without(&[1, 2]));
+        let state = state_without(&[1, 2]);
+        let uploads = || {
+            set_deleted(&state, &[2], false);
+            true
+        };
+        cluster.writer.prune_images(&state, &uploads).unwrap();
+        assert_eq!(cluster.writer.images().unwrap(), pieces(&[2]));
+        let list = server.stored().objects.keys().find(|key| key.contains("deleted-images")).unwrap().clone();
+        server.stored().objects.insert(list, "cut".into());
+        assert_eq!(cluster.prune_images(&[1, 2]), pieces(&[2]));
     })
     .await;
 }

@@ -137,7 +137,7 @@ impl Timeline {
         self.points("proofs", "")
     }
 
-    fn points(&self, folder: &str, extension: &str) -> Result<Vec<Point>, BackupError> {
+    pub(super) fn points(&self, folder: &str, extension: &str) -> Result<Vec<Point>, BackupError> {
         let files = self.store.folder(&self.path(folder))?.files;
         let points = files.iter().filter_map(|(name, _)| Point::of_name(name.strip_suffix(extension)?));
         Ok(points.collect::<BTreeSet<_>>().into_iter().collect())

@@ -1,6 +1,5 @@
 //! Adds to the timeline of a running cluster, and removes what has expired.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use raft::{ArchivedEntry, Position};
@@ -85,13 +84,6 @@ impl ArchiveWriter {
             .put(&path, self.service.seal_piece(&path, self.service.configuration.clone().into_bytes())?)
     }
 
-    /// Returns the archived images, without those that are known to be damaged.
-    pub fn images(&self) -> Result<BTreeSet<BlobHash>, BackupError> {
-        let mut images = self.timeline.images()?;
-        images.retain(|hash| !self.inventory.is_damaged(&self.timeline.image_path(*hash)));
-        Ok(images)
-    }
-
     /// `needed_until` is the index of the first backup that makes the piece unnecessary.
     pub(super) fn add_piece(
         &self,
@@ -135,15 +127,11 @@ impl ArchiveWriter {
         Ok((end, images.len()))
     }
 
-    pub fn add_image(&self, hash: BlobHash, bytes: Vec<u8>) -> Result<(), BackupError> {
-        self.add_piece(self.timeline.image_path(hash), bytes, u64::MAX)
-    }
-
     /// Backs up the state and its private files. `images` are those that the archive has. `go_on` stops by returning false.
     pub fn add_backup(
         &self,
         store: &Store,
-        images: Vec<BlobHash>,
+        mut images: Vec<BlobHash>,
         (files, read): (&BlobStore, ReadPiece<'_>),
         now: Timestamp,
         go_on: impl Fn() -> bool,
@@ -153,10 +141,13 @@ impl ArchiveWriter {
         let view = store.view();
         let mut point = Point::from(Position::of(&view)?);
         let version = raft::active_version(&view)?;
-        let captured = CapturedState::of_view(&view, point.index)?.in_archive(images);
+        let captured = CapturedState::of_view(&view, point.index)?;
         let view = view.in_scope(STORE);
+        let deleted = shop::catalog::removed_images(&view)?;
         let pieces = files.hold(shop::catalog::file_pieces(&view)?);
         drop(view);
+        images.retain(|hash| !deleted.contains(hash));
+        let captured = captured.in_archive(images);
         let passphrase = service.passphrase_for_backup()?;
         // The list comes first, so that a survey notices if the copying below is interrupted.
         self.add_file_list(point.index, &pieces)?;
@@ -172,6 +163,7 @@ impl ArchiveWriter {
         self.inventory.start_at(self.timeline.backup_path(point), point.index);
         drop(captured);
         self.add_files(point.index, &pieces, read)?;
+        self.add_deleted_images(point, &deleted)?;
         Ok(point)
     }
 
@@ -181,7 +173,7 @@ impl ArchiveWriter {
         self.prune_old_timelines(now, &go_on)
     }
 
-    /// Removes the backups, the log and the private files that have expired. Images stay, because an earlier moment may show a deleted one.
+    /// Removes the backups, the log and the private files that have expired.
     pub(super) fn prune_timeline(&self, now: Timestamp, go_on: &dyn Fn() -> bool) -> Result<(), BackupError> {
         let timeline = &self.timeline;
         let mut backups = timeline.backups()?;
