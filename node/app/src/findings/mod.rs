@@ -36,7 +36,7 @@ use shopnode_workers::backlog::Part;
 use storage::{Fault, Read, Span, Table, View};
 
 pub(crate) use self::rules::backups::are_on_the_only_disk;
-use self::rules::backups::{BACKUP_AGE_MS, Backups, FailedBackup, on_the_only_disk};
+use self::rules::backups::{BACKUP_AGE_MS, Backups, FailedBackup, of_review, on_the_only_disk};
 use self::rules::{MAX_FAILED, Messages, NEWEST, Work};
 use crate::backlog::count_backlog;
 
@@ -60,6 +60,7 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let now = app.clock.now();
     let mut findings = rules::apply(&cluster, &clocks, &work, now);
     findings.extend(on_the_only_disk(&cluster, &work.backups, app.backups.shares_disk_with_data(), now));
+    findings.extend(of_review(&app.backups.last_review()));
     findings.extend(upgrade::find(app, &cluster).await?);
     findings.extend(of_config?);
     findings.extend(alerts::find(app));

@@ -11,6 +11,7 @@ use shopnode_base::secrets::SealKey;
 use shopnode_base::terms::STORE;
 use storage::{BlobStore, Fault, HeldBlobs, Store, View};
 
+use super::archive::Review;
 use super::bucket::{Bucket, RetryPolicy};
 use super::create::{BackupOrigin, CapturedState, create};
 use super::directory::{Directory, MountPoint};
@@ -37,6 +38,7 @@ pub struct BackupService {
     /// The node's settings, for the archive.
     pub(crate) configuration: String,
     pub(crate) keys: NodeKeys,
+    pub(crate) review: Mutex<Review>,
     mount_point: MountPoint,
 }
 
@@ -61,6 +63,7 @@ impl BackupService {
             scratch: Mutex::new((data.join(SCRATCH), config.storage.clone())),
             configuration: config.changed_settings()?,
             keys: NodeKeys::default(),
+            review: Mutex::default(),
             mount_point: MountPoint::new(data),
         })
     }

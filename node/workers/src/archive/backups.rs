@@ -126,6 +126,9 @@ fn back_up(holder: &Holder, writer: &ArchiveWriter) -> Result<(), BackupError> {
     if let Err(error) = writer.prune(now, goes_on) {
         warn!(code = error.code(), %error, "expired backups were not removed");
     }
+    if let Err(error) = writer.update_receipts(point, now) {
+        warn!(code = error.code(), %error, "the receipts of the backups were not updated");
+    }
     if let Err(error) = writer.prune_images(&holder.node.replica.store, &goes_on) {
         warn!(code = error.code(), %error, "deleted images were not removed from the archive");
     }
@@ -158,7 +161,7 @@ fn run_test(holder: &Holder, timeline: &str) -> Result<Point, BackupError> {
 }
 
 /// Restores the end of the cluster's archive beside the node's `state`, and returns the point whose digest was the cluster's.
-/// `pause` waits, and stops the test by returning false. The call blocks.
+/// It also reviews the earlier backups. `pause` waits, and stops the test by returning false. The call blocks.
 ///
 /// # Errors
 /// Why the archive cannot be restored, or not here.
@@ -168,10 +171,11 @@ pub fn test_restore(
     now: Timestamp,
     pause: impl Fn(Duration) -> bool,
 ) -> Result<Point, BackupError> {
+    service.review_backups(now);
     prove(service, Inventory::default(), state, now, pause)
 }
 
-/// As [`test_restore`], and marks damaged images in the `inventory`.
+/// As [`test_restore`], without the review. It marks damaged images in the `inventory`.
 fn prove(
     service: &Arc<BackupService>,
     inventory: Inventory,

@@ -20,6 +20,9 @@ use super::{Archiving, replaced};
 
 /// How often a node asks for the progress of the archive.
 const FOLLOW_EVERY: Duration = Duration::from_secs(2);
+/// How often a node reviews the earlier backups, and how long it waits after its start.
+const REVIEW_EVERY: Duration = Duration::from_secs(3_600);
+const FIRST_REVIEW_AFTER: Duration = Duration::from_secs(60);
 /// The lag from which a continuous archive is behind.
 const MAX_LAG_MILLIS: u64 = 60_000;
 /// The length of an error in a status, which peers exchange several times a second.
@@ -422,7 +425,18 @@ pub async fn follow(node: Archiving, metrics: Metrics) {
             tokio::time::sleep(FOLLOW_EVERY).await;
         }
     };
-    tokio::join!(keeping, identifying, following);
+    tokio::join!(keeping, identifying, following, keep_reviewing(&node));
+}
+
+/// Every node reviews the earlier backups, because any may be asked for the findings.
+async fn keep_reviewing(node: &Archiving) {
+    tokio::time::sleep(FIRST_REVIEW_AFTER).await;
+    loop {
+        let service = node.service.clone();
+        let now = node.status.now();
+        let _ = tokio::task::spawn_blocking(move || service.review_backups(now)).await;
+        tokio::time::sleep(REVIEW_EVERY).await;
+    }
 }
 
 #[cfg(test)]

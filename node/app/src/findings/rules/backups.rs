@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use shop::Timestamp;
 use shopnode_api_types::cluster::{ClusterView, FindingView, NodeView};
+use shopnode_backup::archive::{LostBackup, Review};
 
 use super::{DAY_MS, MINUTE_MS, finding, in_log};
 
@@ -55,6 +56,26 @@ pub fn on_the_only_disk(
     let cause = "the backups are on the same disk as the shop, and would be lost with it".to_owned();
     (is_settled && are_on_the_only_disk(cluster, shares_disk))
         .then(|| explained("backup_on_same_disk", cause))
+}
+
+/// `review` is what the responding node has last seen in the destination.
+pub fn of_review(review: &Review) -> Vec<FindingView> {
+    let lost = review.lost.first().map(|LostBackup { at, file, receipt }| {
+        let more = match review.lost.len() - 1 {
+            0 => String::new(),
+            count => format!("; later backups that are lost too: {count}"),
+        };
+        let cause = format!(
+            "the backup of {at} is missing or truncated: copy {file} back, or accept the loss and delete {receipt}{more}"
+        );
+        explained("backup_lost", cause)
+    });
+    let outlived = review.outlived.as_ref().map(|file| {
+        let cause =
+            format!("{file} is older than the archive's retention, and keeps all that was erased since");
+        explained("backup_past_retention", cause)
+    });
+    lost.into_iter().chain(outlived).collect()
 }
 
 fn failed(backups: &Backups) -> Option<FindingView> {

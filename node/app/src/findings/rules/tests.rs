@@ -7,6 +7,7 @@ use shopnode_api_types::cluster::{
     FindingView, MirrorCondition, NodeHealth, NodeRole, NodeState, NodeView, ReadModelCondition,
     ReadModelState,
 };
+use shopnode_backup::archive::{LostBackup, Review};
 use shopnode_cluster::clock_skew::MAX_OFFSET_MS;
 use shopnode_cluster::membership::tolerance::failure_tolerance;
 use shopnode_telemetry::metrics::Backlog;
@@ -257,6 +258,15 @@ fn backups_on_the_disk_of_the_only_node_are_found() {
     check(found(vec![node(1)], true, 0), &[]);
     check(found(vec![node(1)], false, DAY_MS), &[]);
     check(found(vec![node(1), node(2)], true, DAY_MS), &[]);
+}
+
+#[test]
+fn lost_and_outlived_backups_are_found() {
+    check(backups::of_review(&Review::default()), &[]);
+    let lost = LostBackup { at: NOW, file: "backups/1".into(), receipt: "receipts/1".into() };
+    let found = backups::of_review(&Review { lost: vec![lost; 2], outlived: Some("old".into()) });
+    assert!(found[0].cause.contains("delete receipts/1") && found[0].cause.contains("too: 1"), "{found:?}");
+    check(found, &[("backup_lost", None), ("backup_past_retention", None)]);
 }
 
 #[test]

@@ -70,6 +70,16 @@ pub const FINDING_CODES: &[LocalCode] = &[
         "After damage, the shop archives the image again or backs up anew, and repeats the test. If this finding stays, fix the reported cause and run `shopctl backup test`. Remove a damaged image that the shop no longer has from the archive.",
     ),
     page(
+        "backup_lost",
+        "An earlier backup is missing from the destination, or truncated",
+        "Find out what has changed it, such as a lifecycle rule. If a copy or an earlier version exists, put it back. Otherwise delete its receipt, to accept the loss. The finding then ends within an hour, or with `shopctl backup test`. It also ends when the backup would have expired.",
+    ),
+    page(
+        "backup_past_retention",
+        "A manual backup is older than the archive's retention",
+        "It still has the personal data and the images that were erased since. The shop removes manual backups only beyond backup.keep. Delete this file and the older ones that `shopctl backup list` shows, or move them elsewhere if you must keep them. The finding then ends within an hour, or with `shopctl backup test`.",
+    ),
+    page(
         "backup_directories_differ",
         "The nodes back up to different places",
         "The nodes take turns writing the archive, so all need the same destination. Use a bucket or a shared mount, or remove the destination from all nodes but one. If the paths are equal, check that the disk is mounted on each node.",

@@ -11,6 +11,7 @@
 //! archive/TIMELINE/images/HASH                            a piece with one image
 //! archive/TIMELINE/log/RUN/FOLDER/FIRST-INDEX-TIME.shoplog  a piece with a segment: the entries FIRST to INDEX
 //! archive/TIMELINE/proofs/INDEX-TIME                      a test restore that succeeded at TIME
+//! archive/TIMELINE/receipts/INDEX-TIME-BYTES              a backup that was written, and its size
 //! ```
 //!
 //! A timeline is one history of a shop. Its name is the cluster's id, so a restored shop has a new one. A run is a
@@ -27,8 +28,10 @@ mod inventory;
 mod old_timelines;
 mod piece;
 mod plan;
+mod receipts;
 mod replay;
 mod retention;
+mod review;
 mod segment;
 #[cfg(test)]
 mod tests;
@@ -44,7 +47,9 @@ pub use contents::{Contents, History};
 pub use inventory::{Inventory, Survey};
 pub use piece::Keyring;
 pub use plan::{Plan, Until};
+pub use receipts::LostBackup;
 pub use replay::{Discarded, Restored, Step, Witness};
+pub use review::Review;
 pub use segment::{MAX_SEGMENT_BYTES, MAX_SEGMENT_ENTRIES};
 pub use timeline::{Run, Span, Timeline};
 pub use writer::ArchiveWriter;

@@ -5,11 +5,11 @@ use shop::Timestamp;
 use super::contents::History;
 use super::inventory::Inventory;
 use super::timeline::Timeline;
-use super::{ArchiveWriter, images, retention};
+use super::{ArchiveWriter, images, receipts, retention};
 use crate::error::BackupError;
 
 /// The folders of a timeline that do not show when it ended.
-const UNDATED: [&str; 5] = [images::LISTS, "file-lists", "files", "images", "proofs"];
+const UNDATED: [&str; 6] = [images::LISTS, "file-lists", "files", "images", "proofs", receipts::FOLDER];
 
 impl ArchiveWriter {
     /// Prunes the shop's earlier timelines like its own, and removes one whose end has expired too.

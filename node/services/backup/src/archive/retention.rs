@@ -40,6 +40,15 @@ pub(super) fn has_expired(at: Timestamp, settings: &Settings, now: Timestamp) ->
         && !is_within(at, month, settings.keep_months, now)
 }
 
+/// Returns an age at which every moment has expired; `None` if none ever does.
+pub(super) fn longest_millis(settings: &Settings) -> Option<u64> {
+    // The current period counts too.
+    let days_of = |count: u32, days: u64| if count == 0 { 0 } else { (u64::from(count) + 1) * days };
+    let periods = days_of(settings.keep_weeks, 7).max(days_of(settings.keep_months, 31));
+    let days = periods.max(u64::from(settings.keep_days));
+    (settings.keep_days > 0).then_some(days.saturating_mul(DAY_MILLIS))
+}
+
 /// Returns whether a moment is in the current period, or in one of the `count` periods before it.
 fn is_within(at: Timestamp, period: fn(Timestamp) -> u64, count: u32, now: Timestamp) -> bool {
     count > 0 && period(at) + u64::from(count) >= period(now)

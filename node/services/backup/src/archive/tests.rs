@@ -13,7 +13,7 @@ use shopnode_base::terms::STORE;
 use storage::{BlobHash, BlobStore, MemoryEngine, Store};
 use zeroize::Zeroizing;
 
-use super::{ArchiveWriter, Checker, FailedTest, History, Inventory, Point, Until};
+use super::{ArchiveWriter, Checker, FailedTest, History, Inventory, Point, Review, Until};
 use crate::bucket::tests::server::Server;
 use crate::bucket::tests::{off, settings};
 use crate::{BackupService, RetryPolicy};
@@ -359,6 +359,79 @@ async fn an_image_stays_if_it_is_uploaded_during_the_pruning_or_a_list_is_damage
         let list = server.stored().objects.keys().find(|key| key.contains("deleted-images")).unwrap().clone();
         server.stored().objects.insert(list, "cut".into());
         assert_eq!(cluster.prune_images(&[1, 2]), pieces(&[2]));
+    })
+    .await;
+}
+
+fn day(number: u64) -> Timestamp {
+    Timestamp::from_millis(number * 86_400_000)
+}
+
+fn review(cluster: &Cluster, now: Timestamp) -> Review {
+    cluster.writer.service.review_backups(now);
+    cluster.writer.service.last_review()
+}
+
+#[tokio::test]
+async fn an_earlier_backup_that_is_cut_or_gone_is_reported_until_that_is_settled() {
+    let (server, port) = Server::start().await;
+    off(move || {
+        let cluster = Cluster::new(port, "a", 1);
+        let newest = cluster.back_up_without(&[]);
+        cluster.writer.update_receipts(newest, day(1)).unwrap();
+        let lost_on = |number| review(&cluster, day(number)).lost;
+        assert!(lost_on(1).is_empty());
+        let first = |folder: &str| server.stored().objects.keys().find(|key| key.contains(folder)).cloned();
+        let backup = first("/backups/0").unwrap();
+        let receipt = first("/receipts/").unwrap();
+        let whole = server.stored().objects.insert(backup.clone(), "cut".into()).unwrap();
+        cluster.writer.update_receipts(newest, day(1)).unwrap();
+        let lost = lost_on(1);
+        assert!(lost.len() == 1 && lost[0].file.ends_with(&backup) && lost[0].receipt.ends_with(&receipt));
+        server.stored().objects.insert(backup.clone(), whole);
+        assert!(lost_on(1).is_empty(), "it was copied back");
+        server.stored().objects.remove(&backup);
+        assert_eq!(lost_on(110), lost, "the first backup of January is kept until the end of April");
+        assert!(lost_on(125).is_empty());
+        server.stored().objects.remove(&receipt);
+        assert!(lost_on(1).is_empty(), "the loss was accepted");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_backup_that_expires_is_no_loss_and_takes_its_receipt_along() {
+    let (server, port) = Server::start().await;
+    off(move || {
+        let cluster = Cluster::new(port, "a", 1);
+        let newest = cluster.back_up_without(&[]);
+        let receipts_on = |number| {
+            cluster.writer.prune(day(number), || true).unwrap();
+            assert_eq!(review(&cluster, day(number)), Review::default());
+            cluster.writer.update_receipts(newest, day(number)).unwrap();
+            server.stored().objects.keys().filter(|key| key.contains("/receipts/")).count()
+        };
+        assert_eq!(receipts_on(1), 2);
+        assert_eq!(receipts_on(125), 1);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_manual_backup_of_this_shop_is_reported_once_it_outlives_the_archive() {
+    let (_server, port) = Server::start().await;
+    off(move || {
+        let [own, restored, other] =
+            [("a", 1), ("b", 1), ("c", 2)].map(|(id, seal)| Cluster::new(port, id, seal));
+        let files = Arc::new(BlobStore::open(own.home.path()).unwrap());
+        let state = state_without(&[]);
+        let created =
+            own.writer.service.create(&state, &files, |_| files.clone(), |_| Ok(1), 12, day(1), |_, _| true);
+        let name = created.unwrap().0.to_string();
+        assert_eq!(review(&own, day(120)).outlived, None);
+        assert!(review(&own, day(126)).outlived.unwrap().contains(&name));
+        assert!(review(&restored, day(126)).outlived.is_some());
+        assert_eq!(review(&other, day(126)).outlived, None);
     })
     .await;
 }
