@@ -147,7 +147,7 @@ async fn the_examples_have_what_the_pages_get() {
             (
                 path,
                 format!(
-                    r#"{{"template": "{path}", "shop": {{{{ shop|json }}}}, "page": {{{{ page|json }}}} }}{{# pickup_points #}}"#
+                    r#"{{"template": "{path}", "box": "waive_withdrawal", "shop": {{{{ shop|json }}}}, "page": {{{{ page|json }}}} }}{{# pickup_points #}}"#
                 ),
             )
         })
