@@ -71,7 +71,7 @@ pub fn hold(read: &dyn ReadBytes, order: OrderId) -> Result<Option<u32>, Fault> 
 pub(crate) fn check_not_held(read: &dyn ReadBytes, order: OrderId) -> Result<(), Halt> {
     let Some(note) = hold(read, order)? else { return Ok(()) };
     let detail = detail!(
-        "the order is on hold, because a restore has discarded changes to it: enter those that note {note} names again, and then delete the note",
+        "the order is on hold, because a restore has discarded changes to it: enter those that note {note} names again, and delete the note. Record a lost shipment right after that",
         note
     );
     Err(Rejection::new(Code::Conflict, detail).into())

@@ -26,13 +26,13 @@ impl Safeguards {
     pub fn check(self, read: &dyn ReadBytes, id: OrderId, order: &Order) -> Result<(), Halt> {
         if self.refuses_test_order && order.is_test() {
             let detail = detail!(
-                "this is a test order, so no money has arrived: cancel it, or ship it on its own and confirm that you want to"
+                "this is a test order, so no money has arrived: cancel it, or confirm that you want to ship it anyway, which a batch cannot do"
             );
             return Err(Rejection::at(Code::InvalidValue, "/allow_test_order", detail).into());
         }
         if self.refuses_unpaid && order.would_ship_unpaid(read, id)? {
             let detail = detail!(
-                "the order is not fully paid, because items were added or its authorization has ended: collect the money, or ship it on its own and confirm that you want to"
+                "the order is not fully paid, because items were added or its authorization has ended: collect the money, or confirm that you want to ship it anyway, which a batch cannot do"
             );
             return Err(Rejection::at(Code::InvalidValue, "/allow_unpaid", detail).into());
         }
