@@ -162,13 +162,21 @@ impl Later {
         Ok(())
     }
 
+    /// It reads all orders, because the log that names the changed ones may have expired.
     pub fn compare_orders(&mut self, then: &View<'_>, end: &View<'_>, lineage: Lineage) -> Result<(), Fault> {
-        for id in std::mem::take(&mut self.orders) {
-            let Some(last) = end.get::<Orders>(&id)? else { continue };
+        let named = std::mem::take(&mut self.orders);
+        for record in end.scan::<Orders>(Span::all()) {
+            let (id, last) = record?;
+            let first = then.get::<Orders>(&id)?;
+            // Another timeline may differ only because it never had the restored changes.
+            let may_be_newer = lineage == Lineage::Same || last.updated_at > self.moment;
+            let differs = first.as_ref().is_none_or(|first| may_be_newer && *first != last);
+            if !differs && !named.contains(&id) {
+                continue;
+            }
             self.report.number_order(id, last.number);
             let subject = format!("#{} ({id})", last.number);
             let line = facts(&last);
-            let first = then.get::<Orders>(&id)?;
             if let Some(first) = &first {
                 self.compare_contact(id, first, &last, lineage);
                 self.compare_progress(id, first, &last);

@@ -429,6 +429,24 @@ fn paid_order(desk: &mut Desk) -> OrderId {
 }
 
 #[test]
+fn orders_that_neither_the_log_nor_the_audit_trail_names_are_reported() {
+    let mut old = Desk::new();
+    let [changed, discarded] = [paid_order(&mut old), paid_order(&mut old)];
+    let first = old.order(changed);
+    old.harness.ok(ship(changed));
+    let then = State::empty().with::<Orders>(changed, first);
+    let end = State::empty()
+        .with::<Orders>(changed, old.order(changed))
+        .with::<Orders>(discarded, old.order(discarded));
+    let then = then.0.view().in_scope(STORE);
+    let end = end.0.view().in_scope(STORE);
+    let mut later = Later::default();
+    later.compare_orders(&then, &end, Lineage::Same).unwrap();
+    let report = later.report.text(9);
+    assert!(report.contains(&changed.to_string()) && report.contains(&discarded.to_string()), "{report}");
+}
+
+#[test]
 fn an_order_that_was_canceled_or_shipped_later_is_held_until_its_note_is_deleted() {
     for lost in ["a cancellation", "a shipment"] {
         restore(
