@@ -50,7 +50,7 @@ impl Later {
             self.report.number_order(id, order.number);
             self.report.note(if is_hold { Section::Held } else { Section::ToEnter }, id, changes);
             if is_hold {
-                text.push_str(" The order is on hold until you delete this note.");
+                text.push_str(" The order is on hold until you delete this note. Record a lost shipment right after that.");
                 hold(tx, id, order, ended)?;
             }
             let mut all = notes(&*tx, id)?;

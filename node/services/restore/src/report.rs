@@ -175,7 +175,8 @@ fn title(section: Section) -> &'static str {
             "Settings that are now empty, because their old values were revoked; set them first"
         }
         Section::Held => {
-            "Orders that are on hold; enter their discarded changes again, and then delete the restore's note"
+            "Orders that are on hold; enter their discarded changes again, delete the restore's note, and record \
+             a lost shipment right after that"
         }
         Section::ToEnter => {
             "Closed orders whose changes are discarded; enter them again, but pay nothing twice"

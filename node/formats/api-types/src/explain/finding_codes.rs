@@ -112,7 +112,7 @@ pub const FINDING_CODES: &[LocalCode] = &[
     page(
         "orders_held",
         "A restore has put orders on hold",
-        "A note in each order's history names the changes that the restore has discarded. Enter them again, and then delete the note, in the console or with `shopctl order note delete`. Until then, the order does not ship.",
+        "A note in each order's history names the changes that the restore has discarded. Enter them again, and then delete the note, in the console or with `shopctl order note delete`. Until then, the order does not ship, so record a lost shipment right after that.",
     ),
     page(
         "payments_to_compare",

@@ -422,6 +422,11 @@ fn units_that_a_canceled_order_left_to_another_are_gone() {
     );
 }
 
+fn note_of(desk: &Desk, order: OrderId) -> String {
+    let mut all = shop::order::notes::notes(&desk.harness.view(), order).unwrap();
+    all.notes.pop().unwrap().text.0
+}
+
 fn paid_order(desk: &mut Desk) -> OrderId {
     let order = desk.place(lines(&[("TEA-1", 1)]));
     desk.pay(order);
@@ -463,6 +468,7 @@ fn an_order_that_was_canceled_or_shipped_later_is_held_until_its_note_is_deleted
             },
             |desk, [order, untouched], report| {
                 assert!(report.contains("on hold") && report.contains(lost), "{report}");
+                assert!(note_of(desk, order).contains("Record a lost shipment right after that"));
                 let refused = desk.harness.refused(ship(order));
                 assert!(refused.detail.to_string().contains("on hold"), "{refused:?}");
                 let refused = desk.harness.refused(CancelOrder { order, caller: Caller::Shopper(None) });
