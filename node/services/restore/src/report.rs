@@ -201,7 +201,7 @@ fn title(section: Section) -> &'static str {
             "Paid orders that are discarded; refund them at the processor, or enter them again"
         }
         Section::UnpaidOrders => "Unpaid orders that are discarded; their customers may still pay",
-        Section::Stock => "Stock that is lowered by the shipments of discarded orders; count it",
+        Section::Stock => "Stock that is lowered by the shipments of discarded orders and edits; count it",
         Section::ChangedOrders => "Orders that changed later",
         Section::Invoices => "Invoices and credit notes that are discarded; your books still need them",
         Section::GiftCards => "Gift cards that changed later",

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use shop::catalog::{Products, Sku, Skus};
-use shop::ids::LocationId;
+use shop::ids::{LocationId, OrderId};
 use shop::inventory::{Allocation, Stock};
 use shop::order::{Order, Orders};
 use storage::{Fault, Read, Span, Txn, View};
@@ -40,6 +40,18 @@ impl Later {
         Ok(())
     }
 
+    /// Names what [`Later::carry_over_stock`] will take for an order. Its repeated changes would take that once more.
+    pub fn taken_units(&self, tx: &Txn<'_>, order: OrderId) -> Result<Vec<String>, Fault> {
+        let mut names = Vec::new();
+        for (place, gone) in self.shipped.get(&order).into_iter().flatten() {
+            let (sku, location) = place;
+            if is_tracked(tx, sku)? && tx.get::<Stock>(place)?.is_some() {
+                names.push(format!("{gone} of {sku} at {location}"));
+            }
+        }
+        Ok(names)
+    }
+
     /// No command does this, because it must also take units that restored orders claim: they may have released them later.
     pub fn carry_over_stock(&mut self, tx: &mut Txn<'_>) -> Result<(), Fault> {
         let mut all = Units::new();
@@ -48,7 +60,7 @@ impl Later {
         }
         for (place, gone) in all {
             let (sku, location) = &place;
-            let is_tracked = tx.get::<Skus>(sku)?.is_some_and(|record| record.details.tracks_stock);
+            let is_tracked = is_tracked(tx, sku)?;
             let Some(mut row) = tx.get::<Stock>(&place)?.filter(|_| is_tracked) else { continue };
             let taken = gone.min(row.levels.on_hand);
             row.levels.on_hand -= taken;
@@ -62,6 +74,10 @@ impl Later {
         }
         Ok(())
     }
+}
+
+fn is_tracked(tx: &Txn<'_>, sku: &Sku) -> Result<bool, Fault> {
+    Ok(tx.get::<Skus>(sku)?.is_some_and(|record| record.details.tracks_stock))
 }
 
 /// Adds up an order's allocations, under the SKUs that their variants have in the restored state.

@@ -407,6 +407,33 @@ fn shipped_units_are_not_sold_again_and_a_wrong_count_is_undone() {
 }
 
 #[test]
+fn the_note_names_the_units_that_a_repeated_edit_would_take_again() {
+    restore(
+        paid_order,
+        |desk, order| {
+            let sku = shop::order::testing::sku("POT-1");
+            let fields = Default::default();
+            let add = vec![shop::order::LineRequest { sku, quantity: 7, recipient: None, fields }];
+            let edit = shop::order::EditOrder {
+                order,
+                add,
+                remove: Vec::new(),
+                expected_total: None,
+                if_revision: None,
+            };
+            desk.harness.ok(edit);
+            desk.harness.ok(ship(order));
+        },
+        |desk, order, report| {
+            assert_eq!(desk.levels("POT-1"), Levels::new(3, 0, 0));
+            for text in [note_of(desk, order).as_str(), report] {
+                assert!(text.contains("taken off for it: 7 of POT-1 at "), "{text}");
+            }
+        },
+    );
+}
+
+#[test]
 fn units_that_a_canceled_order_left_to_another_are_gone() {
     restore(
         |desk| desk.place(lines(&[("TEA-1", 4)])),
