@@ -272,6 +272,7 @@ impl Later {
         }
         for (id, last) in &self.subscribers {
             subscriber::store_after_restore(tx, *id, last)?;
+            self.report.remove(Section::Accounts, id);
         }
         for (id, notice) in &self.notices {
             subscriber::store_notice(tx, *id, notice.as_ref())?;

@@ -81,6 +81,14 @@ impl Report {
         *self.line(section, subject) = text.to_string();
     }
 
+    /// Removes a subject's line, and its section if that is then empty.
+    pub fn remove(&mut self, section: Section, subject: impl Display) {
+        if let Some(lines) = self.sections.get_mut(&section) {
+            lines.remove(&subject.to_string());
+        }
+        self.sections.retain(|_, lines| !lines.is_empty());
+    }
+
     /// Adds an item to a subject's line, unless it is there.
     pub fn add(&mut self, section: Section, subject: impl Display, item: impl AsRef<str>) {
         let line = self.line(section, subject);

@@ -95,6 +95,10 @@ mod tests {
         let import =
             ImportSubscriber { email: imported.email, consent: imported.consent, confirmed_at: later_at };
         later.keep(&Command::from(import), later_at);
+        for number in [1, 3] {
+            let event = shop::subscriber::Event::Subscribed(id(number));
+            later.note_event(&shop::Event::Subscriber(event), later_at);
+        }
         let view = || then.0.view().in_scope(STORE);
         later.compare_subscribers(&view(), &end.0.view().in_scope(STORE), Lineage::Same).unwrap();
         change(&then.0, |tx| later.carry_over(tx, later_at)).unwrap();
@@ -103,6 +107,8 @@ mod tests {
         assert_eq!(find("confirmed"), Some((id(1), record("confirmed", Some(later_at)))));
         assert_eq!(find("pending"), None);
         assert_eq!(find("imported"), None);
+        let report = later.report.text(9);
+        assert_eq!([1, 3].map(|number| report.contains(&id(number).to_string())), [false, true], "{report}");
     }
 
     #[test]
