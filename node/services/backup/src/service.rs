@@ -179,8 +179,13 @@ impl BackupService {
 
     /// Returns whether a backup opens with this node's passphrase, and has this shop's seal key.
     pub(crate) fn is_own(&self, backup: &Source) -> bool {
-        let opened = self.passphrase().and_then(|passphrase| OpenBackup::open(backup, &passphrase));
-        opened.is_ok_and(|opened| *opened.seal_key == *self.seal.bytes())
+        self.has_own_seal(backup) == Some(true)
+    }
+
+    /// Returns whether a backup has this shop's seal key; `None` if this node's passphrase does not open it.
+    pub(crate) fn has_own_seal(&self, backup: &Source) -> Option<bool> {
+        let opened = self.passphrase().and_then(|passphrase| OpenBackup::open(backup, &passphrase)).ok()?;
+        Some(*opened.seal_key == *self.seal.bytes())
     }
 
     /// Reads a whole backup and recomputes its digests. The call blocks.

@@ -19,7 +19,7 @@ const MAX_MANUAL_BACKUPS: usize = 50;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Review {
     pub lost: Vec<LostBackup>,
-    /// The location of the shop's newest manual backup that is older than any scheduled one can become.
+    /// The location of the newest manual backup that is older than any scheduled one can become, and may be this shop's.
     pub outlived: Option<String>,
 }
 
@@ -52,8 +52,9 @@ impl BackupService {
             let Some(manifest) = stored.manifest else { continue };
             // A name that an operator has chosen may sort anywhere.
             let is_old = manifest.created_at.parse::<Timestamp>().is_ok_and(|at| now.since(at) > longest);
-            // A restored shop has another cluster id, but the same seal key.
-            if is_old && (manifest.cluster_id == self.cluster_id || self.is_own(&source)) {
+            // One that does not open may be from before a restore and a change of the passphrase.
+            if is_old && (manifest.cluster_id == self.cluster_id || self.has_own_seal(&source) != Some(false))
+            {
                 return Ok(Some(source.to_string()));
             }
         }

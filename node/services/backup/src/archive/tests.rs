@@ -432,6 +432,9 @@ async fn a_manual_backup_of_this_shop_is_reported_once_it_outlives_the_archive()
         assert!(review(&own, day(126)).outlived.unwrap().contains(&name));
         assert!(review(&restored, day(126)).outlived.is_some());
         assert_eq!(review(&other, day(126)).outlived, None);
+        write_private(&restored.home.path().join("passphrase"), b"another long passphrase").unwrap();
+        restored.writer.service.review_backups(day(120));
+        assert!(review(&restored, day(126)).outlived.is_some());
     })
     .await;
 }
