@@ -46,6 +46,7 @@ impl ArchiveWriter {
                 let old =
                     ArchiveWriter { service: service.clone(), inventory: Inventory::default(), timeline };
                 old.prune_timeline(now, go_on)?;
+                old.timeline.prune_receipts(settings, now)?;
             }
         }
         Ok(())

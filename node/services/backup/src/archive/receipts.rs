@@ -76,6 +76,15 @@ impl Timeline {
         Ok(receipts.into_iter().filter(is_lost).map(describe).collect())
     }
 
+    /// Removes the receipts of backups that have expired and are gone. A longer retention would report them as lost.
+    pub(super) fn prune_receipts(&self, settings: &Settings, now: Timestamp) -> Result<(), BackupError> {
+        let mut receipts = self.receipts()?;
+        let sizes = self.backup_sizes()?;
+        let expired = expired(&receipts, &sizes, settings, now);
+        receipts.retain(|receipt| expired.contains(&receipt.backup) && !sizes.contains_key(&receipt.backup));
+        self.store.remove(&Vec::from_iter(receipts.into_iter().map(|receipt| self.receipt_path(receipt))))
+    }
+
     fn receipts(&self) -> Result<Vec<Receipt>, BackupError> {
         let parse = |name: &str| {
             let (backup, bytes) = name.rsplit_once('-')?;

@@ -40,8 +40,23 @@ impl BackupService {
 
     fn read_review(&self, now: Timestamp) -> Result<Review, BackupError> {
         let timeline = Timeline { store: self.open_store()?, name: self.timeline_names()?.0 };
-        let lost = timeline.lost_backups(&self.settings, now)?;
+        let mut lost = timeline.lost_backups(&self.settings, now)?;
+        for other in Timeline::all(&timeline.store)?.iter().filter(|other| other.name != timeline.name) {
+            lost.extend(self.lost_of_earlier(other, now)?);
+        }
+        lost.sort_by_key(|backup| backup.at);
         Ok(Review { lost, outlived: self.outlived_backup(&timeline.store, now)? })
+    }
+
+    /// Returns the lost backups of a timeline that this shop has left, and none of another shop.
+    fn lost_of_earlier(&self, timeline: &Timeline, now: Timestamp) -> Result<Vec<LostBackup>, BackupError> {
+        let mut lost = timeline.lost_backups(&self.settings, now)?;
+        // Here, the newest backup expires too.
+        lost.retain(|backup| !retention::has_expired(backup.at, &self.settings, now));
+        if !lost.is_empty() && !timeline.is_of_shop(&self.seal)? {
+            lost.clear();
+        }
+        Ok(lost)
     }
 
     fn outlived_backup(&self, store: &BackupStore, now: Timestamp) -> Result<Option<String>, BackupError> {

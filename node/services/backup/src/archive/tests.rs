@@ -400,6 +400,24 @@ async fn an_earlier_backup_that_is_cut_or_gone_is_reported_until_that_is_settled
 }
 
 #[tokio::test]
+async fn a_lost_backup_from_before_a_restore_is_reported_until_it_would_have_expired() {
+    let (_server, port) = Server::start().await;
+    off(move || {
+        let [old, restored, other] =
+            [("a", 1), ("b", 1), ("c", 2)].map(|(id, seal)| Cluster::new(port, id, seal));
+        let timeline = &old.writer.timeline;
+        let backup = timeline.backups().unwrap()[0];
+        old.writer.update_receipts(backup, day(1)).unwrap();
+        timeline.store.remove(&[timeline.backup_path(backup)]).unwrap();
+        write_private(&restored.home.path().join("passphrase"), b"another long passphrase").unwrap();
+        assert_eq!(review(&restored, day(110)).lost.len(), 1);
+        assert!(review(&restored, day(125)).lost.is_empty());
+        assert!(review(&other, day(110)).lost.is_empty());
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_backup_that_expires_is_no_loss_and_takes_its_receipt_along() {
     let (server, port) = Server::start().await;
     off(move || {
