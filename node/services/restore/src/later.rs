@@ -124,11 +124,26 @@ impl Search<'_> {
             let is_later = other.start().is_some_and(|start| start.at > point.at);
             let lineage = if is_later { Lineage::Later } else { Lineage::Parallel };
             match self.load(other, Until::Time(point.at))? {
-                Ok(_) => self.replay(other, lineage, &mut later)?,
+                Ok(_) => {
+                    if is_later && !plan.has_archive()? {
+                        self.bridge(plan, &mut later)?;
+                    }
+                    self.replay(other, lineage, &mut later)?;
+                }
                 Err(obstacle) => self.skip_gap(other, lineage, 0, &obstacle, &mut later)?,
             }
         }
         Ok(later)
+    }
+
+    /// Stands in for the missing log of the restored timeline. The copy has the first state of a later one.
+    fn bridge(&self, plan: &Plan, later: &mut Later) -> Result<(), Fault> {
+        let gap = "its log is not in the archive, so only later states were compared; staff members, webhook \
+                   endpoints and other records that were deleted meanwhile may be back";
+        later.report.note(Section::Gaps, &plan.timeline.name, gap);
+        let then = self.store.view().in_scope(STORE);
+        let end = self.scratch.view().in_scope(STORE);
+        later.compare_across_gap(&then, &end, Lineage::Later)
     }
 
     /// Restores a point into the copy. The inner error says why the timeline does not have it.

@@ -161,3 +161,55 @@ async fn a_file_from_before_a_change_restores_with_both_passphrases() {
         restore(&both[..needed]).await.unwrap();
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_file_whose_timeline_has_expired_is_compared_with_a_later_one_of_its_shop() {
+    for is_same_shop in [true, false] {
+        let home = tempfile::tempdir().unwrap();
+        let destination = home.path().join("backups");
+        let (directory, replica) = open(&home.path().join("old")).await;
+        let files = Arc::new(BlobStore::open(&directory.files()).unwrap());
+        replica.raise_offline(12).await.unwrap();
+        let secret = home.path().join("passphrase");
+        write_private(&secret, OLD.as_bytes()).unwrap();
+        let mut config = Config::default();
+        config.backup.passphrase_file = Some(SecretFile::new(secret.display().to_string()));
+        config.backup.directory = Some(destination.display().to_string());
+        config.backup.has_test_keys = true;
+        let service = |id: &str, seal: u8| {
+            let seal = Arc::new(SealKey::from_bytes(zeroize::Zeroizing::new([seal; 32])));
+            Arc::new(BackupService::new(&config, directory.root(), seal, id.to_owned(), 1).unwrap())
+        };
+        let index = |view: &View<'_>| raft::applied_index(view);
+        let now = Timestamp::from_millis(0);
+        let created =
+            service("ab", 1).create(&replica.store, &files, |_| files.clone(), index, 12, now, |_, _| true);
+        let file = destination.join(format!("{}.shopbackup", created.unwrap().0));
+
+        replica.proposer.run(Actor::System, category("later")).await.unwrap().result.unwrap();
+        let later = service("cd", if is_same_shop { 1 } else { 2 });
+        let writer = ArchiveWriter::open(&later, "cd", RetryPolicy::Request, Inventory::default()).unwrap();
+        back_up(&writer, &replica, &files);
+        replica.close().await;
+
+        let restoring = Restoring {
+            from: Origin::File { source: Source::File(file), margin: 0 },
+            root: home.path().join("new"),
+            text: SHIPPED.to_owned(),
+            passphrase: passphrase(OLD),
+            is_rehearsal: false,
+            wants_key: false,
+            revives_revoked: false,
+            republishes: false,
+            ignores_running_shop: false,
+        };
+        let result = restoring.run().await;
+        if is_same_shop {
+            let report = result.unwrap().lines.join("\n");
+            assert!(report.contains("only later states were compared"), "{report}");
+        } else {
+            let refused = result.unwrap_err().to_string();
+            assert!(refused.contains("nor a later one of the same shop"), "{refused}");
+        }
+    }
+}

@@ -30,6 +30,16 @@ impl Unknown {
                 remedy: "add the newest passphrase with a further --passphrase-file",
             }));
         }
-        Ok((!plan.has_archive().map_err(with_code)?).then(Unknown::alone))
+        if plan.has_archive().map_err(with_code)? || plan.has_later_archive().map_err(with_code)? {
+            return Ok(None);
+        }
+        if !plan.is_beside_archive().map_err(with_code)? {
+            return Ok(Some(Unknown::alone()));
+        }
+        Ok(Some(Unknown {
+            cause: "the archive beside this backup has neither its timeline nor a later one of the same shop"
+                .to_owned(),
+            remedy: "put the file into the destination to which this shop wrote last",
+        }))
     }
 }

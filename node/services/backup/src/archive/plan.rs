@@ -141,6 +141,27 @@ impl Plan {
         Ok(!self.timeline.backups()?.is_empty() || !self.timeline.runs()?.is_empty())
     }
 
+    /// Returns whether an archived timeline of the shop begins after the end of this one.
+    ///
+    /// # Errors
+    /// As [`Plan::has_archive`].
+    pub fn has_later_archive(&self) -> Result<bool, BackupError> {
+        for other in &self.others {
+            if other.start().is_some_and(|start| start.at > self.end.at) && other.has_archive()? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns whether the destination has an archive of any shop.
+    ///
+    /// # Errors
+    /// As [`Plan::has_archive`].
+    pub fn is_beside_archive(&self) -> Result<bool, BackupError> {
+        Ok(!Timeline::all(&self.timeline.store)?.is_empty())
+    }
+
     /// Returns the newest backup of this timeline or a later one, if it and the log after it need another passphrase.
     pub fn locked_backup(&self, passphrase: &Passphrase) -> Option<&Source> {
         let began_at = self.start().map(|start| start.at);
