@@ -53,7 +53,8 @@ pub async fn find(app: &App) -> Result<Vec<FindingView>, Problem> {
     let https_lifetime_ms = app.metrics.tls.certificate_lifetime_ms();
     let mut work =
         app.read_local(move |view| Ok(Work { backlog, https_lifetime_ms, ..work(view)? })).await?.value;
-    if work.settings.skipped_setup_steps.contains(&SetupStep::Email) && !app.sends_email() {
+    work.lacks_mail_server = !app.sends_email();
+    if work.settings.skipped_setup_steps.contains(&SetupStep::Email) && work.lacks_mail_server {
         // The merchant has chosen to send none, so the queued ones only wait for their end.
         work.mails = Messages::default();
     }

@@ -41,6 +41,7 @@ const MAX_READ_MODEL_LAG_MS: u64 = 5 * MINUTE_MS;
 pub struct Work {
     pub backlog: Backlog,
     pub mails: Messages,
+    pub lacks_mail_server: bool,
     pub texts: Messages,
     pub backups: Backups,
     pub settings: Settings,
@@ -86,7 +87,7 @@ pub fn apply(cluster: &ClusterView, clocks: &ClocksView, work: &Work, now: Times
         work.backlog.payment_warnings.iter().map(|(number, warning)| payments::at_risk(*number, warning)),
     );
     findings.extend(payments::pay_later_open(&work.settings));
-    findings.extend(messages(&work.mails, ["mail_waits", "mail_failed"], "notification", now));
+    findings.extend(mails(work, now));
     findings.extend(messages(&work.texts, ["sms_waits", "sms_failed"], "sms", now));
     findings.extend(upgrade(cluster));
     findings
@@ -262,6 +263,19 @@ fn work_waits(backlog: &Backlog) -> Vec<FindingView> {
         FindingView { subject: Some(group.to_string()), ..found }
     });
     payments.into_iter().chain(refunds).chain(to_send).chain(waiting).chain(groups).collect()
+}
+
+/// Without a mail server, the log has nothing about the emails that wait.
+fn mails(work: &Work, now: Timestamp) -> Vec<FindingView> {
+    let mut findings = messages(&work.mails, ["mail_waits", "mail_failed"], "notification", now);
+    if work.lacks_mail_server
+        && let Some(waiting) = findings.iter_mut().find(|found| found.code == "mail_waits")
+    {
+        let cause = "the shop has no mail server, so its emails wait, and fail after three days".to_owned();
+        waiting.cause = cause.into();
+        waiting.command = "shopctl email connect HOST".to_owned();
+    }
+    findings
 }
 
 /// Finds messages that are not sent, and many that have failed. `noun` is that of `shopctl`.

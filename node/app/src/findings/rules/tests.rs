@@ -345,6 +345,16 @@ fn messages_may_be_late_and_a_few_may_fail() {
 }
 
 #[test]
+fn emails_that_wait_for_a_mail_server_say_so() {
+    for lacks_mail_server in [true, false] {
+        let mails = Messages { due: Some(NOW.minus_millis(DUE_MS + 1)), ..Messages::default() };
+        let found = super::mails(&Work { mails, lacks_mail_server, ..Work::default() }, NOW);
+        assert_eq!(found[0].cause.contains("no mail server"), lacks_mail_server);
+        assert_eq!(found[0].command.starts_with("shopctl email connect"), lacks_mail_server);
+    }
+}
+
+#[test]
 fn messages_that_are_refused_again_and_again_are_found() {
     let found = |retried, newest_sent| {
         let mails = Messages { due: Some(NOW), retried, newest_sent, ..Messages::default() };
