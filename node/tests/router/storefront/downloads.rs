@@ -105,6 +105,7 @@ async fn an_old_link_has_the_downloads_but_not_the_buyer() {
         shop.harness.core.ahead_ms.store(days * 86_400_000, std::sync::atomic::Ordering::Relaxed);
         let page = shop.browser().page(&order).await;
         has(&page, &["/store/v1/downloads/"]);
+        assert_eq!(page.contains("this link no longer shows your details"), !shows_buyer, "{page}");
         let view = shop.harness.call(&format!("GET /store/v1{path}"), &[&token], "").await.expect(200);
         for text in [page, view.to_string()] {
             assert_eq!(

@@ -152,6 +152,9 @@ struct OrderPage {
     was_overpaid: bool,
     /// Null after the personal data was erased, or if the link is old.
     email: Option<String>,
+    /// Whether the link is too old to show the buyer and the invoices. Omitted otherwise.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_buyer_hidden: bool,
     /// Empty unless the order is picked up.
     pickup_place: Vec<String>,
     shipping_address: Vec<String>,
@@ -466,13 +469,16 @@ impl Opened {
         let reader = visit.clone();
         let shown = order.clone();
         let id = self.id;
+        // A gift card with an empty recipient would seem to have gone to the buyer.
+        let shows_recipients = !self.is_buyer_hidden;
         let found = visit.app.read_lines(order.lines.len(), move |view| {
             let bill = Bill::of_order(&shown);
             let line = |(position, line): (u16, &shop::order::Line)| {
                 let title = line.title.clone();
                 let options = line.options.clone();
-                let recipient = (line.is_gift_card() && !shown.is_recipient_erased(position))
-                    .then(|| shop::Private(shown.recipient(position).cloned().unwrap_or_default()));
+                let recipient =
+                    (shows_recipients && line.is_gift_card() && !shown.is_recipient_erased(position))
+                        .then(|| shop::Private(shown.recipient(position).cloned().unwrap_or_default()));
                 let sku = line.current_sku(view)?;
                 let ships_from = shop::catalog::release::expected_on(view, line, reader.now)?
                     .filter(|_| line.outstanding() > 0);
@@ -578,6 +584,7 @@ impl Opened {
                 .iter()
                 .any(|refund| refund.cause == RefundCause::PaidTwice && !refund.is_replaced()),
             email: personal.filter(|_| !self.is_buyer_hidden).map(|personal| personal.email.clone()),
+            is_buyer_hidden: self.is_buyer_hidden && personal.is_some(),
             pickup_place: pickup_place(visit, order),
             shipping_address: written(personal.and_then(|personal| personal.shipping_address.as_ref()))
                 .unwrap_or_default(),
