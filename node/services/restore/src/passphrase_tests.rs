@@ -192,23 +192,23 @@ async fn a_file_whose_timeline_has_expired_is_compared_with_a_later_one_of_its_s
         back_up(&writer, &replica, &files);
         replica.close().await;
 
-        let restoring = Restoring {
-            from: Origin::File { source: Source::File(file), margin: 0 },
-            root: home.path().join("new"),
+        let restoring = |revives_revoked: bool| Restoring {
+            from: Origin::File { source: Source::File(file.clone()), margin: 0 },
+            root: home.path().join(format!("new-{revives_revoked}")),
             text: SHIPPED.to_owned(),
             passphrase: passphrase(OLD),
             is_rehearsal: false,
             wants_key: false,
-            revives_revoked: false,
+            revives_revoked,
             republishes: false,
             ignores_running_shop: false,
         };
-        let result = restoring.run().await;
+        let refused = restoring(false).run().await.unwrap_err().to_string();
         if is_same_shop {
-            let report = result.unwrap().lines.join("\n");
+            assert!(refused.contains("no longer has this backup's timeline"), "{refused}");
+            let report = restoring(true).run().await.unwrap().lines.join("\n");
             assert!(report.contains("only later states were compared"), "{report}");
         } else {
-            let refused = result.unwrap_err().to_string();
             assert!(refused.contains("nor a later one of the same shop"), "{refused}");
         }
     }

@@ -30,8 +30,14 @@ impl Unknown {
                 remedy: "add the newest passphrase with a further --passphrase-file",
             }));
         }
-        if plan.has_archive().map_err(with_code)? || plan.has_later_archive().map_err(with_code)? {
+        if plan.has_archive().map_err(with_code)? {
             return Ok(None);
+        }
+        if plan.has_later_archive().map_err(with_code)? {
+            return Ok(Some(Unknown {
+                cause: "the archive no longer has this backup's timeline, and the later ones do not show what was deleted before they began".to_owned(),
+                remedy: "restore from the archive instead",
+            }));
         }
         if !plan.is_beside_archive().map_err(with_code)? {
             return Ok(Some(Unknown::alone()));
