@@ -62,7 +62,7 @@ async fn old_exports_and_lists_of_skus_are_imported() {
     for (key, file) in files {
         let job = import_of(&file, &harness, "", &format!("idempotency-key: old-{key}")).await;
         assert_eq!((&job["progress"]["unchanged"], &job["errors"]), (&json!(1), &json!([])), "{job:#}");
-        assert!(job["detail"].as_str().unwrap().contains("has changed since the export"), "{job:#}");
+        assert!(job["detail"].as_str().unwrap().contains("has changed in the shop and is kept"), "{job:#}");
     }
     for (query, key, after) in
         [("?dry_run=true", "dry", json!([1, 999, 7])), ("", "real", json!([2, 850, 7]))]

@@ -86,7 +86,7 @@ async fn without_a_time_only_a_feed_or_the_option_replaces_an_edit() {
 }
 
 #[tokio::test]
-async fn an_edited_customer_survives_an_older_file() {
+async fn an_edited_customer_survives_a_file_of_any_time() {
     let shop = selling().await;
     let path = format!("/admin/v1/imports?kind=customers&made_at={BEFORE}");
     let file = |name: &str| format!("Email,Last Name\nada@example.com,{name}\n");
@@ -95,7 +95,9 @@ async fn an_edited_customer_survives_an_older_file() {
     }
     let line = "PATCH /admin/v1/customers/ada@example.com";
     shop.admin(line, &["if-match: *"], r#"{"name": "Lovelace"}"#).await.expect(204);
-    refuses(&upload(&shop, &path, &file("King")).await, "would undo the edit");
+    for path in [path.clone(), path.replace(BEFORE, AFTER)] {
+        refuses(&upload(&shop, &path, &file("King")).await, "changes name of a customer who was edited");
+    }
     assert_eq!(get(&shop, "customers/ada@example.com").await["name"], "Lovelace");
 }
 
@@ -133,7 +135,7 @@ async fn an_older_file_keeps_the_price_and_the_stock_of_a_newer_one() {
 }
 
 #[tokio::test]
-async fn only_a_newer_file_brings_back_a_deleted_product() {
+async fn only_the_option_brings_back_a_deleted_product() {
     let shop = selling().await;
     import(&shop, BEFORE, SHIRTS).await;
     let archived = r#"{"status": "archived"}"#;
@@ -141,10 +143,12 @@ async fn only_a_newer_file_brings_back_a_deleted_product() {
     let id = get(&shop, "products/shirt").await["id"].take();
     let delete = format!("DELETE /admin/v1/products/{}", id.as_str().unwrap());
     shop.admin(&delete, &["if-match: *"], "").await.expect(204);
-    refuses(&import(&shop, BEFORE, SHIRTS).await, "deleted or erased");
+    for made_at in [BEFORE, AFTER] {
+        refuses(&import(&shop, made_at, SHIRTS).await, "was deleted in the shop");
+    }
     let other = import(&shop, BEFORE, "Handle,Title,SKU,Price\ncap,Cap,CAP,9\n").await;
     assert_eq!(other["progress"]["created"], 1, "{other:#}");
-    assert_eq!(import(&shop, AFTER, SHIRTS).await["progress"]["created"], 1);
+    assert_eq!(send(&shop, SHIRTS).await["progress"]["created"], 1);
 }
 
 #[tokio::test]
@@ -154,6 +158,62 @@ async fn an_older_file_brings_back_no_erased_customer() {
     let file = "Email,Last Name\nada@example.com,King\n";
     upload(&shop, &path(BEFORE), file).await;
     shop.admin("POST /admin/v1/customers/ada@example.com/erase", &[], "").await.expect(204);
-    refuses(&upload(&shop, &path(BEFORE), file).await, "deleted or erased");
+    refuses(&upload(&shop, &path(BEFORE), file).await, "the one who was erased");
     assert_eq!(upload(&shop, &path(AFTER), file).await["progress"]["created"], 1);
+}
+
+#[tokio::test]
+async fn a_file_that_was_saved_again_keeps_the_price_of_a_list() {
+    let shop = selling().await;
+    for file in [SHIRTS, SHIRTS.replace("119", "120").as_str(), SHIRTS] {
+        assert_eq!(import(&shop, AFTER, file).await["errors"], json!([]), "a correction is no edit");
+    }
+    import(&shop, AFTER, "SKU,Price\nS-S,149\n").await;
+    refuses(&import(&shop, AFTER, SHIRTS).await, "changes variants.S-S.prices");
+    assert_eq!(price(&shop).await, 14_900);
+}
+
+#[tokio::test]
+async fn units_that_have_gone_do_not_come_back_with_a_file() {
+    let shop = selling().await;
+    let on_hand = async || get(&shop, "stock?sku=CAP").await["data"][0]["on_hand"].take();
+    let file = |units: i64| format!("Handle,Title,SKU,Price,Variant Inventory Qty\ncap,Cap,CAP,9,{units}\n");
+    for units in [5, 7, 5] {
+        import(&shop, AFTER, &file(units)).await;
+        assert_eq!(on_hand().await, units);
+    }
+    let gone = r#"{"sku": "CAP", "by": -2}"#;
+    shop.admin("POST /admin/v1/stock/adjust", &["idempotency-key: gone"], gone).await.expect(200);
+    import(&shop, AFTER, &file(5)).await;
+    assert_eq!(on_hand().await, 3);
+    for _ in 0..2 {
+        import(&shop, BEFORE, "SKU,Stock\nTEA-1,40\n").await;
+    }
+    assert_eq!(get(&shop, "stock?sku=TEA-1").await["data"][0]["on_hand"], 40);
+    let gone = gone.replace("CAP", "TEA-1");
+    shop.admin("POST /admin/v1/stock/adjust", &["idempotency-key: tea"], &gone).await.expect(200);
+    import(&shop, BEFORE, "SKU,Stock\nTEA-1,50\n").await;
+    assert_eq!(get(&shop, "stock?sku=TEA-1").await["data"][0]["on_hand"], 48);
+}
+
+#[tokio::test]
+async fn a_long_file_of_customers_can_be_corrected_twice() {
+    let shop = selling().await;
+    for name in ["Milbanke", "Byron", "King"] {
+        let rows = Vec::from_iter((0..15).map(|number| format!("c{number}@example.com,{name}\n")));
+        let file = format!("Email,Last Name\n{}", rows.concat());
+        assert_eq!(upload(&shop, "/admin/v1/imports?kind=customers", &file).await["errors"], json!([]));
+    }
+}
+
+#[tokio::test]
+async fn a_file_corrects_only_the_redirects_that_nobody_has_edited() {
+    let shop = selling().await;
+    let path = "/admin/v1/imports?kind=redirects";
+    let file = "Path,Target\n/a,/old\n/b,/old\n/c,/old\n";
+    upload(&shop, path, file).await;
+    shop.admin("PATCH /admin/v1/redirects", &[], r#"{"/a": null, "/b": "/edited"}"#).await.expect(200);
+    let job = upload(&shop, path, &file.replace("old", "new")).await;
+    let counts = ["created", "updated", "failed"].map(|name| &job["progress"][name]);
+    assert_eq!(json!(counts), json!([0, 1, 2]), "{job:#}");
 }

@@ -93,7 +93,8 @@ async fn a_customer_with_only_a_phone_number_is_imported_and_managed() {
     }
 
     let later = CUSTOMERS.replace("Example,", "Example,nora@example.com");
-    import(&harness, &later, "customers", 4, [0, 1, 1, 0]).await;
+    import(&harness, &later, "customers", 6, [0, 0, 1, 1]).await;
+    import(&harness, &later, "customers&overwrite=true", 4, [0, 1, 1, 0]).await;
     import(&harness, CUSTOMERS, "customers", 5, [0, 0, 2, 0]).await;
     assert_eq!(get(&harness, &path).await["email"], "nora@example.com");
     harness.admin("POST /admin/v1/customers/%2B4930901820/erase", &[], "").await.expect(204);

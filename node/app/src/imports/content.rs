@@ -10,7 +10,7 @@ use shop::job::Progress;
 use shop::settings::settings;
 use shop::user::Scope;
 use shop::{Code, detail};
-use shopnode_api_types::change::{FileAge, LaterWrites};
+use shopnode_api_types::change::{FileAge, LaterWrites, RedirectEdits};
 use shopnode_api_types::pricing::ShopZone;
 use shopnode_base::terms::Consistency;
 use shopnode_files::import::{
@@ -99,13 +99,21 @@ async fn import(
     let mut summary = Summary::default();
     let mut has_foreign_images = false;
     let made_at = query.made_at.filter(|_| file.is_judged_by_age());
-    let overwrites = query.made_at.is_none();
-    let has_customers = query.kind == Some(ContentKind::Customers);
+    let age = made_at.map(|made_at| FileAge { made_at, may_be_older: true });
+    let kind = query.kind;
+    let mut redirect_edits = Arc::new(RedirectEdits::default());
+    if kind == Some(ContentKind::Redirects) && query.made_at.is_some() {
+        redirect_edits = Arc::new(job.app.read_local(|view| Ok(RedirectEdits::read(view)?)).await?.value);
+    }
     let later = job.app.read_local(move |view| {
-        let Some(made_at) = made_at else { return Ok(LaterWrites::default()) };
-        let mut later = LaterWrites::read(view, made_at)?;
-        if has_customers {
-            later.add_erasures(view, made_at)?;
+        let Some(age) = age else { return Ok(LaterWrites::default()) };
+        // Lists of SKUs change none of these records.
+        let mut later = LaterWrites::read(view, FileAge { may_be_older: false, ..age })?;
+        match kind {
+            Some(ContentKind::Collections) => later.add_deleted_categories(view)?,
+            Some(ContentKind::Pages) => later.add_deleted_pages(view)?,
+            Some(ContentKind::Customers) => later.add_erasures(view, age.made_at)?,
+            _ => {}
         }
         Ok(later)
     });
@@ -115,14 +123,15 @@ async fn import(
         let _ = job.app.core.barrier(Consistency::Linearizable, None, Instant::now() + LATEST_WITHIN).await;
         let read = Arc::clone(&file);
         let later = Arc::clone(&later);
+        let redirect_edits = Arc::clone(&redirect_edits);
         let base = job.app.public_base.clone();
         let active_version = job.app.health.active_version();
         let now = job.app.clock.now();
         let plan = job.app.read_local(move |view| {
-            let shop = Shop { currency: settings(view)?.currency, base, active_version, now, overwrites };
+            let shop = Shop { currency: settings(view)?.currency, base, active_version, now, redirect_edits };
             let mut plan = read.plan(view, &shop, first)?;
-            if let Some(made_at) = made_at {
-                check_plan(view, &mut plan, FileAge { made_at, may_be_older: true }, &later)?;
+            if let Some(age) = age {
+                check_plan(view, &mut plan, age, &later)?;
             }
             Ok(plan)
         });

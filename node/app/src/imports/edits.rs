@@ -1,8 +1,8 @@
-//! Keeps an import from undoing what was edited or deleted in the shop after its file was made.
+//! Keeps an import from undoing what was edited or deleted in the shop.
 
 use shop::catalog::{self, Content, UpsertProducts};
 use shop::{Command, Detail, detail};
-use shopnode_api_types::change::{FileAge, LaterWrites, undone_edit};
+use shopnode_api_types::change::{Deletion, FileAge, LaterWrites, UndoneEdit, undone_edit};
 use shopnode_files::import::Plan;
 use storage::{Fault, View};
 
@@ -46,15 +46,38 @@ fn check(
     age: FileAge,
     later: &LaterWrites,
 ) -> Result<Option<Detail>, Fault> {
-    if let Some(at) = later.undone_deletion(view, command)? {
-        return Ok(Some(detail!(
-            "the file may bring back a record that was deleted or erased at {time}: remove that record and save the file again, or import with the option to overwrite",
-            time = at.to_string()
-        )));
+    if let Some(deletion) = later.undone_deletion(view, command)? {
+        return Ok(Some(deletion_error(deletion)));
     }
-    let Some(at) = undone_edit(view, command, age, later)? else { return Ok(None) };
-    Ok(Some(detail!(
-        "the file would undo the edit of {time} in the shop: update the file, or import with the option to overwrite",
-        time = at.to_string()
-    )))
+    let Some(UndoneEdit { at, field }) = undone_edit(view, command, age, later)? else { return Ok(None) };
+    let time = at.to_string();
+    Ok(Some(match command {
+        Command::User(_) => detail!(
+            "the file changes {field} of a customer who was edited in the shop at {time}: remove the row, or import with the option to overwrite",
+            field,
+            time
+        ),
+        _ => detail!(
+            "the file changes {field}, and would undo the edit of {time} in the shop: enter the shop's value in the file, or import with the option to overwrite",
+            field,
+            time
+        ),
+    }))
+}
+
+fn deletion_error(deletion: Deletion) -> Detail {
+    match deletion {
+        Deletion::Record(at) => detail!(
+            "this record was deleted in the shop at {time}: remove it from the file, or import with the option to overwrite",
+            time = at.to_string()
+        ),
+        Deletion::UnknownProduct(at) => detail!(
+            "the shop lacks this product, and cannot tell whether it was among those deleted at {time}: remove the deleted products from the file and save it, or import with the option to overwrite",
+            time = at.to_string()
+        ),
+        Deletion::Erasure(at) => detail!(
+            "the shop lacks this customer, and cannot tell whether it is the one who was erased at {time}: remove all erased customers from the file and save it, or import with the option to overwrite",
+            time = at.to_string()
+        ),
+    }
 }

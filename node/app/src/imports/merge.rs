@@ -8,7 +8,7 @@ use shop::inventory::{SetStock, queries};
 use shop::{Rejection, detail};
 use shopnode_api_types::Checks;
 use shopnode_api_types::catalog::check_content;
-use shopnode_api_types::change::has_stock_changed;
+use shopnode_api_types::change::{is_used_quantity, units_moved_since};
 use shopnode_files::import::{Counted, Found, Inventory, Notes, Place, Places, StockChange, Survey};
 use shopnode_gateway::state::spool::About;
 use storage::{Fault, View};
@@ -161,17 +161,43 @@ pub struct Compared {
 }
 
 /// Returns the stock that the import has to set. With `keep_stock`, it leaves out all stock that was ever counted.
-pub fn stock(view: &View<'_>, about: &About, counted: Vec<(Place, Counted)>) -> Result<Compared, Fault> {
+pub fn stock(
+    view: &View<'_>,
+    about: &About,
+    is_list: bool,
+    counted: Vec<(Place, Counted)>,
+) -> Result<Compared, Fault> {
     let mut compared = Compared::default();
-    for (place, counted) in counted {
+    let default_location = queries::locations(view)?.default_location();
+    for (place, mut counted) in counted {
+        // An exported quantity says more than the file's time.
+        let made_at = about.made_at.filter(|_| counted.exported.is_none());
+        let is_outdated = match made_at.zip(counted.location.or(default_location)) {
+            None => false,
+            Some((made_at, location)) => {
+                match units_moved_since(view, &counted.sku, location, made_at)? {
+                    // A list was right at its time, so it lacks only what has come and gone since.
+                    Some(moved) if is_list => {
+                        counted.on_hand = counted.on_hand.saturating_add(moved).max(0);
+                        false
+                    }
+                    // Any other file may be older than its time.
+                    Some(0) if counted.change(view, about.keep_stock)? != StockChange::None => {
+                        is_used_quantity(view, &counted.sku, location, counted.on_hand)?
+                    }
+                    Some(0) => false,
+                    _ => true,
+                }
+            }
+        };
         match counted.change(view, about.keep_stock)? {
             StockChange::None => {}
             StockChange::Outdated => compared.outdated += 1,
             StockChange::Conflict(detail) => compared.notes.fail(place.0, place.1, detail),
-            StockChange::Set(command) if is_outdated(view, about, &counted)? => {
-                // Not an error: a feed that runs while parcels leave sets this stock the next time.
+            StockChange::Set(command) if is_outdated => {
+                // Not an error: the rest of the product is imported.
                 let detail = detail!(
-                    "the stock of {sku} has changed since the file was saved, and is kept",
+                    "the stock of {sku} has changed in the shop, and is kept: to replace it, import with the option to overwrite",
                     sku = command.sku
                 );
                 compared.notes.warn(place.0, place.1, detail);
@@ -181,13 +207,4 @@ pub fn stock(view: &View<'_>, about: &About, counted: Vec<(Place, Counted)>) -> 
         }
     }
     Ok(compared)
-}
-
-/// An exported quantity says more than the file's time.
-fn is_outdated(view: &View<'_>, about: &About, counted: &Counted) -> Result<bool, Fault> {
-    let Some(made_at) = about.made_at.filter(|_| counted.exported.is_none()) else { return Ok(false) };
-    let Some(location) = counted.location.or(queries::locations(view)?.default_location()) else {
-        return Ok(false);
-    };
-    has_stock_changed(view, &counted.sku, location, made_at)
 }

@@ -90,7 +90,7 @@ pub async fn start_previewed(call: &Call, id: JobId) -> Result<StartedJob, Probl
         let detail = detail!("the shop has no file for this dry run: upload the file again");
         return Err(Problem::new(Code::Conflict, detail));
     }
-    let ImportOptions { kind, hints, keep_stock, copy_images, made_at } = ImportOptions::of(&import)?;
+    let ImportOptions { kind, hints, keep_stock, copy_images, made_at, .. } = ImportOptions::of(&import)?;
     let query =
         ImportQuery { kind, keep_stock, copy_images, made_at, name: import.name, ..ImportQuery::default() };
     start(call, query, hints, FileSource::Kept(id)).await
@@ -142,8 +142,8 @@ async fn start(
     }
     let ImportQuery { kind, dry_run, keep_stock, copy_images, keep_file, made_at, .. } = query;
     let name = query.name.as_ref().map(|name| name.chars().take(MAX_NAME_CHARS).collect::<String>());
-    let options = ImportOptions { kind, hints, keep_stock, copy_images, made_at };
-    let create = move |total: u32| -> Command {
+    let create = move |total: u32, is_list: bool| -> Command {
+        let options = ImportOptions { kind, hints, keep_stock, copy_images, made_at, is_list };
         let job = CreateJob { kind: JobKind::ProductImport, node: call.app.node, dry_run, total };
         let options = serde_json::json!(options).to_string();
         CreateImport { job, name, options, follows }.into()
@@ -152,7 +152,7 @@ async fn start(
         digest.update(format!("{kind:?}"));
         let kept = keep_file.then(|| file.try_clone()).transpose().map_err(store_failed)?;
         let file = content::read(call, file, kind, hints).await?;
-        return start_job(call, place, digest.finalize().into(), create(file.count() as u32), |job| {
+        return start_job(call, place, digest.finalize().into(), create(file.count() as u32, false), |job| {
             content::run(job, file, query, kept)
         })
         .await;
@@ -181,7 +181,7 @@ async fn start(
         refuses_stock,
         made_at,
     };
-    let command = create(survey.items);
+    let command = create(survey.items, survey.is_list());
     start_job(call, place, digest.finalize().into(), command, |job| async move {
         let spool = job.app.spool.clone();
         let id = job.id;

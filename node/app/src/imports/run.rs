@@ -196,7 +196,7 @@ impl Run {
         // Without a majority, the import cannot write either.
         let _ = self.job.app.core.barrier(Consistency::Linearizable, None, deadline).await;
         if !batch.inventories.is_empty() {
-            return self.inventories(batch.inventories, about).await;
+            return self.inventories(batch.inventories, survey, about).await;
         }
         if !batch.listed.is_empty() {
             return self.list(batch.listed, survey, about).await;
@@ -230,11 +230,16 @@ impl Run {
         stock.retain(|(slug, _)| !self.refused.contains(slug));
         self.summary.refused += self.refused.len() as u32;
         let stock = stock.into_iter().map(|(_, counted)| counted).collect();
-        self.count(stock, about).await.map(drop)
+        self.count(stock, survey, about).await.map(drop)
     }
 
     /// Sets the stock of a batch of an inventory export.
-    async fn inventories(&mut self, batch: Vec<Inventory>, about: &About) -> Result<(), Problem> {
+    async fn inventories(
+        &mut self,
+        batch: Vec<Inventory>,
+        survey: &Survey,
+        about: &About,
+    ) -> Result<(), Problem> {
         let mut claimed = std::mem::take(&mut self.claimed);
         let listed = batch.len();
         let look = move |view: &View<'_>| Ok((merge::inventories(view, &batch, &mut claimed)?, claimed));
@@ -254,7 +259,7 @@ impl Run {
                 stock.push((place, counted));
             }
         }
-        let rows = self.count(stock, about).await?;
+        let rows = self.count(stock, survey, about).await?;
         let changed = rows.iter().filter_map(|row| owners.get(row)).collect::<BTreeSet<_>>().len() as u32;
         self.progress.updated += changed;
         self.progress.unchanged += found - changed;
@@ -291,7 +296,7 @@ impl Run {
             }
         }
         self.note_effects(effects);
-        let mut changed = self.count(stock, about).await?;
+        let mut changed = self.count(stock, survey, about).await?;
         changed.extend(repriced.iter().filter(|(_, slug)| !self.refused.contains(slug)).map(|(row, _)| *row));
         let changed = changed.len() as u32;
         let failed = self.progress.failed - before.failed;
@@ -301,9 +306,15 @@ impl Run {
     }
 
     /// Sets the stock that differs from the shop's. Returns the rows with such stock.
-    async fn count(&mut self, stock: Vec<(Place, Counted)>, about: &About) -> Result<BTreeSet<u32>, Problem> {
+    async fn count(
+        &mut self,
+        stock: Vec<(Place, Counted)>,
+        survey: &Survey,
+        about: &About,
+    ) -> Result<BTreeSet<u32>, Problem> {
         let about = *about;
-        let look = move |view: &View<'_>| Ok(merge::stock(view, &about, stock)?);
+        let is_list = survey.is_list();
+        let look = move |view: &View<'_>| Ok(merge::stock(view, &about, is_list, stock)?);
         let Compared { mut commands, outdated, mut notes } = self.job.app.read_local(look).await?.value;
         if about.refuses_stock {
             for ((row, column), SetStock { sku, .. }) in std::mem::take(&mut commands) {
@@ -339,7 +350,14 @@ impl Run {
         // A feed may repeat its prices every night.
         let age = FileAge { made_at, may_be_older: !survey.is_list() };
         if self.later.is_none() {
-            let read = self.job.app.read_local(move |view| Ok(LaterWrites::read(view, made_at)?));
+            let creates_products = !survey.is_list();
+            let read = self.job.app.read_local(move |view| {
+                let mut later = LaterWrites::read(view, age)?;
+                if creates_products {
+                    later.add_deleted_products(view, made_at)?;
+                }
+                Ok(later)
+            });
             self.later = Some(Arc::new(read.await?.value));
         }
         let later = self.later.clone().unwrap_or_default();

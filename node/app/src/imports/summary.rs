@@ -121,11 +121,9 @@ impl Summary {
         });
         words.extend(match self.outdated {
             0 => None,
-            1 => {
-                Some(Detail::from(detail!("the stock of 1 variant has changed since the export and is kept")))
-            }
+            1 => Some(Detail::from(detail!("the stock of 1 variant has changed in the shop and is kept"))),
             count => {
-                Some(detail!("the stock of {count} variants has changed since the export and is kept", count))
+                Some(detail!("the stock of {count} variants has changed in the shop and is kept", count))
             }
         });
         words.extend(match self.uncounted {

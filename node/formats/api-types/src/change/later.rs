@@ -1,14 +1,12 @@
 //! Finds the edits in the shop that an import would undo. The audit trail tells which fields were edited, and when.
 //!
-//! What jobs have written is an edit only if it is from a newer file. Otherwise the files of one move would block each other, and an undo the next try.
+//! What jobs have written is an edit only if it is from a newer file, or from a list of SKUs. Otherwise the files of one move would block each other, and an undo the next try.
 
 use shop::audit::queries::{self, Filter};
 use shop::audit::{Entry, Kept};
-use shop::catalog::{self, Sku};
-use shop::ids::{CustomerId, JobId, LocationId, ProductId, RequestId};
+use shop::catalog;
+use shop::ids::{CustomerId, JobId, ProductId, RequestId};
 use shop::import::{Import, Imports};
-use shop::inventory::Stock;
-use shop::inventory::queries::movements;
 use shop::user::{self, Customers};
 use shop::{Actor, Command, Timestamp};
 use storage::{Fault, Read, ReadBytes};
@@ -22,7 +20,8 @@ use crate::audit::AuditAction;
 const MAX_ENTRIES: usize = 50;
 /// How many of an actor's earlier entries are searched for the start of a job.
 const MAX_ENTRIES_OF_ACTOR: usize = 100;
-const MAX_MOVEMENTS: usize = 1_000;
+/// How the names of the commands begin with which an import changes customers.
+const CUSTOMER_COMMANDS: [&str; 2] = ["user.", "subscriber."];
 
 /// What is known about the age of a file's values.
 #[derive(Debug, Clone, Copy)]
@@ -40,103 +39,127 @@ struct Edit {
     is_complete: bool,
 }
 
-/// Returns the time of an edit that the command would undo.
+/// An edit that an import would undo.
+#[derive(Debug)]
+pub struct UndoneEdit {
+    pub at: Timestamp,
+    /// The field that the file changes, such as `variants.TEA-1.prices`.
+    pub field: String,
+}
+
+/// Returns an edit that the command would undo.
 pub fn undone_edit(
     read: &dyn ReadBytes,
     command: &Command,
     age: FileAge,
     later: &LaterWrites,
-) -> Result<Option<Timestamp>, Fault> {
-    if let Command::User(user::Command::UpdateCustomer(update)) = command {
-        return customer_edited_at(read, update.id, age.made_at);
-    }
+) -> Result<Option<UndoneEdit>, Fault> {
     for planned in preview(read, command)? {
         if planned.action != AuditAction::Changed {
             continue;
         }
-        for (at, change) in later.imported(read, &planned.object)? {
-            let edit = Edit { at, is_complete: change.more_fields == 0, change };
-            if edit.touches(&planned) {
-                return Ok(Some(at));
+        let undone = match command {
+            Command::User(user::Command::UpdateCustomer(update)) => {
+                customer_edited_at(read, update.id, age.made_at)?.map(|at| UndoneEdit::of_any(at, &planned))
             }
-        }
-        let edits = edits_of(read, &planned.object)?;
-        if let Some(edit) = edits.iter().find(|edit| edit.at > age.made_at && edit.touches(&planned)) {
-            return Ok(Some(edit.at));
-        }
-        if age.may_be_older
-            && let Some(at) = planned.fields.iter().find_map(|field| replaced_at(&edits, field))
-        {
-            return Ok(Some(at));
-        }
-        if let Ok(id) = planned.object.parse::<ProductId>()
-            && let Some(product) = catalog::product(read, id)?
-            && product.updated_at > age.made_at
-            && was_edited_in_bulk(read, &planned.object, product.updated_at)?
-        {
-            return Ok(Some(product.updated_at));
+            _ => undone_by(read, &planned, age, later)?,
+        };
+        if undone.is_some() {
+            return Ok(undone);
         }
     }
     Ok(None)
 }
 
-/// The trail has no personal data, so any later change of a customer counts, unless the last one is from a file that is not newer.
+fn undone_by(
+    read: &dyn ReadBytes,
+    planned: &RecordChange,
+    age: FileAge,
+    later: &LaterWrites,
+) -> Result<Option<UndoneEdit>, Fault> {
+    let mut edits = edits_of(read, &planned.object)?;
+    let mut newer = edits.iter().filter(|edit| edit.at > age.made_at);
+    if let Some(undone) = newer.find_map(|edit| edit.undone_by(planned)) {
+        return Ok(Some(undone));
+    }
+    for (source, change) in later.imported(read, &planned.object)? {
+        let edit = Edit { at: source.at, is_complete: change.more_fields == 0, change };
+        if source.is_newer
+            && let Some(undone) = edit.undone_by(planned)
+        {
+            return Ok(Some(undone));
+        }
+        if source.is_list {
+            edits.push(edit);
+        }
+    }
+    if age.may_be_older
+        && let Some(undone) = planned.fields.iter().find_map(|field| replacing_edit(&edits, field))
+    {
+        return Ok(Some(undone));
+    }
+    if let Ok(id) = planned.object.parse::<ProductId>()
+        && let Some(product) = catalog::product(read, id)?
+        && product.updated_at > age.made_at
+    {
+        for (index, entry) in bulk_entries(read, &planned.object, product.updated_at)? {
+            if entry.command.starts_with("catalog.") && !is_of_job(read, entry.actor, entry.request, index)? {
+                return Ok(Some(UndoneEdit::of_any(product.updated_at, planned)));
+            }
+        }
+    }
+    Ok(None)
+}
+
+/// The trail has no personal data, so any change of a customer counts, unless the last one is from a file that is not newer.
 fn customer_edited_at(
     read: &dyn ReadBytes,
     id: CustomerId,
-    since: Timestamp,
+    made_at: Timestamp,
 ) -> Result<Option<Timestamp>, Fault> {
     let changed = read.get::<Customers>(&id)?.filter(|customer| customer.revision > 1);
-    let Some(at) = changed.map(|customer| customer.updated_at).filter(|at| *at > since) else {
-        return Ok(None);
-    };
-    let filter = Filter { object: Some(id.to_string()), ..Filter::default() };
-    let is_imported = match queries::list(read, filter, None, 1)?.items.pop() {
-        Some((index, entry)) if entry.until >= at => {
-            match job_start(read, entry.actor, entry.request, index)? {
-                Some(start) => newer_import(read, &start, since)?.is_none(),
-                None => false,
-            }
+    let Some(at) = changed.map(|customer| customer.updated_at) else { return Ok(None) };
+    let object = id.to_string();
+    let filter = Filter { object: Some(object.clone()), ..Filter::default() };
+    let mut writers = queries::list(read, filter, None, 1)?.items;
+    writers.retain(|(_, entry)| entry.until >= at);
+    if writers.is_empty() {
+        writers = bulk_entries(read, &object, at)?;
+        writers.retain(|(_, entry)| CUSTOMER_COMMANDS.iter().any(|area| entry.command.starts_with(area)));
+    }
+    for (index, entry) in writers {
+        if let Some(start) = job_start(read, entry.actor, entry.request, index)? {
+            let is_newer = import_of(read, &start)?.is_some_and(|import| has_newer_file(&import, made_at));
+            return Ok(is_newer.then_some(at));
         }
-        _ => false,
-    };
-    Ok((!is_imported).then_some(at))
+    }
+    Ok(Some(at))
 }
 
-/// Returns whether units have come or gone since a time. The first count replaces nothing, so it is no change.
-pub fn has_stock_changed(
-    read: &dyn ReadBytes,
-    sku: &Sku,
-    location: LocationId,
-    since: Timestamp,
-) -> Result<bool, Fault> {
-    let mut seq = read.get::<Stock>(&(sku.clone(), location))?.unwrap_or_default().last_movement;
-    for _ in 0..MAX_MOVEMENTS {
-        let Some((event, movement)) = movements(read, seq, 1)?.items.pop() else { return Ok(false) };
-        if event.at <= since || movement.previous == 0 {
-            return Ok(false);
-        }
-        if movement.change.on_hand != 0 {
-            let Some(start) = job_start(read, event.actor, event.request, event.index)? else {
-                return Ok(true);
-            };
-            // An import that was undone has no writes left.
-            if newer_import(read, &start, since)?.is_some_and(|import| import.left > 0) {
-                return Ok(true);
-            }
-        }
-        seq = movement.previous;
+impl UndoneEdit {
+    fn of(at: Timestamp, field: &FieldChange) -> Self {
+        Self { at, field: field.path.join(".") }
     }
-    Ok(true)
+
+    /// For an edit whose fields are unknown.
+    fn of_any(at: Timestamp, planned: &RecordChange) -> Self {
+        match planned.fields.first() {
+            Some(field) => Self::of(at, field),
+            None => Self { at, field: planned.object.clone() },
+        }
+    }
 }
 
 impl Edit {
-    fn touches(&self, planned: &RecordChange) -> bool {
-        let is_edited = |field: &FieldChange| {
+    fn undone_by(&self, planned: &RecordChange) -> Option<UndoneEdit> {
+        let is_edited = |field: &&FieldChange| {
             let mut paths = self.change.fields.iter().map(|edited| &edited.path);
             paths.any(|path| path.starts_with(&field.path) || field.path.starts_with(path))
         };
-        !self.is_complete || planned.more_fields > 0 || planned.fields.iter().any(is_edited)
+        if let Some(field) = planned.fields.iter().find(is_edited) {
+            return Some(UndoneEdit::of(self.at, field));
+        }
+        (!self.is_complete || planned.more_fields > 0).then(|| UndoneEdit::of_any(self.at, planned))
     }
 
     fn of_field(&self, path: &[String]) -> impl Iterator<Item = &FieldChange> {
@@ -144,15 +167,15 @@ impl Edit {
     }
 }
 
-/// Returns when an edit replaced the value that the file has, if the shop's value comes from an edit too.
-fn replaced_at(edits: &[Edit], planned: &FieldChange) -> Option<Timestamp> {
+/// Returns the edit that replaced the value that the file has, if the shop's value comes from an edit too.
+fn replacing_edit(edits: &[Edit], planned: &FieldChange) -> Option<UndoneEdit> {
     let mut of_field = edits.iter().flat_map(|edit| edit.of_field(&planned.path));
     if !of_field.any(|edited| edited.after == planned.before) {
         return None;
     }
     let replacing =
         edits.iter().find(|edit| edit.of_field(&planned.path).any(|edited| edited.before == planned.after));
-    replacing.map(|edit| edit.at)
+    replacing.map(|edit| UndoneEdit::of(edit.at, planned))
 }
 
 /// Returns the latest edits of an object, newest first.
@@ -176,37 +199,37 @@ fn edits_of(read: &dyn ReadBytes, object: &str) -> Result<Vec<Edit>, Fault> {
     Ok(edits)
 }
 
-/// An entry names only its first records. The time of a product's last change shows that it was one of the others.
-fn was_edited_in_bulk(read: &dyn ReadBytes, object: &str, at: Timestamp) -> Result<bool, Fault> {
-    let may_hide_it = |entry: &Entry| {
+/// Returns the entries that may have changed an object at a time without naming it. An entry names only its first records.
+fn bulk_entries(read: &dyn ReadBytes, object: &str, at: Timestamp) -> Result<Vec<(u64, Entry)>, Fault> {
+    let filter = Filter { until: Some(at.plus_millis(1)), ..Filter::default() };
+    let mut entries = queries::list(read, filter, None, MAX_ENTRIES)?.items;
+    entries.retain(|(_, entry)| {
         entry.until >= at
-            && entry.command.starts_with("catalog.")
             && entry.records > u32::from(entry.kept())
             && !entry.objects.iter().any(|named| named == object)
-    };
-    let filter = Filter { until: Some(at.plus_millis(1)), ..Filter::default() };
-    for (index, entry) in queries::list(read, filter, None, MAX_ENTRIES)?.items {
-        if may_hide_it(&entry) && !is_of_job(read, entry.actor, entry.request, index)? {
-            return Ok(true);
-        }
-    }
-    Ok(false)
+    });
+    Ok(entries)
 }
 
-fn is_of_job(read: &dyn ReadBytes, actor: Actor, request: RequestId, index: u64) -> Result<bool, Fault> {
+pub(super) fn is_of_job(
+    read: &dyn ReadBytes,
+    actor: Actor,
+    request: RequestId,
+    index: u64,
+) -> Result<bool, Fault> {
     Ok(job_start(read, actor, request, index)?.is_some())
 }
 
-/// Returns the import that an entry has started, if its file was made after a time.
-fn newer_import(read: &dyn ReadBytes, start: &Entry, than: Timestamp) -> Result<Option<Import>, Fault> {
-    let Some(id) = start.objects.iter().find_map(|object| object.parse::<JobId>().ok()) else {
-        return Ok(None);
-    };
-    Ok(read.get::<Imports>(&id)?.filter(|import| has_newer_file(import, than)))
+/// Returns the import that an entry has started.
+pub(super) fn import_of(read: &dyn ReadBytes, start: &Entry) -> Result<Option<Import>, Fault> {
+    match start.objects.iter().find_map(|object| object.parse::<JobId>().ok()) {
+        Some(id) => read.get::<Imports>(&id),
+        None => Ok(None),
+    }
 }
 
 /// Returns the entry that has started the job of a write. A job writes under the request that has created it.
-fn job_start(
+pub(super) fn job_start(
     read: &dyn ReadBytes,
     actor: Actor,
     request: RequestId,

@@ -1,4 +1,4 @@
-//! Finds what the trail does not tell about a single record: the writes of newer files, and deletions. An import reads them
+//! Finds what the trail does not tell about a single record: the writes of other files, and deletions. An import reads them
 //! once, before its first row.
 
 use std::collections::BTreeMap;
@@ -15,6 +15,7 @@ use shop::{Command, Timestamp};
 use storage::{Fault, Read, ReadBytes, Span};
 
 use super::difference::RecordChange;
+use super::later::{FileAge, is_of_job};
 use super::preview::preview;
 use super::subject::Subject;
 use crate::audit::AuditAction;
@@ -25,16 +26,15 @@ const MAX_TRAIL_PAGES: usize = 200;
 const MAX_CUSTOMERS: usize = 2_000_000;
 
 const DELETE_PRODUCT: &str = "catalog.delete_product";
-const DELETIONS: [&str; 3] = [DELETE_PRODUCT, "catalog.delete_category", "storefront.delete_page"];
 
-/// What has happened in the shop after a file was made.
+/// What has happened in the shop that a file may not know of.
 #[derive(Debug, Default)]
 pub struct LaterWrites {
-    /// The changes that newer files have made, by object.
+    /// The changes that newer files and lists of SKUs have made, by object.
     imported: BTreeMap<String, Vec<ImportedChange>>,
     /// When records were deleted, by the path under which a preview would create them.
     deleted: BTreeMap<String, Timestamp>,
-    /// When a product was deleted whose slug the trail has not kept. Any new product may be that one.
+    /// When, after the file was made, a product was deleted whose slug the trail has not kept. Any new product may be that one.
     unknown_product_at: Option<Timestamp>,
     /// When a customer was erased. The shop keeps nothing of the address, so any new customer may be that one.
     erased_at: Option<Timestamp>,
@@ -44,15 +44,57 @@ pub struct LaterWrites {
 struct ImportedChange {
     job: JobId,
     number: u32,
-    at: Timestamp,
+    source: Source,
+}
+
+/// The import that has made a change.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Source {
+    pub at: Timestamp,
+    pub is_newer: bool,
+    pub is_list: bool,
+}
+
+/// A deletion that an import may undo.
+#[derive(Debug, Clone, Copy)]
+pub enum Deletion {
+    /// Of the very record that the file has.
+    Record(Timestamp),
+    /// Of products that the trail does not name.
+    UnknownProduct(Timestamp),
+    /// Of a customer, who may be anybody.
+    Erasure(Timestamp),
+}
+
+/// What the options of an import say about its file.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Options {
+    made_at: Option<Timestamp>,
+    is_list: bool,
 }
 
 impl LaterWrites {
-    pub fn read(read: &dyn ReadBytes, made_at: Timestamp) -> Result<Self, Fault> {
+    /// Reads the writes of other files. The caller adds the deletions that its file could undo.
+    pub fn read(read: &dyn ReadBytes, age: FileAge) -> Result<Self, Fault> {
         let mut later = Self::default();
-        later.add_imports(read, made_at)?;
-        later.add_deletions(read, made_at)?;
+        later.add_imports(read, age)?;
         Ok(later)
+    }
+
+    pub fn add_deleted_products(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
+        self.add_deletions(read, DELETE_PRODUCT)?;
+        // Otherwise no file could ever create a product again.
+        self.unknown_product_at.take_if(|at| *at <= made_at);
+        Ok(())
+    }
+
+    pub fn add_deleted_categories(&mut self, read: &dyn ReadBytes) -> Result<(), Fault> {
+        self.add_deletions(read, "catalog.delete_category")
+    }
+
+    pub fn add_deleted_pages(&mut self, read: &dyn ReadBytes) -> Result<(), Fault> {
+        self.add_deletions(read, "storefront.delete_page")
     }
 
     /// Looks for an erased customer. The trail lacks those who have closed their own account, so this reads all customers.
@@ -71,12 +113,12 @@ impl LaterWrites {
         !self.deleted.is_empty() || self.unknown_product_at.is_some() || self.erased_at.is_some()
     }
 
-    /// Returns the time of a deletion that the command may undo.
+    /// Returns a deletion that the command may undo.
     pub fn undone_deletion(
         &self,
         read: &dyn ReadBytes,
         command: &Command,
-    ) -> Result<Option<Timestamp>, Fault> {
+    ) -> Result<Option<Deletion>, Fault> {
         if !self.has_deletions() {
             return Ok(None);
         }
@@ -84,38 +126,44 @@ impl LaterWrites {
         let mut created = planned.iter().filter(|change| change.action == AuditAction::Created);
         Ok(created.find_map(|change| {
             let of_any = match change.kind.as_str() {
-                "product" => self.unknown_product_at,
-                "customer" => self.erased_at,
+                "product" => self.unknown_product_at.map(Deletion::UnknownProduct),
+                "customer" => self.erased_at.map(Deletion::Erasure),
                 _ => None,
             };
-            self.deleted.get(&change.object).copied().or(of_any)
+            self.deleted.get(&change.object).copied().map(Deletion::Record).or(of_any)
         }))
     }
 
-    /// Returns what newer files have changed in an object, and when.
+    /// Returns what other files have changed in an object.
     pub(super) fn imported(
         &self,
         read: &dyn ReadBytes,
         object: &str,
-    ) -> Result<Vec<(Timestamp, RecordChange)>, Fault> {
+    ) -> Result<Vec<(Source, RecordChange)>, Fault> {
         let mut changes = Vec::new();
         for found in self.imported.get(object).into_iter().flatten() {
             if let Some(Item::Written(written)) =
                 import::queries::item(read, found.job, Part::Changes, found.number)?
                 && let Some(change) = RecordChange::of_written(read, &written)?
             {
-                changes.push((found.at, change));
+                changes.push((found.source, change));
             }
         }
         Ok(changes)
     }
 
-    fn add_imports(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
+    fn add_imports(&mut self, read: &dyn ReadBytes, age: FileAge) -> Result<(), Fault> {
         let mut room = MAX_WRITES;
         for row in read.scan::<Imports>(Span::all().reversed()).take(MAX_IMPORTS) {
             let (job, import) = row?;
+            let source = Source {
+                at: started_at(&import),
+                is_newer: has_newer_file(&import, age.made_at),
+                is_list: is_of_list(&import),
+            };
+            let is_edit = source.is_newer || (source.is_list && age.may_be_older);
             // A dry run has no writes left, nor has an import that was undone.
-            if import.left == 0 || !has_newer_file(&import, made_at) {
+            if import.left == 0 || !is_edit {
                 continue;
             }
             let count = room.min(import.left as usize);
@@ -124,7 +172,7 @@ impl LaterWrites {
                 if let ((_, _, number), Item::Written(written)) = row?
                     && let Some(object) = changed_object(&written)?
                 {
-                    let change = ImportedChange { job, number, at: started_at(&import) };
+                    let change = ImportedChange { job, number, source };
                     self.imported.entry(object).or_default().push(change);
                 }
             }
@@ -132,20 +180,19 @@ impl LaterWrites {
         Ok(())
     }
 
-    fn add_deletions(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
-        for command in DELETIONS {
-            let since = Some(made_at.plus_millis(1));
-            let filter = Filter { command: Some(command.to_owned()), since, ..Filter::default() };
-            let mut before = None;
-            for _ in 0..MAX_TRAIL_PAGES {
-                let found = queries::list(read, filter.clone(), before, MAX_LIMIT)?;
-                for (index, _) in found.items {
+    fn add_deletions(&mut self, read: &dyn ReadBytes, command: &str) -> Result<(), Fault> {
+        let filter = Filter { command: Some(command.to_owned()), ..Filter::default() };
+        let mut before = None;
+        for _ in 0..MAX_TRAIL_PAGES {
+            let found = queries::list(read, filter.clone(), before, MAX_LIMIT)?;
+            for (index, entry) in found.items {
+                if !is_of_job(read, entry.actor, entry.request, index)? {
                     self.add_deletion(read, index)?;
                 }
-                before = found.next;
-                if before.is_none() {
-                    break;
-                }
+            }
+            before = found.next;
+            if before.is_none() {
+                break;
             }
         }
         Ok(())
@@ -169,12 +216,15 @@ impl LaterWrites {
 
 /// Returns whether an import's file was made after a time. One that has overwritten the shop counts as made at its start.
 pub(super) fn has_newer_file(import: &Import, than: Timestamp) -> bool {
-    #[derive(Deserialize)]
-    struct Options {
-        made_at: Option<Timestamp>,
-    }
-    let made_at = serde_json::from_str::<Options>(&import.options).ok().and_then(|options| options.made_at);
-    started_at(import) > than && made_at.is_none_or(|made_at| made_at > than)
+    started_at(import) > than && options(import).made_at.is_none_or(|made_at| made_at > than)
+}
+
+pub(super) fn is_of_list(import: &Import) -> bool {
+    options(import).is_list
+}
+
+fn options(import: &Import) -> Options {
+    serde_json::from_str(&import.options).unwrap_or_default()
 }
 
 fn started_at(import: &Import) -> Timestamp {

@@ -6,6 +6,8 @@
 
 mod difference;
 mod later;
+mod later_redirects;
+mod later_stock;
 mod later_writes;
 mod preview;
 mod product;
@@ -15,7 +17,9 @@ mod tests;
 mod undo;
 
 pub use difference::{FieldChange, RecordChange};
-pub use later::{FileAge, has_stock_changed, undone_edit};
-pub use later_writes::LaterWrites;
+pub use later::{FileAge, UndoneEdit, undone_edit};
+pub use later_redirects::RedirectEdits;
+pub use later_stock::{is_used_quantity, units_moved_since};
+pub use later_writes::{Deletion, LaterWrites};
 pub use preview::preview;
 pub use undo::{Undo, undo_entry, undo_written};

@@ -67,6 +67,8 @@ pub struct ImportOptions {
     pub copy_images: Option<bool>,
     /// `None`: the file overwrites the shop's changes.
     pub made_at: Option<Timestamp>,
+    /// Whether the file is a list of SKUs. Files of products treat its changes as edits.
+    pub is_list: bool,
 }
 
 impl ImportOptions {

@@ -16,11 +16,14 @@ mod table;
 #[cfg(test)]
 mod tests;
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 use shop::catalog::Slug;
 use shop::job::JobError;
 use shop::money::Currency;
 use shop::{Command, Detail, Timestamp};
+use shopnode_api_types::change::RedirectEdits;
 use storage::{Fault, View};
 use utoipa::ToSchema;
 
@@ -92,8 +95,8 @@ pub struct Shop {
     pub base: String,
     pub active_version: u32,
     pub now: Timestamp,
-    /// Whether the merchant lets the file overwrite the shop's changes.
-    pub overwrites: bool,
+    /// Empty if the merchant lets the file overwrite the shop's changes.
+    pub redirect_edits: Arc<RedirectEdits>,
 }
 
 /// What importing some items does.

@@ -40,10 +40,9 @@ pub(super) fn plan(
             Ok((key, target)) => match redirect(view, &key)? {
                 Some(known) if known == target => plan.unchanged += 1,
                 known if !file.check_command(row, known.is_some(), &mut plan.notes) => {}
-                // A redirect has no time, so nothing shows whether the file or the shop is newer.
-                Some(_) if !shop.overwrites => {
+                _ if shop.redirect_edits.may_have(view, &key)? => {
                     let detail = detail!(
-                        "the shop redirects this path to another target: remove the row, or import with the option to overwrite"
+                        "this redirect may have been edited or deleted in the shop: remove the row, or import with the option to overwrite"
                     );
                     plan.notes.fail(row.line, file.name(TO), detail);
                 }

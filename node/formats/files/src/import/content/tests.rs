@@ -25,7 +25,7 @@ fn import(harness: &mut Harness, kind: ContentKind, text: &str) -> (u32, Vec<Str
         base: "https://shop.example".to_owned(),
         active_version: harness.active_version,
         now: Default::default(),
-        overwrites: false,
+        redirect_edits: Default::default(),
     };
     let mut written = 0;
     let mut notes = file.errors.clone();
@@ -57,7 +57,7 @@ fn redirects_are_imported_except_for_loops_and_contradictions() {
     let notes = ["3 Redirect to", "4 Redirect to", "6 Redirect from", "7 Redirect from", "8 Redirect to"];
     check(&mut shop, ContentKind::Redirects, file, 1, &notes);
     assert_eq!(redirect(&shop.view(), "/old").unwrap().unwrap().url, "/pages/new");
-    check(&mut shop, ContentKind::Redirects, "Path,Target\n/old,/pages/other\n", 0, &["2 Target"]);
+    check(&mut shop, ContentKind::Redirects, "Path,Target\n/old,/pages/other\n", 1, &[]);
     check(&mut shop, ContentKind::Redirects, "Path,URL\n/a,/b\n", 0, &["1 Redirect to"]);
 }
 
