@@ -115,7 +115,9 @@ async fn another_woocommerce_shop_overwrites_no_product_with_its_id() {
     let shop = selling().await;
     let file = "ID,Type,SKU,Name,Published,Stock,Regular price\n2,simple,,Hood,1,1,2\n";
     send(&shop, file).await;
-    refuses(&import(&shop, AFTER, &file.replace("Hood", "Lamp")).await, "only the ID or only the name");
+    let job = import(&shop, AFTER, &file.replace("Hood", "Lamp")).await;
+    refuses(&job, "only the ID or only the name");
+    assert!(!job["warnings"].to_string().contains("renames"), "{job:#}");
     assert_eq!(import(&shop, AFTER, file).await["progress"]["unchanged"], 1);
 }
 

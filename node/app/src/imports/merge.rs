@@ -43,6 +43,7 @@ pub fn products(
     let currency = about.currency;
     let mut merged = Merged::default();
     for mut found in batch {
+        let earlier_warnings = merged.notes.warning_count;
         let known = found.identify(view, claimed, &mut merged.notes)?;
         if let Some(known) = &known {
             found.keep_unsaid(known);
@@ -63,6 +64,8 @@ pub fn products(
             && let Some(known) = &known
             && !found.check_nothing_is_lost(known, &mut merged.notes)
         {
+            // They describe changes that do not happen.
+            merged.notes.keep_first_warnings(earlier_warnings);
             merged.skipped += 1;
             continue;
         }

@@ -28,6 +28,12 @@ impl Notes {
         note(&mut self.warnings, MAX_WARNINGS, row, column, detail);
     }
 
+    /// Withdraws all warnings after the first `count`.
+    pub fn keep_first_warnings(&mut self, count: u32) {
+        self.warning_count = self.warning_count.min(count);
+        self.warnings.truncate(count as usize);
+    }
+
     pub fn add(&mut self, more: Self) {
         self.error_count = self.error_count.saturating_add(more.error_count);
         self.warning_count = self.warning_count.saturating_add(more.warning_count);

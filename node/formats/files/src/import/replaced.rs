@@ -15,7 +15,7 @@ impl Found {
     pub fn check_nothing_is_lost(&self, known: &Content, notes: &mut Notes) -> bool {
         if self.origin.source.as_ref().is_some_and(|source| source.may_be_another(self, known)) {
             let detail = detail!(
-                "only the ID or only the name matches the product {slug}: give this row another name and ID, or import with the option to overwrite",
+                "only the ID or only the name matches the product {slug}: if it is the same product, import with the option to overwrite; if not, give this row a name and an ID of its own",
                 slug = known.slug
             );
             notes.fail(self.places.line, "", detail);
