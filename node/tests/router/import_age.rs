@@ -219,3 +219,22 @@ async fn a_file_corrects_only_the_redirects_that_nobody_has_edited() {
     let counts = ["created", "updated", "failed"].map(|name| &job["progress"][name]);
     assert_eq!(json!(counts), json!([0, 1, 2]), "{job:#}");
 }
+
+#[tokio::test]
+async fn a_list_sets_weights_whose_unit_is_certain() {
+    let shop = selling().await;
+    send(&shop, SHIRTS).await;
+    for (file, grams) in [
+        ("SKU,Variant Grams\nS-S,250\n", 250),
+        ("SKU,Weight\nS-S,0.5 kg\n", 500),
+        ("SKU,Weight\nS-S,2\n", 500),
+        ("SKU,Price,Weight\nS-S,119,2 kg\n", 500),
+    ] {
+        import(&shop, AFTER, file).await;
+        assert_eq!(
+            get(&shop, "products/shirt").await["variants"][0]["details"]["weight_grams"],
+            grams,
+            "{file}"
+        );
+    }
+}

@@ -236,6 +236,7 @@ product_columns! {
     Currency: "Currency" | "Currency code";
     ListCompareAt: "Compare at price" | "Compare at" | "Compare-at";
     ListCost: "Cost";
+    ListWeight: "Weight";
     ListUnits: "Stock" | "Quantity" | "Qty" | "On_hand";
     Held: "Held";
     Safety: "Safety";

@@ -27,8 +27,15 @@ const TOGETHER: [&[Column]; 4] = [
 ];
 
 /// The columns that are read only from lists of SKUs.
-const LIST_ONLY: [Column; 6] =
-    [Column::ListCompareAt, Column::ListCost, Column::ListUnits, Column::Held, Column::Safety, Column::LowAt];
+const LIST_ONLY: [Column; 7] = [
+    Column::ListCompareAt,
+    Column::ListCost,
+    Column::ListWeight,
+    Column::ListUnits,
+    Column::Held,
+    Column::Safety,
+    Column::LowAt,
+];
 
 /// The figures in this shop's stock export that an import only compares.
 const COMPARED: [Column; 5] =
@@ -136,7 +143,11 @@ impl Columns {
         let places = Column::ALL.iter().map(place).collect();
         let mut columns = Self { count: fields.len(), places, ..Self::default() };
 
-        let has_values = columns.has_amounts() || columns.has(columns.units());
+        // Beside prices or stock, `Weight` is a supplier's own figure, in an unknown unit.
+        if columns.has_amounts() || columns.has(columns.units()) || columns.has(Column::Grams) {
+            columns.places[Column::ListWeight as usize] = None;
+        }
+        let has_values = columns.changes_variants() || columns.has(columns.units());
         columns.is_list = !columns.has(Column::Handle) && columns.has(Column::VariantSku) && has_values;
         let is_ours = |column: &Column| column.names()[0].starts_with("Shopnode") && columns.has(*column);
         columns.is_own = !columns.is_list && Column::ALL.iter().any(is_ours);
@@ -145,6 +156,8 @@ impl Columns {
             columns.units(),
             Column::Location,
             Column::ExportedQty,
+            Column::Grams,
+            Column::ListWeight,
             Column::OwnCurrency,
             Column::Currency,
         ];
@@ -309,6 +322,11 @@ impl Columns {
 
     pub(super) fn has_amounts(&self) -> bool {
         AMOUNTS.iter().any(|column| self.has(*column))
+    }
+
+    /// Returns whether a list of SKUs sets prices or weights.
+    pub(super) fn changes_variants(&self) -> bool {
+        self.has_amounts() || self.has(Column::Grams) || self.has(Column::ListWeight)
     }
 
     /// Returns the column with the units of a list of SKUs.

@@ -30,6 +30,16 @@ pub(crate) const EXEMPT: &str = "exempt";
 /// The most keys that the API accepts in metadata.
 const MAX_METADATA_KEYS: usize = 20;
 
+/// Reads grams, or a weight with its unit.
+pub(super) fn weight_grams(text: &str, numbers: Numbers) -> Result<u32, Detail> {
+    if text.ends_with(char::is_alphabetic) {
+        return super::grams(text, WeightUnit::G, numbers.decimal.unwrap_or(Decimal::Point));
+    }
+    // Weights that were entered in ounces are exported with many decimals.
+    let grams = whole_part(text, numbers.decimal).and_then(|grams| grams.parse().ok());
+    grams.ok_or_else(|| Detail::from(detail!("expected grams, like 250")))
+}
+
 /// Reads a cell that is not empty.
 pub(super) fn read(
     details: &mut VariantDetails,
@@ -43,15 +53,7 @@ pub(super) fn read(
     };
     let is_true = || truth(text).ok_or(detail!("expected TRUE or FALSE"));
     match column {
-        Column::Grams if text.ends_with(char::is_alphabetic) => {
-            let grams = super::grams(text, WeightUnit::G, numbers.decimal.unwrap_or(Decimal::Point));
-            details.weight_grams = Some(grams.map_err(|detail| detail.to_string())?);
-        }
-        Column::Grams => {
-            // Weights that were entered in ounces are exported with many decimals.
-            let grams = whole_part(text, numbers.decimal).and_then(|grams| grams.parse().ok());
-            details.weight_grams = Some(grams.ok_or(detail!("expected grams, like 250"))?);
-        }
+        Column::Grams => details.weight_grams = Some(weight_grams(text, numbers)?),
         Column::Barcode if is_rounded(text) => return Err(ROUNDED.into()),
         Column::Barcode if text.len() > 64 || text.contains(char::is_control) => {
             return Err("expected one line of up to 64 characters".into());

@@ -1,4 +1,4 @@
-//! Reads a list of SKUs with prices or stock, such as a supplier's file or this shop's stock export. Each row stands alone.
+//! Reads a list of SKUs with prices, weights or stock, such as a supplier's file or this shop's stock export. Each row stands alone.
 //! It changes what it names, and never adds or removes a variant.
 
 use std::collections::btree_map::Entry;
@@ -14,7 +14,7 @@ use storage::{Fault, Read, ReadBytes};
 
 use super::amount::{ROUNDED, minor_units, units};
 use super::columns::{Column, Columns, Row};
-use super::details::merge_amounts;
+use super::details::{merge_amounts, weight_grams};
 use super::group::Numbers;
 use super::own::{cost, parse};
 use super::qualifiers::is_among;
@@ -35,6 +35,7 @@ pub struct Listed {
     price: Option<Money>,
     compare_at: Option<Money>,
     cost: Option<Money>,
+    grams: Option<u32>,
     on_hand: Option<i64>,
     exported: Option<i64>,
     location: Option<String>,
@@ -47,9 +48,9 @@ pub struct Listed {
 /// What some rows change in the shop.
 #[derive(Debug, Default)]
 pub struct Edits {
-    /// The products that get other prices.
+    /// The products that get other prices or weights.
     pub products: Vec<(Content, Places)>,
-    /// The lines that change a price, each with its product.
+    /// The lines that change a price or a weight, each with its product.
     pub repriced: Vec<(u32, Slug)>,
     pub stock: Vec<(Place, Counted)>,
     /// The number of rows without an error.
@@ -74,7 +75,7 @@ pub(super) fn ignored_columns(columns: &Columns) -> Notes {
                 0,
                 name,
                 detail!(
-                    "this column is ignored: a list of SKUs sets only the stock and the prices for everyone"
+                    "this column is ignored: a list of SKUs sets only the stock, the prices for everyone, and the weight in Variant Grams"
                 ),
             );
         }
@@ -126,6 +127,7 @@ pub(super) fn read(row: &Row<'_>, numbers: Numbers, repeated: &BTreeSet<u64>) ->
         price: row.read(Column::VariantPrice, &mut notes, amount),
         compare_at: row.read(compare_at_column(columns), &mut notes, amount),
         cost: row.read(cost_column, &mut notes, |text| cost(text, numbers)),
+        grams: read_weight(row, numbers, &mut notes),
         on_hand: row.read(columns.units(), &mut notes, |text| count(text, numbers.decimal)),
         exported: row.read(Column::ExportedQty, &mut notes, |text| count(text, numbers.decimal)),
         location: row.read(Column::Location, &mut notes, parse),
@@ -136,12 +138,26 @@ pub(super) fn read(row: &Row<'_>, numbers: Numbers, repeated: &BTreeSet<u64>) ->
     Part { listed: listed.filter(|_| notes.error_count == 0), notes, items: 1, ..Part::default() }
 }
 
+fn read_weight(row: &Row<'_>, numbers: Numbers, notes: &mut Notes) -> Option<u32> {
+    if row.columns.has(Column::Grams) {
+        return row.read(Column::Grams, notes, |text| weight_grams(text, numbers));
+    }
+    row.read(Column::ListWeight, notes, |text| {
+        if text != "0" && !text.ends_with(char::is_alphabetic) {
+            return Err(Detail::from(detail!(
+                "this number has no unit: write it like 250 g, or name the column Variant Grams"
+            )));
+        }
+        weight_grams(text, numbers)
+    })
+}
+
 fn compare_at_column(columns: &Columns) -> Column {
     if columns.has(Column::CompareAt) { Column::CompareAt } else { Column::ListCompareAt }
 }
 
 impl Listed {
-    /// As in a product file, an empty cell ends a compare-at price. It keeps a price and a cost.
+    /// As in a product file, an empty cell ends a compare-at price. It keeps a price, a cost and a weight.
     fn reprice(&self, variant: &mut VariantContent, columns: &Columns) {
         let details = &mut variant.details;
         let price = self.price.as_slice();
@@ -151,6 +167,7 @@ impl Listed {
         details.compare_at =
             merge_amounts(compare_at, &details.compare_at, |of| of != self.currency || lacks_compare_at);
         details.cost = self.cost.or(details.cost);
+        details.weight_grams = self.grams.or(details.weight_grams);
     }
 
     /// Warns of edits to the figures that are not imported.
@@ -211,7 +228,9 @@ impl Survey {
         for row in rows {
             let record = catalog::sku(read, &row.sku)?;
             // The stock of a variant that was removed can still be counted.
-            if record.is_none() && (columns.has_amounts() || queries::stock_of(read, &row.sku)?.is_empty()) {
+            if record.is_none()
+                && (columns.changes_variants() || queries::stock_of(read, &row.sku)?.is_empty())
+            {
                 let advice = input::sku(read, &row.sku)?
                     .map_or("import its product first".to_owned(), |meant| format!("did you mean {meant}?"));
                 let detail = format!("the shop has no SKU {}: {advice}", row.sku);
@@ -228,7 +247,7 @@ impl Survey {
             }
             row.compare_figures(read, &book, &mut edits.notes)?;
             edits.accepted += 1;
-            let Some(record) = record.filter(|_| columns.has_amounts()) else { continue };
+            let Some(record) = record.filter(|_| columns.changes_variants()) else { continue };
             let content = match products.entry(record.product) {
                 Entry::Occupied(entry) => entry.into_mut(),
                 Entry::Vacant(entry) => match catalog::product(read, record.product)? {
