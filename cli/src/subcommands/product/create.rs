@@ -31,6 +31,8 @@ pub const CREATE: Verb = verb! {
         --sku: Option<Sku> = word,
         /// Units on hand of each variant, at the default location
         --stock "UNITS": Option<i64>,
+        /// Weight of each variant: grams, or with its unit, e.g. 0.5kg, 12oz or 1.5lb
+        --weight: Option<u32> = self::weight,
         /// Image file or URL. Repeat it for more images
         --image "FILE": Vec<String> ,
         --description: Option<String>,
@@ -39,10 +41,10 @@ pub const CREATE: Verb = verb! {
         /// Sell it as a gift card: each unit issues a card that is worth its price
         --gift_card: bool [Excludes(&["stock"])] => "details.is_gift_card",
         /// The product as JSON, as the API takes it (`-` for stdin)
-        --file: Option<PathBuf> [Excludes(&["price", "option", "sku", "stock"]), Reads(Content::Patch)]
+        --file: Option<PathBuf> [Excludes(&["price", "option", "sku", "stock", "weight"]), Reads(Content::Patch)]
             => body,
     ) => change(op::CreateProduct).clearing().says("created the product {slug}").shows(view::ONE)
-        via create(price, option, sku, stock, image)
+        via create(price, option, sku, stock, weight, image)
 };
 
 pub const VARIANT: Verb = verb! {
@@ -75,6 +77,7 @@ async fn create(
     flags: Vec<(String, String)>,
     sku: Option<Sku>,
     stock: Option<i64>,
+    weight_grams: Option<u32>,
     images: Vec<String>,
 ) -> Result<(), Failure> {
     if !request.is_given("file") {
@@ -91,7 +94,11 @@ async fn create(
             let sku =
                 sku.ok_or_else(|| Failure::Usage("no SKU can be derived from the title: pass --sku".into()))?;
             let options: Value = names.iter().copied().zip(values).collect();
-            variants.push(json!({"sku": sku, "options": options, "prices": prices, "stock": stock}));
+            let mut variant = json!({"sku": sku, "options": options, "prices": prices, "stock": stock});
+            if let Some(grams) = weight_grams {
+                variant["details"] = json!({"weight_grams": grams});
+            }
+            variants.push(variant);
         }
         request.set(&["variants"], variants.into());
         request.set(&["options"], names.into());
