@@ -6,7 +6,7 @@ use shopnode_api_types::pricing::set_shipping;
 use shopnode_gateway::{Call, CommandResult, Problem};
 use storage::Read;
 
-use super::survey::survey;
+use super::survey::{Survey, survey};
 
 /// Checks the table, and stores it.
 ///
@@ -21,11 +21,12 @@ pub async fn put_shipping_table(
     if command.table.uses_weight() {
         let before = call.read_records(|view| Ok(view.get::<Shipping>(&())?)).await?.value;
         if !before.is_some_and(|before| before.uses_weight())
-            && let Some(sku) = survey(&call.app).await?.weightless
+            && let Survey { weightless: Some(sku), weightless_count: count, .. } = survey(&call.app).await?
         {
             let detail = detail!(
-                "shipping cannot depend on the weight while {sku} has none: first give a weight to every published variant that is shipped, or 0 if it does not count",
-                sku
+                "shipping cannot depend on the weight while {sku} has none ({count} without a weight in all): first give a weight to every published variant that is shipped, or 0 if it does not count",
+                sku,
+                count
             );
             return Err(Problem::new(Code::InvalidValue, detail));
         }

@@ -18,6 +18,8 @@ pub(crate) struct Survey {
     pub tax_categories: BTreeSet<Slug>,
     /// The first variant that is for sale and shipped, and has no weight.
     pub weightless: Option<Sku>,
+    /// The number of all such variants.
+    pub weightless_count: u32,
 }
 
 pub(crate) async fn survey(app: &App) -> Result<Survey, Problem> {
@@ -38,6 +40,7 @@ pub(crate) async fn survey(app: &App) -> Result<Survey, Problem> {
         for (sku, record) in skus {
             if record.sellable && record.details.lacks_weight() {
                 survey.weightless.get_or_insert(sku);
+                survey.weightless_count += 1;
             }
             survey.tax_categories.extend(record.details.tax_category);
         }
