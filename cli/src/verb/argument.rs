@@ -123,6 +123,16 @@ pub fn add(mut command: Command, arguments: Arguments) -> Command {
 }
 
 impl Argument {
+    /// Returns the option as it is typed, if it fills the field at a JSON pointer.
+    pub(super) fn option_for(&self, pointer: &str) -> Option<String> {
+        let field = self.sent?.field?;
+        if pointer.strip_prefix('/')? != field.replace('.', "/") {
+            return None;
+        }
+        let arg = self.for_clap();
+        arg.get_long().map(|long| format!("--{long}"))
+    }
+
     fn for_clap(&self) -> Arg {
         // clap takes only static names, and the command line lives as long as the process.
         let value_name: &str = match self.value_name {

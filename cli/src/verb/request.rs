@@ -82,14 +82,29 @@ impl<'a> Request<'a> {
     /// Sends the request to another operation that takes the same, such as a preview.
     pub async fn send_to(&self, target: &Target) -> Result<Answer, Failure> {
         let client = &self.context.client;
-        match self.call.kind {
+        let answer = match self.call.kind {
             Kind::Query => client.query(target, &self.fields).await,
             Kind::Change if self.call.has_if_match || self.revision.is_some() => {
                 client.change_if(target, self.body()?, self.revision).await
             }
             Kind::Change => client.change(target, self.body()?).await,
             _ => client.get(target, &self.fields).await,
+        };
+        answer.map_err(|failure| self.with_options(failure))
+    }
+
+    /// Names the option beside each field of a refusal.
+    fn with_options(&self, mut failure: Failure) -> Failure {
+        if let Failure::Refused(refusal) = &mut failure
+            && let Some(problem) = &mut refusal.problem
+        {
+            for place in &mut problem.errors {
+                if let Some(option) = self.arguments.iter().find_map(|it| it.option_for(&place.pointer)) {
+                    place.pointer = format!("{} ({option})", place.pointer);
+                }
+            }
         }
+        failure
     }
 
     /// Prints a response as the call declares.
