@@ -195,9 +195,12 @@ async fn import(context: &Context, read: &ReadRows<'_>) -> Result<usize, Failure
         let view = received.get(&rule.name).copied().unwrap_or(&Value::Null);
         let edited = keep_unknown::<Rule>(&view["promotion"], rule)?;
         put(context, rule.name.as_str(), view, &edited).await.inspect_err(|_| {
-            context
-                .output
-                .say(&format!("stopped at {} after {done} promotions; it is safe to import again", rule.name))
+            if rules.len() > 1 {
+                let name = &rule.name;
+                context
+                    .output
+                    .say(&format!("stopped at {name} after {done} promotions; it is safe to import again"));
+            }
         })?;
     }
     Ok(rules.len())
