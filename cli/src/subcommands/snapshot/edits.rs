@@ -19,6 +19,7 @@ use crate::output::read;
 
 /// The trace ids of `apply` begin with its name in hexadecimal, so that its entries differ from edits.
 const TRACE_PREFIX: &str = "6170706c79";
+const SKUS_NAMED: usize = 10;
 
 /// Returns the `traceparent` (W3C Trace Context) for a write of `apply`.
 pub fn traceparent() -> Result<HeaderValue, Failure> {
@@ -46,7 +47,21 @@ pub async fn obstacle(
         Err(failure) => return Err(failure),
     };
     let advice = "run `shopctl dump` to take the shop's version, or `shopctl apply --overwrite`";
-    Ok(Some(format!("{}: {cause}: {advice}", change.file())))
+    Ok(Some(format!("{}: {cause}{}: {advice}", change.file(), changed_skus(change))))
+}
+
+/// Names the first SKUs whose prices differ. It is empty for other files.
+fn changed_skus(change: &Change) -> String {
+    if change.resource.object(&change.name).is_some() {
+        return String::new();
+    }
+    let changed = patch(&change.old, &change.new);
+    let skus = Vec::from_iter(members(&changed).map(|(sku, _)| sku.as_str()));
+    let named = skus[..skus.len().min(SKUS_NAMED)].join(", ");
+    match skus.len().saturating_sub(SKUS_NAMED) {
+        0 => format!(", and the file differs in {named}"),
+        more => format!(", and the file differs in {named} and {more} more"),
+    }
 }
 
 async fn is_as_applied(remote: &mut Remote<'_>, change: &Change) -> Result<bool, Failure> {
