@@ -99,7 +99,7 @@ async fn a_resumed_download_does_not_join_two_versions() {
     for (range, status) in [("range: bytes=4-", 412), ("range: bytes=10-", 412), ("range: bytes=0-", 206)] {
         assert_eq!(shop.admin(CONTENT, &[range], "").await.status, status, "{range}");
     }
-    assert_eq!(shop.admin(CONTENT, &["range: bytes=4-", &version], "").await.text, "nd");
+    assert_eq!(shop.admin(CONTENT, &["range: bytes=4-", &version], "").await.bytes, "nd");
 }
 
 #[tokio::test]

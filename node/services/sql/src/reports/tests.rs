@@ -50,7 +50,8 @@ pub(crate) fn open_shop(desk: &mut Desk, prices_include_tax: bool) {
     }
     let rate = |area, name, percent| json!({"area": area, "name": name, "percent": percent});
     let table = json!({
-        "home": "DE", "prices_include_tax": prices_include_tax, "one_stop_shop": true, "registrations": [{"area": "CA"}],
+        "home": "DE", "prices_include_tax": prices_include_tax, "one_stop_shop": true,
+        "registrations": [{"area": "CA", "number": "123456789RT0001"}],
         "rates": [
             rate("DE", "VAT", "19"), {"area": "DE", "name": "VAT", "percent": "7", "category": "books"},
             rate("FR", "TVA", "20"), rate("CA-BC", "GST", "5"), rate("CA-BC", "PST", "7"),

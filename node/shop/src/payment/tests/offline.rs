@@ -129,7 +129,8 @@ fn a_shopper_who_names_no_method_stays_within_the_limits() {
 fn added_items_are_on_credit_only_up_to_the_highest_total_of_the_method() {
     let mut desk = desk();
     for (method, expected) in [("invoice", true), ("cash", false)] {
-        let order = desk.place(tea(1, method));
+        let personal = crate::invoice::tests::to_berlin(&[]).personal;
+        let order = desk.place(PlaceOrder { personal, ..tea(1, method) });
         let is_unpaid =
             |desk: &Desk| desk.order(order).would_ship_unpaid(&desk.harness.view(), order).unwrap();
         assert!(!is_unpaid(&desk));
