@@ -238,3 +238,23 @@ async fn a_list_sets_weights_whose_unit_is_certain() {
         );
     }
 }
+
+#[tokio::test]
+async fn only_the_option_lets_a_product_bring_back_a_deleted_collection() {
+    let shop = selling().await;
+    let file = |handle: &str, collection: &str| {
+        format!("Handle,Title,Type,SKU,Price\n{handle},Cap,{collection},{handle},9\n")
+    };
+    for collection in ["Hats", "Caps"] {
+        import(&shop, AFTER, &file("cap", collection)).await;
+    }
+    shop.admin("DELETE /admin/v1/categories/hats", &["if-match: *"], "").await.expect(204);
+    for (handle, kept) in [("cap", json!("caps")), ("beret", Value::Null)] {
+        let job = import(&shop, AFTER, &file(handle, "Hats")).await;
+        assert!(job["warnings"].to_string().contains("hats was deleted"), "{job:#}");
+        assert_eq!(get(&shop, &format!("products/{handle}")).await["category"], kept);
+    }
+    shop.admin("GET /admin/v1/categories/hats", &[], "").await.expect(404);
+    send(&shop, &file("cap", "Hats")).await;
+    assert_eq!(get(&shop, "products/cap").await["category"], "hats");
+}

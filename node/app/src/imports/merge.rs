@@ -38,6 +38,7 @@ pub fn products(
     about: &About,
     batch: Vec<Found>,
     new_fields: &[FieldDefinition],
+    deleted_categories: &BTreeSet<Slug>,
     claimed: &mut BTreeSet<Slug>,
 ) -> Result<Merged, Fault> {
     let currency = about.currency;
@@ -60,6 +61,7 @@ pub fn products(
             merged.skipped += 1;
             continue;
         }
+        found.leave_deleted_categories(deleted_categories, known.as_ref(), &mut merged.notes);
         if about.made_at.is_some()
             && let Some(known) = &known
             && !found.check_nothing_is_lost(known, &mut merged.notes)
@@ -99,8 +101,11 @@ pub fn products(
             merged.notes.warn(row, column, detail);
         }
         merged.uncounted.extend(uncounted(&found, known.as_ref()).map(|at| found.places.of_units(at)));
-        for category in found.missing_categories(view)? {
-            if merged.categories.iter().all(|other| other.slug != category.slug) {
+        for mut category in found.missing_categories(view)? {
+            category.details.parent.take_if(|parent| deleted_categories.contains(&*parent));
+            if !deleted_categories.contains(&category.slug)
+                && merged.categories.iter().all(|other| other.slug != category.slug)
+            {
                 merged.categories.push(category);
             }
         }

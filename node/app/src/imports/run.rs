@@ -68,6 +68,7 @@ pub(super) async fn run(job: RunningJob, work: Work) -> JobResult {
         gave_up: BTreeSet::new(),
         claimed: BTreeSet::new(),
         later: None,
+        deleted_categories: None,
         has_foreign_images: false,
         summary: Summary::default(),
     };
@@ -96,6 +97,8 @@ struct Run {
     claimed: BTreeSet<Slug>,
     /// `None` until the first batch needs it.
     later: Option<Arc<LaterWrites>>,
+    /// The categories that the import must not create again. They are read once.
+    deleted_categories: Option<Arc<BTreeSet<Slug>>>,
     has_foreign_images: bool,
     summary: Summary,
 }
@@ -428,8 +431,13 @@ impl Run {
         let about = *about;
         let mut claimed = std::mem::take(&mut self.claimed);
         let fields = self.summary.fields.clone();
+        if about.made_at.is_some() && self.deleted_categories.is_none() {
+            let look = |view: &View<'_>| Ok(LaterWrites::deleted_categories(view)?);
+            self.deleted_categories = Some(Arc::new(self.job.app.read_local(look).await?.value));
+        }
+        let deleted = self.deleted_categories.clone().unwrap_or_default();
         let look = move |view: &View<'_>| {
-            Ok((merge::products(view, &survey, &about, products, &fields, &mut claimed)?, claimed))
+            Ok((merge::products(view, &survey, &about, products, &fields, &deleted, &mut claimed)?, claimed))
         };
         let (merged, claimed) = self.job.app.read_local(look).await?.value;
         let Merged { products, refused, mut notes, uncounted, categories, skipped, revisions } = merged;

@@ -1,12 +1,12 @@
 //! Finds what the trail does not tell about a single record: the writes of other files, and deletions. An import reads them
 //! once, before its first row.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 use shop::audit::queries::{self, Filter};
 use shop::audit::{Change, Kept};
-use shop::catalog::Product;
+use shop::catalog::{self, Product, Slug};
 use shop::ids::JobId;
 use shop::import::{self, IMPORT_KEPT_MILLIS, Import, Imports, Item, Items, Part, Written};
 use shop::pagination::MAX_LIMIT;
@@ -91,6 +91,21 @@ impl LaterWrites {
 
     pub fn add_deleted_categories(&mut self, read: &dyn ReadBytes) -> Result<(), Fault> {
         self.add_deletions(read, "catalog.delete_category")
+    }
+
+    /// Returns the categories that were deleted and not created again.
+    pub fn deleted_categories(read: &dyn ReadBytes) -> Result<BTreeSet<Slug>, Fault> {
+        let mut later = Self::default();
+        later.add_deleted_categories(read)?;
+        let mut deleted = BTreeSet::new();
+        for slug in
+            later.deleted.keys().filter_map(|path| path.strip_prefix("categories/")?.parse::<Slug>().ok())
+        {
+            if catalog::category(read, &slug)?.is_none() {
+                deleted.insert(slug);
+            }
+        }
+        Ok(deleted)
     }
 
     pub fn add_deleted_pages(&mut self, read: &dyn ReadBytes) -> Result<(), Fault> {

@@ -72,6 +72,37 @@ impl Found {
         Ok(missing)
     }
 
+    /// Takes the product out of deleted categories. It stays in those that it has in the shop, which may have replaced them.
+    pub fn leave_deleted_categories(
+        &mut self,
+        deleted: &BTreeSet<Slug>,
+        known: Option<&Content>,
+        notes: &mut Notes,
+    ) {
+        let content = &mut self.content;
+        let named = content.category.iter().chain(&content.details.categories);
+        for slug in BTreeSet::from_iter(named.filter(|slug| deleted.contains(*slug))) {
+            let detail = detail!(
+                "the collection {slug} was deleted in the shop, and is left out: to create it again, import with the option to overwrite",
+                slug = slug.to_string()
+            );
+            notes.warn(self.places.line, "", detail);
+        }
+        if content.category.as_ref().is_some_and(|slug| deleted.contains(slug)) {
+            content.category = known.and_then(|known| known.category.clone());
+            content.category_title = None;
+        }
+        if content.details.categories.iter().any(|slug| deleted.contains(slug)) {
+            let mut kept = known.map(|known| known.details.categories.clone()).unwrap_or_default();
+            for slug in &content.details.categories {
+                if !deleted.contains(slug) && !kept.contains(slug) {
+                    kept.push(slug.clone());
+                }
+            }
+            content.details.categories = kept;
+        }
+    }
+
     /// Returns the shop's product, and gives this one its slug and SKUs. `claimed` is kept from one product of the file
     /// to the next.
     pub fn identify(
