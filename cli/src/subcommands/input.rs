@@ -3,9 +3,11 @@
 use std::fs::File;
 use std::io::{self, IsTerminal, Read};
 use std::path::Path;
+use std::time::UNIX_EPOCH;
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use shop::Timestamp;
 use shop::input::saved_text;
 use shopnode_api_types::catalog::text_html;
 
@@ -40,6 +42,13 @@ pub fn start(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
 /// As [`start`], where `-` is a file's name too.
 pub fn start_of_file(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
     take(File::open(path)?, limit)
+}
+
+/// Returns when a file was last saved. A pipe has no such time.
+pub fn saved_at(path: &Path) -> Option<Timestamp> {
+    let file = path.metadata().ok().filter(|file| file.is_file() && path != Path::new("-"))?;
+    let since = file.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
+    u64::try_from(since.as_millis()).ok().map(Timestamp::from_millis)
 }
 
 fn take(source: impl Read, limit: u64) -> io::Result<Vec<u8>> {

@@ -2,16 +2,44 @@
 
 use serde_json::{Value, json};
 
-use crate::support::{Canned, FakeShop, Ran, User};
+use crate::support::{self, Canned, FakeShop, Ran, User};
+
+const LATER: &str = "2099-01-01T00:00:00Z";
 
 /// Imports a file into a shop that gives these responses. Returns the bodies of its `PUT` requests.
 fn import(command: &str, responses: &[Value], file: impl AsRef<[u8]>) -> (Ran, Vec<Value>) {
+    import_with(command, responses, file, vec![("/admin/v1/audit", answer(page(json!([]))))])
+}
+
+fn answer(body: Value) -> Canned {
+    support::json(200, &body.to_string())
+}
+
+/// Returns the routes of an audit trail that has one edit.
+fn trail(object: &str, pointer: &str, before: Value) -> Vec<(&'static str, Canned)> {
+    let member = json!({"pointer": pointer, "before": before, "after": null, "private": false});
+    let entry = json!({
+        "index": 7, "at": LATER, "until": LATER, "actor": "key", "request_id": "req_06fzz5q2ks5j8v1mcd0p8qf1w2",
+        "command": "edit", "commands": 1, "records": 1, "objects": [object],
+    });
+    let mut detail = entry.clone();
+    detail["changes"] =
+        json!([{"object": object, "action": "changed", "omitted": false, "members": [member]}]);
+    vec![("/admin/v1/audit/7", answer(detail)), ("/admin/v1/audit", answer(page(json!([entry]))))]
+}
+
+fn import_with(
+    command: &str,
+    responses: &[Value],
+    file: impl AsRef<[u8]>,
+    routes: Vec<(&'static str, Canned)>,
+) -> (Ran, Vec<Value>) {
     let script = responses.iter().map(|body| Canned::Answer {
         status: 200,
         headers: vec![("content-type", "application/json".into()), ("etag", "\"r5\"".into())],
         body: body.to_string(),
     });
-    let shop = FakeShop::start(script.collect());
+    let shop = FakeShop::with_routes(script.collect(), routes);
     let user = User::new();
     let url = shop.url();
     let path = user.home.path().join("file");
@@ -237,4 +265,45 @@ fn only_a_current_export_removes_rules_unasked() {
     let kept = Vec::from_iter(exported.lines().filter(|line| !line.contains("bike")));
     let (ran, sent) = import("shipping", &shipping, kept.join("\n"));
     assert_eq!(sent[0]["methods"].as_array().unwrap().len(), 2, "{ran:?}");
+}
+
+#[test]
+fn a_file_without_a_stamp_keeps_a_rule_that_was_edited_since() {
+    let method = |name| json!({"name": name, "zone": ["DE"], "price": euros(500)});
+    let shipping = [json!({"methods": [method("post"), method("bike")]})];
+    for (command, rows, puts) in [
+        ("shipping", "post,DE,4 EUR\nbike,DE,5 EUR", 0),
+        ("shipping --overwrite", "post,DE,4 EUR\nbike,DE,5 EUR", 1),
+        ("shipping", "post,DE,5 EUR\nbike,DE,1 EUR\nboat,DE,9 EUR", 1),
+    ] {
+        let edit = trail("shipping", "/methods/0/price/amount", json!(400));
+        let (ran, sent) = import_with(command, &shipping, format!("name,zone,price\n{rows}\n"), edit);
+        assert_eq!((sent.len(), ran.stderr.contains("rules for post may")), (puts, puts == 0), "{ran:?}");
+    }
+    for (pointer, before, puts) in [("/percent", json!("30"), 0), ("/codes", json!(3), 1)] {
+        let edit = trail("promotions/vip", pointer, before);
+        let (ran, sent) = import_with("promotion", &[vip()], "name,percent\nvip,40\n", edit);
+        assert_eq!((sent.len(), ran.stderr.contains("rules for vip may")), (puts, puts == 0), "{ran:?}");
+    }
+}
+
+#[test]
+fn a_price_feed_stops_only_at_a_newer_rule() {
+    let rules = json!([{"list": "trade", "price": euros(650)}]);
+    let prices = page(json!([{"sku": "TEA-1", "rules": rules}]));
+    let mut edited = catalog();
+    edited["data"][0]["updated_at"] = json!(LATER);
+    edited["data"][0]["variants"][0]["details"] = json!({"price_rules": rules});
+    let id = "prd_06fzz5q2ks5j8v1mcd0p8qf1w2";
+    let forbidden = || vec![("/admin/v1/audit", support::problem(403, "forbidden"))];
+    for (products, routes, puts) in [
+        (edited.clone(), trail(id, "/variants/0/details/price_rules/0/price/amount", json!(700)), 0),
+        (edited.clone(), trail(id, "/title", json!("Chai")), 1),
+        (edited, forbidden(), 0),
+        (catalog(), forbidden(), 1),
+    ] {
+        let file = "sku,list,price\nTEA-1,trade,6 EUR\n";
+        let (ran, sent) = import_with("price", &[prices.clone(), products], file, routes);
+        assert_eq!((sent.len(), ran.stderr.contains("TEA-1 trade may")), (puts, puts == 0), "{ran:?}");
+    }
 }

@@ -69,6 +69,11 @@ pub struct FakeShop {
 
 impl FakeShop {
     pub fn start(script: Vec<Canned>) -> Self {
+        Self::with_routes(script, Vec::new())
+    }
+
+    /// A request whose target begins like a route gets that route's answer, and does not advance the script.
+    pub fn with_routes(script: Vec<Canned>, routes: Vec<(&'static str, Canned)>) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
         let received = Arc::new(Mutex::new(Vec::new()));
@@ -76,7 +81,7 @@ impl FakeShop {
         let thread = std::thread::spawn({
             let received = received.clone();
             let over = over.clone();
-            move || serve(&listener, &script, &received, &over)
+            move || serve(&listener, &script, &routes, &received, &over)
         });
         Self { address, received, over, thread: Some(thread) }
     }
@@ -110,7 +115,13 @@ impl Drop for FakeShop {
     }
 }
 
-fn serve(listener: &TcpListener, script: &[Canned], received: &Mutex<Vec<Received>>, over: &AtomicBool) {
+fn serve(
+    listener: &TcpListener,
+    script: &[Canned],
+    routes: &[(&str, Canned)],
+    received: &Mutex<Vec<Received>>,
+    over: &AtomicBool,
+) {
     let mut answers = 0;
     let mut silent = Vec::new();
     for stream in listener.incoming() {
@@ -120,9 +131,10 @@ fn serve(listener: &TcpListener, script: &[Canned], received: &Mutex<Vec<Receive
         let Ok(mut stream) = stream else { continue };
         let _ = stream.set_read_timeout(Some(READ_LIMIT));
         let Some(request) = read_request(&mut stream) else { continue };
+        let routed = routes.iter().find(|(start, _)| request.target.starts_with(*start));
         received.lock().unwrap().push(request);
-        let canned = script.get(answers).or(script.last());
-        answers += 1;
+        let canned = routed.map(|(_, canned)| canned).or(script.get(answers)).or(script.last());
+        answers += usize::from(routed.is_none());
         match canned {
             Some(Canned::Answer { status, headers, body }) => {
                 let mut head =

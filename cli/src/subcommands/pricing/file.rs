@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use shopnode_files::rule_sheet::{self, DateOrder, Hints, Row};
 use shopnode_files::spreadsheet::Encoding;
 
+use super::past::Past;
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::subcommands::input::{self, word};
@@ -21,7 +22,7 @@ arguments! {
         --encoding "NAME": Option<Encoding>,
         /// How to read dates such as 01/02/2027 if the file is ambiguous: day-first or month-first
         --date_order "ORDER": Option<DateOrder> = word,
-        /// Import the file even if that removes rules that it lacks, or undoes changes since its export
+        /// Import the file even if that removes rules that it lacks, or undoes later changes in the shop
         --overwrite: bool,
     }
 }
@@ -33,18 +34,63 @@ impl Sheet {
     }
 
     /// Returns the records to import, with the number of each row.
-    pub fn numbered<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<(u32, T)>, Failure> {
+    pub async fn numbered<T: Past>(&self, context: &Context, stored: &[T]) -> Result<Vec<(u32, T)>, Failure> {
         let sheet = self.current(context, stored)?;
         self.check_removal(context, &sheet.shortened, sheet.is_current_export)?;
+        self.check_age(context, &sheet, stored).await?;
         Ok(sheet.rows)
     }
 
     /// Like [`Sheet::numbered`], for a file that replaces all of `stored`.
-    pub fn replacing<T: Row>(&self, context: &Context, stored: &[T]) -> Result<Vec<(u32, T)>, Failure> {
+    pub async fn replacing<T: Past>(
+        &self,
+        context: &Context,
+        stored: &[T],
+    ) -> Result<Vec<(u32, T)>, Failure> {
         let sheet = self.current(context, stored)?;
-        let removed = [sheet.unlisted, sheet.shortened].concat();
+        let removed = [sheet.unlisted.as_slice(), sheet.shortened.as_slice()].concat();
         self.check_removal(context, &removed, sheet.is_current_export)?;
+        self.check_age(context, &sheet, stored).await?;
         Ok(sheet.rows)
+    }
+
+    /// Refuses a file without a stamp that would undo what has changed since it was saved.
+    async fn check_age<T: Past>(
+        &self,
+        context: &Context,
+        sheet: &rule_sheet::Sheet<T>,
+        stored: &[T],
+    ) -> Result<(), Failure> {
+        if sheet.is_export || self.overwrite {
+            return Ok(());
+        }
+        let Some(saved_at) = input::saved_at(&self.file) else { return Ok(()) };
+        let rows = Vec::from_iter(sheet.rows.iter().map(|(_, row)| row));
+        let changed = rule_sheet::differing(rows.iter().copied(), stored);
+        if changed.is_empty() {
+            return Ok(());
+        }
+        let then = match T::at(context, saved_at, stored, &changed).await {
+            Err(Failure::Refused(refusal)) if refusal.status == 403 => {
+                context.output.say(&format!(
+                    "warning: the file was not checked against later changes in the shop: that requires the scope {}",
+                    T::SCOPE
+                ));
+                return Ok(());
+            }
+            then => then?,
+        };
+        let keys = rule_sheet::overwritten(&rows, stored, &then);
+        if keys.is_empty() {
+            return Ok(());
+        }
+        Err(Failure::Failed(format!(
+            "nothing was changed, because the rules for {} may have changed in the shop since {} was saved at {}: \
+             edit a new export instead, or pass --overwrite",
+            some(&keys),
+            self.file.display(),
+            context.client.zone().show(saved_at)
+        )))
     }
 
     /// A row that was deleted from a current export is meant to go. The author of another file may not know of it.

@@ -3,6 +3,7 @@
 mod conversion;
 mod file;
 mod idle;
+mod past;
 pub mod price;
 pub mod promotion;
 pub mod shipping;
@@ -75,14 +76,23 @@ pub(super) async fn search<T: DeserializeOwned>(
     target: &Target,
     q: Option<&str>,
 ) -> Result<Vec<T>, Failure> {
+    matching(context, target, json!({"q": q})).await
+}
+
+/// As [`all`], for the items that match a query.
+async fn matching<T: DeserializeOwned>(
+    context: &Context,
+    target: &Target,
+    mut query: Value,
+) -> Result<Vec<T>, Failure> {
     let mut all = Vec::new();
-    let mut cursor = None;
+    query["limit"] = json!(100);
     for _ in 0..MAX_PAGES {
-        let answer = context.client.get(target, &json!({"limit": 100, "cursor": cursor, "q": q})).await?;
+        let answer = context.client.get(target, &query).await?;
         let page: Page<T> = output::read(&answer.body)?;
         all.extend(page.data);
-        cursor = page.next_cursor;
-        if cursor.is_none() {
+        query["cursor"] = json!(page.next_cursor);
+        if query["cursor"].is_null() {
             return Ok(all);
         }
     }

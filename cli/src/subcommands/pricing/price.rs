@@ -86,7 +86,7 @@ async fn list(request: Request<'_>) -> Result<(), Failure> {
 async fn import(context: &Context, sheet: Sheet) -> Result<(), Failure> {
     let received: Vec<Value> = super::all(context, &op::ListPrices.at([])).await?;
     let stored: Vec<VariantPrices> = super::typed(&received)?;
-    let rules = sheet.numbered(context, &rows(&stored))?;
+    let rules = sheet.numbered(context, &rows(&stored)).await?;
     idle::prices(context, &rules).await?;
     let mut lists = BTreeMap::<Slug, BTreeMap<Sku, Vec<PriceRule>>>::new();
     for (_, PriceRow { sku, rule }) in rules {

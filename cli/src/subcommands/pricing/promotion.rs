@@ -87,7 +87,7 @@ async fn show(request: Request<'_>) -> Result<(), Failure> {
 }
 
 async fn import_sheet(context: &Context, sheet: Sheet) -> Result<(), Failure> {
-    let count = import(context, &|stored| sheet.numbered(context, stored)).await?;
+    let count = import(context, async |stored: &[Rule]| sheet.numbered(context, stored).await).await?;
     context.output.say(&format!("promotions imported: {count}"));
     Ok(())
 }
@@ -127,14 +127,14 @@ async fn export_codes(request: Request<'_>) -> Result<(), Failure> {
 
 async fn save(context: &Context, columns: Columns, is_new: bool) -> Result<(), Failure> {
     let name = &columns.name;
-    let read = |stored: &[Rule]| match stored.iter().any(|rule| rule.name == *name) {
+    let read = async |stored: &[Rule]| match stored.iter().any(|rule| rule.name == *name) {
         true if is_new => Err(Failure::exists("promotion", name)),
         false if !is_new => {
             Err(Failure::Failed(format!("there is no promotion {name}: see `shopctl promotion list`")))
         }
         _ => columns.rows(context, stored),
     };
-    import(context, &read).await?;
+    import(context, read).await?;
     context.output.say(&format!("saved the promotion {name}"));
     Ok(())
 }
@@ -158,14 +158,15 @@ fn rules(views: Vec<PromotionView>) -> Vec<Rule> {
     views.into_iter().map(|view| view.promotion).collect()
 }
 
-type ReadRows<'a> = dyn Fn(&[Rule]) -> Result<Vec<(u32, Rule)>, Failure> + 'a;
-
 /// Saves the numbered rows that `read` makes of the stored promotions, and returns their count.
-async fn import(context: &Context, read: &ReadRows<'_>) -> Result<usize, Failure> {
+async fn import(
+    context: &Context,
+    read: impl AsyncFnOnce(&[Rule]) -> Result<Vec<(u32, Rule)>, Failure>,
+) -> Result<usize, Failure> {
     let received: Vec<Value> = super::all(context, &op::ListPromotions.at([])).await?;
     let stored = rules(super::typed(&received)?);
     let received = BTreeMap::from_iter(stored.iter().map(|rule| &rule.name).zip(&received));
-    let rules = read(&stored)?;
+    let rules = read(&stored).await?;
     let mut names = BTreeSet::new();
     let mut codes = BTreeSet::new();
     if let Some((_, twice)) = rules.iter().find(|(_, rule)| {

@@ -64,7 +64,7 @@ async fn simulate(context: &Context, simulation: Simulate) -> Result<(), Failure
 
 async fn import(context: &Context, sheet: Sheet) -> Result<(), Failure> {
     edit(context, async |table| {
-        let rows = sheet.replacing(context, &table.methods)?;
+        let rows = sheet.replacing(context, &table.methods).await?;
         idle::methods(context, &rows);
         table.methods = rows.into_iter().map(|(_, method)| method).collect();
         if table.methods.is_empty() {

@@ -143,7 +143,7 @@ async fn set(context: &Context, settings: Settings) -> Result<(), Failure> {
 async fn import(context: &Context, sheet: Sheet, settings: Settings) -> Result<(), Failure> {
     let stored = Stored::read(context).await?;
     let current = stored.table()?;
-    let rows = sheet.replacing(context, stored_rates(current.as_ref()))?;
+    let rows = sheet.replacing(context, stored_rates(current.as_ref())).await?;
     let rates = rows.into_iter().map(|(_, rate)| rate).collect();
     stored.replace(context, &TaxTable { rates, ..settings.change(current)? }).await
 }

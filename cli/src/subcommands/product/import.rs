@@ -1,10 +1,8 @@
 //! `shopctl product import`, and the verbs that import other content: they send a file, and follow its job.
 
 use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
 
 use serde_json::json;
-use shop::Timestamp;
 use shop::ids::JobId;
 use shop::job::JobStatus;
 use shopnode_api_types::Page;
@@ -19,7 +17,7 @@ use crate::client::{Answer, Payload};
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::subcommands::import;
-use crate::subcommands::input::{self, word};
+use crate::subcommands::input::{self, saved_at, word};
 use crate::subcommands::job::{self, WAIT};
 use crate::subcommands::webhook::listen::now;
 use crate::verb::{Arguments, Request, Verb, argument};
@@ -106,13 +104,6 @@ async fn send(request: &Request<'_>, file: &Path) -> Result<Answer, Failure> {
         }
         answer => answer,
     }
-}
-
-/// A pipe has no such time.
-fn saved_at(path: &Path) -> Option<Timestamp> {
-    let file = path.metadata().ok().filter(|file| file.is_file() && path != Path::new("-"))?;
-    let since = file.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
-    u64::try_from(since.as_millis()).ok().map(Timestamp::from_millis)
 }
 
 /// Prints the first changes of a dry run, and how to go on.

@@ -2,6 +2,7 @@
 //! each field.
 
 mod cell;
+mod compare;
 mod date;
 mod rows;
 mod stored;
@@ -16,6 +17,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 pub use self::cell::{Kind, money};
+pub use self::compare::{differing, overwritten};
 pub use self::date::DateOrder;
 pub(crate) use self::date::Dates;
 pub use self::rows::PriceRow;
@@ -126,6 +128,8 @@ pub struct Sheet<T> {
     pub notes: Vec<String>,
     /// Whether the file would undo changes that were made since it was exported.
     pub is_outdated: bool,
+    /// Whether the file has a stamp. Without one, only its time tells what it may undo.
+    pub is_export: bool,
 }
 
 /// Reads a file as people and spreadsheets save it: all rows, or the errors with row and column. A row keeps what its
@@ -173,6 +177,7 @@ pub fn read<T: Row>(bytes: &[u8], hints: Hints, stored: &[T]) -> Result<Sheet<T>
         is_current_export,
         notes,
         is_outdated,
+        is_export: !stamps.is_empty(),
     })
 }
 
