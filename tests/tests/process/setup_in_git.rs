@@ -63,9 +63,8 @@ pub async fn the_demo_can_be_rebuilt_from_its_set_up(demo: &Dev) -> Result<()> {
     copy_products(demo, &shop).await?;
     assert_ne!(page(&shop, "/").await?, page(demo, "/").await?);
     on(&shop, "diff", &directory)?.ended(5)?;
-    assert!(
-        on(&shop, "apply", &directory)?.ended(1)?.stderr.contains("prices.json: the shop's version is not")
-    );
+    let refused = on(&shop, "apply", &directory)?.ended(1)?;
+    assert!(refused.stderr.contains("settings.json: the shop's version is not"), "{refused:#?}");
     overwrite(&shop, &directory)?.done()?;
     // The read model selects the home page's products, and may lag.
     let cards = |page: String| page.matches("<li class=\"card\">").count();
