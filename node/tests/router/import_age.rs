@@ -258,3 +258,25 @@ async fn only_the_option_lets_a_product_bring_back_a_deleted_collection() {
     send(&shop, &file("cap", "Hats")).await;
     assert_eq!(get(&shop, "products/cap").await["category"], "hats");
 }
+
+#[tokio::test]
+async fn a_file_that_is_saved_again_undoes_no_part_of_a_bulk_edit() {
+    let shop = selling().await;
+    let handles = Vec::from_iter((0..14).map(|number| format!("cup-{number}")));
+    let file = |title: &str, status: &str| {
+        let rows = handles.iter().map(|handle| format!("{handle},{title},{status},{handle},9\n"));
+        format!("Handle,Title,Status,SKU,Price\n{}", String::from_iter(rows))
+    };
+    import(&shop, AFTER, &file("Cup", "active")).await;
+    let withdrawal = json!({"products": handles, "status": "draft"}).to_string();
+    shop.admin("POST /admin/v1/product-changes", &["idempotency-key: bulk"], &withdrawal).await.expect(200);
+    // Later changes must not hide the bulk edit.
+    let prices = String::from_iter(handles.iter().map(|handle| format!("{handle},9,3\n")));
+    let costs = import(&shop, AFTER, &format!("SKU,Price,Cost\n{prices}")).await;
+    assert_eq!(costs["progress"]["updated"], 14, "{costs:#}");
+
+    let again = import(&shop, AFTER, &file("Cup", "active")).await;
+    assert_eq!(again["progress"]["failed"], 14, "{again:#}");
+    let renamed = import(&shop, AFTER, &file("Mug", "draft")).await;
+    assert_eq!(renamed["progress"]["updated"], 14, "{renamed:#}");
+}

@@ -2,9 +2,11 @@
 //!
 //! What jobs have written is an edit only if it is from a newer file, or from a list of SKUs. Otherwise the files of one move would block each other, and an undo the next try.
 
+use std::collections::BTreeMap;
+
 use shop::audit::queries::{self, Filter};
 use shop::audit::{Entry, Kept};
-use shop::catalog;
+use shop::catalog::{self, Product};
 use shop::ids::{CustomerId, JobId, ProductId, RequestId};
 use shop::import::{Import, Imports};
 use shop::user::{self, Customers};
@@ -37,6 +39,8 @@ struct Edit {
     change: RecordChange,
     /// Whether `change` has all fields that were edited.
     is_complete: bool,
+    /// The stored record before and after, if it is known.
+    records: Option<(Vec<u8>, Vec<u8>)>,
 }
 
 /// An edit that an import would undo.
@@ -82,8 +86,10 @@ fn undone_by(
     if let Some(undone) = newer.find_map(|edit| edit.undone_by(planned)) {
         return Ok(Some(undone));
     }
-    for (source, change) in later.imported(read, &planned.object)? {
-        let edit = Edit { at: source.at, is_complete: change.more_fields == 0, change };
+    for (source, written) in later.imported(read, &planned.object)? {
+        let Some(change) = RecordChange::of_written(read, &written)? else { continue };
+        let records = written.before.zip(written.after);
+        let edit = Edit { at: source.at, is_complete: change.more_fields == 0, change, records };
         if source.is_newer
             && let Some(undone) = edit.undone_by(planned)
         {
@@ -98,17 +104,56 @@ fn undone_by(
     {
         return Ok(Some(undone));
     }
-    if let Ok(id) = planned.object.parse::<ProductId>()
-        && let Some(product) = catalog::product(read, id)?
-        && product.updated_at > age.made_at
-    {
-        for (index, entry) in bulk_entries(read, &planned.object, product.updated_at)? {
-            if entry.command.starts_with("catalog.") && !is_of_job(read, entry.actor, entry.request, index)? {
-                return Ok(Some(UndoneEdit::of_any(product.updated_at, planned)));
+    undone_bulk_edit(read, planned, age, &edits)
+}
+
+/// An entry names only the first records of a bulk edit. The time of a product's version shows that it was one of the others.
+fn undone_bulk_edit(
+    read: &dyn ReadBytes,
+    planned: &RecordChange,
+    age: FileAge,
+    edits: &[Edit],
+) -> Result<Option<UndoneEdit>, Fault> {
+    let Ok(id) = planned.object.parse::<ProductId>() else { return Ok(None) };
+    let Some(product) = catalog::product(read, id)? else { return Ok(None) };
+    let at = time_before(&product, edits)?;
+    if at <= age.made_at && !age.may_be_older {
+        return Ok(None);
+    }
+    for (index, entry) in bulk_entries(read, &planned.object, at)? {
+        if !entry.command.starts_with("catalog.") || is_of_job(read, entry.actor, entry.request, index)? {
+            continue;
+        }
+        if at > age.made_at {
+            return Ok(Some(UndoneEdit::of_any(at, planned)));
+        }
+        // The named products show which parts the edit has changed.
+        for stored in queries::entry(read, index)?.map(|(_, changes)| changes).unwrap_or_default() {
+            let edited = RecordChange::of_audit(read, &stored)?.fields;
+            let is_edited =
+                |field: &&FieldChange| edited.iter().any(|it| it.path.first() == field.path.first());
+            if let Some(field) = planned.fields.iter().find(is_edited) {
+                return Ok(Some(UndoneEdit::of(at, field)));
             }
         }
     }
     Ok(None)
+}
+
+/// Returns the time of the product's newest version that none of these edits has written.
+fn time_before(product: &Product, edits: &[Edit]) -> Result<Timestamp, Fault> {
+    let mut replaced = BTreeMap::new();
+    for (before, after) in edits.iter().filter_map(|edit| edit.records.as_ref()) {
+        let before = <Product as storage::Value>::decode(before)?;
+        let after = <Product as storage::Value>::decode(after)?;
+        replaced.insert(after.revision, (before.revision, before.updated_at));
+    }
+    let mut revision = product.revision;
+    let mut at = product.updated_at;
+    while let Some(earlier) = replaced.remove(&revision) {
+        (revision, at) = earlier;
+    }
+    Ok(at)
 }
 
 /// The trail has no personal data, so any change of a customer counts, unless the last one is from a file that is not newer.
@@ -192,7 +237,11 @@ fn edits_of(read: &dyn ReadBytes, object: &str) -> Result<Vec<Edit>, Fault> {
             if change.object == object {
                 let is_omitted = [&stored.before, &stored.after].contains(&&Kept::Omitted);
                 let is_complete = !is_omitted && change.more_fields == 0;
-                edits.push(Edit { at: entry.until, change, is_complete });
+                let records = match (&stored.before, &stored.after) {
+                    (Kept::Record(before), Kept::Record(after)) => Some((before.clone(), after.clone())),
+                    _ => None,
+                };
+                edits.push(Edit { at: entry.until, change, is_complete, records });
             }
         }
     }

@@ -14,7 +14,6 @@ use shop::user::Customers;
 use shop::{Command, Timestamp};
 use storage::{Fault, Read, ReadBytes, Span};
 
-use super::difference::RecordChange;
 use super::later::{FileAge, is_of_job};
 use super::preview::preview;
 use super::subject::Subject;
@@ -154,14 +153,13 @@ impl LaterWrites {
         &self,
         read: &dyn ReadBytes,
         object: &str,
-    ) -> Result<Vec<(Source, RecordChange)>, Fault> {
+    ) -> Result<Vec<(Source, Written)>, Fault> {
         let mut changes = Vec::new();
         for found in self.imported.get(object).into_iter().flatten() {
             if let Some(Item::Written(written)) =
                 import::queries::item(read, found.job, Part::Changes, found.number)?
-                && let Some(change) = RecordChange::of_written(read, &written)?
             {
-                changes.push((found.source, change));
+                changes.push((found.source, written));
             }
         }
         Ok(changes)
