@@ -70,7 +70,7 @@ impl Sheet {
         if changed.is_empty() {
             return Ok(());
         }
-        let then = match T::at(context, saved_at, stored, &changed).await {
+        let history = match T::at(context, saved_at, stored, &changed).await {
             Err(Failure::Refused(refusal)) if refusal.status == 403 => {
                 context.output.say(&format!(
                     "warning: the file was not checked against later changes in the shop: that requires the scope {}",
@@ -78,9 +78,9 @@ impl Sheet {
                 ));
                 return Ok(());
             }
-            then => then?,
+            history => history?,
         };
-        let keys = rule_sheet::overwritten(&rows, stored, &then);
+        let keys = rule_sheet::overwritten(&rows, stored, &history);
         if keys.is_empty() {
             return Ok(());
         }

@@ -12,7 +12,7 @@ use shop::pricing::shipping::ShippingMethod;
 use shop::pricing::tax::TaxRate;
 use shopnode_api_types::Page;
 use shopnode_api_types::audit::{AuditEntryDetail, AuditEntryView, AuditMemberView};
-use shopnode_files::rule_sheet::{PriceRow, Row, differing};
+use shopnode_files::rule_sheet::{History, PriceRow, Row, differing};
 use shopnode_operations::{self as op, Operation};
 
 use crate::context::Context;
@@ -26,13 +26,13 @@ pub trait Past: Row {
     /// The scope without which [`Past::at`] is refused.
     const SCOPE: &'static str = "audit:read";
 
-    /// Returns the rules at `time`, at least for the keys of `wanted`. A rule whose past is unknown is left out, so it counts as newer.
+    /// Returns the rules at `time` and since, at least for the keys of `wanted`. A rule whose past is unknown is left out, so it counts as newer.
     async fn at(
         context: &Context,
         time: Timestamp,
         stored: &[Self],
         wanted: &[&Self],
-    ) -> Result<Vec<Self>, Failure>;
+    ) -> Result<History<Self>, Failure>;
 }
 
 impl Past for TaxRate {
@@ -41,9 +41,9 @@ impl Past for TaxRate {
         time: Timestamp,
         stored: &[Self],
         _: &[&Self],
-    ) -> Result<Vec<Self>, Failure> {
-        let table = object_at(context, time, "tax", "/rates", json!({"rates": stored})).await?;
-        Ok(list(&table["rates"]))
+    ) -> Result<History<Self>, Failure> {
+        let tables = versions(context, time, "tax", "/rates", json!({"rates": stored})).await?;
+        Ok(history(tables, |table| list(&table["rates"])))
     }
 }
 
@@ -53,9 +53,9 @@ impl Past for ShippingMethod {
         time: Timestamp,
         stored: &[Self],
         _: &[&Self],
-    ) -> Result<Vec<Self>, Failure> {
-        let table = object_at(context, time, "shipping", "/methods", json!({"methods": stored})).await?;
-        Ok(list(&table["methods"]))
+    ) -> Result<History<Self>, Failure> {
+        let tables = versions(context, time, "shipping", "/methods", json!({"methods": stored})).await?;
+        Ok(history(tables, |table| list(&table["methods"])))
     }
 }
 
@@ -65,19 +65,23 @@ impl Past for Promotion {
         time: Timestamp,
         stored: &[Self],
         wanted: &[&Self],
-    ) -> Result<Vec<Self>, Failure> {
+    ) -> Result<History<Self>, Failure> {
         let stored = BTreeMap::from_iter(stored.iter().map(|rule| (&rule.name, rule)));
-        let mut rules = Vec::new();
+        let mut all = History::default();
         for name in wanted.iter().map(|rule| &rule.name) {
             let now = stored.get(name).map_or_else(|| json!({}), |rule| json!(rule));
-            let mut then = object_at(context, time, &format!("promotions/{name}"), "", now).await?;
-            // The trail counts single-use codes under the same object.
-            if let Some(fields) = then.as_object_mut() {
-                fields.remove("codes");
-            }
-            rules.extend(serde_json::from_value::<Self>(then).ok());
+            let versions = versions(context, time, &format!("promotions/{name}"), "", now).await?;
+            let History { then, since } = history(versions, |mut rule| {
+                // The trail counts single-use codes under the same object.
+                if let Some(fields) = rule.as_object_mut() {
+                    fields.remove("codes");
+                }
+                Vec::from_iter(field::<Self>(&rule))
+            });
+            all.then.extend(then);
+            all.since.extend(since);
         }
-        Ok(rules)
+        Ok(all)
     }
 }
 
@@ -90,28 +94,33 @@ impl Past for PriceRow {
         time: Timestamp,
         stored: &[Self],
         wanted: &[&Self],
-    ) -> Result<Vec<Self>, Failure> {
+    ) -> Result<History<Self>, Failure> {
         let query = json!({"updated_at[gte]": time});
         let mut newer: Vec<Value> = super::matching(context, &op::ListProducts.at([]), query).await?;
         newer.retain(|product| field::<Timestamp>(&product["updated_at"]).is_some_and(|at| at >= time));
         let newer_skus = BTreeSet::from_iter(newer.iter().flat_map(skus));
-        let wanted = BTreeSet::from_iter(wanted.iter().map(|row| &row.sku));
+        let wanted_skus = BTreeSet::from_iter(wanted.iter().map(|row| &row.sku));
         let older = stored.iter().filter(|row| !newer_skus.contains(&row.sku));
-        let mut rows = Vec::from_iter(older.cloned());
-        if !newer_skus.iter().any(|sku| wanted.contains(sku)) {
-            return Ok(rows);
+        let mut all = History { then: Vec::from_iter(older.cloned()), since: Vec::new() };
+        if !newer_skus.iter().any(|sku| wanted_skus.contains(sku)) {
+            return Ok(all);
         }
         let unknown = match lists_changed_in_bulk(context, time, &newer).await {
-            Err(Failure::Refused(refusal)) if refusal.status == 403 => return Ok(rows),
+            Err(Failure::Refused(refusal)) if refusal.status == 403 => return Ok(all),
             lists => lists?,
         };
         for product in &newer {
-            if skus(product).iter().any(|sku| wanted.contains(sku)) {
-                let then = prices_at(context, time, product).await?;
-                rows.extend(then.into_iter().filter(|row| !unknown.contains(&row.rule.list)));
+            if skus(product).iter().any(|sku| wanted_skus.contains(sku)) {
+                let History { then, since } = price_history(context, time, product).await?;
+                all.then.extend(then.into_iter().filter(|row| !unknown.contains(&row.rule.list)));
+                all.since.extend(since);
             }
         }
-        Ok(rows)
+        // The bulk change may have deleted these very rules.
+        let unsure =
+            wanted.iter().filter(|row| newer_skus.contains(&row.sku) && unknown.contains(&row.rule.list));
+        all.since.extend(unsure.copied().cloned());
+        Ok(all)
     }
 }
 
@@ -129,17 +138,23 @@ async fn lists_changed_in_bulk(
     for product in products {
         if product["id"].as_str().is_some_and(|id| first.contains(id)) {
             let now = prices(product);
-            let then = prices_at(context, time, product).await?;
-            let changed = differing(&now, &then).into_iter().chain(differing(&then, &now));
+            let History { then, since } = price_history(context, time, product).await?;
+            let changed =
+                differing(&now, &then).into_iter().chain(differing(then.iter().chain(&since), &now));
             lists.extend(changed.map(|row| row.rule.list.clone()));
         }
     }
     Ok(lists)
 }
 
-async fn prices_at(context: &Context, time: Timestamp, product: &Value) -> Result<Vec<PriceRow>, Failure> {
+async fn price_history(
+    context: &Context,
+    time: Timestamp,
+    product: &Value,
+) -> Result<History<PriceRow>, Failure> {
     let id = product["id"].as_str().unwrap_or_default();
-    Ok(prices(&object_at(context, time, id, "/variants", product.clone()).await?))
+    let versions = versions(context, time, id, "/variants", product.clone()).await?;
+    Ok(history(versions, |product| prices(&product)))
 }
 
 fn prices(product: &Value) -> Vec<PriceRow> {
@@ -162,30 +177,40 @@ fn skus(product: &Value) -> Vec<Sku> {
         .collect()
 }
 
-/// Takes back the changes to one part of an object. Returns null if the trail does not have them all.
-async fn object_at(
+/// Reads the rules of an object's versions, of which the last is the oldest.
+fn history<T>(mut versions: Vec<Value>, rules: impl Fn(Value) -> Vec<T>) -> History<T> {
+    let then = versions.pop().map(&rules).unwrap_or_default();
+    History { then, since: versions.into_iter().flat_map(rules).collect() }
+}
+
+/// Takes back the changes to one part of an object, and returns each version, newest first. The last is null if the trail does
+/// not have them all.
+async fn versions(
     context: &Context,
     time: Timestamp,
     object: &str,
     part: &str,
     mut value: Value,
-) -> Result<Value, Failure> {
+) -> Result<Vec<Value>, Failure> {
     let query = json!({"object": object, "created_at[gte]": time, "limit": MAX_ENTRIES});
     let answer = context.client.get(&op::ListAudit.at([]), &query).await?;
     let entries: Page<AuditEntryView> = output::read(&answer.body)?;
     if entries.next_cursor.is_some() {
-        return Ok(Value::Null);
+        return Ok(vec![Value::Null]);
     }
+    let mut versions = vec![value.clone()];
     for entry in entries.data {
         let detail: AuditEntryDetail = context.client.fetch(&op::GetAuditEntry.at([&entry.index])).await?;
         for change in detail.changes.iter().rev().filter(|change| change.object == object) {
             let mut members = change.members.iter().filter(|member| member.pointer.starts_with(part));
             if change.omitted || members.any(|member| take_back(&mut value, member).is_none()) {
-                return Ok(Value::Null);
+                versions.push(Value::Null);
+                return Ok(versions);
             }
+            versions.push(value.clone());
         }
     }
-    Ok(value)
+    Ok(versions)
 }
 
 /// Gives a field its old value. Returns `None` if there is no place for it.

@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 pub use self::cell::{Kind, money};
-pub use self::compare::{differing, overwritten};
+pub use self::compare::{History, differing, overwritten};
 pub use self::date::DateOrder;
 pub(crate) use self::date::Dates;
 pub use self::rows::PriceRow;
