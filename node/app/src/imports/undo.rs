@@ -33,7 +33,8 @@ pub async fn undo_import(call: &Call, id: JobId) -> Result<StartedJob, Problem> 
         content::check(call, kind)?;
     }
     if import.written == 0 {
-        return Err(Problem::new(Code::Conflict, "this import has changed nothing"));
+        let detail = "this import has changed nothing that can be undone: customers and subscribers can only be corrected or erased";
+        return Err(Problem::new(Code::Conflict, detail));
     }
     let refuses_stock = !may_change_stock(call)?;
     if refuses_stock {
