@@ -276,7 +276,7 @@ fn orders() {
         part("outcome claimed", &shop::Outcome::Order(Outcome::Claimed(vec![(ORDER, 1001, AT)]))),
         tell(Event::PaymentRequested(told())),
         tell(Event::PrepaymentRequested(told())),
-        part("event of a prepaid order", &Event::Prepaid(told())),
+        part("event of a prepaid order", &shop::Event::Order(Event::Prepaid(told()))),
         part(
             "outcome draft",
             &shop::Outcome::Order(Outcome::Draft { id: shop::ids::DraftId(sixteen(7)), revision: 2 }),
