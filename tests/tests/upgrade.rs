@@ -355,7 +355,9 @@ fn a_restore_replays_the_archive_across_the_upgrade() -> Result<()> {
         let order = orders::order(SKUS[0], 1, "manual", "");
         admin.post("/store/v1/orders", &order).await?.expect(201)?;
         let before = mark(&admin).await?;
-        admin.post("/admin/v1/cluster/upgrade/finalize", &json!({})).await?.expect(200)?;
+        // The restore would begin at a new backup, and replay little of the old version.
+        let finalize = json!({"without_backup": true});
+        admin.post("/admin/v1/cluster/upgrade/finalize", &finalize).await?.expect(200)?;
         change_settings(&cluster).await?;
         admin.post("/store/v1/orders", &order).await?.expect(201)?;
         let after = mark(&admin).await?;
