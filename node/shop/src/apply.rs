@@ -213,7 +213,7 @@ impl Shop {
         }
         check_size(tx, entry.active_version)?;
         if entry.active_version >= AUDITED_SINCE && audit::is_recorded(envelope.actor, &envelope.command) {
-            audit::record(tx, entry.index, entry.now(), envelope)?;
+            audit::record(tx, entry.index, entry.now(), entry.active_version, envelope)?;
         }
         if entry.active_version >= IMAGE_REMOVAL_SINCE {
             crate::catalog::renew_named_images(tx, entry.now())?;

@@ -269,6 +269,7 @@ registry! {
         10 => catalog::NewImages;
         11 => user::TokenSalts;
         12 => order::downloads::ReleasedFiles;
+        13 => audit::FurtherChanges;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

@@ -218,6 +218,8 @@ pub const OWNER_RESET_SINCE: u32 = 12;
 pub const IMPORT_REVISIONS_SINCE: u32 = 12;
 /// A new grant of a staff member with a company account lasts as long as a session.
 pub const COMPANY_GRANTS_SINCE: u32 = 12;
+/// The audit trail keeps every deletion and every change of a redirect, and notes how far it was trimmed.
+pub const KEPT_DELETIONS_SINCE: u32 = 12;
 /// The files of a pre-order are recorded on its day.
 pub const RELEASED_FILES_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.

@@ -2,7 +2,8 @@
 //!
 //! Apply writes an entry in the transaction of the command itself, so no change is without one. The commands of one
 //! request that have the same name, such as the steps of an import, share an entry. It keeps the first records that they
-//! changed, as they were before and after, and counts the others.
+//! changed, as they were before and after, and counts the others. Of those it also keeps the ones that leave no record with a
+//! time: deletions and redirects. Imports need them, so that they bring nothing back.
 //!
 //! Some changes are not commands, such as a leadership transfer. The node that performs one records it in the
 //! trail with [`TellOperation`].
@@ -24,8 +25,8 @@ mod tests;
 
 pub use commands::*;
 pub use model::{
-    ADDRESS_MILLIS, Change, Changes, DEFAULT_DAYS, Entry, Kept, MAX_CHANGES, Retention, RetentionTable,
-    Subject, Trail, TrailBySubject,
+    ADDRESS_MILLIS, Change, Changes, DEFAULT_DAYS, Entry, FurtherChanges, Kept, MAX_CHANGES, Retention,
+    RetentionTable, Subject, Trail, TrailBySubject,
 };
 pub use record::is_recorded;
 pub(crate) use record::record;

@@ -10,7 +10,7 @@ use crate::table;
 use crate::tables::Present;
 use crate::time::Timestamp;
 
-/// The maximum number of changed records that an entry keeps; it counts the others.
+/// The maximum number of changed records that an entry shows; it counts the others.
 pub const MAX_CHANGES: u8 = 10;
 /// How long the address that a request came from is kept: 90 days.
 pub const ADDRESS_MILLIS: u64 = 90 * 24 * 60 * 60 * 1_000;
@@ -24,6 +24,11 @@ table!(
 
     /// The records that an entry keeps, by the entry and their number, from 0.
     Changes: (u64, u8) => Change,
+    audit: None, secrets: None, files: None, personal: None;
+
+    /// The deletions of products, categories and pages and the changes of redirects that [`Changes`] has no room for, by the
+    /// entry and their number among its records.
+    FurtherChanges: (u64, u32) => Change,
     audit: None, secrets: None, files: None, personal: None;
 
     /// The entries by actor and by object.
@@ -115,12 +120,15 @@ pub struct Retention {
     pub days: u32,
     /// The last entry whose address was cut.
     pub cut_up_to: u64,
+    /// The trail may lack changes up to this time, because their entries were deleted.
+    #[serde(with = "storage::Since::<12>")]
+    pub trimmed_until: Option<Timestamp>,
 }
 
 storage::versioned!(Retention, 1);
 
 impl Default for Retention {
     fn default() -> Self {
-        Self { days: DEFAULT_DAYS, cut_up_to: 0 }
+        Self { days: DEFAULT_DAYS, cut_up_to: 0, trimmed_until: None }
     }
 }

@@ -3,7 +3,8 @@
 use storage::{Fault, Read, ReadBytes, Span};
 
 use crate::audit::{
-    ADDRESS_MILLIS, Change, Changes, Entry, Retention, RetentionTable, Subject, Trail, TrailBySubject,
+    ADDRESS_MILLIS, Change, Changes, Entry, FurtherChanges, Retention, RetentionTable, Subject, Trail,
+    TrailBySubject,
 };
 use crate::pagination::{Found, MAX_LIMIT};
 use crate::time::Timestamp;
@@ -99,6 +100,13 @@ pub fn entry(read: &dyn ReadBytes, index: u64) -> Result<Option<(Entry, Vec<Chan
     let rows = read.scan(Span::<Changes>::prefix(&index)).take(entry.kept().into());
     let changes = rows.map(|row| row.map(|(_, change)| change)).collect::<Result<_, _>>()?;
     Ok(Some((entry, changes)))
+}
+
+/// Returns all changes that an entry keeps, in their order. There may be many thousands.
+pub fn kept_changes(read: &dyn ReadBytes, index: u64) -> impl Iterator<Item = Result<Change, Fault>> {
+    let first = read.scan(Span::<Changes>::prefix(&index)).map(|row| row.map(|(_, change)| change));
+    let further = read.scan(Span::<FurtherChanges>::prefix(&index)).map(|row| row.map(|(_, change)| change));
+    first.chain(further)
 }
 
 /// Returns how long the trail is kept.

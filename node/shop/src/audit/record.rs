@@ -6,10 +6,11 @@ use storage::{Fault, Read, Span, Txn};
 
 use super::kept;
 use crate::actor::Actor;
-use crate::audit::{self, Changes, Entry, MAX_CHANGES, Subject, Trail, TrailBySubject};
+use crate::audit::{self, Changes, Entry, FurtherChanges, MAX_CHANGES, Subject, Trail, TrailBySubject};
 use crate::command::{Command, Envelope};
 use crate::tables::{self, Present};
 use crate::time::Timestamp;
+use crate::version::KEPT_DELETIONS_SINCE;
 use crate::{import, payment};
 
 /// How many of the latest entries are compared with a command: other requests come in between the steps of an import.
@@ -27,7 +28,13 @@ pub fn is_recorded(actor: Actor, command: &Command) -> bool {
 
 /// Writes what the command has changed since the savepoint. A command that changed nothing leaves no entry, unless it tells of
 /// an operation.
-pub(crate) fn record(tx: &mut Txn<'_>, index: u64, now: Timestamp, envelope: &Envelope) -> Result<(), Fault> {
+pub(crate) fn record(
+    tx: &mut Txn<'_>,
+    index: u64,
+    now: Timestamp,
+    active_version: u32,
+    envelope: &Envelope,
+) -> Result<(), Fault> {
     let mut found = Vec::new();
     let mut is_changed = false;
     for change in tx.changes().filter(|change| change.before != change.after) {
@@ -57,6 +64,16 @@ pub(crate) fn record(tx: &mut Txn<'_>, index: u64, now: Timestamp, envelope: &En
     let numbers = entry.kept()..MAX_CHANGES;
     let changes = numbers.zip(&found).map(|(number, (_, keep, change))| Ok((number, keep(change)?)));
     let changes: Vec<_> = changes.collect::<Result<_, Fault>>()?;
+    let mut further = Vec::new();
+    // An import keeps its own changes.
+    let is_step = matches!(envelope.command, Command::Import(import::Command::Step(_)));
+    if active_version >= KEPT_DELETIONS_SINCE && !is_step {
+        for (number, (_, keep, change)) in (entry.records..u32::MAX).zip(&found).skip(changes.len()) {
+            if leaves_no_time(change) {
+                further.push((number, keep(change)?));
+            }
+        }
+    }
     entry.until = now;
     entry.commands = entry.commands.saturating_add(1);
     entry.records = entry.records.saturating_add(u32::try_from(found.len()).unwrap_or(u32::MAX));
@@ -66,6 +83,9 @@ pub(crate) fn record(tx: &mut Txn<'_>, index: u64, now: Timestamp, envelope: &En
     for (number, change) in changes {
         objects.push(kept::object(change.table, &change.key)?);
         tx.insert::<Changes>(&(first, number), &change)?;
+    }
+    for (number, change) in further {
+        tx.insert::<FurtherChanges>(&(first, number), &change)?;
     }
     for object in objects {
         if !entry.objects.contains(&object) {
@@ -77,6 +97,15 @@ pub(crate) fn record(tx: &mut Txn<'_>, index: u64, now: Timestamp, envelope: &En
         list(tx, Subject::Actor(entry.actor.to_string()), first)?;
     }
     tx.put::<Trail>(&first, &entry)
+}
+
+/// Returns whether an import could undo the change, and no record would show that it is newer than the file.
+fn leaves_no_time(change: &storage::Change<'_>) -> bool {
+    match change.prefix {
+        tables::PRODUCTS | tables::CATEGORIES | tables::PAGES => change.after.is_none(),
+        tables::REDIRECTS => true,
+        _ => false,
+    }
 }
 
 /// Returns the name that an entry has for a command: that of what happened.

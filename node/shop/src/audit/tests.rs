@@ -6,16 +6,17 @@ use storage::{Read, Span, Value};
 use super::record::told_as;
 use super::testing::replay_golden_logs;
 use super::{
-    ADDRESS_MILLIS, Change, Changes, DEFAULT_DAYS, Entry, Kept, MAX_CHANGES, Operation, Retention,
-    RetentionTable, SetRetention, TellOperation, Trail, TrailBySubject, TrimTrail, queries,
+    ADDRESS_MILLIS, Change, Changes, DEFAULT_DAYS, Entry, FurtherChanges, Kept, MAX_CHANGES, Operation,
+    Retention, RetentionTable, SetRetention, TellOperation, Trail, TrailBySubject, TrimTrail, queries,
 };
 use crate::actor::Actor;
 use crate::catalog::commands::fixtures::{create, tea};
-use crate::catalog::{CreateCategory, UpdateCategory, UpsertProducts};
+use crate::catalog::{CreateCategory, DeleteCategory, UpdateCategory, UpsertProducts};
 use crate::cluster::SetAutopilot;
 use crate::ids::{ApiKeyId, ClientId, CustomerId, RequestId, StaffId};
 use crate::lease::Fence;
 use crate::order::testing::{Desk, lines};
+use crate::storefront::{SetRedirects, Target};
 use crate::tables;
 use crate::testing::Harness;
 use crate::user::UpdateCustomer;
@@ -147,6 +148,45 @@ fn an_import_is_one_entry_with_a_count_and_the_first_records() {
     harness.request = None;
     create(&mut harness, tea("another", "ANOTHER"));
     assert_eq!(entries(&harness).len(), 2);
+}
+
+#[test]
+fn from_version_12_an_entry_keeps_every_deletion() {
+    for (active_version, deletions) in [(11, 10), (12, 14)] {
+        let mut harness = harness();
+        harness.active_version = active_version;
+        harness.request = Some(RequestId([9; 16]));
+        for number in 0..14 {
+            let slug = || format!("tea-{number}").parse().unwrap();
+            harness.ok(CreateCategory { slug: slug(), ..category("Tea") });
+            harness.ok(DeleteCategory { slug: slug(), if_revision: None });
+        }
+        let view = harness.view();
+        let indexes = Vec::from_iter(entries(&harness).into_iter().map(|(index, _)| index));
+        let kept = indexes.iter().map(|index| queries::kept_changes(&view, *index).count());
+        assert_eq!(Vec::from_iter(kept), [10, deletions]);
+        assert_eq!(queries::entry(&view, indexes[1]).unwrap().unwrap().1.len(), 10);
+    }
+}
+
+#[test]
+fn a_large_entry_is_deleted_in_parts() {
+    let mut harness = harness();
+    harness.active_version = 12;
+    harness.lease("retention");
+    harness.request = Some(RequestId([9; 16]));
+    for part in 0..21 {
+        let redirect = |number| (format!("/{part}/{number}"), Some(Target { url: "/new".into() }));
+        harness.ok(SetRedirects { redirects: (0..100).map(redirect).collect() });
+    }
+    let until = entries(&harness)[0].1.until;
+    harness.pass_millis(u64::from(DEFAULT_DAYS) * DAY_MILLIS);
+    for left in [(1, 90), (0, 0)] {
+        harness.ok(TrimTrail { fence: Fence { queue: "retention".into(), epoch: 1 } });
+        let further = harness.view().scan::<FurtherChanges>(Span::all()).count();
+        assert_eq!((entries(&harness).len(), further), left);
+    }
+    assert_eq!(queries::retention(&harness.view()).unwrap().trimmed_until, Some(until));
 }
 
 #[test]

@@ -76,7 +76,7 @@ fn a_numbered_table_is_audited_by_its_rule() {
     let envelope = Envelope::decode(&harness.log[0].1).unwrap();
     change(&harness, |tx| {
         fill(tx);
-        audit::record(tx, 2, harness.now(), &envelope).unwrap();
+        audit::record(tx, 2, harness.now(), harness.active_version, &envelope).unwrap();
     });
     let (entry, changes) = audit::queries::entry(&harness.view(), 2).unwrap().unwrap();
     assert_eq!(entry.objects, ["samples/0", "samples/255"]);

@@ -38,7 +38,8 @@ fn audit() {
         value("Entry without address", &Entry { address: None, ..entry.clone() }),
         value("Change", &change),
         value("Change of a new record", &Change { before: Kept::Absent, ..change.clone() }),
-        value("Retention", &Retention { days: 400, cut_up_to: 70_000 }),
+        value("Retention", &Retention { days: 400, cut_up_to: 70_000, trimmed_until: None }),
+        value("Retention after a trim", &Retention { days: 400, cut_up_to: 70_000, trimmed_until: Some(AT) }),
     ];
     check("audit", golden);
 }

@@ -2,7 +2,8 @@ use serde::{Deserialize, Serialize};
 use storage::{Fault, Read, Span, Txn};
 
 use crate::audit::{
-    ADDRESS_MILLIS, Changes, Entry, Retention, RetentionTable, Subject, Trail, TrailBySubject, queries,
+    ADDRESS_MILLIS, Changes, Entry, FurtherChanges, Retention, RetentionTable, Subject, Trail,
+    TrailBySubject, queries,
 };
 use crate::command::Execute;
 use crate::ctx::Ctx;
@@ -10,9 +11,12 @@ use crate::lease::Fence;
 use crate::outcome::Outcome;
 use crate::rejection::Halt;
 use crate::time::Timestamp;
+use crate::version::KEPT_DELETIONS_SINCE;
 
 /// The maximum number of entries that one command deletes: each has up to 22 keys.
 const MAX_TRIMMED: usize = 100;
+/// The maximum number of [`FurtherChanges`] that one command deletes.
+const MAX_FURTHER: usize = 2_000;
 /// The maximum number of entries whose address one command truncates.
 const MAX_CUT: usize = 500;
 
@@ -27,11 +31,20 @@ impl Execute for TrimTrail {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         self.fence.check(&*ctx.tx)?;
         let before = queries::retention(&*ctx.tx)?;
+        let mut after = before;
+        let mut room = MAX_FURTHER;
         for (index, entry) in older(ctx.tx, Span::all(), queries::kept_since(before, ctx.now), MAX_TRIMMED)? {
+            if ctx.active_version >= KEPT_DELETIONS_SINCE {
+                after.trimmed_until = after.trimmed_until.max(Some(entry.until));
+            }
+            room -= delete_further(ctx.tx, index, room)?;
+            // The entry stays, so that the next command finds the rest.
+            if room == 0 {
+                break;
+            }
             delete(ctx.tx, index, entry)?;
         }
         let uncut = Span::after(&before.cut_up_to);
-        let mut after = before;
         for (index, mut entry) in older(ctx.tx, uncut, ctx.now.minus_millis(ADDRESS_MILLIS), MAX_CUT)? {
             if entry.address.take().is_some() {
                 ctx.tx.put::<Trail>(&index, &entry)?;
@@ -56,6 +69,16 @@ fn older(tx: &Txn<'_>, span: Span<Trail>, time: Timestamp, most: usize) -> Resul
         found.push((index, entry));
     }
     Ok(found)
+}
+
+/// Deletes up to `most` of an entry's further changes, and returns their number.
+fn delete_further(tx: &mut Txn<'_>, index: u64, most: usize) -> Result<usize, Fault> {
+    let rows = tx.scan(Span::<FurtherChanges>::prefix(&index)).take(most);
+    let keys = rows.map(|row| row.map(|(key, _)| key)).collect::<Result<Vec<_>, _>>()?;
+    for key in &keys {
+        tx.delete::<FurtherChanges>(key)?;
+    }
+    Ok(keys.len())
 }
 
 fn delete(tx: &mut Txn<'_>, index: u64, entry: Entry) -> Result<(), Fault> {
