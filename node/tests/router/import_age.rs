@@ -1,8 +1,9 @@
 //! An import keeps what has changed in the shop, unless it is told to overwrite.
 
 use serde_json::{Value, json};
+use shop::import::ErasePreview;
 
-use super::commerce::selling;
+use super::commerce::{end_of, selling};
 use super::woocommerce::{send, upload};
 use crate::Harness;
 
@@ -21,6 +22,17 @@ async fn get(shop: &Harness, path: &str) -> Value {
 
 async fn price(shop: &Harness) -> Value {
     get(shop, "products/shirt").await["variants"][0]["prices"][0]["amount"].take()
+}
+
+/// Returns a file with more products than an entry of the trail names.
+fn cups(price: u32) -> String {
+    let rows = (0..14).map(|number| format!("cup-{number},Cup,draft,CUP-{number},{price}\n"));
+    format!("Handle,Title,Status,SKU,Price\n{}", String::from_iter(rows))
+}
+
+/// Deletes what the shop keeps of an import, as its expiry does.
+fn forget(shop: &Harness, job: &Value) {
+    shop.run(ErasePreview { id: job["id"].as_str().unwrap().parse().unwrap() });
 }
 
 #[track_caller]
@@ -279,4 +291,61 @@ async fn a_file_that_is_saved_again_undoes_no_part_of_a_bulk_edit() {
     assert_eq!(again["progress"]["failed"], 14, "{again:#}");
     let renamed = import(&shop, AFTER, &file("Mug", "draft")).await;
     assert_eq!(renamed["progress"]["updated"], 14, "{renamed:#}");
+}
+
+#[tokio::test]
+async fn an_older_file_keeps_the_prices_of_an_import_that_has_expired() {
+    let shop = selling().await;
+    let first = import(&shop, BEFORE, &cups(9)).await;
+    forget(&shop, &import(&shop, AFTER, &cups(12)).await);
+    assert_eq!(import(&shop, BEFORE, &cups(9)).await["progress"]["failed"], 14);
+    let renamed = import(&shop, BEFORE, &cups(12).replace("Cup", "Mug")).await;
+    assert_eq!(renamed["progress"]["updated"], 14, "{renamed:#}");
+
+    forget(&shop, &first);
+    forget(&shop, &renamed);
+    let job = import(&shop, BEFORE, &cups(9)).await;
+    assert_eq!(job["progress"]["failed"], 14, "{job:#}");
+    refuses(&job, "any field may be newer");
+    assert_eq!(import(&shop, AFTER, &cups(15)).await["progress"]["updated"], 14);
+}
+
+#[tokio::test]
+async fn a_long_file_can_be_undone_and_imported_again() {
+    let shop = selling().await;
+    import(&shop, BEFORE, &cups(9)).await;
+    let job = import(&shop, BEFORE, &cups(12)).await;
+    let line = format!("POST /admin/v1/imports/{}/undo", job["id"].as_str().unwrap());
+    let accepted = shop.admin(&line, &["idempotency-key: undo"], "").await;
+    end_of(&shop, accepted.header("location")).await;
+    let again = import(&shop, BEFORE, &cups(12)).await;
+    assert_eq!(again["progress"]["updated"], 14, "{again:#}");
+}
+
+#[tokio::test]
+async fn an_edit_that_was_overwritten_blocks_no_later_file() {
+    let shop = selling().await;
+    send(&shop, SHIRTS).await;
+    let dearer = r#"{"prices": [{"amount": 14900, "currency": "EUR"}]}"#;
+    shop.admin("PATCH /admin/v1/products/shirt/variants/S-S", &["if-match: *"], dearer).await.expect(200);
+    send(&shop, SHIRTS).await;
+    for file in [SHIRTS.replace("119", "149").as_str(), SHIRTS] {
+        assert_eq!(import(&shop, AFTER, file).await["errors"], json!([]));
+    }
+    assert_eq!(price(&shop).await, 11_900);
+}
+
+#[tokio::test]
+async fn no_file_brings_back_the_redirects_of_a_large_deletion() {
+    let shop = selling().await;
+    let paths = Vec::from_iter((0..14).map(|number| format!("/old-{number}")));
+    let rows = String::from_iter(paths.iter().map(|path| format!("{path},/new\n")));
+    let file = format!("Path,Target\n{rows}");
+    let path = format!("/admin/v1/imports?kind=redirects&made_at={AFTER}");
+    upload(&shop, &path, &file).await;
+    let deletion = Value::Object(paths.into_iter().map(|path| (path, Value::Null)).collect());
+    shop.admin("PATCH /admin/v1/redirects", &[], &deletion.to_string()).await.expect(200);
+    let job = upload(&shop, &path, &format!("{file}/other,/new\n")).await;
+    let counts = ["created", "failed"].map(|name| &job["progress"][name]);
+    assert_eq!(json!(counts), json!([1, 14]), "{job:#}");
 }

@@ -102,27 +102,26 @@ async fn import(
     let age = made_at.map(|made_at| FileAge { made_at, may_be_older: true });
     let kind = query.kind;
     let mut redirect_edits = Arc::new(RedirectEdits::default());
-    if kind == Some(ContentKind::Redirects) && query.made_at.is_some() {
-        redirect_edits = Arc::new(job.app.read_local(|view| Ok(RedirectEdits::read(view)?)).await?.value);
+    if let (Some(ContentKind::Redirects), Some(made_at)) = (kind, query.made_at) {
+        let edits = job.app.read_local(move |view| Ok(RedirectEdits::read(view, made_at)?));
+        redirect_edits = Arc::new(edits.await?.value);
     }
     let later = job.app.read_local(move |view| {
-        let Some(age) = age else { return Ok(LaterWrites::default()) };
-        // Lists of SKUs change none of these records.
-        let mut later = LaterWrites::read(view, FileAge { may_be_older: false, ..age })?;
+        let mut later = LaterWrites::default();
+        let Some(age) = age else { return Ok(later) };
         match kind {
-            Some(ContentKind::Collections) => later.add_deleted_categories(view)?,
-            Some(ContentKind::Pages) => later.add_deleted_pages(view)?,
+            Some(ContentKind::Collections) => later.add_deleted_categories(view, age.made_at)?,
+            Some(ContentKind::Pages) => later.add_deleted_pages(view, age.made_at)?,
             Some(ContentKind::Customers) => later.add_erasures(view, age.made_at)?,
             _ => {}
         }
         Ok(later)
     });
-    let later = Arc::new(later.await?.value);
+    let mut later = later.await?.value;
     for first in (0..file.count()).step_by(file.batch_size()) {
         // Without a majority, the import cannot write either.
         let _ = job.app.core.barrier(Consistency::Linearizable, None, Instant::now() + LATEST_WITHIN).await;
         let read = Arc::clone(&file);
-        let later = Arc::clone(&later);
         let redirect_edits = Arc::clone(&redirect_edits);
         let base = job.app.public_base.clone();
         let active_version = job.app.health.active_version();
@@ -131,11 +130,14 @@ async fn import(
             let shop = Shop { currency: settings(view)?.currency, base, active_version, now, redirect_edits };
             let mut plan = read.plan(view, &shop, first)?;
             if let Some(age) = age {
+                later.add_imports(view)?;
                 check_plan(view, &mut plan, age, &later)?;
             }
-            Ok(plan)
+            Ok((plan, later))
         });
-        let Plan { steps, unchanged, has_foreign_images: has_more, reduced, mut notes } = plan.await?.value;
+        let (plan, returned) = plan.await?.value;
+        later = returned;
+        let Plan { steps, unchanged, has_foreign_images: has_more, reduced, mut notes } = plan;
         has_foreign_images |= has_more;
         summary.effects.add_reduced_collections(reduced);
         if query.dry_run {

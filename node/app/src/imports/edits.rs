@@ -51,6 +51,12 @@ fn check(
     }
     let Some(UndoneEdit { at, field }) = undone_edit(view, command, age, later)? else { return Ok(None) };
     let time = at.to_string();
+    let Some(field) = field else {
+        return Ok(Some(detail!(
+            "this record was written in the shop at {time}, after the file was made, and any field may be newer than the file's: remove it from the file, or import with the option to overwrite",
+            time
+        )));
+    };
     Ok(Some(match command {
         Command::User(_) => detail!(
             "the file changes {field} of a customer who was edited in the shop at {time}: remove the row, or import with the option to overwrite",
@@ -71,8 +77,8 @@ fn deletion_error(deletion: Deletion) -> Detail {
             "this record was deleted in the shop at {time}: remove it from the file, or import with the option to overwrite",
             time = at.to_string()
         ),
-        Deletion::UnknownProduct(at) => detail!(
-            "the shop lacks this product, and cannot tell whether it was among those deleted at {time}: remove the deleted products from the file and save it, or import with the option to overwrite",
+        Deletion::Unknown(at) => detail!(
+            "the shop lacks this record, and cannot tell whether it was among those deleted up to {time}: remove the deleted records from the file and save it, or import with the option to overwrite",
             time = at.to_string()
         ),
         Deletion::Erasure(at) => detail!(

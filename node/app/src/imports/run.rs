@@ -96,7 +96,7 @@ struct Run {
     /// Products of the shop that a handle of the file has taken, although it would get another slug today.
     claimed: BTreeSet<Slug>,
     /// `None` until the first batch needs it.
-    later: Option<Arc<LaterWrites>>,
+    later: Option<LaterWrites>,
     /// The categories that the import must not create again. They are read once.
     deleted_categories: Option<Arc<BTreeSet<Slug>>>,
     has_foreign_images: bool,
@@ -349,30 +349,27 @@ impl Run {
         survey: &Survey,
         about: &About,
     ) -> Result<Vec<Content>, Problem> {
-        let Some(made_at) = about.made_at.filter(|_| !survey.has_stamps()) else { return Ok(products) };
+        let Some(made_at) = about.made_at.filter(|_| !survey.has_stamps() && !products.is_empty()) else {
+            return Ok(products);
+        };
         // A feed may repeat its prices every night.
         let age = FileAge { made_at, may_be_older: !survey.is_list() };
-        if self.later.is_none() {
-            let creates_products = !survey.is_list();
-            let read = self.job.app.read_local(move |view| {
-                let mut later = LaterWrites::read(view, age)?;
-                if creates_products {
-                    later.add_deleted_products(view, made_at)?;
-                }
-                Ok(later)
-            });
-            self.later = Some(Arc::new(read.await?.value));
-        }
-        let later = self.later.clone().unwrap_or_default();
+        let needs_trail = self.later.is_none() && !survey.is_list();
+        let mut later = self.later.take().unwrap_or_default();
         let look = move |view: &View<'_>| {
+            if needs_trail {
+                later.add_products(view, made_at)?;
+            }
+            later.add_imports(view)?;
             let mut checked = Vec::new();
             for content in products {
                 let cause = edits::check_product(view, &content, age, &later)?;
                 checked.push((content, cause));
             }
-            Ok(checked)
+            Ok((checked, later))
         };
-        let checked = self.job.app.read_local(look).await?.value;
+        let (checked, later) = self.job.app.read_local(look).await?.value;
+        self.later = Some(later);
         let mut kept = Vec::new();
         for (content, cause) in checked {
             match cause {
@@ -431,8 +428,10 @@ impl Run {
         let about = *about;
         let mut claimed = std::mem::take(&mut self.claimed);
         let fields = self.summary.fields.clone();
-        if about.made_at.is_some() && self.deleted_categories.is_none() {
-            let look = |view: &View<'_>| Ok(LaterWrites::deleted_categories(view)?);
+        if let Some(made_at) = about.made_at
+            && self.deleted_categories.is_none()
+        {
+            let look = move |view: &View<'_>| Ok(LaterWrites::deleted_categories(view, made_at)?);
             self.deleted_categories = Some(Arc::new(self.job.app.read_local(look).await?.value));
         }
         let deleted = self.deleted_categories.clone().unwrap_or_default();

@@ -7,8 +7,8 @@ use shop::inventory::queries::movements;
 use shop::inventory::{Reason, Stock};
 use storage::{Fault, Read, ReadBytes};
 
-use super::later::{import_of, is_of_job, job_start};
-use super::later_writes::{has_newer_file, is_of_list};
+use super::later_imports::{has_newer_file, is_of_list};
+use super::later_trail::{import_of, is_of_job, job_start};
 
 /// How many of the latest movements are compared.
 const MAX_MOVEMENTS: usize = 5_000;

@@ -1,57 +1,42 @@
-//! Finds what the trail does not tell about a single record: the writes of other files, and deletions. An import reads them
-//! once, before its first row.
+//! Finds what cannot be looked up for a single record: deletions, bulk edits, and the writes of other files.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
-use serde::Deserialize;
-use shop::audit::queries::{self, Filter};
-use shop::audit::{Change, Kept};
+use shop::audit::{Change, Entry, Kept, queries};
 use shop::catalog::{self, Product, Slug};
-use shop::ids::JobId;
-use shop::import::{self, IMPORT_KEPT_MILLIS, Import, Imports, Item, Items, Part, Written};
-use shop::pagination::MAX_LIMIT;
 use shop::user::Customers;
 use shop::{Command, Timestamp};
 use storage::{Fault, Read, ReadBytes, Span};
 
-use super::later::{FileAge, is_of_job};
+use super::difference::{FieldChange, RecordChange};
+use super::later_imports::ImportedWrites;
+use super::later_trail::{is_of_job, visit_entries};
 use super::preview::preview;
 use super::subject::Subject;
 use crate::audit::AuditAction;
 
-const MAX_IMPORTS: usize = 10_000;
-const MAX_WRITES: usize = 500_000;
-const MAX_TRAIL_PAGES: usize = 200;
 const MAX_CUSTOMERS: usize = 2_000_000;
 
-const DELETE_PRODUCT: &str = "catalog.delete_product";
-
-/// What has happened in the shop that a file may not know of.
+/// What has happened in the shop that a file may not know of. The caller adds what its file could undo.
 #[derive(Debug, Default)]
 pub struct LaterWrites {
-    /// The changes that newer files and lists of SKUs have made, by object.
-    imported: BTreeMap<String, Vec<ImportedChange>>,
+    pub(super) imported: ImportedWrites,
+    bulk_edits: Vec<BulkEdit>,
     /// When records were deleted, by the path under which a preview would create them.
     deleted: BTreeMap<String, Timestamp>,
-    /// When, after the file was made, a product was deleted whose slug the trail has not kept. Any new product may be that one.
-    unknown_product_at: Option<Timestamp>,
+    /// Up to when, after the file was made, records may have been deleted that the trail does not name. Any new record may be one.
+    unknown_until: Option<Timestamp>,
     /// When a customer was erased. The shop keeps nothing of the address, so any new customer may be that one.
     erased_at: Option<Timestamp>,
 }
 
+/// An edit of more products than its entry names. The named ones stand for the others.
 #[derive(Debug)]
-struct ImportedChange {
-    job: JobId,
-    number: u32,
-    source: Source,
-}
-
-/// The import that has made a change.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Source {
-    pub at: Timestamp,
-    pub is_newer: bool,
-    pub is_list: bool,
+struct BulkEdit {
+    time: RangeInclusive<Timestamp>,
+    /// The first parts of the paths of the changed fields.
+    parts: BTreeSet<String>,
 }
 
 /// A deletion that an import may undo.
@@ -59,43 +44,37 @@ pub(super) struct Source {
 pub enum Deletion {
     /// Of the very record that the file has.
     Record(Timestamp),
-    /// Of products that the trail does not name.
-    UnknownProduct(Timestamp),
+    /// Of records that the trail does not name, up to this time.
+    Unknown(Timestamp),
     /// Of a customer, who may be anybody.
     Erasure(Timestamp),
 }
 
-/// What the options of an import say about its file.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Options {
-    made_at: Option<Timestamp>,
-    is_list: bool,
-}
-
 impl LaterWrites {
-    /// Reads the writes of other files. The caller adds the deletions that its file could undo.
-    pub fn read(read: &dyn ReadBytes, age: FileAge) -> Result<Self, Fault> {
-        let mut later = Self::default();
-        later.add_imports(read, age)?;
-        Ok(later)
+    /// Reads what imports have written since the last call. Call it before each batch, which may follow the import's own writes.
+    pub fn add_imports(&mut self, read: &dyn ReadBytes) -> Result<(), Fault> {
+        self.imported.catch_up(read)
     }
 
-    pub fn add_deleted_products(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
-        self.add_deletions(read, DELETE_PRODUCT)?;
-        // Otherwise no file could ever create a product again.
-        self.unknown_product_at.take_if(|at| *at <= made_at);
-        Ok(())
+    /// Adds the deletions and the bulk edits of products.
+    pub fn add_products(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
+        self.add_trail(read, made_at, |later, index, entry| {
+            if entry.command == "catalog.delete_product" {
+                later.add_deletions(read, index, entry)
+            } else {
+                later.add_bulk_edit(read, index, entry)
+            }
+        })
     }
 
-    pub fn add_deleted_categories(&mut self, read: &dyn ReadBytes) -> Result<(), Fault> {
-        self.add_deletions(read, "catalog.delete_category")
+    pub fn add_deleted_categories(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
+        self.add_deleted(read, made_at, "catalog.delete_category")
     }
 
     /// Returns the categories that were deleted and not created again.
-    pub fn deleted_categories(read: &dyn ReadBytes) -> Result<BTreeSet<Slug>, Fault> {
+    pub fn deleted_categories(read: &dyn ReadBytes, made_at: Timestamp) -> Result<BTreeSet<Slug>, Fault> {
         let mut later = Self::default();
-        later.add_deleted_categories(read)?;
+        later.add_deleted_categories(read, made_at)?;
         let mut deleted = BTreeSet::new();
         for slug in
             later.deleted.keys().filter_map(|path| path.strip_prefix("categories/")?.parse::<Slug>().ok())
@@ -107,8 +86,8 @@ impl LaterWrites {
         Ok(deleted)
     }
 
-    pub fn add_deleted_pages(&mut self, read: &dyn ReadBytes) -> Result<(), Fault> {
-        self.add_deletions(read, "storefront.delete_page")
+    pub fn add_deleted_pages(&mut self, read: &dyn ReadBytes, made_at: Timestamp) -> Result<(), Fault> {
+        self.add_deleted(read, made_at, "storefront.delete_page")
     }
 
     /// Looks for an erased customer. The trail lacks those who have closed their own account, so this reads all customers.
@@ -124,7 +103,7 @@ impl LaterWrites {
     }
 
     pub fn has_deletions(&self) -> bool {
-        !self.deleted.is_empty() || self.unknown_product_at.is_some() || self.erased_at.is_some()
+        !self.deleted.is_empty() || self.unknown_until.is_some() || self.erased_at.is_some()
     }
 
     /// Returns a deletion that the command may undo.
@@ -140,116 +119,65 @@ impl LaterWrites {
         let mut created = planned.iter().filter(|change| change.action == AuditAction::Created);
         Ok(created.find_map(|change| {
             let of_any = match change.kind.as_str() {
-                "product" => self.unknown_product_at.map(Deletion::UnknownProduct),
                 "customer" => self.erased_at.map(Deletion::Erasure),
-                _ => None,
+                _ => self.unknown_until.map(Deletion::Unknown),
             };
             self.deleted.get(&change.object).copied().map(Deletion::Record).or(of_any)
         }))
     }
 
-    /// Returns what other files have changed in an object.
-    pub(super) fn imported(
-        &self,
+    /// Returns whether a product's version of this time is from a bulk edit of the field.
+    pub(super) fn was_edited_in_bulk(&self, at: Timestamp, field: &FieldChange) -> bool {
+        let Some(part) = field.path.first() else { return false };
+        self.bulk_edits.iter().any(|edit| edit.time.contains(&at) && edit.parts.contains(part))
+    }
+
+    fn add_deleted(&mut self, read: &dyn ReadBytes, made_at: Timestamp, command: &str) -> Result<(), Fault> {
+        self.add_trail(read, made_at, |later, index, entry| {
+            if entry.command == command { later.add_deletions(read, index, entry) } else { Ok(()) }
+        })
+    }
+
+    fn add_trail(
+        &mut self,
         read: &dyn ReadBytes,
-        object: &str,
-    ) -> Result<Vec<(Source, Written)>, Fault> {
-        let mut changes = Vec::new();
-        for found in self.imported.get(object).into_iter().flatten() {
-            if let Some(Item::Written(written)) =
-                import::queries::item(read, found.job, Part::Changes, found.number)?
-            {
-                changes.push((found.source, written));
-            }
-        }
-        Ok(changes)
-    }
-
-    fn add_imports(&mut self, read: &dyn ReadBytes, age: FileAge) -> Result<(), Fault> {
-        let mut room = MAX_WRITES;
-        for row in read.scan::<Imports>(Span::all().reversed()).take(MAX_IMPORTS) {
-            let (job, import) = row?;
-            let source = Source {
-                at: started_at(&import),
-                is_newer: has_newer_file(&import, age.made_at),
-                is_list: is_of_list(&import),
-            };
-            let is_edit = source.is_newer || (source.is_list && age.may_be_older);
-            // A dry run has no writes left, nor has an import that was undone.
-            if import.left == 0 || !is_edit {
-                continue;
-            }
-            let count = room.min(import.left as usize);
-            room -= count;
-            for row in read.scan(Span::<Items>::prefix(&(job, Part::Changes as u8))).take(count) {
-                if let ((_, _, number), Item::Written(written)) = row?
-                    && let Some(object) = changed_object(&written)?
-                {
-                    let change = ImportedChange { job, number, source };
-                    self.imported.entry(object).or_default().push(change);
-                }
-            }
-        }
+        made_at: Timestamp,
+        add: impl Fn(&mut Self, u64, &Entry) -> Result<(), Fault>,
+    ) -> Result<(), Fault> {
+        let unseen_until = visit_entries(read, &mut |index, entry| add(self, index, entry))?;
+        // Otherwise no file could ever create a record again.
+        self.unknown_until = self.unknown_until.max(unseen_until).filter(|until| *until > made_at);
         Ok(())
     }
 
-    fn add_deletions(&mut self, read: &dyn ReadBytes, command: &str) -> Result<(), Fault> {
-        let filter = Filter { command: Some(command.to_owned()), ..Filter::default() };
-        let mut before = None;
-        for _ in 0..MAX_TRAIL_PAGES {
-            let found = queries::list(read, filter.clone(), before, MAX_LIMIT)?;
-            for (index, entry) in found.items {
-                if !is_of_job(read, entry.actor, entry.request, index)? {
-                    self.add_deletion(read, index)?;
-                }
-            }
-            before = found.next;
-            if before.is_none() {
-                break;
-            }
-        }
-        Ok(())
-    }
-
-    fn add_deletion(&mut self, read: &dyn ReadBytes, index: u64) -> Result<(), Fault> {
-        let Some((entry, changes)) = queries::entry(read, index)? else { return Ok(()) };
+    /// Each command of the entry has deleted one record.
+    fn add_deletions(&mut self, read: &dyn ReadBytes, index: u64, entry: &Entry) -> Result<(), Fault> {
         let mut named = 0;
-        for change in &changes {
-            if let Some(path) = deleted_path(change)? {
+        for change in queries::kept_changes(read, index) {
+            if let Some(path) = deleted_path(&change?)? {
                 self.deleted.entry(path).or_insert(entry.until);
                 named += 1;
             }
         }
-        if entry.command == DELETE_PRODUCT && named < entry.commands {
-            self.unknown_product_at.get_or_insert(entry.until);
+        if named < entry.commands {
+            self.unknown_until = self.unknown_until.max(Some(entry.until));
         }
         Ok(())
     }
-}
 
-/// Returns whether an import's file was made after a time. One that has overwritten the shop counts as made at its start.
-pub(super) fn has_newer_file(import: &Import, than: Timestamp) -> bool {
-    started_at(import) > than && options(import).made_at.is_none_or(|made_at| made_at > than)
-}
-
-pub(super) fn is_of_list(import: &Import) -> bool {
-    options(import).is_list
-}
-
-fn options(import: &Import) -> Options {
-    serde_json::from_str(&import.options).unwrap_or_default()
-}
-
-fn started_at(import: &Import) -> Timestamp {
-    import.expires_at.minus_millis(IMPORT_KEPT_MILLIS)
-}
-
-/// A creation does not count. Otherwise the files of one move would block each other.
-fn changed_object(written: &Written) -> Result<Option<String>, Fault> {
-    let subject = Subject::of(written.table, &written.key)?.filter(|subject| {
-        matches!(subject, Subject::Product(_) | Subject::Category(_) | Subject::Page(_) | Subject::Storefront)
-    });
-    Ok(subject.filter(|_| written.before.is_some()).map(|subject| subject.object().1))
+    fn add_bulk_edit(&mut self, read: &dyn ReadBytes, index: u64, entry: &Entry) -> Result<(), Fault> {
+        let is_bulk = entry.command.starts_with("catalog.") && entry.records > u32::from(entry.kept());
+        if !is_bulk || is_of_job(read, entry.actor, entry.request, index)? {
+            return Ok(());
+        }
+        let mut parts = BTreeSet::new();
+        for change in queries::entry(read, index)?.map(|(_, changes)| changes).unwrap_or_default() {
+            let fields = RecordChange::of_audit(read, &change)?.fields;
+            parts.extend(fields.into_iter().filter_map(|field| field.path.into_iter().next()));
+        }
+        self.bulk_edits.push(BulkEdit { time: entry.at..=entry.until, parts });
+        Ok(())
+    }
 }
 
 fn deleted_path(change: &Change) -> Result<Option<String>, Fault> {

@@ -6,8 +6,11 @@
 
 mod difference;
 mod later;
+mod later_history;
+mod later_imports;
 mod later_redirects;
 mod later_stock;
+mod later_trail;
 mod later_writes;
 mod preview;
 mod product;

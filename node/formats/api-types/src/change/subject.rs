@@ -10,8 +10,8 @@ use shop::pricing::promotion::Promotions;
 use shop::pricing::shipping::Shipping;
 use shop::pricing::tax::Tax;
 use shop::storefront::{Pages, Redirects, StorefrontTable};
-use shop::tables;
 use shop::user::Scope;
+use shop::{Timestamp, tables};
 use storage::{Fault, Raw, Read, ReadBytes, Table, Value as _, key_of};
 
 use super::product::ProductDocument;
@@ -31,7 +31,7 @@ pub(super) enum Subject {
 }
 
 /// A record at one time. Its document is null if it does not exist.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Version {
     pub document: Value,
     /// For stock, the last movement.
@@ -53,6 +53,31 @@ impl Subject {
             tables::PAST_ORDERS => Self::PastOrder(key_of::<PastOrders>(key)?),
             _ => return Ok(None),
         }))
+    }
+
+    /// Returns the record that [`Subject::object`] names, if it has times.
+    pub fn named(object: &str) -> Option<Self> {
+        match object.split_once('/') {
+            Some(("categories", slug)) => slug.parse().ok().map(Self::Category),
+            Some(("pages", slug)) => slug.parse().ok().map(Self::Page),
+            _ if object == "storefront" => Some(Self::Storefront),
+            _ => object.parse().ok().map(Self::Product),
+        }
+    }
+
+    /// Returns whether each version of the record says when it was written.
+    pub fn has_times(&self) -> bool {
+        matches!(self, Self::Product(_) | Self::Category(_) | Self::Page(_) | Self::Storefront)
+    }
+
+    pub fn updated_at(&self, bytes: Option<&[u8]>) -> Result<Option<Timestamp>, Fault> {
+        Ok(match self {
+            Self::Product(_) => decoded::<Products>(bytes)?.map(|product| product.updated_at),
+            Self::Category(_) => decoded::<Categories>(bytes)?.map(|category| category.updated_at),
+            Self::Page(_) => decoded::<Pages>(bytes)?.map(|page| page.updated_at),
+            Self::Storefront => decoded::<StorefrontTable>(bytes)?.map(|storefront| storefront.updated_at),
+            _ => None,
+        })
     }
 
     /// Returns the scope with which the API changes the record.
@@ -104,7 +129,11 @@ impl Subject {
     }
 
     pub fn current(&self, read: &dyn ReadBytes) -> Result<Version, Fault> {
-        let bytes = match self {
+        self.version(self.stored(read)?.as_deref())
+    }
+
+    pub fn stored(&self, read: &dyn ReadBytes) -> Result<Option<Raw>, Fault> {
+        match self {
             Self::Product(id) => stored::<Products>(read, id),
             Self::Category(slug) => stored::<Categories>(read, slug),
             Self::Page(slug) => stored::<Pages>(read, slug),
@@ -115,8 +144,7 @@ impl Subject {
             Self::Shipping => stored::<Shipping>(read, &()),
             Self::Tax => stored::<Tax>(read, &()),
             Self::PastOrder(id) => stored::<PastOrders>(read, id),
-        };
-        self.version(bytes?.as_deref())
+        }
     }
 
     /// Decodes the stored bytes of the record.

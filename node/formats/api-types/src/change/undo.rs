@@ -163,7 +163,7 @@ pub fn undo_written(read: &dyn ReadBytes, written: &Written) -> Result<Vec<Comma
 }
 
 /// Returns whether the only change since the import is that its images were copied into the shop.
-fn differs_by_copies(subject: &Subject, after: &Version, now: &Version) -> Result<bool, Halt> {
+pub(super) fn differs_by_copies(subject: &Subject, after: &Version, now: &Version) -> Result<bool, Halt> {
     // Pages and categories do not note where their copies came from.
     fn are_alike<T: HasImages + PartialEq>(mut after: T, mut now: T) -> bool {
         let had_foreign_images = !after.foreign_images().is_empty();
