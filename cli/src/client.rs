@@ -11,7 +11,8 @@ use reqwest::header::{ACCEPT, AUTHORIZATION, HeaderMap, HeaderValue, IF_MATCH};
 use reqwest::{ClientBuilder, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use shopnode_api_types::pricing::ShopZone;
+use shop::Timestamp;
+use shopnode_api_types::pricing::{RULES_CHANGED_AT, ShopZone};
 use shopnode_operations::Target;
 
 use crate::failure::Failure;
@@ -39,6 +40,7 @@ pub struct Client {
     /// The server that responded last. The client tries the others when it is unreachable.
     current: std::cell::Cell<usize>,
     zone: std::cell::RefCell<ShopZone>,
+    rules_changed_at: std::cell::Cell<Option<Timestamp>>,
     deadline: Duration,
     key: Option<String>,
     output: Output,
@@ -88,6 +90,7 @@ impl Client {
             login: shop.login,
             current: std::cell::Cell::new(0),
             zone: std::cell::RefCell::default(),
+            rules_changed_at: std::cell::Cell::default(),
             deadline,
             key,
             output,
@@ -133,7 +136,7 @@ impl Client {
         let mut last = Failure::Unreachable("timed out waiting for a response".into());
         for attempt in 0..READ_ATTEMPTS {
             let retry_after = match self.attempt(&request, end).await? {
-                Seen::Answer(answer) => return self.note_zone(&answer).map(|()| answer),
+                Seen::Answer(answer) => return self.note_rules(&answer).map(|()| answer),
                 Seen::NotSent(reason) => return Err(Failure::Unreachable(reason)),
                 Seen::Refused(refusal) if refusal.status == 429 => {
                     let wait = refusal.retry_after.or(Some(1));
@@ -158,7 +161,16 @@ impl Client {
         self.zone.borrow().clone()
     }
 
-    fn note_zone(&self, answer: &Answer) -> Result<(), Failure> {
+    /// Returns when the promotions, tax or shipping that were read have last changed, if the shop has said so.
+    pub fn rules_changed_at(&self) -> Option<Timestamp> {
+        self.rules_changed_at.get()
+    }
+
+    /// Keeps what the shop says with its pricing rules.
+    fn note_rules(&self, answer: &Answer) -> Result<(), Failure> {
+        let changed_at = answer.headers.get(RULES_CHANGED_AT).and_then(|value| value.to_str().ok());
+        let changed_at = changed_at.and_then(|text| text.parse::<Timestamp>().ok());
+        self.rules_changed_at.set(self.rules_changed_at.get().max(changed_at));
         let Some(name) = &answer.time_zone else { return Ok(()) };
         let unknown = || {
             Failure::Unreadable(format!("this shopctl does not know the shop's time zone {name}: upgrade it"))

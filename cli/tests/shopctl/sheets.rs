@@ -307,3 +307,16 @@ fn a_price_feed_stops_only_at_a_newer_rule() {
         assert_eq!((sent.len(), ran.stderr.contains("TEA-1 trade may")), (puts, puts == 0), "{ran:?}");
     }
 }
+
+#[test]
+fn without_the_trail_a_file_stops_at_any_later_change() {
+    for (changed_at, puts) in [(LATER, 0), ("2020-01-01T00:00:00Z", 1)] {
+        let headers = vec![("shopnode-rules-changed-at", changed_at.to_owned())];
+        let routes = vec![
+            ("/admin/v1/audit", support::problem(403, "forbidden")),
+            ("/admin/v1/promotions", Canned::Answer { status: 200, headers, body: vip().to_string() }),
+        ];
+        let (ran, sent) = import_with("promotion", &[vip()], "name,percent\nvip,40\n", routes);
+        assert_eq!((sent.len(), ran.stderr.contains("pass --overwrite")), (puts, puts == 0), "{ran:?}");
+    }
+}

@@ -1,6 +1,9 @@
 //! An import keeps what has changed in the shop, unless it is told to overwrite.
 
+use std::sync::atomic::Ordering;
+
 use serde_json::{Value, json};
+use shop::Timestamp;
 use shop::import::ErasePreview;
 
 use super::commerce::{end_of, selling};
@@ -348,4 +351,23 @@ async fn no_file_brings_back_the_redirects_of_a_large_deletion() {
     let job = upload(&shop, &path, &format!("{file}/other,/new\n")).await;
     let counts = ["created", "failed"].map(|name| &job["progress"][name]);
     assert_eq!(json!(counts), json!([1, 14]), "{job:#}");
+}
+
+#[tokio::test]
+async fn rules_come_with_the_time_of_their_last_change() {
+    let shop = selling().await;
+    let changed_at = async |rules: &str| {
+        let answer = shop.admin(&format!("GET /admin/v1/{rules}"), &[], "").await;
+        answer.header("shopnode-rules-changed-at").parse::<Timestamp>().unwrap()
+    };
+    let others = [changed_at("tax").await, changed_at("shipping").await];
+    let sale = r#"{"name": "sale", "kind": "free_shipping"}"#;
+    for (method, body) in [("PUT", sale), ("DELETE", "")] {
+        let before = changed_at("promotions").await;
+        shop.core.ahead_ms.fetch_add(1, Ordering::Relaxed);
+        let answer = shop.admin(&format!("{method} /admin/v1/promotions/sale"), &[], body).await;
+        assert_eq!(answer.status, 204, "{}", answer.text);
+        assert!(changed_at("promotions").await > before, "{method}");
+    }
+    assert_eq!([changed_at("tax").await, changed_at("shipping").await], others);
 }

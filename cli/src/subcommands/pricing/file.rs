@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use shop::Timestamp;
 use shopnode_files::rule_sheet::{self, DateOrder, Hints, Row};
 use shopnode_files::spreadsheet::Encoding;
 
@@ -72,11 +73,7 @@ impl Sheet {
         }
         let history = match T::at(context, saved_at, stored, &changed).await {
             Err(Failure::Refused(refusal)) if refusal.status == 403 => {
-                context.output.say(&format!(
-                    "warning: the file was not checked against later changes in the shop: that requires the scope {}",
-                    T::SCOPE
-                ));
-                return Ok(());
+                return self.check_last_change(context, saved_at, T::SCOPE);
             }
             history => history?,
         };
@@ -91,6 +88,25 @@ impl Sheet {
             self.file.display(),
             context.client.zone().show(saved_at)
         )))
+    }
+
+    /// Without the rules' past, any later change of their kind counts.
+    fn check_last_change(&self, context: &Context, saved_at: Timestamp, scope: &str) -> Result<(), Failure> {
+        match context.client.rules_changed_at() {
+            Some(changed_at) if changed_at > saved_at => Err(Failure::Failed(format!(
+                "nothing was changed, because the shop's rules have changed since {} was saved at {}: \
+                 edit a new export instead, or pass --overwrite",
+                self.file.display(),
+                context.client.zone().show(saved_at)
+            ))),
+            Some(_) => Ok(()),
+            None => {
+                context.output.say(&format!(
+                    "warning: the file was not checked against later changes in the shop: that requires the scope {scope}"
+                ));
+                Ok(())
+            }
+        }
     }
 
     /// A row that was deleted from a current export is meant to go. The author of another file may not know of it.

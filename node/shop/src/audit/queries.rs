@@ -12,6 +12,8 @@ use crate::time::Timestamp;
 /// The maximum number of entries that one page reads. A page may end before it is full, and then names the
 /// place to go on.
 const MAX_EXAMINED: usize = 2_000;
+/// The maximum number of entries that [`last_change`] compares.
+const MAX_COMPARED: usize = 20_000;
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// The entries that a reader wants: all that meet every condition.
@@ -107,6 +109,26 @@ pub fn kept_changes(read: &dyn ReadBytes, index: u64) -> impl Iterator<Item = Re
     let first = read.scan(Span::<Changes>::prefix(&index)).map(|row| row.map(|(_, change)| change));
     let further = read.scan(Span::<FurtherChanges>::prefix(&index)).map(|row| row.map(|(_, change)| change));
     first.chain(further)
+}
+
+/// Returns a time after which no object has changed whose name begins with `prefix`. It is that of the last change, unless the
+/// trail has lost that or has too many.
+pub fn last_change(read: &dyn ReadBytes, prefix: &str) -> Result<Timestamp, Fault> {
+    let (kind, first) = Subject::Object(prefix.to_owned()).key();
+    let mut last = None;
+    for (count, row) in read.scan(Span::<TrailBySubject>::from(&(kind, first, 0))).enumerate() {
+        let ((_, object, index), _) = row?;
+        if !object.starts_with(prefix) {
+            break;
+        }
+        if count == MAX_COMPARED {
+            last = read.scan::<Trail>(Span::all().reversed()).next().transpose()?.map(|(index, _)| index);
+            break;
+        }
+        last = last.max(Some(index));
+    }
+    let entry = last.map(|index| read.get::<Trail>(&index)).transpose()?.flatten();
+    Ok(entry.map(|entry| entry.until).max(retention(read)?.trimmed_until).unwrap_or_default())
 }
 
 /// Returns how long the trail is kept.

@@ -19,3 +19,7 @@ pub use quote::*;
 pub use simulation::*;
 pub use tables::*;
 pub use zone::{ShopZone, TIME_ZONE, read_time};
+
+/// The header field with the time after which the promotions, the tax or the shipping have not changed. It comes with these rules,
+/// because not everyone who may change them may read the audit trail.
+pub const RULES_CHANGED_AT: &str = "shopnode-rules-changed-at";

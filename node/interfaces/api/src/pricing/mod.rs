@@ -3,6 +3,7 @@
 use crate::adapter::Api;
 
 mod conversion;
+mod last_change;
 mod promotions;
 mod quotes;
 mod simulations;

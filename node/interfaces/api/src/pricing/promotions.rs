@@ -14,6 +14,7 @@ use shopnode_app::pricing::promotions::{self, codes_csv, delete_promotion, find_
 use shopnode_gateway::{Call, INDEX, Json, Problem, expected_revision};
 use shopnode_operations as op;
 
+use super::last_change::with_last_change;
 use super::zone::{read_in_zone, with_zone};
 use crate::adapter::Api;
 
@@ -21,7 +22,9 @@ pub fn routes(api: &mut Api) {
     api.add(op::ListPromotions, async |call, query| {
         let now = call.app.clock.now();
         let seen = call.read(move |view| Ok(query.promotions(view, now)?)).await?;
-        with_zone(&call, seen.answer()?).await
+        let response = seen.answer()?;
+        let response = with_last_change(&call, "promotions/", response).await?;
+        with_zone(&call, response).await
     });
     api.add(op::GetPromotion, async |call, name| {
         let response = find_promotion(&call, &name).await?.answer()?;
