@@ -238,6 +238,7 @@ slices! {
     Subscriber: subscriber,
     Meta: meta,
     Label: label,
+    Traffic: traffic,
 }
 
 impl Command {

@@ -69,6 +69,7 @@ pub mod tables;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 pub mod time;
+pub mod traffic;
 pub mod unicode;
 pub mod user;
 pub mod version;

@@ -270,6 +270,7 @@ registry! {
         11 => user::TokenSalts;
         12 => order::downloads::ReleasedFiles;
         13 => audit::FurtherChanges;
+        14 => traffic::TrafficDays;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

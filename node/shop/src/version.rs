@@ -222,6 +222,8 @@ pub const COMPANY_GRANTS_SINCE: u32 = 12;
 pub const KEPT_DELETIONS_SINCE: u32 = 12;
 /// The files of a pre-order are recorded on its day.
 pub const RELEASED_FILES_SINCE: u32 = 12;
+/// Nodes commit their counts of [traffic](crate::traffic).
+pub const TRAFFIC_SINCE: u32 = 12;
 /// Uploads of images are recorded, and a write that names one renews it.
 pub const IMAGE_REMOVAL_SINCE: u32 = 12;
 /// A shipment and a label carry their [safeguards](crate::order::Safeguards), and apply checks them.

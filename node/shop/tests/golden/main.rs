@@ -39,6 +39,7 @@ mod sms;
 mod staff;
 mod storefront;
 mod subscriber;
+mod traffic;
 mod user;
 mod variants;
 mod webhook;

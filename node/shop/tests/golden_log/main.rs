@@ -83,6 +83,7 @@ mod subscriber_imports;
 mod subscribers;
 mod tax_transactions;
 mod token_salt;
+mod traffic;
 mod upgrade;
 mod void;
 mod waiting_invoices;
@@ -198,6 +199,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_webhooks", webhooks::play),
     ("from7_webhook_headers", webhooks::play_headers),
     ("from7_token_salt", token_salt::play),
+    ("from7_traffic", traffic::play),
 ];
 
 /// Logs whose first orders are at versions below 7, at which no release sells. Only their entries are pinned.
