@@ -14,7 +14,7 @@ use shopnode_base::unavailable::Unavailable;
 use shopnode_cluster::clock_skew::Clocks;
 use shopnode_cluster::enrolment;
 use shopnode_cluster::peers::membership::{ChangeRejected, MembershipChange};
-use shopnode_cluster::peers::{ConfigRequest, ConfigResponse, Finalization, SearchResult, TrafficResult};
+use shopnode_cluster::peers::{ConfigRequest, ConfigResponse, Finalization, SearchResult};
 use shopnode_cluster::replica::changes::Changes;
 use shopnode_cluster::services::{Cluster, Core, Health};
 use shopnode_telemetry::store::Query;
@@ -175,7 +175,7 @@ impl Cluster for Node {
         Box::pin(self.replica.peers.search(node, query))
     }
 
-    fn traffic<'a>(&'a self, node: u64, request: &'a TrafficRequest) -> BoxFuture<'a, TrafficResult> {
+    fn traffic<'a>(&'a self, node: u64, request: &'a TrafficRequest) -> BoxFuture<'a, ()> {
         Box::pin(self.replica.peers.traffic(node, request))
     }
 

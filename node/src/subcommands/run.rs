@@ -57,8 +57,8 @@ const THREADS_LIMIT: Duration = Duration::from_secs(1);
 const CLOSE_LIMIT: Duration = Duration::from_secs(20);
 /// How long the read model may catch up at the end. If it needs longer, the next start does the rest.
 const READ_MODEL_LIMIT: Duration = Duration::from_secs(5);
-/// The limit for saving the traffic counters.
-const TRAFFIC_LIMIT: Duration = Duration::from_secs(2);
+/// The limit for saving and committing the traffic counters.
+const TRAFFIC_LIMIT: Duration = Duration::from_secs(4);
 
 /// How long the node may take to leave gossip.
 const LEAVE_LIMIT: Duration = Duration::from_millis(500);

@@ -57,7 +57,9 @@ async fn a_purchase_across_nodes_is_counted_and_reported_once() -> Result<()> {
     let url = |place: usize, path: &str| format!("{}{path}", dev.file.nodes[place].http);
     let link = url(0, "/products/tea-1?utm_source=ad");
     let landed = api::answer(browser.get(link).header("accept", "text/html")).await?;
-    until(&dev.admin_at(1), REPORT, "/totals/visits", json!(1)).await?;
+    until(&admin, REPORT, "/totals/visits", json!(1)).await?;
+    // The cart's node takes in the arrival, which was shared for that report.
+    dev.admin_at(1).get(REPORT).await?.expect(200)?;
     let filled = api::answer(browser.get(url(1, "/cart/TEA-1:1"))).await?;
     let mut cookies = format!(
         "__Host-shop-consent={}.marketing",
@@ -68,7 +70,7 @@ async fn a_purchase_across_nodes_is_counted_and_reported_once() -> Result<()> {
     }
     let checkout = |method| browser.request(method, url(2, "/checkout")).header("cookie", &cookies);
     let page = api::answer(checkout(Method::GET)).await?.text;
-    until(&admin, REPORT, "/totals/checkouts", json!(1)).await?;
+    until(&dev.admin_at(1), REPORT, "/totals/checkouts", json!(1)).await?;
     let mut form =
         vec![("email", "ada@example.com"), ("name", "Ada"), ("line1", "Weg 3"), ("city", "Berlin")];
     form.extend([("postal_code", "10115"), ("country", "DE"), ("payment", "manual:cash")]);
@@ -89,12 +91,13 @@ async fn a_purchase_across_nodes_is_counted_and_reported_once() -> Result<()> {
     assert!(!dev.log().contains(SECRET));
 
     let row = json!({"source": "ad", "medium": null, "campaign": null, "visits": 1, "carts": 1, "checkouts": 1, "orders": 1});
-    until(&admin, REPORT, "/data", json!([row])).await?;
+    until(&dev.admin_at(1), REPORT, "/totals/orders", json!(1)).await?;
     let pid = dev.file.nodes[1].pid;
     signal(pid, libc::SIGTERM)?;
     wait::until("the node to stop", WITHIN, || async { signal(pid, 0).err() }).await?;
-    assert_eq!(until(&admin, REPORT, "/missing/0/node", json!(2)).await?["totals"]["orders"], 0);
+    assert_eq!(until(&admin, REPORT, "/data", json!([row])).await?["missing"], json!([]));
     dev.run(1).await?;
+    until(&dev.admin_at(1), REPORT, "/totals/orders", json!(1)).await?;
     until(&admin, REPORT, "/data", json!([row])).await?;
     Ok(())
 }

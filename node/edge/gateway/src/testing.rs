@@ -29,7 +29,7 @@ use shopnode_base::secrets::SealKey;
 use shopnode_base::terms::{Consistency, STORE};
 use shopnode_base::unavailable::Unavailable;
 use shopnode_cluster::peers::membership::{ChangeRejected, MembershipChange};
-use shopnode_cluster::peers::{ConfigRequest, ConfigResponse, SearchResult, TrafficResult};
+use shopnode_cluster::peers::{ConfigRequest, ConfigResponse, SearchResult};
 use shopnode_cluster::replica::changes::Changes;
 use shopnode_cluster::replica::images::Image;
 use shopnode_cluster::services::{Cluster, Core, Health, Images};
@@ -296,8 +296,8 @@ impl Cluster for Direct {
         Box::pin(std::future::ready(Err("keeps nothing".to_owned())))
     }
 
-    fn traffic<'a>(&'a self, _: u64, _: &'a TrafficRequest) -> BoxFuture<'a, TrafficResult> {
-        Box::pin(std::future::ready(Err("does not respond".to_owned())))
+    fn traffic<'a>(&'a self, _: u64, _: &'a TrafficRequest) -> BoxFuture<'a, ()> {
+        Box::pin(std::future::ready(()))
     }
 
     fn config<'a>(&'a self, _: u64, _: &'a ConfigRequest) -> BoxFuture<'a, Result<ConfigResponse, String>> {

@@ -49,7 +49,7 @@ operations! {
 
     /// Reports the storefront's visits, carts, checkouts and orders by source and campaign.
     ///
-    /// Each node keeps its own counts for 400 days. `missing` names the nodes whose counts are not included.
+    /// The shop keeps the counts for 400 days. Those of other nodes are up to five minutes late. `missing` names the nodes whose counts are not included.
     ReportTraffic: GET "/admin/v1/reports/traffic", Policy::only(ReportsRead),
         (Query<TrafficReportQuery>) -> 200 "The report": TrafficReport | String as CSV;
 

@@ -17,7 +17,7 @@ use shopnode_telemetry::traffic::TrafficRequest;
 use storage::{BlobHash, BlobStore, Fault, Store, View};
 
 use crate::peers::membership::{ChangeRejected, MembershipChange};
-use crate::peers::{ConfigRequest, ConfigResponse, Finalization, SearchResult, TrafficResult};
+use crate::peers::{ConfigRequest, ConfigResponse, Finalization, SearchResult};
 use crate::replica::changes::Changes;
 use crate::replica::images::Image;
 
@@ -136,8 +136,8 @@ pub trait Cluster: Send + Sync + 'static {
     /// Searches the logs, spans or samples of a node.
     fn search<'a>(&'a self, node: u64, query: &'a Query) -> BoxFuture<'a, SearchResult>;
 
-    /// Sends a request to the traffic counters of another node.
-    fn traffic<'a>(&'a self, node: u64, request: &'a TrafficRequest) -> BoxFuture<'a, TrafficResult>;
+    /// Shares hits of the storefront with another node.
+    fn traffic<'a>(&'a self, node: u64, request: &'a TrafficRequest) -> BoxFuture<'a, ()>;
 
     /// Asks a node about its configuration. The error says why it gave no answer.
     fn config<'a>(

@@ -1,11 +1,15 @@
 //! The report of visits, carts, checkouts and orders.
 
+use std::sync::atomic::Ordering;
+
 use serde_json::{Value, json};
 use shop::Timestamp;
 use shop::ids::CartId;
 use shop::payment::MarkPaid;
+use shop::traffic::{RecordTraffic, TrafficDay};
+use shopnode_app::traffic::commit;
 use shopnode_gateway::testing::TestResponse;
-use shopnode_telemetry::traffic::{Counters, Counts, Hit, Source, Sums};
+use shopnode_telemetry::traffic::{Counters, Counts, Hit, Source, Sums, add_days};
 
 use super::{AGENT, Shop, has};
 
@@ -115,8 +119,55 @@ async fn only_people_who_enter_the_shop_are_visits() {
     has(&shop.harness.admin(REPORT, &[], "").await.text, &["node 1 counts no traffic"]);
 }
 
+#[tokio::test]
+async fn committed_counts_outlive_their_node_and_count_once() {
+    let shop = Shop::open().await;
+    let (app, core) = (&shop.harness.app, &shop.harness.core);
+    let commits = async || {
+        let before = core.applied_now();
+        commit(app).await.unwrap();
+        core.applied_now() - before
+    };
+    let visits_after = async |visitor: u8| {
+        shop.land(&format!("{AGENT} {visitor}"), "/", "sec-fetch-site: none").await;
+        shop.traffic().await[0][3].clone()
+    };
+    assert_eq!(commits().await, 0);
+    assert_eq!(visits_after(1).await, 1);
+    let version = core.active_version.swap(11, Ordering::Relaxed);
+    assert_eq!(commits().await, 0);
+    core.active_version.store(version, Ordering::Relaxed);
+    assert_eq!([commits().await, commits().await], [1, 0]);
+    assert_eq!(visits_after(2).await, 2);
+    assert_eq!(commits().await, 1);
+
+    *app.traffic.counters() = Counters::fresh();
+    assert_eq!(visits_after(3).await, 3);
+    assert_eq!(commits().await, 1);
+    assert_eq!(shop.traffic().await[0][3], 3);
+}
+
+#[tokio::test]
+async fn a_report_adds_all_counters_of_its_days() {
+    let shop = Shop::open().await;
+    for counters in 0..30 {
+        for day in ["2099-01-01", "2099-01-02", "2099-01-03", "2099-01-04"] {
+            let totals = TrafficDay([("ad\t\t".to_owned(), [1, 0, 0, 0])].into());
+            shop.harness.run(RecordTraffic { day: day.to_owned(), counters, totals });
+        }
+    }
+    let line = "GET /admin/v1/reports/traffic?date[gte]=2099-01-02&date[lte]=2099-01-03";
+    assert_eq!(shop.harness.admin(line, &[], "").await.expect(200)["totals"]["visits"], 60);
+}
+
 const DAY: &str = "2026-11-22";
 const NOW: Timestamp = Timestamp::from_millis(1_795_359_600_500);
+
+fn sum(counters: &Counters) -> Sums {
+    let mut sums = Sums::new();
+    add_days(&mut sums, counters.days().map(|(_, totals)| totals));
+    sums
+}
 
 fn arrival(visitor: u64, name: &str) -> Hit {
     Hit::Arrival { visitor, source: Source::new(name, "", ""), is_tagged: true }
@@ -136,13 +187,13 @@ fn each_step_counts_on_one_node_also_after_a_restart() {
             .enumerate()
             .for_each(|(node, counters)| counters.count(hit, node == server, DAY, NOW));
     }
-    let file = json!({"days": {DAY: {"ad\t\t": [0, 1, 1, 0]}}, "carts": {cart.to_string(): ["ad\t\t", true]}, "seq": 0});
+    let file = json!({"id": 0, "days": {DAY: {"ad\t\t": [0, 1, 1, 0]}}, "carts": {cart.to_string(): ["ad\t\t", true]}, "seq": 0});
     assert_eq!(json!(nodes[1]), file);
     nodes[1] = serde_json::from_value(file).unwrap();
     let sums = nodes.map(|mut counters| {
         counters.count_order(cart, DAY);
         counters.count_order(cart, DAY);
-        counters.sum(DAY, DAY)
+        sum(&counters)
     });
     assert_eq!(json!(sums), json!([{"ad\t\t": [1, 0, 0, 0]}, {"ad\t\t": [0, 1, 1, 1]}, {}]));
 }
@@ -157,9 +208,9 @@ fn counters_are_limited_in_number_and_age() {
     for now in [NOW, later] {
         counters.count(&Hit::Cart { visitor: 999, cart: CartId::least_at(now) }, true, DAY, now);
     }
-    let sums = counters.sum(DAY, DAY);
+    let sums = sum(&counters);
     let counts = [Source::other(), Source::new("999", "", ""), Source::unknown()].map(|source| sums[&source]);
     assert_eq!((sums.len(), counts), (253, [[750, 0, 0, 0], [0, 1, 0, 0], [0, 1, 0, 0]].map(Counts)));
     counters.trim("2026-11-23", NOW.plus_millis(31 * 86_400_000));
-    assert_eq!((counters.sum(DAY, DAY), counters.has_carts()), (Sums::new(), false));
+    assert_eq!((sum(&counters), counters.has_carts()), (Sums::new(), false));
 }

@@ -1,52 +1,31 @@
 //! A node's counts for each day and source, and the carts that may still become orders.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::ops::AddAssign;
 
 use serde::{Deserialize, Serialize};
 use shop::Timestamp;
 use shop::ids::CartId;
+use shop::traffic::TrafficDay;
 
 use super::visitors::Visitors;
-use super::{Hit, Source};
+use super::{Counts, Hit, Source, Sums};
 
 /// Anybody can invent sources. Those with more than visits get as much room again.
 const SOURCES_PER_DAY: usize = 250;
-const MAX_SUMS: usize = 10_000;
 const MAX_CARTS: usize = 50_000;
 const CART_MILLIS: u64 = 30 * 24 * 60 * 60 * 1_000;
-
-/// Visits, carts, checkouts and orders.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Counts(pub [u64; 4]);
 
 const VISIT: Counts = Counts([1, 0, 0, 0]);
 const CART: Counts = Counts([0, 1, 0, 0]);
 const CHECKOUT: Counts = Counts([0, 0, 1, 0]);
 
-impl Counts {
-    /// Sorts what sells most first.
-    pub fn rank(self) -> impl Ord {
-        let [visits, carts, _, orders] = self.0;
-        Reverse((orders, carts, visits))
-    }
-}
-
-impl AddAssign for Counts {
-    fn add_assign(&mut self, other: Counts) {
-        for (own, other) in self.0.iter_mut().zip(other.0) {
-            *own = own.saturating_add(other);
-        }
-    }
-}
-
-pub type Sums = BTreeMap<Source, Counts>;
-
 /// Its JSON is a file in the data directory: only add fields.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Counters {
+    /// The key of these counts in the shop's state. Counters that begin at zero need a new one, and a node's id is no such
+    /// key: a restored shop uses it again. It is 0 in a file from before 0.6.0.
+    pub id: u64,
     /// By dates such as `2026-11-01`.
     days: BTreeMap<String, Sums>,
     /// Each cart's source, and whether its checkout has counted.
@@ -60,6 +39,11 @@ pub struct Counters {
 }
 
 impl Counters {
+    /// Returns counters at zero, with a new id.
+    pub fn fresh() -> Counters {
+        Counters { id: rand::random::<u64>().max(1), ..Counters::default() }
+    }
+
     /// `is_own`: this node has served the request.
     pub fn count(&mut self, hit: &Hit, is_own: bool, day: &str, now: Timestamp) {
         match hit {
@@ -115,19 +99,11 @@ impl Counters {
         self.is_unsaved |= before != (self.days.len(), self.carts.len());
     }
 
-    pub fn sum(&self, from: &str, to: &str) -> Sums {
-        let mut all = BTreeMap::<&Source, Counts>::new();
-        let days = self.days.iter().filter(|(day, _)| (from..=to).contains(&day.as_str()));
-        for (source, counts) in days.flat_map(|(_, sums)| sums) {
-            *all.entry(source).or_default() += *counts;
-        }
-        let mut ranked = Vec::from_iter(all);
-        let mut sums = Sums::new();
-        ranked.sort_by_key(|(_, counts)| counts.rank());
-        for (source, counts) in ranked {
-            let source = if sums.len() < MAX_SUMS { source.clone() } else { Source::other() };
-            *sums.entry(source).or_default() += counts;
-        }
-        sums
+    /// Returns the totals of each day, the newest first.
+    pub fn days(&self) -> impl Iterator<Item = (&str, TrafficDay)> {
+        self.days.iter().rev().map(|(day, sums)| {
+            let sources = sums.iter().map(|(source, counts)| (source.0.clone(), counts.0));
+            (day.as_str(), TrafficDay(sources.collect()))
+        })
     }
 }

@@ -2,10 +2,11 @@
 //!
 //! A request only adds a [`Hit`] to a queue. A background task counts the hits, and passes them to the other nodes. So every node
 //! knows where a recent visitor came from, without a cookie. A visit counts on the node that served it. A cart, its checkout and its
-//! order count on the node that created the cart, so nothing counts twice.
+//! order count on the node that created the cart, so nothing counts twice. Each node commits its totals to [`shop::traffic`].
 
 mod counters;
 mod source;
+mod sums;
 mod visitors;
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,8 +15,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde::{Deserialize, Serialize};
 use shop::ids::CartId;
 
-pub use counters::{Counters, Counts, Sums};
+pub use counters::Counters;
 pub use source::Source;
+pub use sums::{Counts, Sums, add_days, ranked};
 
 /// Further hits are dropped until the queue is emptied.
 const MAX_QUEUED: usize = 10_000;
@@ -38,15 +40,10 @@ pub enum Hit {
     },
 }
 
-/// What one node asks of another. The response is [`Sums`].
+/// What one node sends to another.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum TrafficRequest {
     Share(Vec<Hit>),
-    /// The first and the last day, such as `2026-11-01`.
-    Sum {
-        from: String,
-        to: String,
-    },
 }
 
 /// The traffic of one node.
@@ -90,15 +87,8 @@ impl Traffic {
         self.counters.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Only for blocking threads. An error continues "node 2 …".
-    pub fn answer(&self, request: TrafficRequest) -> Result<Sums, String> {
-        match request {
-            _ if !self.is_on() => Err("counts no traffic: its marketing.count_traffic is false".to_owned()),
-            TrafficRequest::Share(hits) => {
-                self.enqueue(hits.into_iter().map(|hit| (hit, false)));
-                Ok(Sums::new())
-            }
-            TrafficRequest::Sum { from, to } => Ok(self.counters().sum(&from, &to)),
-        }
+    /// Queues the hits that another node has served.
+    pub fn receive(&self, TrafficRequest::Share(hits): TrafficRequest) {
+        self.enqueue(hits.into_iter().map(|hit| (hit, false)));
     }
 }

@@ -6,7 +6,7 @@ const MAX_NAME_BYTES: usize = 100;
 
 /// A source, a medium and a campaign, with tabs between them.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Source(String);
+pub struct Source(pub(super) String);
 
 impl Source {
     /// Takes the names as a link has them.

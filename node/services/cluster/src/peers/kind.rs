@@ -30,7 +30,7 @@ pub const TAKE_BLOB: Kind = Kind(16);
 pub const CONFIRM_CLOCK: Kind = Kind(17);
 /// Searches a node's logs, spans or samples: see [`super::search`].
 pub const SEARCH: Kind = Kind(18);
-/// Shares hits of the storefront, or asks for their counts: see [`super::traffic`].
+/// Shares hits of the storefront: see [`super::traffic`].
 pub const TRAFFIC: Kind = Kind(19);
 /// As the requests for blobs, for the pieces of private files. The state lists those.
 pub const HAS_PIECES: Kind = Kind(20);

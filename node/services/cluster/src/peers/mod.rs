@@ -57,7 +57,6 @@ use status::{Cache, StatusRequest};
 pub use status::{
     Condition, DigestAt, ExternalService, ExternalServices, Release, Report, Unanswered, namesake,
 };
-pub use traffic::TrafficResult;
 pub use watch::LiveMembers;
 use watch::Watching;
 

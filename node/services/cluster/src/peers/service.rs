@@ -215,7 +215,7 @@ impl Service for NodeService {
                     shared.blob_server(kind).ok_or(STARTING)?.compare(&body)
                 }
                 kind::SEARCH => search::answer(&shared, &body).await,
-                kind::TRAFFIC => super::traffic::answer(&shared, &body).await,
+                kind::TRAFFIC => super::traffic::answer(&shared, &body),
                 kind::CONFIG => super::config::answer(&shared, &body).await,
                 kind::FLOATING => super::floating::answer(&shared, &body),
                 kind::ALERTS => super::alerts::answer(&shared, &body),

@@ -1,23 +1,19 @@
-//! Shares the storefront's hits with another node, and asks it for its counts.
+//! Shares the storefront's hits with another node.
 //!
-//! The request is a version byte and a [`TrafficRequest`] as JSON. The response is a [`TrafficResult`] as JSON.
+//! The request is a version byte and a [`TrafficRequest`] as JSON. The response is empty.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use net::NodeId;
-use shopnode_telemetry::traffic::{Sums, Traffic, TrafficRequest};
+use shopnode_telemetry::traffic::{Traffic, TrafficRequest};
 use tokio::time::Instant;
 
 use super::{Peers, Shared, kind};
 
 const VERSION: u8 = 1;
 const SHARE_LIMIT: Duration = Duration::from_millis(500);
-const SUM_LIMIT: Duration = Duration::from_secs(2);
-
-/// A node's counts, or why there are none. The reason continues "node 2 …".
-pub type TrafficResult = Result<Sums, String>;
 
 impl Peers {
     /// Only the first call has an effect.
@@ -25,19 +21,16 @@ impl Peers {
         self.0.traffic.get_or_init(|| traffic);
     }
 
-    pub async fn traffic(&self, node: NodeId, request: &TrafficRequest) -> TrafficResult {
-        let limit = if matches!(request, TrafficRequest::Share(_)) { SHARE_LIMIT } else { SUM_LIMIT };
+    /// A node that misses the request does not get it again.
+    pub async fn traffic(&self, node: NodeId, request: &TrafficRequest) {
         let body = [vec![VERSION], serde_json::to_vec(request).unwrap_or_default()].concat();
-        let answer = self.call(node, kind::TRAFFIC, body.into(), Instant::now() + limit).await;
-        let answer = answer.map_err(|error| format!("did not send its counts: {error}"))?;
-        serde_json::from_slice(&answer).map_err(|error| format!("responded in an unknown format: {error}"))?
+        let _ = self.call(node, kind::TRAFFIC, body.into(), Instant::now() + SHARE_LIMIT).await;
     }
 }
 
-pub(super) async fn answer(shared: &Shared, body: &[u8]) -> Result<Bytes, String> {
+pub(super) fn answer(shared: &Shared, body: &[u8]) -> Result<Bytes, String> {
     let request = body.strip_prefix(&[VERSION]).ok_or("unknown version of a traffic request")?;
     let request = serde_json::from_slice(request).map_err(|error| error.to_string())?;
-    let traffic = shared.traffic.get().ok_or("this node is not serving yet")?.clone();
-    let answer = tokio::task::spawn_blocking(move || serde_json::to_vec(&traffic.answer(request))).await;
-    answer.map_err(|error| error.to_string())?.map(Bytes::from).map_err(|error| error.to_string())
+    shared.traffic.get().ok_or("this node is not serving yet")?.receive(request);
+    Ok(Bytes::new())
 }
