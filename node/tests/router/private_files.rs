@@ -81,7 +81,7 @@ async fn a_file_is_served_in_any_range_as_an_attachment() {
         assert_eq!((part.status.as_u16(), &part.bytes[..]), (206, &text.as_bytes()[range]));
     }
     let after_end = format!("range: bytes={end}-");
-    let beyond = shop.admin(CONTENT, &[&after_end], "").await;
+    let beyond = shop.admin(CONTENT, &[&after_end, &format!("if-range: {tag}")], "").await;
     assert_eq!((beyond.status.as_u16(), beyond.header("content-range")), (416, &*format!("bytes */{end}")));
     let whole = shop.admin(CONTENT, &[&after_end, "if-range: \"older\"", "accept-encoding: gzip"], "").await;
     assert!(whole.status == 200 && whole.bytes == text);
@@ -92,9 +92,7 @@ async fn a_file_is_served_in_any_range_as_an_attachment() {
 async fn a_resumed_download_does_not_join_two_versions() {
     let shop = shop(|_| {});
     put(&shop, "guide", "the first edition").await;
-    assert_eq!(shop.admin(CONTENT, &["range: bytes=4-"], "").await.status, 206);
-    // The log's time has milliseconds.
-    tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+    assert!(shop.admin("DELETE /admin/v1/files/guide", &[], "").await.status.is_success());
     let version = format!("if-range: {}", put(&shop, "guide", "second").await["checksum"]);
     for (range, status) in [("range: bytes=4-", 412), ("range: bytes=10-", 412), ("range: bytes=0-", 206)] {
         assert_eq!(shop.admin(CONTENT, &[range], "").await.status, status, "{range}");

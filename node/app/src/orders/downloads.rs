@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use shop::Code;
 use shop::actor::Caller;
 use shop::catalog::{PrivateFile, Slug};
 use shop::ids::{CustomerId, OrderId};
@@ -11,6 +10,7 @@ use shop::order::{Order, queries};
 use shop::private::Private;
 use shop::storefront::storefront;
 use shop::user::Scope;
+use shop::{Code, Timestamp};
 use shopnode_api_types::order::{DownloadFileView, DownloadView};
 use shopnode_auth::DownloadToken;
 use shopnode_gateway::{App, Call, Problem, ReadResult};
@@ -110,11 +110,11 @@ pub async fn paid_titles(call: &Call, customer: CustomerId) -> Result<BTreeSet<S
     Ok(found.await?.value)
 }
 
-/// Returns the file that a link opens now.
+/// Returns the file that a link opens now, and when its order was placed.
 ///
 /// # Errors
 /// `not_found`, `download_unavailable`, `rate_limited`, and as [`Call::read`].
-pub async fn open_download(call: &Call, token: &str) -> Result<PrivateFile, Problem> {
+pub async fn open_download(call: &Call, token: &str) -> Result<(PrivateFile, Timestamp), Problem> {
     let unknown =
         || Problem::new(Code::NotFound, "this link is incomplete or was replaced, or its file was removed");
     let token = DownloadToken::parse(token).ok_or_else(unknown)?;
@@ -127,11 +127,13 @@ pub async fn open_download(call: &Call, token: &str) -> Result<PrivateFile, Prob
         let download = downloads::of_line(view, &order, token.line, now, allows_test)?.ok_or_else(unknown)?;
         let mut files = download.files.into_iter();
         let file = files.find(|(key, _)| app.keys.guests.opens_download(&token, order.link_generation, key));
-        Ok((download.access, file.ok_or_else(unknown)?.1))
+        Ok((download.access, (file.ok_or_else(unknown)?.1, order.created_at)))
     });
     // A link may have been passed on, so the answer says nothing about the order's money.
     let detail = match found.await?.value {
-        (Access::Granted, file) => return app.rate_limits.charge_download(token.rate_key()).map(|()| file),
+        (Access::Granted, opened) => {
+            return app.rate_limits.charge_download(token.rate_key()).map(|()| opened);
+        }
         (Access::PreOrder, _) => "this file is not released yet",
         _ => "the order no longer includes this file",
     };

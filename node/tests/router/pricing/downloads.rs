@@ -1,5 +1,7 @@
 //! Who may download what they have bought, and how the books list it.
 
+use std::sync::atomic::Ordering;
+
 use serde_json::{Value, json};
 use shop::payment::{
     Dispute, DisputeStatus, ObserveDispute, PaymentStatus, Provider, RefundReport, RefundStatus, Report,
@@ -257,6 +259,24 @@ async fn a_link_follows_the_catalog_and_opens_one_file() {
             .is_success()
     );
     assert_eq!(shop.access(&earlier).await, json!(["no_file"]));
+}
+
+#[tokio::test]
+async fn a_link_resumes_without_a_validator_only_if_it_has_had_one_edition() {
+    let (shop, _) = Shop::with_e_book().await;
+    let resume = async |order: &str, range: &str| {
+        shop.harness.call(&shop.links(order).await[0], &[range], "").await.status.as_u16()
+    };
+    let earlier = shop.paid_by_card().await;
+    assert_eq!(resume(&earlier, "range: bytes=6-").await, 206);
+    assert_eq!(resume(&earlier, "range: bytes=13-").await, 416);
+
+    shop.harness.core.ahead_ms.store(1_000, Ordering::Relaxed);
+    shop.upload("guide", "second edition").await;
+    let later = shop.paid_by_card().await;
+    assert_eq!(resume(&earlier, "range: bytes=0-").await, 206);
+    assert_eq!(resume(&earlier, "range: bytes=6-").await, 412);
+    assert_eq!(resume(&later, "range: bytes=6-").await, 206);
 }
 
 #[tokio::test]

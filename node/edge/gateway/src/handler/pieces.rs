@@ -13,8 +13,8 @@ use futures::{StreamExt, TryStreamExt};
 use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue, IF_RANGE};
 use http::{Method, StatusCode};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use shop::Code;
 use shop::catalog::{FILE_PIECE_BYTES, PrivateFile, file_checksum};
+use shop::{Code, Timestamp};
 use shopnode_cluster::services::Images;
 use storage::BlobHash;
 use tokio::io::{AsyncReadExt, AsyncSeekExt};
@@ -29,8 +29,6 @@ use crate::connection::idle::LongDownload;
 const CHUNK_BYTES: usize = 64 << 10;
 /// How often a piece is requested while other nodes are busy or unreachable.
 const ATTEMPTS: usize = 3;
-/// How long after a replacement a client may still be resuming the old content.
-const RESUMED_WITHIN_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Reads a range of a file. Each piece is verified before its first byte, and fetched if this node lacks it.
 pub fn read_pieces(
@@ -62,11 +60,16 @@ async fn open(blobs: &dyn Images, hash: BlobHash) -> io::Result<tokio::fs::File>
 }
 
 /// Responds with a private file, or with the requested range of it. The caller has checked who may download it.
+/// `address_since` is a time before which the request's address served nothing, if one is known.
 ///
 /// # Errors
 /// `range_not_satisfiable`; `precondition_failed` if the range may continue an earlier version; `rate_limited` or
 /// `overloaded` if too many downloads are running; `not_ready` if the first piece cannot be read.
-pub async fn send_private_file(call: &Call, file: PrivateFile) -> Result<Response, Problem> {
+pub async fn send_private_file(
+    call: &Call,
+    file: PrivateFile,
+    address_since: Option<Timestamp>,
+) -> Result<Response, Problem> {
     let files = &call.app.files;
     let tag = format!("\"{}\"", file_checksum(&file.pieces));
     let (mut response, range) = ranged(call, &tag, file.bytes)?;
@@ -86,7 +89,7 @@ pub async fn send_private_file(call: &Call, file: PrivateFile) -> Result<Respons
     let beyond_end = refuse_beyond_end(&call.headers, &tag, file.bytes);
     // A client takes 416 to mean that it has the whole file.
     if range.start > 0 || beyond_end.is_err() {
-        refuse_mixed_versions(call, &file)?;
+        refuse_mixed_versions(call, &file, address_since)?;
     }
     beyond_end?;
     // A download that has begun gets the same content to its end, even if the file is replaced.
@@ -108,16 +111,19 @@ pub async fn send_private_file(call: &Call, file: PrivateFile) -> Result<Respons
     Ok(response)
 }
 
-/// Rejects a request that continues a download without saying of which version, as `curl -C -` does. Sending the whole file
-/// would not help: Wget skips the bytes that it has.
-fn refuse_mixed_versions(call: &Call, file: &PrivateFile) -> Result<(), Problem> {
-    let was_replaced = file.created_at != Some(file.updated_at);
-    let is_recent = call.app.clock.now() < file.updated_at.plus_millis(RESUMED_WITHIN_MILLIS);
-    if was_replaced && is_recent && !call.headers.contains_key(IF_RANGE) {
-        let detail = "the file has just been replaced: download it from the start, or send If-Range";
-        return Err(Problem::new(Code::PreconditionFailed, detail));
+/// Rejects a request that continues a download without saying of which version, as `curl -C -` does, unless its address has
+/// only ever served this one. Sending the whole file would not help: Wget skips the bytes that it has.
+fn refuse_mixed_versions(
+    call: &Call,
+    file: &PrivateFile,
+    address_since: Option<Timestamp>,
+) -> Result<(), Problem> {
+    let is_only_version = address_since.is_some_and(|since| file.updated_at <= since);
+    if is_only_version || call.headers.contains_key(IF_RANGE) {
+        return Ok(());
     }
-    Ok(())
+    let detail = "the file may have changed since this download began: download it from the start, or send its ETag as If-Range";
+    Err(Problem::new(Code::PreconditionFailed, detail))
 }
 
 /// Phones choose an app by the type. None of these can run in the shop's origin.

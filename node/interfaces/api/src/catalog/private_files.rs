@@ -26,7 +26,7 @@ pub fn routes(api: &mut Api) {
         Ok(delete_file(&call, key, query.revoke_access.unwrap_or(false)).await?.no_content())
     });
     api.add(op::DownloadFile, async |call, key| {
-        send_private_file(&call, find_file(&call, &key).await?.value).await
+        send_private_file(&call, find_file(&call, &key).await?.value, None).await
     });
     api.add(op::CreateFileUpload, async |call, body| {
         let (done, upload) = begin_upload(&call, body.value).await?;

@@ -22,5 +22,6 @@ fn page(seen: ReadResult<Vec<DownloadView>>) -> Result<Response, Problem> {
 }
 
 async fn download(call: Call, (token, _): (String, String)) -> Result<Response, Problem> {
-    send_private_file(&call, open_download(&call, &token).await?).await
+    let (file, ordered_at) = open_download(&call, &token).await?;
+    send_private_file(&call, file, Some(ordered_at)).await
 }

@@ -66,7 +66,7 @@ async fn show(page: Page, PathId(key): PathId<Slug>) -> Result<Screen, Problem> 
 }
 
 async fn download(page: Page, PathId(key): PathId<Slug>) -> Result<Response, Problem> {
-    send_private_file(&page.call, find_file(&page.call, &key).await?.value).await
+    send_private_file(&page.call, find_file(&page.call, &key).await?.value, None).await
 }
 
 async fn add(page: Page, form: Form) -> Response {
