@@ -32,6 +32,10 @@ pub fn hides_buyer(call: &Call, order: &Order) -> bool {
 
 /// Empties the buyer's data. Unlike an erased order, this one keeps its downloads.
 pub fn blank_buyer(order: &mut Order) {
+    // With the number alone, a carrier may show where the parcel went.
+    for fulfilment in &mut order.fulfilments {
+        fulfilment.tracking = None;
+    }
     if let Some(personal) = &mut order.personal {
         *personal = Private(Personal {
             email: String::new(),
@@ -50,7 +54,9 @@ pub fn blank_buyer(order: &mut Order) {
 /// Returns the view of an order for a caller who may open it. A hidden buyer looks like an erased one, which programs expect.
 pub fn view_for(call: &Call, id: OrderId, order: &Order) -> OrderView {
     if hides_buyer(call, order) {
-        return OrderView::of(id, &Order { personal: None, ..order.clone() });
+        let mut hidden = Order { personal: None, ..order.clone() };
+        blank_buyer(&mut hidden);
+        return OrderView::of(id, &hidden);
     }
     OrderView::of(id, order)
 }

@@ -120,6 +120,31 @@ async fn an_old_link_has_the_downloads_but_not_the_buyer() {
 }
 
 #[tokio::test]
+async fn an_old_link_has_no_tracking() {
+    let shop = Shop::open().await;
+    let product = shop.sell_e_book().await;
+    let mut browser = shop.browser();
+    browser.add_tea().await;
+    let order = buy(&mut browser, &product, &[TICKED]).await;
+    shop.receive_transfer(&order).await;
+    let (path, token) = order.rsplit_once('/').unwrap();
+    let token = format!("shopnode-order-token: {token}");
+    let tracking = json!({"carrier": "DHL", "number": "PARCEL-7", "url": "https://carrier.example/7"});
+    shop.admin(&format!("POST /admin/v1{path}/fulfilments"), json!({"tracking": tracking})).await;
+    for (days, is_shown) in [(179, true), (181, false)] {
+        shop.harness.core.ahead_ms.store(days * 86_400_000, std::sync::atomic::Ordering::Relaxed);
+        let view = shop.harness.call(&format!("GET /store/v1{path}"), &[&token], "").await.expect(200);
+        for text in [shop.browser().page(&order).await, view.to_string()] {
+            assert_eq!(
+                [text.contains("PARCEL-7"), text.contains("carrier.example")],
+                [is_shown; 2],
+                "{text}"
+            );
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_withdrawal_respects_the_waiver() {
     let shop = Shop::open().await;
     let product = shop.sell_e_book().await;
