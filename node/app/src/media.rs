@@ -83,6 +83,7 @@ async fn keep(app: &App, bytes: Bytes) -> Result<BlobHash, Problem> {
 
 /// The blobs that go with a deleted video or font.
 pub(crate) struct MediaBlobs {
+    pub kind: MediaKind,
     /// Its own list, and those of the same video with other metadata.
     pub lists: BTreeSet<BlobHash>,
     /// The pieces that no other file has.
@@ -104,7 +105,8 @@ pub(crate) async fn blobs_to_delete(app: &App, hash: BlobHash) -> Result<Option<
         let hashes = store.list(None, usize::MAX);
         Vec::from_iter(hashes.into_iter().filter_map(|hash| StoredMedia::at(&store, hash)))
     });
-    let mut deleted = MediaBlobs { lists: BTreeSet::new(), pieces: BTreeSet::new() };
+    let mut deleted =
+        MediaBlobs { kind: name.format.kind(), lists: BTreeSet::new(), pieces: BTreeSet::new() };
     let mut needed = BTreeSet::new();
     for (other, stored) in all.await.map_err(|_| Unavailable::NotReady)? {
         if is_deleted_here(app, other.hash)? {

@@ -87,6 +87,22 @@ async fn a_deleted_file_goes_with_the_pieces_that_no_other_has_until_it_is_uploa
 }
 
 #[tokio::test]
+async fn a_refused_deletion_names_the_kind_of_file() {
+    let harness = Harness::new();
+    for (kind, file) in [("video", mp4(b"frame")), ("font", b"wOF2".to_vec())] {
+        let view = upload(&harness, "media", &file).await.expect(201);
+        let url = view["url"].as_str().unwrap();
+        let description = format!("<a href=\"https://shop.example{url}\">More</a>");
+        let product = json!({"title": kind, "description": description, "variants": [{"sku": kind}]});
+        let key = format!("idempotency-key: {kind}");
+        harness.admin("POST /admin/v1/products", &[&key], &product.to_string()).await.expect(201);
+        let hash = shop::catalog::hashes_in(url.as_bytes())[0];
+        let refused = harness.admin(&format!("DELETE /admin/v1/images/{hash}"), &[], "").await.expect(409);
+        assert!(refused["detail"].as_str().unwrap().contains(&format!("this {kind}:")), "{refused}");
+    }
+}
+
+#[tokio::test]
 async fn a_video_loses_its_place_or_is_refused() {
     let harness = Harness::new();
     let file = [mp4(b"frame"), boxed(b"udta", &[b"+52.5+13"])].concat();

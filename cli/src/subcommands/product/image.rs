@@ -34,10 +34,12 @@ pub const DELETE_IMAGE: Verb = verb! {
 
 async fn delete(mut request: Request<'_>) -> Result<(), Failure> {
     let Some(hash) = hashes_in(request.id().as_bytes()).first().copied() else {
-        return Err(Failure::Usage("expected the URL of an uploaded image, or its hash".to_owned()));
+        return Err(Failure::Usage(
+            "expected the URL of an uploaded image, video or font, or its hash".to_owned(),
+        ));
     };
     request.ids = vec![hash.to_string()];
-    request.context.ended(&request.send().await?, &format!("deleted the image {hash}"))
+    request.context.ended(&request.send().await?, &format!("deleted the file {hash}"))
 }
 
 async fn upload(mut request: Request<'_>, files: Vec<PathBuf>) -> Result<(), Failure> {

@@ -10,6 +10,7 @@ use shop::catalog::{
     removed_images,
 };
 use shop::{Actor, Code, Command, detail};
+use shopnode_api_types::media::MediaKind;
 use shopnode_base::terms::{Consistency, READ_TIMEOUT, SUBMIT_TIMEOUT};
 use shopnode_base::throttle::rest_after;
 use shopnode_base::unavailable::Unavailable;
@@ -32,22 +33,31 @@ const MAX_ORIGINALS: usize = 1_000;
 pub async fn delete_image(call: &Call, hash: BlobHash) -> Result<CommandResult, Problem> {
     let app = &call.app;
     call.linearizable().catch_up().await?;
-    let missing = || Problem::new(Code::NotFound, detail!("the shop has no image with this address"));
+    let missing =
+        || Problem::new(Code::NotFound, detail!("the shop has no image, video or font with this address"));
     if is_deleted(app, hash).await? {
         return Err(missing());
     }
     let is_image = app.images.find(hash).await?.ok_or_else(missing)?.format.is_some();
     let mut hashes = BTreeSet::from([hash]);
     let mut own_pieces = BTreeSet::new();
+    let mut media_kind = None;
     if is_image {
         hashes.extend(stripped_hash(app, hash).await?);
     } else {
-        let MediaBlobs { lists, pieces } = Box::pin(blobs_to_delete(app, hash)).await?.ok_or_else(missing)?;
+        let MediaBlobs { kind, lists, pieces } =
+            Box::pin(blobs_to_delete(app, hash)).await?.ok_or_else(missing)?;
+        media_kind = Some(kind);
         hashes.extend(lists);
         own_pieces.extend(pieces);
     }
     if let Some(place) = showing(app, hashes.clone()).await?.keys().next() {
-        let detail = detail!("the {place} shows this image: remove it there first", place = place.as_str());
+        let place = place.as_str();
+        let detail = match media_kind {
+            None => detail!("the {place} shows this image: remove it there first", place),
+            Some(MediaKind::Video) => detail!("the {place} shows this video: remove it there first", place),
+            Some(MediaKind::Font) => detail!("the {place} uses this font: remove it there first", place),
+        };
         return Err(Problem::new(Code::Conflict, detail));
     }
     let hashes = Vec::from_iter(hashes.union(&own_pieces).map(|hash| hash.0));

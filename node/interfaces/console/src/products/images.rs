@@ -41,7 +41,8 @@ pub async fn delete(page: Page, form: Form) -> Response {
 
 async fn delete_named(form: &Form) -> Result<String, Problem> {
     let hash = hashes_in(form.text("address").as_bytes()).first().copied();
-    let hash = hash.ok_or_else(|| wrong("address", detail!("the shop has no image with this address")))?;
+    let hash = hash
+        .ok_or_else(|| wrong("address", detail!("the shop has no image, video or font with this address")))?;
     match delete_image(&form.call, hash).await {
         Ok(_) => Ok(done("/console/products", "deleted")),
         Err(problem) if [Code::NotFound, Code::Conflict].contains(&problem.code()) => {
