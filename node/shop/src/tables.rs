@@ -271,6 +271,7 @@ registry! {
         12 => order::downloads::ReleasedFiles;
         13 => audit::FurtherChanges;
         14 => traffic::TrafficDays;
+        15 => inventory::TakenByRestore;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

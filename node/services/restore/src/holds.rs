@@ -45,15 +45,8 @@ impl Later {
             let ended = self.ended_downloads.remove(&id).unwrap_or_default();
             let can_ship = matches!(order.status, Status::PendingPayment | Status::Open);
             let is_hold = can_ship || !ended.is_empty();
-            let mut changes = Vec::from_iter(changes).join(", ");
+            let changes = Vec::from_iter(changes).join(", ");
             let mut text = format!("A restore discarded {changes}. Enter this again, but pay nothing twice.");
-            let taken = self.taken_units(tx, id)?.join(", ");
-            if !taken.is_empty() {
-                let advice =
-                    format!("add back the stock that the restore has already taken off for it: {taken}");
-                text.push_str(&format!(" Right before that, {advice}."));
-                changes.push_str(&format!("; first {advice}"));
-            }
             self.report.number_order(id, order.number);
             self.report.note(if is_hold { Section::Held } else { Section::ToEnter }, id, changes);
             if is_hold {

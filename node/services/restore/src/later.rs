@@ -266,7 +266,6 @@ impl Later {
     /// Writes what no command does into the restored state. `now` is the time of the restore.
     pub fn carry_over(&mut self, tx: &mut Txn<'_>, now: Timestamp) -> Result<(), Fault> {
         self.carry_over_contacts(tx)?;
-        // The notes name the shipped units, so they come before the stock.
         self.carry_over_holds(tx, now)?;
         self.carry_over_spent(tx, now)?;
         self.carry_over_stock(tx)?;

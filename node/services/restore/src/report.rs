@@ -52,6 +52,7 @@ pub enum Section {
     UnpaidOrders,
     ChangedOrders,
     Stock,
+    ShippedOrders,
     Invoices,
     GiftCards,
     Accounts,
@@ -210,6 +211,9 @@ fn title(section: Section) -> &'static str {
         }
         Section::UnpaidOrders => "Unpaid orders that are discarded; their customers may still pay",
         Section::Stock => "Stock that is lowered by the shipments of discarded orders and edits; count it",
+        Section::ShippedOrders => {
+            "Discarded orders whose shipments are off the stock; only if you enter one again, run its commands first"
+        }
         Section::ChangedOrders => "Orders that changed later",
         Section::Invoices => "Invoices and credit notes that are discarded; your books still need them",
         Section::GiftCards => "Gift cards that changed later",

@@ -9,6 +9,7 @@ mod model;
 mod movement;
 pub mod queries;
 mod refunded;
+mod restored;
 
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +26,8 @@ pub use model::{
 pub(crate) use movement::follow_sku;
 pub use movement::{Movement, Reason, fold};
 pub(crate) use refunded::adjust_for_refund;
+pub(crate) use restored::put_back_taken;
+pub use restored::{TakenByRestore, TakenUnits, taken_by_restore};
 
 /// The outcomes of the inventory's commands. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

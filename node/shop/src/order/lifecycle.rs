@@ -94,6 +94,7 @@ pub(crate) fn reopen(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<bool, H
     let Held::All(allocations) = inventory::claim(ctx, draft.id, &demands, Claim::Commit)? else {
         return Ok(false);
     };
+    inventory::put_back_taken(ctx, draft.id, &demands)?;
     for (line, allocations) in draft.order.lines.iter_mut().zip(allocations) {
         line.allocate(allocations);
     }

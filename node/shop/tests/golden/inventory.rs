@@ -1,9 +1,10 @@
 use shop::Timestamp;
 use shop::catalog::Sku;
-use shop::ids::{LocationId, OrderId};
+use shop::ids::{LocationId, OrderId, VariantId};
 use shop::inventory::{
     AdjustStock, Alert, CreateLocation, Event, Levels, Location, LocationBook, LocationCreated,
-    LocationDetails, Movement, Outcome, Reason, SetStock, SetThresholds, StockLevel, StockRow, TransferStock,
+    LocationDetails, Movement, Outcome, Reason, SetStock, SetThresholds, StockLevel, StockRow, TakenUnits,
+    TransferStock,
 };
 
 use crate::{check, command, event, part, sixteen, value};
@@ -76,6 +77,7 @@ fn inventory() {
         value("StockRow", &row),
         tell(Event::LocationUpdated { location_id: MAIN }),
         part("outcome location updated", &answer(Outcome::LocationUpdated(closed))),
+        value("TakenUnits", &TakenUnits(vec![((sku(), VariantId(sixteen(3)), MAIN), 7)])),
     ];
     check("inventory", golden);
 }

@@ -6,8 +6,8 @@ use shop::audit::UndoChange;
 use shop::catalog::{self, FieldDefinition, FieldType, PutField, Slug};
 use shop::email::{self, QueueReminders};
 use shop::ids::OrderId;
-use shop::inventory::{Levels, SetStock};
-use shop::order::testing::{Desk, fence, lines};
+use shop::inventory::{Levels, SetStock, TakenByRestore};
+use shop::order::testing::{Desk, edit, fence, lines};
 use shop::order::{
     CancelOrder, Contact, CorrectContact, DeleteNote, FulfilOrder, Orders, PlaceOrder, downloads,
 };
@@ -402,35 +402,36 @@ fn shipped_units_are_not_sold_again_and_a_wrong_count_is_undone() {
             assert_eq!(desk.levels("TEA-1"), Levels::new(7, 0, 2));
             assert_eq!(desk.levels("POT-1"), Levels::new(10, 0, 0));
             assert!(report.contains("3 shipped, 7 left on hand"), "{report}");
+            let command = format!("`shopctl stock adjust --location {} TEA-1 3`", desk.location);
+            assert!(report.contains(&command), "{report}");
         },
     );
 }
 
 #[test]
-fn the_note_names_the_units_that_a_repeated_edit_would_take_again() {
-    restore(
-        paid_order,
-        |desk, order| {
-            let sku = shop::order::testing::sku("POT-1");
-            let fields = Default::default();
-            let add = vec![shop::order::LineRequest { sku, quantity: 7, recipient: None, fields }];
-            let edit = shop::order::EditOrder {
-                order,
-                add,
-                remove: Vec::new(),
-                expected_total: None,
-                if_revision: None,
-            };
-            desk.harness.ok(edit);
-            desk.harness.ok(ship(order));
-        },
-        |desk, order, report| {
-            assert_eq!(desk.levels("POT-1"), Levels::new(3, 0, 0));
-            for text in [note_of(desk, order).as_str(), report] {
-                assert!(text.contains("taken off for it: 7 of POT-1 at "), "{text}");
-            }
-        },
-    );
+fn a_repeated_edit_does_not_take_its_shipped_units_again() {
+    for ends_hold_first in [false, true] {
+        restore(
+            paid_order,
+            |desk, order| {
+                desk.harness.ok(edit(order, &[("POT-1", 7)], &[]));
+                desk.harness.ok(ship(order));
+            },
+            |desk, order, _| {
+                assert_eq!(desk.levels("POT-1"), Levels::new(3, 0, 0));
+                if ends_hold_first {
+                    desk.harness.ok(DeleteNote { order, note: 1 });
+                }
+                desk.rename("POT-1", "POT-2");
+                desk.harness.ok(edit(order, &[("POT-2", 5)], &[]));
+                assert_eq!(desk.levels("POT-2"), Levels::new(8, 0, 5));
+                // One unit more than was shipped.
+                desk.harness.ok(edit(order, &[("POT-2", 3)], &[]));
+                assert_eq!(desk.levels("POT-2"), Levels::new(10, 0, 8));
+                assert!(!desk.harness.view().contains::<TakenByRestore>(&order).unwrap());
+            },
+        );
+    }
 }
 
 #[test]

@@ -73,6 +73,7 @@ impl Execute for EditOrder {
             quantity: wanted.quantity,
             backorder: record.backorder,
         }));
+        inventory::put_back_taken(ctx, self.order, &demands)?;
         let Held::All(allocations) = inventory::claim(ctx, self.order, &demands, Claim::Commit)? else {
             return Err(Rejection::at(
                 Code::OutOfStock,
@@ -166,7 +167,9 @@ impl EditOrder {
             let detail = detail!("no item would be left: cancel the order instead");
             return Err(Rejection::at(Code::InvalidValue, "/remove", detail).into());
         }
-        let mut records = Self::records(&added, read, &order, &released, occasion.now)?;
+        let mut freed = inventory::taken_by_restore(read, self.order)?.0;
+        freed.extend_from_slice(&released);
+        let mut records = Self::records(&added, read, &order, &freed, occasion.now)?;
         let filled = FilledLines::read(read, &added, records.iter_mut().map(Some), |_| Some(order.currency))?;
         if let Some(personal) = &mut order.personal {
             filled
