@@ -15,6 +15,7 @@ use super::later::Later;
 use super::report::Section;
 
 pub const WITHDRAWAL: &str = "a withdrawal";
+const SHIPMENT: &str = "a shipment";
 
 impl Later {
     pub fn compare_progress(&mut self, id: OrderId, first: &Order, last: &Order) {
@@ -43,7 +44,9 @@ impl Later {
                 continue;
             };
             let ended = self.ended_downloads.remove(&id).unwrap_or_default();
-            let can_ship = matches!(order.status, Status::PendingPayment | Status::Open);
+            // A closed order that has shipped was reopened by a late payment, which will reopen it again.
+            let can_ship =
+                matches!(order.status, Status::PendingPayment | Status::Open) || changes.contains(SHIPMENT);
             let is_hold = can_ship || !ended.is_empty();
             let changes = Vec::from_iter(changes).join(", ");
             let mut text = format!("A restore discarded {changes}. Enter this again, but pay nothing twice.");
@@ -119,7 +122,7 @@ fn lost_changes(first: &Order, last: &Order) -> Vec<&'static str> {
     let all = [
         ("a cancellation", canceled_units(last) > canceled_units(first)),
         (WITHDRAWAL, last.has_withdrawal && !first.has_withdrawal),
-        ("a shipment", shipped_goods(last) > shipped_goods(first) + claimed),
+        (SHIPMENT, shipped_goods(last) > shipped_goods(first) + claimed),
         ("an edit", last.edits.len() > first.edits.len()),
         ("a correction of the address or the fields", is_corrected),
         ("a refund", last.refunding() > first.refunding()),

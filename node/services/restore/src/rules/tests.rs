@@ -5,7 +5,7 @@ use shop::actor::Caller;
 use shop::audit::UndoChange;
 use shop::catalog::{self, FieldDefinition, FieldType, PutField, Slug};
 use shop::email::{self, QueueReminders};
-use shop::ids::OrderId;
+use shop::ids::{OrderId, PaymentId};
 use shop::inventory::{Levels, SetStock, TakenByRestore};
 use shop::order::testing::{Desk, edit, fence, lines};
 use shop::order::{
@@ -14,7 +14,10 @@ use shop::order::{
 use shop::payment::ManualPayers::{Clients, Customers, Everyone};
 use shop::payment::gift_card::{GiftCode, by_code};
 use shop::payment::gift_card_history::GiftCardHistory;
-use shop::payment::{Choice, IssueGiftCard, MarkPaid, PaymentDeadlines, Provider, RefundOrder};
+use shop::payment::{
+    Choice, IssueGiftCard, MarkPaid, Operation, PaymentDeadlines, PaymentStatus, Provider, RefundOrder,
+    Source,
+};
 use shop::pricing::promotion::Promotion;
 use shop::pricing::promotion::uses::{self, PromotionUses, Uses};
 use shop::settings::{Hidden, Settings, UpdateSettings, settings};
@@ -447,6 +450,33 @@ fn units_that_a_canceled_order_left_to_another_are_gone() {
             }
         },
         |desk, _, _| assert_eq!(desk.levels("TEA-1").free(), -2),
+    );
+}
+
+#[test]
+fn an_order_that_a_late_payment_reopens_takes_its_own_units_and_does_not_ship_twice() {
+    let pay_late = |desk: &mut Desk, order: OrderId| {
+        desk.see_by(PaymentId::of(order, 1), PaymentStatus::Captured, Source::Webhook);
+    };
+    restore(
+        |desk| {
+            let order = desk.place(lines(&[("TEA-1", 4)]));
+            desk.send(PaymentId::of(order, 1), Operation::Authorize, 1);
+            desk.see(PaymentId::of(order, 1), PaymentStatus::Declined);
+            desk.harness.pass_millis(31 * 60 * 1_000);
+            desk.harness.ok(shop::order::ExpireOrder { fence: fence(), order });
+            order
+        },
+        |desk, order| {
+            pay_late(desk, order);
+            desk.harness.ok(ship(order));
+        },
+        |desk, order, _| {
+            pay_late(desk, order);
+            assert_eq!(desk.levels("TEA-1"), Levels::new(10, 0, 4));
+            let refused = desk.harness.refused(ship(order));
+            assert!(refused.detail.to_string().contains("on hold"), "{refused:?}");
+        },
     );
 }
 
