@@ -24,7 +24,7 @@ use super::access::Lineage;
 use super::narrow::still_holds;
 use super::report::{self, Report, Section};
 use super::resume::split_count;
-use super::stock::Units;
+use super::stock::{Owed, Units};
 use super::withdrawn::Withdrawn;
 
 /// What the restore discards, and what it must do again.
@@ -74,6 +74,8 @@ pub struct Later {
     pub moved_methods: BTreeSet<String>,
     /// The units that each order has shipped, beyond those that it claims in the restored state.
     pub shipped: BTreeMap<OrderId, Units>,
+    /// The units that each order still had to ship.
+    pub owed: BTreeMap<OrderId, Owed>,
     /// The public records that were hidden or deleted.
     pub withdrawn: Withdrawn,
 }
@@ -269,6 +271,7 @@ impl Later {
         self.carry_over_holds(tx, now)?;
         self.carry_over_spent(tx, now)?;
         self.carry_over_stock(tx)?;
+        self.carry_over_owed(tx)?;
         self.carry_over_bank_accounts(tx)?;
         for id in &self.sign_in_codes {
             let Some(code) = tx.get::<SignInCodes>(id)? else { continue };

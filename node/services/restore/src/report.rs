@@ -50,6 +50,7 @@ pub enum Section {
     Returns,
     PaidOrders,
     UnpaidOrders,
+    KeptBack,
     ChangedOrders,
     Stock,
     ShippedOrders,
@@ -210,6 +211,10 @@ fn title(section: Section) -> &'static str {
             "Paid orders that are discarded; refund them at the processor, or enter them again"
         }
         Section::UnpaidOrders => "Unpaid orders that are discarded; their customers may still pay",
+        Section::KeptBack => {
+            "Units that are added to the safety stock, because discarded orders and edits had yet to ship them; give \
+             them back once you have refunded those, or right before you enter them again"
+        }
         Section::Stock => "Stock that is lowered by the shipments of discarded orders and edits; count it",
         Section::ShippedOrders => {
             "Discarded orders whose shipments are off the stock; only if you enter one again, run its commands first"

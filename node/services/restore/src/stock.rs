@@ -1,11 +1,12 @@
-//! Keeps units that were shipped later from being sold again.
+//! Keeps units that were sold later from being sold again.
 
 use std::collections::BTreeMap;
 
+use shop::Timestamp;
 use shop::catalog::{Products, Sku, Skus, sku_history};
 use shop::ids::{LocationId, OrderId, VariantId};
-use shop::inventory::{Allocation, Locations, Stock, TakenByRestore, taken_by_restore};
-use shop::order::{Hold, Line, Order, Orders};
+use shop::inventory::{Allocation, Locations, MAX_UNITS, Stock, TakenByRestore, taken_by_restore};
+use shop::order::{Hold, Line, Order, Orders, Status};
 use shop::restore::PROCESSORS;
 use storage::{Fault, Read, Span, Txn, View};
 
@@ -15,8 +16,16 @@ use super::report::Section;
 /// Units by stock row.
 pub type Units = BTreeMap<(Sku, LocationId), i64>;
 
+/// The units that an order still had to ship, beyond those that it claims in the restored state.
+#[derive(Debug)]
+pub struct Owed {
+    /// When the order last changed.
+    at: Timestamp,
+    units: Units,
+}
+
 impl Later {
-    /// Only shipments count, because a later count or import may be the reason for the restore.
+    /// Only orders count, because a later count or import may be the reason for the restore.
     pub fn compare_stock(&mut self, then: &View<'_>, end: &View<'_>) -> Result<(), Fault> {
         for record in end.scan::<Orders>(Span::all()) {
             let (id, last) = record?;
@@ -28,7 +37,17 @@ impl Later {
                 Some(first) => accounted_units(id, first, &last, then)?,
                 None => Units::new(),
             };
-            for (place, shipped) in units(&last.lines, then, |allocation| allocation.shipped)? {
+            let shipped = units(&last.lines, then, |allocation| allocation.shipped)?;
+            let mut owed = units(&promised_lines(&last), then, |allocation| allocation.quantity)?;
+            owed.retain(|place, count| {
+                *count -= shipped.get(place).max(claimed.get(place)).copied().unwrap_or(0);
+                *count > 0
+            });
+            // The newest version counts, because it may be shipped or canceled.
+            if self.owed.get(&id).map_or(!owed.is_empty(), |known| known.at <= last.updated_at) {
+                self.owed.insert(id, Owed { at: last.updated_at, units: owed });
+            }
+            for (place, shipped) in shipped {
                 let gone = shipped - claimed.get(&place).copied().unwrap_or(0);
                 if gone > 0 {
                     // Several timelines may have the same shipment.
@@ -75,6 +94,53 @@ impl Later {
         }
         Ok(())
     }
+
+    /// Adds the owed units to the safety stock. They are still on the shelf, so a count would undo a lower stock on hand.
+    pub fn carry_over_owed(&mut self, tx: &mut Txn<'_>) -> Result<(), Fault> {
+        let mut all: BTreeMap<(Sku, LocationId), Vec<(OrderId, i64)>> = BTreeMap::new();
+        for (id, owed) in std::mem::take(&mut self.owed) {
+            for (place, count) in owed.units {
+                all.entry(place).or_default().push((id, count));
+            }
+        }
+        for (place, orders) in all {
+            if tracked_variant(tx, &place)?.is_none() {
+                continue;
+            }
+            let (sku, location) = &place;
+            let mut row = tx.get::<Stock>(&place)?.unwrap_or_default();
+            let command = format!(
+                "shopctl stock thresholds --location {location} --safety {} {}",
+                row.safety,
+                argument(sku)
+            );
+            row.safety = MAX_UNITS.min(row.safety + orders.iter().map(|(_, count)| count).sum::<i64>());
+            tx.put::<Stock>(&place, &row)?;
+            let shares =
+                Vec::from_iter(orders.iter().map(|(id, count)| format!("{id} has {count}"))).join(", ");
+            let line = format!("{shares}; to give them back, run `{command}`");
+            self.report.note(Section::KeptBack, format!("{sku} at {location}"), line);
+        }
+        Ok(())
+    }
+}
+
+/// Returns the lines of a confirmed order that has goods left to ship, without the units that were refunded instead.
+fn promised_lines(order: &Order) -> Vec<Line> {
+    let is_refunded = order.captured() > 0 && order.refunding() >= order.captured();
+    if order.status != Status::Open || order.cancel_wanted || is_refunded {
+        return Vec::new();
+    }
+    let mut lines = order.lines.clone();
+    for (position, line) in (0..=u16::MAX).zip(&mut lines) {
+        let mut refunded = order.refunded_units(position).saturating_sub(line.shipped());
+        for allocation in &mut line.allocations {
+            let dropped = refunded.min(allocation.outstanding());
+            allocation.quantity -= dropped;
+            refunded -= dropped;
+        }
+    }
+    lines
 }
 
 /// Returns the variant of a row, if the restored state has its SKU and location, and tracks its stock.

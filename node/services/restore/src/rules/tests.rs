@@ -6,8 +6,8 @@ use shop::audit::UndoChange;
 use shop::catalog::{self, FieldDefinition, FieldType, PutField, Slug};
 use shop::email::{self, QueueReminders};
 use shop::ids::{OrderId, PaymentId};
-use shop::inventory::{Levels, SetStock, TakenByRestore};
-use shop::order::testing::{Desk, edit, fence, lines};
+use shop::inventory::{Levels, SetStock, SetThresholds, Stock, TakenByRestore};
+use shop::order::testing::{Desk, edit, fence, lines, sku};
 use shop::order::{
     CancelOrder, Contact, CorrectContact, DeleteNote, FulfilOrder, Orders, PlaceOrder, downloads,
 };
@@ -407,6 +407,55 @@ fn shipped_units_are_not_sold_again_and_a_wrong_count_is_undone() {
             assert!(report.contains("3 shipped, 7 left on hand"), "{report}");
             let command = format!("`shopctl stock adjust --location {} TEA-1 3`", desk.location);
             assert!(report.contains(&command), "{report}");
+        },
+    );
+}
+
+#[test]
+fn units_that_discarded_orders_had_yet_to_ship_are_kept_back() {
+    let sell = |desk: &mut Desk, wanted: &[(&str, u32)]| {
+        let order = desk.place(lines(wanted));
+        desk.pay(order);
+        order
+    };
+    let set_safety = |desk: &mut Desk, units: i64| {
+        desk.harness.ok(SetThresholds {
+            sku: sku("TEA-1"),
+            location: None,
+            safety: Some(units),
+            low_at: None,
+        });
+    };
+    restore(
+        |desk| {
+            set_safety(desk, 1);
+            paid_order(desk)
+        },
+        |desk, known| {
+            desk.harness.ok(edit(known, &[("TEA-1", 1)], &[]));
+            let partial = sell(desk, &[("TEA-1", 5), ("CUP-1", 2)]);
+            desk.harness.ok(FulfilOrder::new(partial, vec![(0, 2)]));
+            let canceled = sell(desk, &[("POT-1", 1)]);
+            desk.harness.ok(CancelOrder { order: canceled, caller: Caller::Staff });
+            let refunded = sell(desk, &[("POT-1", 2)]);
+            desk.harness.ok(RefundOrder { order: refunded, amount: None, items: Default::default() });
+            desk.place(lines(&[("POT-1", 3)]));
+        },
+        |desk, known, report| {
+            let safety = |name: &str| {
+                desk.harness.view().get::<Stock>(&(sku(name), desk.location)).unwrap().unwrap().safety
+            };
+            assert_eq!(["TEA-1", "CUP-1", "POT-1"].map(safety), [5, 2, 0]);
+            assert_eq!(desk.levels("TEA-1"), Levels::new(8, 0, 1));
+            let command = format!("`shopctl stock thresholds --location {} --safety 1 TEA-1`", desk.location);
+            for part in [command, format!("({known}) has 1"), ") has 3".to_owned()] {
+                assert!(report.contains(&part), "{part} is not in {report}");
+            }
+            // A count finds the unshipped units on the shelf.
+            desk.harness.ok(SetStock { sku: sku("TEA-1"), location: None, on_hand: 8, if_on_hand: None });
+            assert!(desk.try_place(lines(&[("TEA-1", 3)])).is_err());
+            set_safety(desk, 1);
+            desk.place(lines(&[("TEA-1", 6)]));
         },
     );
 }
