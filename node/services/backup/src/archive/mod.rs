@@ -33,6 +33,7 @@ mod replay;
 mod retention;
 mod review;
 mod segment;
+mod stand_ins;
 #[cfg(test)]
 mod tests;
 mod timeline;

@@ -436,6 +436,32 @@ async fn a_backup_that_expires_is_no_loss_and_takes_its_receipt_along() {
 }
 
 #[tokio::test]
+async fn no_backup_expires_in_favour_of_a_damaged_one() {
+    let (server, port) = Server::start().await;
+    off(move || {
+        let cluster = Cluster::new(port, "a", 1);
+        let timeline = &cluster.writer.timeline;
+        (0..3).for_each(|_| cluster.back_up());
+        let all = timeline.backups().unwrap();
+        let left_on = |number| {
+            cluster.writer.prune(day(number), || true).unwrap();
+            timeline.backups().unwrap()
+        };
+        // The first backup of the month, and the one from which the log is replayed.
+        for backup in [all[0], all[3]] {
+            let path = timeline.backup_path(backup);
+            let key = server.stored().objects.keys().find(|key| key.ends_with(&path)).unwrap().clone();
+            let mut bytes = server.stored().objects[&key].to_vec();
+            *bytes.last_mut().unwrap() ^= 1;
+            server.stored().objects.insert(key, bytes.into());
+        }
+        assert_eq!(left_on(110), all);
+        assert_eq!(left_on(125), all[2..]);
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_manual_backup_of_this_shop_is_reported_once_it_outlives_the_archive() {
     let (_server, port) = Server::start().await;
     off(move || {

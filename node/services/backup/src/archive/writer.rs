@@ -15,7 +15,7 @@ use super::plan::Until;
 use super::replay::Step;
 use super::segment::{MAX_SEGMENT_IMAGES, Segment};
 use super::timeline::{ROOT, Run, SegmentName, Timeline};
-use super::{FailedTest, Point, retention};
+use super::{FailedTest, Point};
 use crate::bucket::RetryPolicy;
 use crate::create::{CapturedState, create};
 use crate::error::BackupError;
@@ -177,7 +177,7 @@ impl ArchiveWriter {
     pub(super) fn prune_timeline(&self, now: Timestamp, go_on: &dyn Fn() -> bool) -> Result<(), BackupError> {
         let timeline = &self.timeline;
         let mut backups = timeline.backups()?;
-        let expired = retention::expired(&backups, &self.service.settings, now);
+        let expired = self.safely_expired(&backups, now, go_on)?;
         let segments = timeline.segments(0, expired.log)?.into_iter();
         let segments = segments.filter(|segment| segment.end.index < expired.log);
         let mut paths: Vec<String> =
