@@ -272,6 +272,7 @@ registry! {
         13 => audit::FurtherChanges;
         14 => traffic::TrafficDays;
         15 => inventory::TakenByRestore;
+        16 => payment::WaitingBalances;
         #[cfg(test)] 0xfffe => tables::tests::Samples;
         #[cfg(test)] 0xffff => tables::tests::Neighbours;
     }

@@ -178,8 +178,8 @@ pub const WITHDRAWAL_REVIEW_SINCE: u32 = 11;
 
 /// A command carries the [credentials](crate::authority) of its request, and apply checks them.
 pub const AUTHORITY_SINCE: u32 = 12;
-/// Items stay with the failed refund of a cancellation when a later payment of the order is refunded too.
-pub const OWED_ITEMS_SINCE: u32 = 12;
+/// An order has one [balance](crate::payment::Balance): credits lower the sale, and refunds only move money.
+pub const BALANCE_SINCE: u32 = 12;
 /// A private file records when its key got it, so that the buyers of a deleted file do not get the next one.
 pub const FILE_CREATION_SINCE: u32 = 12;
 /// No label is bought for an order whose carrier has to collect the money.

@@ -46,7 +46,7 @@ fn cancels_own_order(command: &Command) -> bool {
 fn gives_money_back(read: &dyn ReadBytes, event: &Event) -> Result<bool, Fault> {
     match event {
         // A requested cancellation refunds the payment in flight when that arrives.
-        Event::Payment(payment::Event::RefundCreated { .. })
+        Event::Payment(payment::Event::RefundCreated { .. } | payment::Event::RefundWithheld { .. })
         | Event::Order(order::Event::CancelRequested(_)) => Ok(true),
         Event::Order(order::Event::Canceled(canceled)) => is_authorized(read, canceled.order_id),
         Event::Order(order::Event::UnitsCanceled(canceled)) => is_authorized(read, canceled.order_id),

@@ -36,10 +36,11 @@ pub struct Balance {
 
 impl Balance {
     pub fn of(order: &Order) -> Self {
-        let adjusted: i64 = order.adjustments.iter().map(|adjustment| adjustment.credit.total()).sum();
+        let credited_for_returns = order.credited_for_returns();
+        let adjusted = order.credited() - credited_for_returns;
         let mut balance = Self {
             due: if is_wanted(order) { order.due() } else { 0 },
-            credited_for_returns: order.credited() - adjusted,
+            credited_for_returns,
             net_payment: order.captured() - order.refunding(),
             ..Self::default()
         };
@@ -71,7 +72,7 @@ impl Balance {
     fn add_refunds(&mut self, order: &Order) {
         for refund in &order.refunds {
             let sum = match refund.state {
-                RefundState::Failed => continue,
+                RefundState::Failed | RefundState::Canceled => continue,
                 _ if order.has_passed_back(refund) => &mut self.passed_back,
                 _ if refund.to_order().is_some() => &mut self.exchanged,
                 RefundState::Succeeded => &mut self.refunded,

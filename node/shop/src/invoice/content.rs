@@ -218,7 +218,7 @@ pub(super) fn group(order: &Order, seller: &Seller, sum: &Posting) -> TaxGroup {
 pub(super) fn paid(order: &Order, others: i64, total: i64) -> Vec<(Provider, i64)> {
     let ways = by_provider(order.attempts.iter().map(|attempt| (attempt.provider, attempt.settled())));
     let amounts = Vec::from_iter(ways.iter().map(|(_, amount)| *amount));
-    let paid = (amounts.iter().sum::<i64>() - order.refunding() - others).clamp(0, total);
+    let paid = (amounts.iter().sum::<i64>() - order.explained_refunds() - others).clamp(0, total);
     by_provider(ways.into_iter().map(|(provider, _)| provider).zip(spread(paid, &amounts)))
 }
 
@@ -228,7 +228,7 @@ pub(super) fn authorized(order: &Order, others: i64, open: i64) -> i64 {
         attempt.provider != Provider::Manual && matches!(attempt.state, State::Authorized | State::Capturing)
     });
     let held: i64 = held.map(|attempt| attempt.authorized).sum();
-    let paid = order.attempts.iter().map(Attempt::settled).sum::<i64>() - order.refunding();
+    let paid = order.attempts.iter().map(Attempt::settled).sum::<i64>() - order.explained_refunds();
     (held - (others - paid).max(0)).min(open).max(0)
 }
 

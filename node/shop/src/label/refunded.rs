@@ -99,7 +99,7 @@ impl Units {
         }
         allocations.extend(moved);
         let mut left = self.restocked;
-        for purpose in order.refunds.iter_mut().filter_map(|refund| refund.purpose.as_mut()) {
+        for (purpose, _) in all_purposes(order) {
             for (_, units) in purpose.restocked.iter_mut().filter(|(line, _)| *line == self.line) {
                 let taken = left.min(*units);
                 *units -= taken;
@@ -110,10 +110,20 @@ impl Units {
     }
 }
 
-/// Returns the purposes of the refunds that have not failed, newest first.
+/// Returns the purposes that lower the sale, newest first.
 fn purposes(order: &mut Order) -> impl Iterator<Item = &mut Purpose> {
-    let counted = order.refunds.iter_mut().rev().filter(|refund| refund.state != RefundState::Failed);
-    counted.filter_map(|refund| refund.purpose.as_mut())
+    all_purposes(order).into_iter().rev().filter_map(|(purpose, counts)| counts.then_some(purpose))
+}
+
+/// Returns each purpose, and whether it lowers the sale. Without an account, the refunds have them.
+fn all_purposes(order: &mut Order) -> Vec<(&mut Purpose, bool)> {
+    match &mut order.account {
+        Some(account) => account.credits.iter_mut().map(|credit| (&mut credit.purpose, true)).collect(),
+        None => {
+            let refunds = order.refunds.iter_mut();
+            refunds.filter_map(|it| Some((it.purpose.as_mut()?, it.state != RefundState::Failed))).collect()
+        }
+    }
 }
 
 #[cfg(test)]

@@ -5,8 +5,8 @@ use super::{Label, ParcelStatus, Reason, refunded};
 use crate::ids::FulfilmentId;
 use crate::inventory::{self, Claim, Outstanding};
 use crate::order::{self, Edit, Order, Shipped, Status, UnitsCanceled, lifecycle};
-use crate::payment::settle::give_back_of_all;
-use crate::payment::{self, MAX_REFUNDS, Purpose, RefundCause, RefundedLine, has_failed_refund};
+use crate::replay::refunds::settle::give_back_of_all;
+use crate::payment::{self, CreditSource, MAX_REFUNDS, Payout, Purpose, RefundCause, RefundedLine, has_failed_refund};
 use crate::version::REFUNDED_LABELS_SINCE;
 use crate::{Ctx, Event, Halt, Timestamp};
 
@@ -42,6 +42,7 @@ impl Record {
         };
         let number = order.number;
         let is_ending = after.order.cancel_wanted && !order.cancel_wanted;
+        let before = order.account.is_some().then(|| order.balance());
         self.draft.order = after.order;
         self.label_mut().fulfilment = None;
         self.label_mut().sources.clear();
@@ -58,9 +59,13 @@ impl Record {
             inventory::release(ctx, order_id, after.released, Claim::Commit, inventory::Reason::Released)?;
             let canceled = UnitsCanceled { order_id, number, units: after.canceled_units };
             ctx.emit(Event::Order(order::Event::UnitsCanceled(canceled)));
-            let amount = after.owed.total();
-            let owed = Some(after.owed);
-            give_back_of_all(ctx, &mut self.draft, amount, RefundCause::UnitsCanceled, owed)?;
+            let cause = RefundCause::UnitsCanceled;
+            if let Some(before) = before {
+                self.draft.order.credit(CreditSource::Request, after.owed.clone());
+                Payout::since(&before, &self.draft.order).send(ctx, &mut self.draft, cause, after.owed)?;
+            } else {
+                give_back_of_all(ctx, &mut self.draft, after.owed.total(), cause, Some(after.owed))?;
+            }
             lifecycle::complete_if_done(ctx, &mut self.draft);
         }
         Ok(())

@@ -5,7 +5,8 @@
 //! is left at 19 % from which to take it.
 
 use crate::ledger::posting::shares;
-use crate::ledger::{Posting, Subject, by_class, post, total};
+use crate::ledger::{Posting, Subject, balance, by_class, entries, post, total, without_gift_cards};
+use crate::order::Order;
 use crate::pricing::tax::TaxReason;
 
 /// Spreads `amount` over the classes of what is sold, but never more than that is worth. The goodwill in `before` keeps its
@@ -45,6 +46,14 @@ pub(crate) fn within(sold: &[Posting], postings: &[Posting]) -> Vec<Posting> {
         }
     }
     negated(&kept)
+}
+
+/// Returns what the buyer pays after all credits, without gift cards. Unlike the ledger's balance, it has no losses.
+pub(crate) fn agreed_sale(order: &Order) -> Vec<Posting> {
+    let booked = balance(&entries(order));
+    let mut sold = Vec::from_iter(booked.iter().filter(|it| it.subject != Subject::Goodwill).cloned());
+    sold.extend(spread_goodwill(&sold, &booked, total(&sold) - order.sale()));
+    without_gift_cards(order, sold)
 }
 
 fn negated(postings: &[Posting]) -> Vec<Posting> {

@@ -31,7 +31,7 @@ pub(crate) use classes::{UntaxedShipping, of_shipping as shipping_parts};
 pub use derive::entries;
 pub(crate) use derive::open;
 pub use entry::{Entry, Movement, Reason, balance, without_gift_cards};
-pub(crate) use goodwill::{spread_goodwill, within};
+pub(crate) use goodwill::{agreed_sale, spread_goodwill, within};
 pub use posting::{Class, Posting, Subject, by_class, difference, post, total};
 pub(crate) use record::record;
 pub use services::services;

@@ -59,10 +59,12 @@ fn reason<'a>(order: &Order, mut events: impl Iterator<Item = &'a Event>) -> Rea
         Event::Order(order::Event::UnitsCanceled(_) | order::Event::Edited(_)) => Some(Reason::Cancellation),
         Event::Order(order::Event::Adjusted(adjusted)) => Some(adjusted.reason),
         Event::Return(_) => Some(Reason::Return),
+        // The end of a dispute may send what has waited.
+        Event::Payment(payment::Event::DisputeClosed(_)) if order.account.is_some() => Some(Reason::Dispute),
         Event::Payment(payment::Event::Captured { .. } | payment::Event::Reversed { .. }) => {
             Some(Reason::Payment)
         }
-        Event::Payment(payment::Event::RefundCreated { .. } | payment::Event::RefundFailed { .. }) => {
+        Event::Payment(payment::Event::RefundCreated { .. } | payment::Event::RefundFailed { .. } | payment::Event::RefundWithheld { .. } | payment::Event::RefundClassified { .. }) => {
             Some(Reason::Refund)
         }
         _ => None,

@@ -1,17 +1,13 @@
 //! Works out what a sale is worth at one moment.
 //!
-//! Three mugs at 14.90 and shipping at 4.90 were paid with 49.60. One mug was refunded, and so were another 5.00. Two mugs and
-//! the shipping are still sold, which is 34.70. The shop keeps 29.70 of the money. The 5.00 between the two are goodwill.
+//! Three mugs at 14.90 and shipping at 4.90 cost 49.60. One mug was credited, and so were another 5.00. Two mugs and the
+//! shipping are still sold, which is 34.70, and the sale is worth 29.70. The 5.00 between the two are goodwill.
 //!
-//! Goodwill is always found as this difference. The sum of the refunds that name no item would be wrong, because they may
-//! have paid for units that were canceled later.
-
-use std::borrow::Cow;
+//! Goodwill is found as this difference, because it also has what a lost dispute or a write-off has cost.
 
 use crate::ledger::posting::shares;
 use crate::ledger::{Posting, Subject, classes, spread_goodwill};
-use crate::order::{Order, Status};
-use crate::payment::{Attempt, Refund, RefundState, has_failed_refund, not_given_back, owed_after};
+use crate::order::Order;
 use crate::pricing::half_up;
 
 /// Amounts are in minor units, with tax. The default is a sale of which nothing is left.
@@ -34,31 +30,18 @@ pub(crate) struct Sold {
 
 impl Standing {
     pub fn of(order: &Order) -> Self {
-        let mut order = Cow::Borrowed(order);
-        // A refund that failed is still owed to the buyer, so it stays off the sale until staff repeat it.
-        // A lost dispute can pay that debt, but it does not bring the refund's items back into the sale.
-        if order.refunds.iter().any(Refund::has_failed) {
-            let debts = owed_after(&order, |_| 0).into_iter().zip(owed_after(&order, Attempt::lost));
-            for (refund, (whole, unpaid)) in
-                order.to_mut().refunds.iter_mut().zip(debts).filter(|(refund, _)| refund.has_failed())
-            {
-                refund.state = RefundState::Pending;
-                refund.amount = unpaid.total();
-                refund.purpose = Some(whole);
-            }
+        if order.account.is_none() {
+            return Self::of_version_11(order);
         }
-        Self::after(&order, order.refunding() + order.attempts.iter().map(Attempt::lost).sum::<i64>())
+        let mut standing = Self::of_items(order);
+        standing.goodwill -= order.booked_value();
+        standing
     }
 
-    /// Returns the standing that documents show below active version 10, where a lost dispute leaves the sale as it is.
-    pub fn of_version_9(order: &Order) -> Self {
-        let order = &*with_owed_refunds(order);
-        Self::after(order, order.refunding())
-    }
 
-    /// `returned` is the money that has gone back to the buyer, or must.
-    fn after(order: &Order, returned: i64) -> Self {
-        if matches!(order.status, Status::Canceled | Status::Expired) {
+    /// Returns the standing of a sale that is worth nothing: all that its items and shipping cost is goodwill.
+    pub fn of_items(order: &Order) -> Self {
+        if order.is_ended() {
             return Self::default();
         }
         let mut lines = Vec::with_capacity(order.lines.len());
@@ -70,10 +53,7 @@ impl Standing {
             sold += (line.total - refunded).max(0);
             lines.push(Sold { units: order.priced_units(line), refunded_units, refunded });
         }
-        // What was too little to charge counts as paid, but is not refunded.
-        let paid: i64 = order.attempts.iter().map(Attempt::settled).sum();
-        let kept = if returned >= order.captured() { 0 } else { paid - returned };
-        Self { lines, shipping, goodwill: sold - kept - order.due().max(0) }
+        Self { lines, shipping, goodwill: sold }
     }
 
     /// Divides the sale by subject and class. `shipping` has the parts of the whole charge, and `before` is the balance so far.
@@ -113,19 +93,3 @@ impl Sold {
     }
 }
 
-/// Below active version 10, no refund says which failed one it repeats. So the latest ones count as still owed.
-fn with_owed_refunds(order: &Order) -> Cow<'_, Order> {
-    if !has_failed_refund(order) {
-        return Cow::Borrowed(order);
-    }
-    let mut owed = Vec::from_iter((0..order.attempts.len()).map(|position| not_given_back(order, position)));
-    let mut order = order.clone();
-    for refund in order.refunds.iter_mut().rev().filter(|refund| refund.has_failed()) {
-        let position = usize::from(refund.payment.ordinal()).saturating_sub(1);
-        if let Some(owed) = owed.get_mut(position).filter(|owed| **owed >= refund.amount) {
-            *owed -= refund.amount;
-            refund.state = RefundState::Pending;
-        }
-    }
-    Cow::Owned(order)
-}

@@ -12,7 +12,7 @@ use crate::codes::Code;
 use crate::detail;
 use crate::ledger::{Reason, Subject};
 use crate::order::{Order, Totals};
-use crate::payment::{Purpose, RefundedLine, has_failed_refund};
+use crate::payment::{CreditSource, Purpose, RefundedLine, has_failed_refund};
 use crate::pricing::half_up;
 use crate::pricing::tax::TaxReason;
 use crate::rejection::Rejection;
@@ -112,12 +112,12 @@ impl Order {
             && self.reducible(position) == 0
     }
 
-    /// Rejects taking back units of a reduced line while a refund has failed. The units of that refund count as kept, so the
-    /// reduction would be paid again.
+    /// Below active version 12, rejects taking back units of a reduced line while a refund has failed. The units of that refund
+    /// count as kept, so the reduction would be paid again.
     pub(crate) fn check_reduced(&self, position: u16) -> Result<(), Rejection> {
         let is_reduced =
             self.adjustments.iter().any(|it| it.reason == Reason::PriceReduction && it.of_line(position) > 0);
-        if is_reduced && has_failed_refund(self) { Err(failed_refund()) } else { Ok(()) }
+        if is_reduced && self.account.is_none() && has_failed_refund(self) { Err(failed_refund()) } else { Ok(()) }
     }
 
     /// Prepares the cancellation of units. Their full price is about to leave the order's total, so what adjustments have
@@ -139,6 +139,10 @@ impl Order {
                 *released += amount;
             }
         }
+        if full != reduced && self.account.is_some() {
+            let lines = vec![off_line(position, reduced - full)];
+            self.append_credit(CreditSource::Request, Purpose { lines, ..Purpose::default() });
+        }
         full - reduced
     }
 }
@@ -155,7 +159,7 @@ impl Adjustment {
 }
 
 /// Returns an amount off a line that leaves its units alone.
-pub(super) fn off_line(line: u16, amount: i64) -> RefundedLine {
+pub(crate) fn off_line(line: u16, amount: i64) -> RefundedLine {
     RefundedLine { line, quantity: 0, amount, is_removed: false }
 }
 

@@ -26,7 +26,7 @@ pub struct Edit {
     pub refunds: Range<u8>,
     /// The minor units that were paid until then.
     pub paid: i64,
-    /// The part of `paid` that was beyond the total. It has been refunded, so it cannot pay for added items.
+    /// Below active version 12, the part of `paid` that was beyond the total. It has been refunded, so it cannot pay for added items.
     pub written_off: i64,
 }
 

@@ -15,7 +15,7 @@ use crate::ids::{GiftCardId, OrderId};
 use crate::money::Money;
 use crate::order::{self, GiftCardsChanged, Line, Order, Status};
 use crate::payment::gift_card::{self, GiftCard, GiftCards};
-use crate::payment::{Attempt, RefundCause, RefundOrigin, gift_card_history};
+use crate::payment::{Attempt, CreditSource, RefundCause, RefundOrigin, gift_card_history};
 use crate::rejection::{Halt, Rejection};
 use crate::tables::Present;
 use crate::user::is_same_email;
@@ -147,6 +147,7 @@ pub(crate) struct Before {
     is_disputed: bool,
     cancel_wanted: bool,
     refunds: usize,
+    credits: usize,
 }
 
 impl Before {
@@ -156,19 +157,24 @@ impl Before {
             is_disputed: is_disputed(order),
             cancel_wanted: order.cancel_wanted,
             refunds: order.refunds.len(),
+            credits: order.credits().len(),
         }
     }
 
     /// Returns whether somebody has just asked for money to go back. What a provider reports cannot be refused.
     fn is_request(self, order: &Order) -> bool {
+        if order.cancel_wanted && !self.cancel_wanted {
+            return true;
+        }
+        if order.account.is_some() {
+            return order.credits().iter().skip(self.credits).any(|credit| credit.source != CreditSource::Provider);
+        }
         let sent =
             order.refunds.iter().skip(self.refunds).filter(|refund| refund.origin == RefundOrigin::Shop);
         let mut causes = sent.map(|refund| refund.cause);
         let is_adopted =
             order.refunds.get(self.refunds).is_some_and(|refund| refund.origin == RefundOrigin::Provider);
-        (order.cancel_wanted && !self.cancel_wanted)
-            || (!is_adopted
-                && causes.any(|cause| matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled)))
+        !is_adopted && causes.any(|cause| matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled))
     }
 }
 
@@ -247,9 +253,11 @@ fn revoke(cards: Vec<&mut GiftCard>, total: i64) -> i64 {
     cards.into_iter().fold((total - revoked).max(0), |missing, card| missing - card.revoke(missing))
 }
 
-/// Returns the minor units that were paid, and neither refunded nor lost in a dispute.
+/// Returns the minor units that were paid, and are neither refunded, credited nor lost in a dispute.
 fn kept(order: &Order) -> i64 {
-    order.attempts.iter().map(|attempt| attempt.settled() - attempt.lost()).sum::<i64>() - order.refunding()
+    let paid: i64 = order.attempts.iter().map(|attempt| attempt.settled() - attempt.lost()).sum();
+    let kept = paid - order.refunding();
+    if order.account.is_some() { kept.min(order.sale()) } else { kept }
 }
 
 fn is_disputed(order: &Order) -> bool {

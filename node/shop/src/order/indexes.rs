@@ -6,7 +6,7 @@ use crate::ctx::Ctx;
 use crate::ids::{ClientId, CustomerId, OrderId};
 use crate::order::{GuestOrders, Order, OrdersByCustomer, OrdersByStatus, Status, guest_orders};
 use crate::payment::by_state::States;
-use crate::payment::{self, FailedRefunds, PaymentDeadlines, PaymentWork, PaymentsByState, RefundsToSend};
+use crate::payment::{self, FailedRefunds, PaymentDeadlines, PaymentWork, PaymentsByState, RefundsToSend, WaitingBalances};
 use crate::tables::Present;
 use crate::time::Timestamp;
 use crate::version::{FAILED_REFUNDS_SINCE, GUEST_ORDERS_SINCE};
@@ -21,6 +21,7 @@ pub(super) struct IndexEntries {
     deadline: Option<(Timestamp, OrderId)>,
     failed_refund: Option<OrderId>,
     refund_to_send: Option<OrderId>,
+    waiting_balance: Option<OrderId>,
     payment_states: States,
 }
 
@@ -47,6 +48,7 @@ impl IndexEntries {
                 .iter()
                 .any(|refund| payment::is_to_send(order, refund))
                 .then_some(id),
+            waiting_balance: (order.account.is_some() && order.balance().is_waiting()).then_some(id),
             payment_states: States::of(order),
         }
     }
@@ -66,6 +68,7 @@ impl IndexEntries {
             deadline,
             failed_refund,
             refund_to_send,
+            waiting_balance,
             payment_states,
         } = self;
         relist::<OrdersByStatus>(tx, stored.status, status)?;
@@ -74,6 +77,7 @@ impl IndexEntries {
         relist::<PaymentWork>(tx, stored.payment_work, payment_work)?;
         relist::<PaymentDeadlines>(tx, stored.deadline, deadline)?;
         relist::<RefundsToSend>(tx, stored.refund_to_send, refund_to_send)?;
+        relist::<WaitingBalances>(tx, stored.waiting_balance, waiting_balance)?;
         match (stored.failed_refund, failed_refund) {
             // The key may exist, because earlier releases counted the refunds that cover a failed one differently.
             (None, Some(key)) => tx.put::<FailedRefunds>(&key, &Present)?,

@@ -3,7 +3,7 @@
 //! The slice owns an order's status and its totals. It never talks to a payment provider, and changes stock
 //! only through the inventory.
 
-mod adjustments;
+pub(crate) mod adjustments;
 mod agreement;
 pub(crate) mod backfill;
 mod by_number;

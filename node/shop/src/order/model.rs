@@ -15,7 +15,7 @@ use crate::ledger;
 use crate::money::{Currency, Money};
 use crate::order::{Adjustment, OrderFields};
 use crate::order::{Edit, Recipient, Totals};
-use crate::payment::{Attempt, Refund, RefundState, State};
+use crate::payment::{Account, Attempt, Refund, RefundState, State};
 use crate::pricing::Breakdown;
 use crate::pricing::promotion::uses::Counter;
 use crate::private::Private;
@@ -234,6 +234,8 @@ pub struct Order {
     pub restore_hold: Option<Box<super::notes::RestoreHold>>,
     /// Whether the event of its confirmation waits for a prepayment.
     pub is_confirmation_due: bool,
+    /// `None` until its first change at active version 12. Its refunds then say what they were for.
+    pub account: Option<Box<Account>>,
 }
 
 extended!(Order: number status revision owner customer [cart: pricing promotion_uses] currency lines totals
@@ -241,7 +243,7 @@ extended!(Order: number status revision owner customer [cart: pricing promotion_
     returns since 9, exchange_of since 9, has_withdrawal since 10, adjustments since 10, ledger since 10,
     is_test_exchange since 10, link_generation since 10, is_claimed since 10, guest_holds since 10,
     limited_products since 10, paid_lines since 10, withdrawal_waived_at since 10, location_evidence since 10,
-    labels since 10, restore_hold since 12, is_confirmation_due since 12);
+    labels since 10, restore_hold since 12, is_confirmation_due since 12, account since 12);
 
 storage::versioned!(Order, 1);
 
@@ -362,12 +364,9 @@ impl Order {
         self.unpaid() - self.bad_debt()
     }
 
-    /// As [`Order::due`], with what is written off.
-    pub fn unpaid(&self) -> i64 {
-        let written_off: i64 = self.edits.iter().map(|edit| edit.written_off).sum();
-        self.totals.total + written_off
-            - self.credited()
-            - self.attempts.iter().map(Attempt::settled).sum::<i64>()
+    /// Returns whether the order is canceled or has expired.
+    pub fn is_ended(&self) -> bool {
+        matches!(self.status, Status::Canceled | Status::Expired)
     }
 
     /// Returns the minor units that were or will be refunded.

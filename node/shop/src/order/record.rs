@@ -17,7 +17,8 @@ use crate::payment::{self, receivable};
 use crate::pricing::promotion::uses;
 use crate::pricing::tax::transactions;
 use crate::rejection::{Halt, Rejection};
-use crate::version::{PAYMENT_CORRECTIONS_SINCE, QUIET_UPDATES_SINCE};
+use crate::replay::refunds as old;
+use crate::version::{BALANCE_SINCE, PAYMENT_CORRECTIONS_SINCE, QUIET_UPDATES_SINCE};
 
 /// Stores a new order.
 pub(super) fn insert(ctx: &mut Ctx<'_, '_>, id: OrderId, order: &mut Order) -> Result<(), Halt> {
@@ -43,6 +44,8 @@ pub(crate) struct Draft {
 /// What was true when the order was loaded.
 #[derive(Debug)]
 struct Loaded {
+    /// Whether the stored order has no account yet.
+    opens_account: bool,
     /// The number of events that the command had emitted.
     events: usize,
     status: Status,
@@ -70,12 +73,18 @@ impl Draft {
             return Ok(None);
         };
         ledger::open(ctx, id, &mut order)?;
+        let entries = IndexEntries::of(ctx, id, &order);
+        let opens_account = ctx.active_version >= BALANCE_SINCE && order.account.is_none();
+        if opens_account {
+            order.account = Some(Box::new(old::opening::account(&order)));
+        }
         let before = Loaded {
+            opens_account,
             events: ctx.events.len(),
             status: order.status,
             refunds: order.refunds.len(),
             share: customer_units::share(&order),
-            entries: IndexEntries::of(ctx, id, &order),
+            entries,
             gift_cards: gift_cards::Before::of(&order),
         };
         Ok(Some(Self { id, order, before }))
@@ -88,8 +97,8 @@ impl Draft {
         super::lifecycle::confirm_if_prepaid(ctx, &mut self);
         super::downloads::grant(ctx, &mut self)?;
         let ends_withdrawal = crate::withdrawal::settle(ctx, self.id, &mut self.order)?;
-        if ctx.active_version >= PAYMENT_CORRECTIONS_SINCE {
-            payment::repeat_unexplained(&mut self.order, self.before.refunds);
+        if ctx.active_version >= PAYMENT_CORRECTIONS_SINCE && self.order.account.is_none() {
+            old::repetition::repeat_unexplained(&mut self.order, self.before.refunds);
         }
         guest_holds::release(ctx, &mut self.order)?;
         customer_units::count(ctx.tx, &self.before.share, &self.order)?;
@@ -125,6 +134,8 @@ impl Draft {
     /// Stores that a call was made or answered. Use it only where there is no event, no new revision, and no
     /// failed refund.
     pub(crate) fn save_quietly(mut self, ctx: &mut Ctx<'_, '_>) -> Result<(), Halt> {
+        // The indexes stay as they are, and an account may change them.
+        self.order.account.take_if(|_| self.before.opens_account);
         if ctx.active_version >= QUIET_UPDATES_SINCE
             && ctx.tx.get::<Orders>(&self.id)?.is_some_and(|stored| differs_beyond_calls(stored, &self.order))
         {

@@ -73,6 +73,11 @@ impl DisputeStatus {
         matches!(self, Self::AppealNeedsResponse | Self::AppealUnderReview)
     }
 
+    /// Returns whether it is an inquiry that has not ended.
+    pub const fn is_inquiry(self) -> bool {
+        matches!(self, Self::WarningNeedsResponse | Self::WarningUnderReview)
+    }
+
     /// Returns whether the cardholder has got the money back.
     pub const fn is_lost(self) -> bool {
         self.is_appeal() || matches!(self, Self::Lost)
@@ -80,7 +85,7 @@ impl DisputeStatus {
 
     /// Returns whether a report of this status replaces the known one. A dispute moves down the list as far as `Won`, so
     /// reports may arrive in any order. Only an appeal can lead back to where it began, so there the last report counts.
-    pub(super) fn follows(self, known: Self) -> bool {
+    pub(crate) fn follows(self, known: Self) -> bool {
         let rank = |status: Self| if status.is_appeal() { Self::Lost } else { status };
         self != known && rank(self) >= rank(known)
     }
@@ -109,7 +114,7 @@ impl Attempt {
     }
 
     /// Returns the minor units that the bank has taken back, also for disputes that are not decided.
-    pub(super) fn withdrawn(&self) -> i64 {
+    pub(crate) fn withdrawn(&self) -> i64 {
         self.lost()
             + self.disputed(|status| {
                 matches!(status, DisputeStatus::NeedsResponse | DisputeStatus::UnderReview)

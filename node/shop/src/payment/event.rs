@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::event::Describe;
 use crate::ids::{OrderId, PaymentId, RefundId, UnmatchedId};
 use crate::money::Money;
-use crate::payment::{DisputeStatus, Mismatch, Operation, RefundCause};
+use crate::payment::{DisputeStatus, Mismatch, Operation, RefundCause, RefundClass};
 
 /// Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -104,6 +104,24 @@ pub enum Event {
         payment_id: PaymentId,
         amount: Money,
     },
+    /// A refund of `amount` is not sent, because its money went back in another way or has to wait.
+    RefundCanceled {
+        order_id: OrderId,
+        payment_id: PaymentId,
+        refund_id: RefundId,
+        amount: Money,
+    },
+    /// `amount` of a credit does not go back now, because of a refund at the provider or a dispute.
+    RefundWithheld {
+        order_id: OrderId,
+        amount: Money,
+    },
+    /// Staff have said what a refund at the provider was for.
+    RefundClassified {
+        order_id: OrderId,
+        refund_id: RefundId,
+        class: RefundClass,
+    },
 }
 
 /// The new state of a dispute.
@@ -133,6 +151,9 @@ impl Event {
             | Self::Reversed { order_id, .. }
             | Self::RefundCreated { order_id, .. }
             | Self::RefundSucceeded { order_id, .. }
+            | Self::RefundCanceled { order_id, .. }
+            | Self::RefundWithheld { order_id, .. }
+            | Self::RefundClassified { order_id, .. }
             | Self::RefundFailed { order_id, .. } => Some(*order_id),
             Self::DisputeOpened(changed) | Self::DisputeUpdated(changed) | Self::DisputeClosed(changed) => {
                 Some(changed.order_id)
@@ -156,6 +177,9 @@ impl Describe for Event {
             Self::RefundCreated { .. } => "shopnode.refund.created.v1",
             Self::RefundSucceeded { .. } => "shopnode.refund.succeeded.v1",
             Self::RefundFailed { .. } => "shopnode.refund.failed.v1",
+            Self::RefundCanceled { .. } => "shopnode.refund.canceled.v1",
+            Self::RefundWithheld { .. } => "shopnode.refund.withheld.v1",
+            Self::RefundClassified { .. } => "shopnode.refund.classified.v1",
             Self::Unmatched { .. } => "shopnode.payment.unmatched.v1",
             Self::DisputeOpened(_) => "shopnode.dispute.opened.v1",
             Self::DisputeUpdated(_) => "shopnode.dispute.updated.v1",

@@ -5,9 +5,7 @@
 //! [`FailedRefundsIndexed`] stores its progress.
 
 use crate::ids::OrderId;
-use crate::order::{Order, PaymentOrdinal};
-use crate::payment::repetition::{payment_of, still_owed};
-use crate::payment::{IndexProgress, Refund};
+use crate::payment::IndexProgress;
 use crate::table;
 use crate::tables::Present;
 
@@ -21,17 +19,4 @@ table!(
     audit: None, secrets: None, files: None, personal: None;
 );
 
-/// Returns the minor units of an attempt that should have been refunded and were not.
-pub fn not_given_back(order: &Order, position: PaymentOrdinal) -> i64 {
-    if !order.refunds.iter().any(Refund::has_failed) {
-        return 0;
-    }
-    let debts = order.refunds.iter().zip(still_owed(order));
-    debts.filter(|(refund, _)| payment_of(refund) == position).map(|(_, debt)| debt.total()).sum()
-}
 
-/// Returns whether the order has money that should have been refunded and was not.
-pub fn has_failed_refund(order: &Order) -> bool {
-    // Nearly every order has no refund at all.
-    order.refunds.iter().any(Refund::has_failed) && still_owed(order).iter().any(|debt| debt.total() > 0)
-}

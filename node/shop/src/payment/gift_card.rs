@@ -9,12 +9,13 @@ use crate::ctx::Ctx;
 use crate::event::Event;
 use crate::ids::{AccountMailId, GiftCardId, OrderId};
 use crate::money::Money;
-use crate::order::payment_id;
+use crate::ledger;
+use crate::order::{Order, payment_id};
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::settle::{give_back, refundable, settle};
 use crate::payment::{
-    self, Attempt, CaptureMode, Provider, RefundCause, State, card_limits, gift_card_limit,
+    self, Attempt, CaptureMode, Provider, RefundCause, State, card_limits, gift_card_history, gift_card_limit,
 };
 use crate::providers::health::stripe_health;
 use crate::providers::{connections, stripe};
@@ -22,12 +23,14 @@ use crate::rejection::{Halt, Rejection};
 use crate::table;
 use crate::time::Timestamp;
 use crate::user::{AccountMail, AccountMails};
-use crate::version::PROVIDER_MINIMUM_SINCE;
+use crate::version::{BALANCE_SINCE, PROVIDER_MINIMUM_SINCE};
 
 /// The maximum number of orders that a card lists.
 const MAX_ORDERS: usize = 100;
 /// How long the email with a code is tried: 7 days.
 const EMAIL_MILLIS: u64 = 7 * 24 * 3_600_000;
+/// How long a card stays valid at least after a refund to it: 90 days.
+const REFUND_MILLIS: u64 = 90 * 24 * 3_600_000;
 /// How long a webhook shows that the card processor is in use: 30 days.
 const IN_USE_MILLIS: u64 = 30 * 24 * 3_600_000;
 
@@ -294,12 +297,19 @@ pub(crate) fn pay(
     Ok(position)
 }
 
-/// Puts money back on the card that an attempt has used, also on one that has ended: staff can renew it.
-pub(super) fn credit(ctx: &mut Ctx<'_, '_>, attempt: &Attempt, amount: i64) -> Result<(), Halt> {
-    let id =
-        attempt.method.parse().map_err(|_| Rejection::new(Code::Conflict, "the payment has no gift card"))?;
+/// Puts money back on the card that the attempt at `position` has used. A disabled card gets it too: staff can renew it.
+pub(super) fn credit(ctx: &mut Ctx<'_, '_>, order: &Order, position: usize, amount: i64) -> Result<(), Halt> {
+    let method = &order.attempts[position].method;
+    let id = method.parse().map_err(|_| Rejection::new(Code::Conflict, "the payment has no gift card"))?;
     let mut card = get(&*ctx.tx, id)?;
     card.balance.amount += if storage::planted!("gift-card-not-credited") { 0 } else { amount };
+    // An abandoned checkout must not prolong a card.
+    let was_sold = order.ledger.iter().any(|entry| entry.reason == ledger::Reason::Sale);
+    let usable_until = ctx.now.plus_millis(REFUND_MILLIS);
+    if ctx.active_version >= BALANCE_SINCE && was_sold && card.expires_at.is_some_and(|at| at < usable_until) {
+        gift_card_history::record(ctx, id, &card)?;
+        card.expires_at = Some(usable_until);
+    }
     Ok(ctx.tx.put::<GiftCards>(&id, &card)?)
 }
 

@@ -18,6 +18,6 @@ pub fn is_to_send(order: &Order, refund: &Refund) -> bool {
     refund.state == RefundState::Pending && is_manual(order, refund)
 }
 
-pub(super) fn is_manual(order: &Order, refund: &Refund) -> bool {
+pub(crate) fn is_manual(order: &Order, refund: &Refund) -> bool {
     queries::attempt(order, refund.payment).is_some_and(|attempt| attempt.provider == Provider::Manual)
 }

@@ -4,15 +4,14 @@
 //! makes a call. A worker asks [`next_step`], commits [`MarkSending`], calls the provider, and reports the
 //! response.
 
-mod adopt;
+mod account;
+mod balance;
 pub(crate) mod by_state;
 mod call;
 mod capabilities;
 mod card_limits;
-mod classification;
 mod commands;
 mod connected;
-mod credit;
 mod dispute;
 mod event;
 mod exchange;
@@ -26,23 +25,24 @@ mod lost;
 mod manual_refunds;
 mod model;
 pub mod offline;
-mod pass_back;
+pub(crate) mod outside;
+pub(crate) mod pass_back;
 pub(crate) mod pay_later;
+pub(crate) mod payout;
 mod purpose;
 pub mod queries;
 pub mod receivable;
-mod refundable;
 pub(crate) mod reminders;
-mod repetition;
 mod report;
+mod request;
 mod rules;
 pub(crate) mod settle;
 mod step;
-pub(crate) mod tax_correction;
 pub mod test_money;
 #[cfg(test)]
 mod tests;
 mod transition;
+mod unpaid_goods;
 mod warning;
 
 use serde::{Deserialize, Serialize};
@@ -50,19 +50,18 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{GiftCardId, OrderId, PaymentId, RefundId, UnmatchedId};
 use crate::order::Order;
 
-pub use adopt::REPLACED;
-pub(crate) use adopt::{assign, deduct};
+pub use account::{Account, Credit, CreditSource};
+pub use balance::{Balance, WaitingBalances, has_failed_refund, not_given_back, still_owed};
 pub use by_state::{IndexProgress, PaymentsByState, StatesIndexed, found_by_status};
 pub use call::{Call, Operation};
 pub use capabilities::Capabilities;
-pub use classification::{Classification, RefundClass};
 pub use commands::*;
 pub(crate) use connected::require_no_payment;
 pub use connected::{Connected, Transaction, WATCH_MILLIS};
 pub use dispute::{Dispute, DisputeLosses, DisputeStatus, Loss, Losses, OpenDisputes};
 pub use event::{DisputeChanged, Event};
 pub(crate) use exchange::pay_with_return;
-pub use failed_refunds::{FailedRefunds, FailedRefundsIndexed, has_failed_refund, not_given_back};
+pub use failed_refunds::{FailedRefunds, FailedRefundsIndexed};
 pub use hosted::{HOSTED_METHOD, Hosted};
 pub use manual_refunds::{RefundsToSend, is_to_send};
 pub use model::{
@@ -70,24 +69,24 @@ pub use model::{
     PaymentWork, Provider, Refund, RefundCause, RefundOrigin, RefundState, ResolvedObjects, Sent, State,
     Unmatched, UnmatchedObjects,
 };
-pub use pass_back::final_refunds;
+pub(crate) use model::payment_of;
+pub use outside::{OutsideRefund, RefundClass};
+pub use pass_back::{FinalRefunds, final_refunds};
+pub use payout::Payout;
 pub use pay_later::{DEADLINE_PASSED, ManualPayers, PaymentDeadlines};
 pub(crate) use purpose::value_of;
 pub use purpose::{Purpose, RefundItems, RefundReason, RefundedLine};
-pub(crate) use refundable::Refundable;
-pub use repetition::still_owed;
-pub(crate) use repetition::{owed_after, repeat_unexplained};
 pub use report::{PaymentReport, PaymentStatus, RefundReport, RefundStatus, Report, Source};
 pub use rules::{CurrencyRule, Rules};
-pub(crate) use settle::{
-    ask_for_less, check_at_rest, check_invariants, drop_unsent, open, owed_for, refund_to,
-    settle_lower_total, undo,
-};
+pub(crate) use settle::{ask_for_less, check_at_rest, check_invariants, drop_unsent, open, undo};
 pub use step::{
     ABSENT_CERTAIN_MILLIS, BACKOFF_MILLIS, MAX_BACKOFF_MILLIS, MAX_KEYS, RESEND_MILLIS, Step, has_work,
     is_wanted, next_step, next_step_at,
 };
 pub use warning::Warning;
+
+pub use crate::replay::refunds::adopt::REPLACED;
+pub use crate::replay::refunds::classification::Classification;
 
 /// The failure codes that the shop acts on.
 pub const RESERVED_CODES: [&str; 4] = [REPLACED, DEADLINE_PASSED, lost::LOST, lost::REFUNDED];
@@ -120,4 +119,16 @@ pub enum Outcome {
     GiftCard(GiftCardId, gift_card::GiftCard),
     /// The result of each step of [`RecordSteps`].
     Steps(Vec<Result<crate::Outcome, crate::Rejection>>),
+    /// Staff asked for a refund, and none was opened: its money waits, or has gone back already.
+    Credited(OrderId, Order),
+}
+
+impl Outcome {
+    /// Names the last refund, if the order has more than `earlier`.
+    fn of_refund((id, order): (OrderId, Order), earlier: usize) -> crate::Outcome {
+        crate::Outcome::Payment(match order.refunds.len() {
+            count if count > earlier => Self::Refund(RefundId::of(id, count as u8), order),
+            _ => Self::Credited(id, order),
+        })
+    }
 }

@@ -207,7 +207,7 @@ pub struct Sent {
 
 impl Sent {
     /// Records a try without a result, so that the next one waits longer.
-    pub(super) fn note_try(&mut self, now: Timestamp) {
+    pub(crate) fn note_try(&mut self, now: Timestamp) {
         self.touched_at = now;
         self.tries = self.tries.saturating_add(1);
         if self.answer == Answer::Awaited {
@@ -332,11 +332,13 @@ pub enum RefundState {
     Succeeded,
     Failed,
     Unknown,
+    /// It was not sent, because its money went back in another way or has to wait. Its amount is 0.
+    Canceled,
 }
 
 impl RefundState {
     pub const fn is_final(self) -> bool {
-        matches!(self, Self::Succeeded | Self::Failed)
+        matches!(self, Self::Succeeded | Self::Failed | Self::Canceled)
     }
 }
 
@@ -358,7 +360,7 @@ pub enum RefundCause {
     OrderExpired,
 }
 
-/// A refund of one attempt.
+/// Money that goes back from one attempt. The order's [credits](super::Credit) say why.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refund {
     pub payment: PaymentId,
@@ -371,7 +373,8 @@ pub struct Refund {
     pub sent: Option<Sent>,
     pub created_at: Timestamp,
     pub updated_at: Timestamp,
-    /// `None` for money that never paid for the order (see the cause), and for refunds from before active version 9.
+    /// What it was opened for, as a label. `None` for money that never paid for the order (see the cause), and for refunds from
+    /// before active version 9.
     #[serde(with = "Since::<9>")]
     pub purpose: Option<Purpose>,
     /// Set if the value goes elsewhere. The payment has that much less to refund, but its provider is never called.
@@ -382,6 +385,7 @@ pub struct Refund {
     /// The position of each failed refund that it repeats, and the part that it covers. `None` before active version 10.
     #[serde(with = "Since::<10>")]
     pub repeats: Option<Vec<(u8, Purpose)>>,
+    /// This field and the next two are set only at active version 11.
     #[serde(with = "Since::<11>")]
     pub classification: Option<Classification>,
     /// The tax in an adopted refund without items, if the order's tax was corrected later. The correction has sent that much
@@ -401,7 +405,7 @@ pub enum RefundOrigin {
     Shop,
     /// It was made in the provider's dashboard, or a restore had lost it.
     Provider,
-    /// It names the items of refunds from the provider. No further money was sent.
+    /// Only from before version 0.6: it names the items of refunds from the provider. No further money was sent.
     Assigned,
     /// Its amount had paid for an exchange, whose new order was refunded.
     Exchange,
@@ -419,13 +423,18 @@ pub enum Destination {
 }
 
 impl Refund {
-    pub(super) fn new(
+    pub(crate) fn new(
         ctx: &Ctx<'_, '_>,
         payment: PaymentId,
         amount: i64,
         cause: RefundCause,
         state: RefundState,
     ) -> Self {
+        let repeats = (ctx.active_version >= REPEATED_REFUNDS_SINCE).then(Vec::new);
+        Self { repeats, ..Self::at(ctx.now, payment, amount, cause, state) }
+    }
+
+    pub(super) fn at(now: Timestamp, payment: PaymentId, amount: i64, cause: RefundCause, state: RefundState) -> Self {
         Self {
             payment,
             amount,
@@ -434,12 +443,12 @@ impl Refund {
             object: None,
             failure: None,
             sent: None,
-            created_at: ctx.now,
-            updated_at: ctx.now,
+            created_at: now,
+            updated_at: now,
             purpose: None,
             destination: None,
             origin: RefundOrigin::Shop,
-            repeats: (ctx.active_version >= REPEATED_REFUNDS_SINCE).then(Vec::new),
+            repeats: None,
             classification: None,
             corrected_tax: 0,
             is_retried: false,
@@ -471,6 +480,11 @@ impl Refund {
         let Some(Destination::Order(id)) = self.destination else { return None };
         Some(id)
     }
+}
+
+/// Returns the position of a refund's attempt.
+pub(crate) fn payment_of(refund: &Refund) -> usize {
+    usize::from(refund.payment.ordinal()).saturating_sub(1)
 }
 
 /// A provider's object that belongs to no order, as it was reported.

@@ -7,25 +7,22 @@
 use storage::{Fault, Read, ReadBytes};
 
 use crate::ctx::Ctx;
-use crate::ids::{OrderId, PaymentId};
-use crate::money::Money;
+use crate::ids::OrderId;
 use crate::order::record::Draft;
-use crate::order::{Order, Orders, Status};
-use crate::payment::settle::{give_back, refundable_of};
-use crate::payment::{
-    Attempt, MAX_REFUNDS, Provider, Purpose, Refund, RefundCause, RefundOrigin, Refundable, assign, purpose,
-};
+use crate::order::{Order, Orders};
+use crate::payment::payout::{has_room, mark_passed_back};
+use crate::payment::settle::refundable_of;
+use crate::payment::{Attempt, Payout, Provider, Purpose, Refund, RefundCause, payment_of};
 use crate::rejection::Halt;
+use crate::replay::refunds::exchange as old;
 use crate::version::EXCHANGE_REFUNDS_SINCE;
 
-/// What one payment of the first order gets back.
-struct Share {
-    /// The position of the refund that paid for the exchange.
-    refund: usize,
-    /// The position of its attempt.
-    payment: usize,
-    /// The minor units to send. What a lost dispute has returned already is left out.
-    amount: i64,
+/// Where planned refunds arrive, in minor units.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct FinalRefunds {
+    pub refunds: Vec<(Provider, i64)>,
+    /// What waits on the orders before an exchange, for an answer or for a dispute.
+    pub waiting: i64,
 }
 
 impl Order {
@@ -39,7 +36,7 @@ impl Order {
 ///
 /// It stores the first order, so the caller must not hold a draft of it. Only the command that makes the exchange holds
 /// both, and it refunds nothing of the new order.
-pub(super) fn pass_back(
+pub(crate) fn pass_back(
     ctx: &mut Ctx<'_, '_>,
     new: &Draft,
     position: usize,
@@ -47,61 +44,15 @@ pub(super) fn pass_back(
 ) -> Result<Option<OrderId>, Halt> {
     let Some(id) = first_order(&new.order, position, ctx.active_version) else { return Ok(None) };
     let Some(mut first) = Draft::find(ctx, id)? else { return Ok(None) };
-    let Some(shares) = lower(&mut first.order, new.id, amount) else { return Ok(None) };
-    for share in shares {
-        let mut moved =
-            first.order.refunds[share.refund].purpose.as_mut().map(|from| split(from, share.amount));
-        // Staff may have sent it in the provider's dashboard, which knows only the first order.
-        let assigned =
-            assign(ctx, &mut first, share.amount, RefundCause::Requested, moved.get_or_insert_default())?;
-        let at = first.order.refunds.len();
-        if give_back(ctx, &mut first, share.payment, share.amount - assigned, RefundCause::Requested)?
-            .is_some()
-        {
-            first.order.refunds[at].origin = RefundOrigin::Exchange;
-        }
-        purpose::record(ctx, &mut first.order, at, moved);
+    if first.order.account.is_none() {
+        return Ok(old::pass_back(ctx, first, new.id, amount)?.then_some(id));
     }
+    let Some((payout, label)) = lower(&mut first.order, new.id, amount) else { return Ok(None) };
+    let earlier = first.order.refunds.len();
+    payout.send(ctx, &mut first, RefundCause::Requested, label)?;
+    mark_passed_back(&mut first.order, earlier);
     first.save(ctx)?;
     Ok(Some(id))
-}
-
-/// Refunds an exchange by what the provider has refunded beyond the first order's own money. Returns whether it did. The
-/// first order can then adopt the provider's refund in place of the one that is passed back.
-pub(super) fn refund_exchange(
-    ctx: &mut Ctx<'_, '_>,
-    first: &Order,
-    payment: PaymentId,
-    refunded: Money,
-) -> Result<bool, Halt> {
-    let position = usize::from(payment.ordinal()).wrapping_sub(1);
-    let is_plain = |attempt: &Attempt| attempt.captured == attempt.authorized && attempt.lost() == 0;
-    let missing = refunded.amount - refundable_of(first, position);
-    let has_room = |order: &Order| order.refunds.len() + 3 <= MAX_REFUNDS;
-    if missing <= 0
-        || refunded.currency != first.currency
-        || !has_room(first)
-        || !first.attempts.get(position).is_some_and(is_plain)
-    {
-        return Ok(false);
-    }
-    for id in first.returns.iter().rev().filter_map(|one| one.settlement.as_ref()?.exchange) {
-        let paid = first.refunds.iter().find(|refund| refund.to_order() == Some(id) && refund.amount > 0);
-        let mut new = Draft::load(ctx, id)?;
-        let is_refundable = new.order.status != Status::PendingPayment
-            && refundable_of(&new.order, 0) >= missing
-            && has_room(&new.order);
-        if is_refundable && paid.is_some_and(|paid| paid.payment == payment && paid.amount >= missing) {
-            let at = new.order.refunds.len();
-            let is_all = missing == new.order.refundable() && new.order.is_paid();
-            let purpose = if is_all { Purpose::of_rest(&new.order) } else { Purpose::default() };
-            give_back(ctx, &mut new, 0, missing, RefundCause::Requested)?;
-            purpose::record(ctx, &mut new.order, at, Some(purpose));
-            new.save(ctx)?;
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }
 
 /// Returns where planned refunds of an order arrive. `exchanged` is what pays for a further exchange before them.
@@ -111,15 +62,16 @@ pub fn final_refunds(
     planned: &[(Provider, i64)],
     exchanged: i64,
     active_version: u32,
-) -> Result<Vec<(Provider, i64)>, Fault> {
+) -> Result<FinalRefunds, Fault> {
     // The value of a return is an order's first payment, and is refunded first.
-    let [(_, amount), others @ ..] = planned else { return Ok(Vec::new()) };
-    if refundable_of(order, 0) <= exchanged {
-        return Ok(planned.to_vec());
+    let mut found = FinalRefunds { refunds: planned.to_vec(), waiting: 0 };
+    if let [(_, amount), others @ ..] = planned
+        && refundable_of(order, 0) > exchanged
+        && let Some(passed_back) = follow(read, (id, order), 0, *amount, active_version)?
+    {
+        found = passed_back;
+        found.refunds.extend_from_slice(others);
     }
-    let mut found =
-        follow(read, (id, order), 0, *amount, active_version)?.unwrap_or_else(|| vec![planned[0]]);
-    found.extend_from_slice(others);
     Ok(found)
 }
 
@@ -130,20 +82,24 @@ fn follow(
     position: usize,
     amount: i64,
     active_version: u32,
-) -> Result<Option<Vec<(Provider, i64)>>, Fault> {
+) -> Result<Option<FinalRefunds>, Fault> {
     let Some(id) = first_order(order, position, active_version) else { return Ok(None) };
-    let Some(mut first) = read.get::<Orders>(&id)? else { return Ok(None) };
-    let Some(shares) = lower(&mut first, new, amount) else { return Ok(None) };
-    let mut found = Vec::new();
-    let mut adopted = Refundable::of(&first, active_version);
-    for Share { refund, payment, amount } in shares {
-        let moved = first.refunds[refund].purpose.as_mut().map(|from| split(from, amount));
-        let amount = adopted.after_assigning(amount, &moved.unwrap_or_default());
-        if amount == 0 {
-            continue;
+    let Some(first) = read.get::<Orders>(&id)? else { return Ok(None) };
+    let mut first = first.at_version(active_version).into_owned();
+    let planned = match first.account {
+        Some(_) => lower(&mut first, new, amount).map(|(payout, _)| (payout.shares, payout.waiting)),
+        None => old::plan(&mut first, new, amount, active_version).map(|shares| (shares, 0)),
+    };
+    let Some((shares, waiting)) = planned else { return Ok(None) };
+    let mut found = FinalRefunds { refunds: Vec::new(), waiting };
+    for (payment, amount) in shares {
+        match follow(read, (id, &first), payment, amount, active_version)? {
+            Some(further) => {
+                found.refunds.extend(further.refunds);
+                found.waiting += further.waiting;
+            }
+            None => found.refunds.push((first.attempts[payment].provider, amount)),
         }
-        let further = follow(read, (id, &first), payment, amount, active_version)?;
-        found.extend(further.unwrap_or_else(|| vec![(first.attempts[payment].provider, amount)]));
     }
     Ok(Some(found))
 }
@@ -153,25 +109,31 @@ fn first_order(new: &Order, position: usize, active_version: u32) -> Option<Orde
     (active_version >= EXCHANGE_REFUNDS_SINCE && new.exchange_of == Some(from)).then(|| from.order())
 }
 
-/// Takes `owed` minor units off the refunds that paid for the order `new`. Returns `None` if the first order cannot
-/// refund them. Then staff send the money, because an expiry must not be rejected.
-fn lower(first: &mut Order, new: OrderId, mut owed: i64) -> Option<Vec<Share>> {
-    let mut shares = Vec::new();
-    while owed > 0 {
-        let refund = first.refunds.iter().position(|it| it.to_order() == Some(new) && it.amount > 0)?;
-        let paid = &mut first.refunds[refund];
-        let part = owed.min(paid.amount);
-        let payment = usize::from(paid.payment.ordinal()).wrapping_sub(1);
+
+/// Takes `amount` minor units off the refunds that paid for the order `new`, and plans where they go instead. Returns `None` if
+/// the first order cannot refund them. Then staff send the money, because an expiry must not be rejected.
+fn lower(first: &mut Order, new: OrderId, amount: i64) -> Option<(Payout, Purpose)> {
+    let before = first.balance();
+    let mut label = Purpose::default();
+    let mut payment = None;
+    let mut left = amount;
+    for paid in first.refunds.iter_mut().filter(|it| it.to_order() == Some(new) && it.amount > 0) {
+        let part = left.min(paid.amount);
         paid.amount -= part;
-        owed -= part;
-        let amount = part.min(refundable_of(first, payment));
-        shares.extend((amount > 0).then_some(Share { refund, payment, amount }));
+        left -= part;
+        payment.get_or_insert(payment_of(paid));
+        let moved = paid.purpose.as_mut().map(|from| split(from, part)).unwrap_or_default();
+        label.lines.extend(moved.lines);
+        label.shipping += moved.shipping;
+        label.reason = moved.reason;
     }
-    (first.refunds.len() + shares.len() <= MAX_REFUNDS).then_some(shares)
+    first.use_outside_refunds(amount);
+    let payment = payment.filter(|_| left == 0 && has_room(first))?;
+    Some((Payout::since(&before, first).preferring(first, payment), label))
 }
 
 /// Takes an amount out of a purpose. The units stay with their return, even if the new refund fails.
-fn split(from: &mut Purpose, amount: i64) -> Purpose {
+pub(crate) fn split(from: &mut Purpose, amount: i64) -> Purpose {
     let units = Vec::from_iter(from.lines.iter_mut().map(|line| std::mem::take(&mut line.quantity)));
     let taken = from.take(amount);
     from.lines.iter_mut().zip(units).for_each(|(line, units)| line.quantity = units);

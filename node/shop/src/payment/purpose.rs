@@ -1,15 +1,14 @@
-//! What a refund is for: units, shipping, or goodwill.
+//! What a credit or a refund is for: units, shipping, or goodwill.
 
 use serde::{Deserialize, Serialize};
 
 use crate::codes::Code;
-use crate::ctx::Ctx;
 use crate::detail;
 use crate::money::Money;
 use crate::order::{Order, Totals};
-use crate::payment::{RefundState, has_failed_refund};
+use crate::payment::RefundState;
 use crate::rejection::Rejection;
-use crate::version::REFUND_PURPOSE_SINCE;
+use crate::replay::refunds::opening;
 
 /// The parts of a refund, in minor units and with tax. They add up to its amount, unless a lost dispute has repaid an
 /// exchange (`pass_back.rs`).
@@ -68,20 +67,9 @@ impl Purpose {
         self.lines.iter().map(|line| line.amount).sum::<i64>() + self.shipping + self.goodwill
     }
 
-    /// Returns the purpose of a refund for which staff name only the amount. `is_all` means that the order keeps
-    /// nothing after it.
-    pub(super) fn of_amount(order: &Order, amount: i64, is_all: bool) -> Option<Self> {
-        let failed = order.refunds.iter().rfind(|refund| refund.has_failed());
-        match failed.filter(|failed| amount <= failed.amount && has_failed_refund(order)) {
-            Some(repeated) => repeated.purpose.clone(),
-            // From active version 10, giving back a part payment leaves the items sold.
-            None if is_all && (order.is_paid() || order.ledger.is_empty()) => Some(Self::of_rest(order)),
-            None => Some(Self::default()),
-        }
-    }
 
     /// Returns all units and shipping that no refund is for yet.
-    pub(super) fn of_rest(order: &Order) -> Self {
+    pub(crate) fn of_rest(order: &Order) -> Self {
         let lines = (0..=u16::MAX).zip(&order.lines).map(|(position, line)| {
             let (units, amount) = refunded(order, position);
             let quantity = order.priced_units(line).saturating_sub(units);
@@ -94,8 +82,40 @@ impl Purpose {
         }
     }
 
+    /// Returns the credited units and shipping that no refund names, newest first.
+    pub(super) fn of_withheld(order: &Order) -> Self {
+        if order.is_ended() {
+            return Self::of_rest(order);
+        }
+        let mut rest = Self::default();
+        // The refund of an adjustment names no items.
+        let credits = order.credits().iter().rev().map(|credit| &credit.purpose);
+        for credit in credits.filter(|it| !matches!(it.reason, Some(RefundReason::PriceReduction | RefundReason::TaxCorrection))) {
+            rest.lines.extend(credit.lines.iter().filter(|line| line.quantity > 0));
+            rest.shipping += credit.shipping;
+        }
+        let refunds = order.refunds.iter().filter(|refund| refund.state != RefundState::Failed);
+        for label in refunds.filter_map(|refund| refund.purpose.as_ref()) {
+            rest.shipping = (rest.shipping - label.shipping).max(0);
+            for mut named in label.lines.iter().copied() {
+                let key = (named.line, named.is_removed);
+                for line in rest.lines.iter_mut().rev().filter(|it| (it.line, it.is_removed) == key) {
+                    let part = line.amount.min(named.amount);
+                    line.amount -= part;
+                    named.amount -= part;
+                }
+            }
+        }
+        rest
+    }
+
+    /// Returns whether staff called it goodwill, or named neither items nor a reason.
+    pub(crate) fn is_goodwill(&self) -> bool {
+        self.reason.map_or(self.goodwill == self.total(), |reason| reason == RefundReason::Goodwill)
+    }
+
     /// Prices the items as the order has paid for them.
-    pub(super) fn of_items(order: &Order, items: &RefundItems) -> Result<Self, Rejection> {
+    pub(crate) fn of_items(order: &Order, items: &RefundItems) -> Result<Self, Rejection> {
         let mut purpose = Self { shipping: items.shipping, ..Self::default() };
         for (at, &(position, quantity)) in items.lines.iter().enumerate() {
             let invalid =
@@ -145,14 +165,6 @@ impl Purpose {
     }
 }
 
-/// Spreads a purpose over the refunds that a command has opened: those from position `first` on.
-pub(super) fn record(ctx: &Ctx<'_, '_>, order: &mut Order, first: usize, purpose: Option<Purpose>) {
-    if let Some(mut purpose) = purpose.filter(|_| ctx.active_version >= REFUND_PURPOSE_SINCE) {
-        for refund in order.refunds.iter_mut().skip(first) {
-            refund.purpose = Some(purpose.take(refund.amount));
-        }
-    }
-}
 
 impl Order {
     /// Returns the refunded units of a line, without those that were canceled separately.
@@ -181,8 +193,8 @@ pub(crate) fn value_of(order: &Order, position: u16, quantity: u32) -> Totals {
 }
 
 fn purposes(order: &Order) -> impl Iterator<Item = &Purpose> {
-    let counted = order.refunds.iter().filter(|refund| refund.state != RefundState::Failed);
-    counted.filter_map(|refund| refund.purpose.as_ref()).chain(order.credits().map(|(_, credit)| credit))
+    let before_account = order.account.is_none().then(|| opening::purposes(order));
+    order.credits().iter().map(|credit| &credit.purpose).chain(before_account.into_iter().flatten())
 }
 
 /// Returns the units and the amount that were refunded of what a line still includes.

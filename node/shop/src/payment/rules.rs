@@ -35,14 +35,14 @@ impl CurrencyRule {
         amount - amount % self.step
     }
 
-    pub(super) fn round_up(self, amount: i64) -> i64 {
+    pub(crate) fn round_up(self, amount: i64) -> i64 {
         self.round_down(amount + self.step - 1)
     }
 }
 
 impl Attempt {
     /// Returns the minimum and the step of its provider; `None` if any amount will do.
-    pub(super) fn limits(&self, active_version: u32, currency: Currency) -> Option<CurrencyRule> {
+    pub(crate) fn limits(&self, active_version: u32, currency: Currency) -> Option<CurrencyRule> {
         match self.rules() {
             Some(rules) => rules.of(currency),
             None => card_limits::rule(active_version, currency).filter(|_| self.provider.charges_cards()),

@@ -16,16 +16,15 @@ use crate::order::lifecycle::{self, complete_if_done};
 use crate::order::record::Draft;
 use crate::order::{Order, Status, payment_id};
 use crate::payment::pass_back::pass_back;
-use crate::payment::purpose::{self, Purpose};
-use crate::payment::repetition::{self, Repeat};
 use crate::payment::step::is_wanted;
 use crate::payment::{
-    self, Attempt, CaptureMode, Destination, MAX_REFUNDS, Provider, Refund, RefundCause, RefundState, State,
-    assign,
+    self, Attempt, CaptureMode, Destination, MAX_REFUNDS, Provider, Purpose, Refund, RefundCause, RefundOrigin,
+    RefundState, State,
 };
 use crate::rejection::{Halt, Rejection};
+use crate::replay::refunds as old;
 use crate::settings::Settings;
-use crate::version::{HOSTED_PAGE_SINCE, MANUAL_REFUNDS_SINCE, OWED_ITEMS_SINCE, REFUND_PURPOSE_SINCE};
+use crate::version::{HOSTED_PAGE_SINCE, MANUAL_REFUNDS_SINCE};
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 
@@ -37,7 +36,12 @@ pub(crate) fn settle(
     gained: i64,
 ) -> Result<(), Halt> {
     if draft.order.cancel_wanted {
-        return undo(ctx, draft);
+        let is_late = draft.order.is_ended() && draft.order.account.is_some();
+        undo(ctx, draft)?;
+        if is_late {
+            give_back(ctx, draft, position, surplus(&draft.order, gained), RefundCause::OrderCanceled)?;
+        }
+        return Ok(());
     }
     match draft.order.status {
         Status::PendingPayment if is_secured(&draft.order) => lifecycle::confirm(ctx, draft)?,
@@ -46,13 +50,13 @@ pub(crate) fn settle(
         Status::Canceled | Status::Expired => {
             let covers = draft.order.due() + draft.order.refunding() <= 0;
             if !(covers && lifecycle::reopen(ctx, draft)?) {
-                give_back(ctx, draft, position, gained, RefundCause::LateMoney)?;
+                let late = if draft.order.account.is_some() { surplus(&draft.order, gained) } else { gained };
+                give_back(ctx, draft, position, late, RefundCause::LateMoney)?;
             }
         }
     }
-    if gained > 0 {
-        let surplus = surplus(&draft.order).min(gained);
-        give_back(ctx, draft, position, surplus, RefundCause::PaidTwice)?;
+    if gained > 0 && !draft.order.is_ended() {
+        give_back(ctx, draft, position, surplus(&draft.order, gained), RefundCause::PaidTwice)?;
     }
     if !is_wanted(&draft.order) {
         drop_unsent(ctx, draft);
@@ -70,26 +74,24 @@ pub(crate) fn undo(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) -> Result<(), Halt>
     if in_flight && draft.order.status != Status::Canceled {
         return Ok(());
     }
-    if matches!(draft.order.status, Status::PendingPayment | Status::Open) {
+    let is_ending = matches!(draft.order.status, Status::PendingPayment | Status::Open);
+    let before = draft.order.account.is_some().then(|| draft.order.balance());
+    if is_ending {
         lifecycle::cancel(ctx, draft)?;
     }
-    let first = draft.order.refunds.len();
-    for position in 0..draft.order.attempts.len() {
-        // A failed refund for this reason is not opened again: staff repeat it.
-        let tried = |refund: &Refund| refund.cause == RefundCause::OrderCanceled;
-        let owed = not_returned(&draft.order, position, |refund| {
-            refund.state != RefundState::Failed || tried(refund)
-        });
-        let owed = if storage::planted!("cancellation-not-refunded") { 0 } else { owed };
-        give_back(ctx, draft, position, owed, RefundCause::OrderCanceled)?;
+    match before {
+        None => old::settle::refund_canceled_order(ctx, draft),
+        Some(before) if is_ending => {
+            let label = Purpose::of_rest(&draft.order);
+            draft.order.payout_of_cancellation(&before).send(ctx, draft, RefundCause::OrderCanceled, label)
+        }
+        Some(_) => Ok(()),
     }
-    let mut rest = Purpose::of_rest(&draft.order);
-    if ctx.active_version >= OWED_ITEMS_SINCE {
-        repetition::leave_to_failed_cancellations(&draft.order, &mut rest);
-    }
-    purpose::record(ctx, &mut draft.order, first, Some(rest));
-    repetition::record(&mut draft.order, first, Repeat::Cancellation);
-    Ok(())
+}
+
+/// Returns how much of `gained` minor units the order does not need.
+fn surplus(order: &Order, gained: i64) -> i64 {
+    gained.min(if order.account.is_some() { order.balance().owed } else { old::settle::surplus(order) })
 }
 
 /// Rejects a change of the order's total while a provider is asked for its money, because the call names an
@@ -106,23 +108,6 @@ pub(crate) fn check_at_rest(id: OrderId, order: &Order) -> Result<(), Rejection>
     if waits_for_staff { Ok(()) } else { Err(in_progress(payment_id(id, position), attempt.state)) }
 }
 
-/// Updates the payments of an order whose total fell because these units were canceled. What was captured for them
-/// is refunded, as far as the order has money left. A payment by hand asks for less.
-pub(crate) fn settle_lower_total(
-    ctx: &mut Ctx<'_, '_>,
-    draft: &mut Draft,
-    mut units: Purpose,
-) -> Result<(), Halt> {
-    let owed = owed_for(&draft.order, &units, ctx.active_version);
-    if units.shipping > 0 {
-        // Units that were paid only in part must not take the share of the delivery.
-        units.lines = units.take(owed - units.shipping).lines;
-    }
-    let assigned = assign(ctx, draft, owed, RefundCause::UnitsCanceled, &mut units)?;
-    give_back_of_all(ctx, draft, owed - assigned, RefundCause::UnitsCanceled, Some(units))?;
-    ask_for_less(ctx, draft);
-    Ok(())
-}
 
 /// Lowers an open payment by hand to what is still due, or drops it.
 pub(crate) fn ask_for_less(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
@@ -137,24 +122,7 @@ pub(crate) fn ask_for_less(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
     }
 }
 
-/// Returns how much goes back for canceled units, which the order's total no longer includes, and for their delivery.
-pub(crate) fn owed_for(order: &Order, units: &Purpose, active_version: u32) -> i64 {
-    // What staff have refunded was for something else, so it does not count as a refund of these units.
-    let returned =
-        if active_version >= REFUND_PURPOSE_SINCE { refunded_by_itself(order) } else { order.refunding() };
-    let for_units = (units.total() - units.shipping).min(beyond_total(order, returned));
-    if units.shipping > 0 { for_units.max(0) + units.shipping } else { for_units }
-}
 
-/// Returns the minor units that the order has beyond its total, after `returned` went back.
-fn beyond_total(order: &Order, returned: i64) -> i64 {
-    // An edit has written off what was beyond the total before it. If that refund fails, staff repeat it.
-    if order.edits.is_empty() {
-        order.captured() + order.credited() - returned - order.totals.total
-    } else {
-        -order.unpaid()
-    }
-}
 
 /// Cancels attempts that were never sent to a provider.
 pub(crate) fn drop_unsent(ctx: &mut Ctx<'_, '_>, draft: &mut Draft) {
@@ -175,63 +143,22 @@ pub(crate) fn refundable(draft: &Draft, position: usize) -> i64 {
     refundable_of(&draft.order, position)
 }
 
-pub(super) fn refundable_of(order: &Order, position: usize) -> i64 {
+pub(crate) fn refundable_of(order: &Order, position: usize) -> i64 {
     not_returned(order, position, |refund| refund.state != RefundState::Failed)
 }
 
-/// Returns the captured minor units of an order that no refund covers.
-pub(crate) fn refundable_of_all(draft: &Draft) -> i64 {
-    (0..draft.order.attempts.len()).map(|position| refundable(draft, position)).sum()
-}
 
 /// Returns the captured minor units of an attempt, without lost disputes and the refunds that `counts` selects.
-fn not_returned(order: &Order, position: usize, counts: impl Fn(&Refund) -> bool) -> i64 {
+pub(crate) fn not_returned(order: &Order, position: usize, counts: impl Fn(&Refund) -> bool) -> i64 {
     let of_it = order.refunds.iter().filter(|refund| usize::from(refund.payment.ordinal()) == position + 1);
     let returned: i64 = of_it.filter(|refund| counts(refund)).map(|refund| refund.amount).sum();
     order.attempts.get(position).map_or(0, |attempt| attempt.captured - attempt.lost() - returned).max(0)
 }
 
-/// Refunds `owed` minor units from as many attempts as it takes, those of gift cards last.
-pub(crate) fn give_back_of_all(
-    ctx: &mut Ctx<'_, '_>,
-    draft: &mut Draft,
-    mut owed: i64,
-    cause: RefundCause,
-    purpose: Option<Purpose>,
-) -> Result<(), Halt> {
-    let first = draft.order.refunds.len();
-    for position in refund_sequence(&draft.order) {
-        let part = owed.min(refundable(draft, position));
-        if part > 0 {
-            give_back(ctx, draft, position, part, cause)?;
-            owed -= part;
-        }
-    }
-    purpose::record(ctx, &mut draft.order, first, purpose);
-    Ok(())
-}
 
-/// Refunds `owed` minor units of a return, to the payments or to another destination.
-pub(crate) fn refund_to(
-    ctx: &mut Ctx<'_, '_>,
-    draft: &mut Draft,
-    mut owed: i64,
-    destination: Option<Destination>,
-    purpose: Purpose,
-) -> Result<(), Halt> {
-    let first = draft.order.refunds.len();
-    for position in refund_sequence(&draft.order) {
-        let part = owed.min(refundable(draft, position));
-        open_refund(ctx, draft, position, part, RefundCause::Requested, destination)?;
-        owed -= part;
-    }
-    purpose::record(ctx, &mut draft.order, first, Some(purpose));
-    repetition::record(&mut draft.order, first, Repeat::Return);
-    Ok(())
-}
 
 /// Returns the positions of the attempts in the order in which they are refunded.
-pub(super) fn refund_sequence(order: &Order) -> Vec<usize> {
+pub(crate) fn refund_sequence(order: &Order) -> Vec<usize> {
     let mut positions = Vec::from_iter(0..order.attempts.len());
     positions.sort_by_key(|position| order.attempts[*position].provider == Provider::GiftCard);
     positions
@@ -249,7 +176,7 @@ pub(crate) fn give_back(
     open_refund(ctx, draft, position, amount, cause, None)
 }
 
-pub(super) fn open_refund(
+pub(crate) fn open_refund(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
     position: usize,
@@ -281,7 +208,7 @@ pub(super) fn open_refund(
         return Err(Rejection::new(Code::Conflict, detail).into());
     }
     if provider == Provider::GiftCard && destination.is_none() {
-        payment::gift_card::credit(ctx, &draft.order.attempts[position], amount)?;
+        payment::gift_card::credit(ctx, &draft.order, position, amount)?;
     }
     let destination = match destination {
         None => pass_back(ctx, draft, position, amount)?.map(Destination::Order),
@@ -297,7 +224,7 @@ pub(super) fn open_refund(
     Ok(Some(append(ctx, draft, refund)))
 }
 
-pub(super) fn check_room(order: &Order, cause: RefundCause) -> Result<(), Rejection> {
+pub(crate) fn check_room(order: &Order, cause: RefundCause) -> Result<(), Rejection> {
     // A refund that follows from a fact must not be rejected, or the fact would be rejected too. There are
     // few: each attempt has one such reason.
     let by_staff = matches!(cause, RefundCause::Requested | RefundCause::UnitsCanceled);
@@ -310,7 +237,7 @@ pub(super) fn check_room(order: &Order, cause: RefundCause) -> Result<(), Reject
 }
 
 /// Adds a refund to the order, and emits its events.
-pub(super) fn append(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, refund: Refund) -> RefundId {
+pub(crate) fn append(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, refund: Refund) -> RefundId {
     let Refund { payment, amount, cause, state, .. } = refund;
     draft.order.refunds.push(refund);
     let refund_id = RefundId::of(draft.id, draft.order.refunds.len() as u8);
@@ -388,7 +315,9 @@ pub(crate) fn check_invariants(order: &Order) -> Result<(), Rejection> {
     }
     for (position, attempt) in order.attempts.iter().enumerate() {
         let of_it = |refund: &&Refund| usize::from(refund.payment.ordinal()) == position + 1;
-        let counted = order.refunds.iter().filter(|refund| refund.state != RefundState::Failed);
+        // A provider does not know what the shop has put on a gift card or into an exchange.
+        let is_fact = |refund: &Refund| refund.origin == RefundOrigin::Provider && order.account.is_some();
+        let counted = order.refunds.iter().filter(|refund| refund.state != RefundState::Failed && !is_fact(refund));
         if counted.filter(of_it).map(|refund| refund.amount).sum::<i64>() > attempt.captured {
             return broken("the refunded amount would exceed the captured amount");
         }
@@ -405,24 +334,4 @@ fn is_secured(order: &Order) -> bool {
     order.attempts.iter().map(set_aside).sum::<i64>() >= order.totals.total
 }
 
-/// Returns the minor units captured beyond the total, without those that were refunded for that reason or as
-/// late money.
-fn surplus(order: &Order) -> i64 {
-    if matches!(order.status, Status::Canceled | Status::Expired) {
-        return 0;
-    }
-    beyond_total(order, refunded_by_itself(order)).max(0)
-}
 
-/// Returns the minor units of the refunds that staff did not request.
-fn refunded_by_itself(order: &Order) -> i64 {
-    let counts =
-        |refund: &&Refund| refund.state != RefundState::Failed && refund.cause != RefundCause::Requested;
-    // The total still includes a delivery that went back with canceled units.
-    let delivery = |refund: &Refund| match (refund.cause, &refund.purpose) {
-        (RefundCause::UnitsCanceled, Some(purpose)) => purpose.shipping,
-        _ => 0,
-    };
-    let value = |refund: &Refund| refund.amount - refund.corrected_tax - delivery(refund);
-    order.refunds.iter().filter(counts).map(value).sum()
-}

@@ -395,7 +395,7 @@ fn of_refund(
             };
             Some((attempt.due(sent), step))
         }
-        (RefundState::Succeeded | RefundState::Failed, _)
+        (RefundState::Succeeded | RefundState::Failed | RefundState::Canceled, _)
         | (RefundState::Sending | RefundState::Unknown | RefundState::Pending, None) => None,
     }
 }

@@ -57,7 +57,7 @@ pub(crate) fn merge_refund(state: RefundState, seen: RefundStatus) -> Option<Ref
     use RefundState as R;
     match (state, seen) {
         (R::Succeeded, RefundStatus::Failed) => Some(R::Failed),
-        (R::Succeeded | R::Failed, _) => None,
+        (R::Succeeded | R::Failed | R::Canceled, _) => None,
         (_, RefundStatus::Succeeded) => Some(R::Succeeded),
         (_, RefundStatus::Failed) => Some(R::Failed),
         (R::Pending, RefundStatus::Pending) => None,

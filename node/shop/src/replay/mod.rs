@@ -5,6 +5,7 @@
 pub(crate) mod fold;
 pub(crate) mod kept_price;
 mod promotion_reach;
+pub(crate) mod refunds;
 
 use storage::{Fault, ReadBytes};
 

@@ -142,7 +142,7 @@ impl Exchange {
     }
 
     /// Pays `amount` minor units of the new order with the value of a return, and arranges for the rest.
-    pub(super) fn pay(
+    pub(crate) fn pay(
         &self,
         ctx: &mut Ctx<'_, '_>,
         (from, first): (ReturnId, &Order),

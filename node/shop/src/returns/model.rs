@@ -108,7 +108,7 @@ pub struct Settlement {
     pub gift_card: Option<GiftCardId>,
     /// The new order of an exchange.
     pub exchange: Option<OrderId>,
-    /// What did not go back because a lost dispute had taken the money. It is refunded if the dispute is won after all.
+    /// Below active version 12, what did not go back because a lost dispute had taken the money.
     #[serde(with = "storage::Since::<10>")]
     pub withheld: Purpose,
 }
@@ -215,15 +215,11 @@ impl Order {
         found.map_or(ReturnStatus::None, |(_, status)| status)
     }
 
-    /// Returns what returns and adjustments have taken off the amount that was due, and when.
-    pub fn credits(&self) -> impl Iterator<Item = (Timestamp, &Purpose)> {
+    /// Returns what returns and adjustments have taken off the amount that was due at the time.
+    pub(crate) fn reductions_of_due(&self) -> impl Iterator<Item = &Purpose> {
         let settlements = self.returns.iter().filter_map(|one| one.settlement.as_ref());
-        let adjustments = self.adjustments.iter().map(|adjustment| (adjustment.at, &adjustment.credit));
-        settlements.map(|settlement| (settlement.at, &settlement.credit)).chain(adjustments)
+        let adjustments = self.adjustments.iter().map(|adjustment| &adjustment.credit);
+        settlements.map(|settlement| &settlement.credit).chain(adjustments)
     }
 
-    /// Returns the minor units by which returns and adjustments have lowered what was due.
-    pub fn credited(&self) -> i64 {
-        self.credits().map(|(_, credit)| credit.total()).sum()
-    }
 }

@@ -5,11 +5,11 @@ use crate::detail;
 use crate::ids::ReturnId;
 use crate::money::Money;
 use crate::order::{Order, Totals};
-use crate::payment::{self, Provider, Purpose, RefundReason, Refundable, RefundedLine};
+use crate::payment::{self, CreditSource, Payout, Provider, Purpose, RefundReason, RefundedLine};
 use crate::pricing::spread;
 use crate::rejection::Rejection;
+use crate::replay::refunds::returns::Matches;
 use crate::returns::ReturnRefund;
-use crate::version::{LEDGER_SINCE, PAYMENT_CORRECTIONS_SINCE};
 
 /// Amounts are in minor units, with tax.
 ///
@@ -22,8 +22,10 @@ pub struct Plan {
     pub units_refunded_before: u32,
     pub shipping: i64,
     pub deduction: i64,
-    /// What the order no longer has, because refunds that name no items have taken it.
+    /// What does not go back, because an earlier refund or a dispute has returned it, or may have.
     pub refunded_before: i64,
+    /// The part of `refunded_before` that waits for an answer or for a dispute.
+    pub waiting: i64,
     /// The part that lowers what is due.
     pub credit: i64,
     /// The part that pays for the new order of an exchange.
@@ -32,16 +34,10 @@ pub struct Plan {
     pub exchange_total: i64,
     /// The provider and the amount of each payment from which the rest is refunded.
     pub refunds: Vec<(Provider, i64)>,
-    /// The part of `refunded_before` that an adopted refund has, and that is assigned to these items.
-    pub(super) assigned: i64,
-    /// The amount by which that refund was found.
-    pub(super) matched: i64,
-    /// The part of `assigned` that classified refunds pay.
-    pub(super) deducted: i64,
     /// What all of it is for.
-    pub(super) purpose: Purpose,
-    /// As [`Settlement::withheld`](super::Settlement::withheld).
-    pub(super) withheld: Purpose,
+    pub(crate) purpose: Purpose,
+    /// Only below active version 12.
+    pub(crate) matches: Matches,
 }
 
 impl Plan {
@@ -87,48 +83,33 @@ impl Plan {
             let detail = detail!("at most {most} can be deducted", most = money(plan.items.total));
             return Err(Rejection::at(Code::AmountExceeded, "/refund/deduction", detail));
         }
-        let due = order.unpaid().max(0);
-        if due > 0 {
+        if order.unpaid() > 0 {
             payment::check_at_rest(id.order(), order)?;
         }
-        let mut payments = Refundable::of(order, active_version);
-        let worth = plan.items.total + plan.shipping - deduction;
-        let owed = worth - due - exchange_total;
-        let items = Purpose { lines: lines.clone(), shipping: plan.shipping, ..Purpose::default() };
-        // What the buyer has had back can pay neither for an exchange nor for what is due.
-        let deducted = if payments.prefers_classified(owed, &items) { payments.deduct(worth) } else { 0 };
-        plan.assigned = if deducted > 0 { deducted } else { owed - payments.after_assigning(owed, &items) };
-        // After a tax correction, a refund can pay less than the price that it matches.
-        let is_matched = deducted == 0 && plan.assigned > 0 && active_version >= PAYMENT_CORRECTIONS_SINCE;
-        plan.matched = if is_matched { owed } else { plan.assigned };
-        plan.deducted = deducted;
-        let value = (worth - plan.assigned).min(due + payments.left());
-        plan.refunded_before = worth - value;
-        plan.credit = value.min(due);
-        plan.exchanged = exchange_total.min(value - plan.credit);
-        payments.reserve(plan.exchanged);
-        payments.take(value - plan.credit - plan.exchanged);
-        plan.refunds = payments.planned;
-
-        // What the shop keeps comes off each line in proportion, so it stays under that line's tax rate.
-        let off_lines = plan.items.total.min(deduction + plan.refunded_before - plan.assigned);
-        let amounts = Vec::from_iter(lines.iter().map(|line| line.amount));
-        let shares = spread(off_lines, &amounts);
-        lines.iter_mut().zip(&shares).for_each(|(line, share)| line.amount -= share);
-        let shipping = value + plan.assigned - (plan.items.total - off_lines);
-        let has_loss = order.disputes().any(|dispute| dispute.status.is_lost());
-        if active_version >= LEDGER_SINCE && has_loss && plan.refunded_before > plan.assigned {
-            let unpaid = lines.iter().zip(spread(off_lines - deduction, &shares));
-            plan.withheld = Purpose {
-                lines: unpaid.map(|(line, amount)| RefundedLine { quantity: 0, amount, ..*line }).collect(),
-                shipping: plan.shipping - shipping,
-                reason: Some(RefundReason::Returned),
-                ..Purpose::default()
-            };
+        if order.account.is_none() {
+            plan.matches = plan.divide_without_account(order, lines, active_version);
+            return Ok(plan);
         }
-        plan.purpose =
-            Purpose { lines, shipping, reason: Some(RefundReason::Returned), ..Purpose::default() };
-        Ok(plan)
+        // What the shop keeps comes off each line in proportion, so it stays under that line's tax rate.
+        let shares = spread(deduction, &Vec::from_iter(lines.iter().map(|line| line.amount)));
+        lines.iter_mut().zip(shares).for_each(|(line, share)| line.amount -= share);
+        let reason = Some(RefundReason::Returned);
+        plan.purpose = Purpose { lines, shipping: plan.shipping, reason, ..Purpose::default() };
+        let payout = plan.credit_to(&mut order.clone(), id);
+        Ok(Self {
+            refunded_before: plan.purpose.total() - payout.off_due - payout.amount,
+            waiting: payout.waiting,
+            credit: payout.off_due,
+            exchanged: payout.exchanged(),
+            refunds: payout.refunds(order),
+            ..plan
+        })
+    }
+
+    pub(super) fn credit_to(&self, order: &mut Order, id: ReturnId) -> Payout {
+        let before = order.balance();
+        order.credit(CreditSource::Return(id.position() as u8), self.purpose.clone());
+        Payout::since(&before, order).exchanging(order, self.exchange_total)
     }
 
     /// Returns what goes back to the customer.

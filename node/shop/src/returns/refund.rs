@@ -4,20 +4,21 @@
 //! refunded, to the original payments or to a new gift card.
 
 use serde::{Deserialize, Serialize};
+use storage::{Read, ReadBytes};
 
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::detail;
-use crate::ids::{GiftCardId, ReturnId};
+use crate::ids::{GiftCardId, OrderId, ReturnId};
 use crate::money::Money;
-use crate::order::Order;
+use crate::order::{Order, Orders};
 use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
 use crate::payment::gift_card::{GiftCard, GiftCards, GiftCode};
 use crate::payment::gift_card_details::Details;
-use crate::payment::{self, Destination, GiveGiftCard, GivenCard, IssueGiftCard, RefundCause};
+use crate::payment::{self, Destination, GiveGiftCard, GivenCard, IssueGiftCard, Purpose, RefundCause};
 use crate::rejection::{Halt, Rejection};
 use crate::returns::{Exchange, Plan, Settlement, Status, advance};
 
@@ -55,36 +56,47 @@ impl ReturnRefund {
             Plan::of(&draft.order, id, self, placed.map_or(0, |(_, total)| total), ctx.active_version)?;
         self.check(&plan, &draft.order)?;
 
-        let first = draft.order.refunds.len() as u8;
-        let mut rest = plan.purpose.clone();
-        let worthless = Vec::from_iter(rest.lines.iter().filter(|line| line.amount == 0).copied());
-        let mut credit = rest.take(plan.credit);
-        credit.lines.extend(worthless);
-        if plan.deducted > 0 {
-            payment::deduct(ctx, draft, plan.deducted, RefundCause::Requested, &mut rest)?;
-        } else {
-            payment::assign(ctx, draft, plan.matched, RefundCause::Requested, &mut rest)?;
+        match draft.order.account {
+            Some(_) => self.settle(ctx, draft, id, placed.map(|(new, _)| new), &plan)?,
+            None => self.settle_without_account(ctx, draft, id, placed, &plan)?,
         }
-        if let Some((exchange, (new, _))) = self.exchange.as_ref().zip(placed) {
-            let part = rest.take(plan.exchanged);
-            payment::refund_to(ctx, draft, plan.exchanged, Some(Destination::Order(new)), part)?;
+        payment::ask_for_less(ctx, draft);
+        complete_if_done(ctx, draft);
+        Ok(())
+    }
+
+    /// `exchange` is the new order.
+    fn settle(
+        &self,
+        ctx: &mut Ctx<'_, '_>,
+        draft: &mut Draft,
+        id: ReturnId,
+        exchange: Option<OrderId>,
+        plan: &Plan,
+    ) -> Result<(), Halt> {
+        let card = self.gift_card.as_ref().filter(|_| plan.refund() > 0);
+        if card.is_some() || plan.exchanged > 0 {
+            check_store_credit(&*ctx.tx, &draft.order)?;
+        }
+        let first = draft.order.refunds.len() as u8;
+        let payout = plan.credit_to(&mut draft.order, id);
+        let mut label = plan.purpose.clone();
+        let credit = label.take(plan.credit);
+        if let Some((exchange, new)) = self.exchange.as_ref().zip(exchange) {
+            payout.pay_exchange(ctx, draft, new, &mut label)?;
             exchange.pay(ctx, (id, &draft.order), new, plan.exchanged)?;
         }
-        let card = self.gift_card.as_ref().filter(|_| plan.refund() > 0);
         let gift_card = card.map(|card| card.issue(ctx, &draft.order)).transpose()?;
-        payment::refund_to(ctx, draft, plan.refund(), gift_card.map(Destination::GiftCard), rest)?;
-
+        payout.send_to(ctx, draft, RefundCause::Requested, gift_card.map(Destination::GiftCard), label)?;
         draft.order.returns[id.position()].settlement = Some(Settlement {
             at: ctx.now,
             credit,
             refunds: first..draft.order.refunds.len() as u8,
             deduction: self.deduction,
             gift_card,
-            exchange: placed.map(|(new, _)| new),
-            withheld: plan.withheld,
+            exchange,
+            withheld: Purpose::default(),
         });
-        payment::ask_for_less(ctx, draft);
-        complete_if_done(ctx, draft);
         Ok(())
     }
 
@@ -101,8 +113,28 @@ impl ReturnRefund {
     }
 }
 
+/// Rejects a gift card or an exchange while the money may still go back in a way that the order's balance does not show: through
+/// an inquiry, or on an order whose return has paid for this one.
+fn check_store_credit(read: &dyn ReadBytes, order: &Order) -> Result<(), Halt> {
+    let mut is_in_doubt = order.disputes().any(|dispute| dispute.status.is_inquiry());
+    let mut next = order.exchange_of;
+    while let Some(from) = next
+        && let Some(earlier) = read.get::<Orders>(&from.order())?
+    {
+        is_in_doubt |= earlier.disputes().any(|dispute| dispute.status.is_adverse()) || earlier.paid_in_advance() > 0;
+        next = earlier.exchange_of;
+    }
+    if is_in_doubt {
+        let detail = detail!(
+            "the payment is disputed or was refunded at its provider, so a gift card or an exchange could pay twice: refund to the original payment"
+        );
+        return Err(Rejection::at(Code::Conflict, "/refund", detail).into());
+    }
+    Ok(())
+}
+
 impl NewGiftCard {
-    fn issue(&self, ctx: &mut Ctx<'_, '_>, order: &Order) -> Result<GiftCardId, Halt> {
+    pub(crate) fn issue(&self, ctx: &mut Ctx<'_, '_>, order: &Order) -> Result<GiftCardId, Halt> {
         let amount = Money::new(self.amount, order.currency);
         let issue = IssueGiftCard { code: self.code.clone(), amount, expires_at: None };
         let details = Details { customer: order.customer.filter(|_| order.personal.is_some()), note: None };

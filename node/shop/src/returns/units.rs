@@ -3,10 +3,12 @@
 //! Staff can also refund units on the order itself. Such a refund counts for the returns that existed before it, oldest
 //! first, so that a unit is never refunded or restocked twice.
 
+use std::borrow::Cow;
+
 use crate::inventory::{self, Outstanding};
 use crate::order::Order;
-use crate::payment::{Purpose, RefundState};
-use crate::returns::Return;
+use crate::payment::{Credit, CreditSource, Purpose};
+use crate::replay::refunds::opening;
 use crate::time::Timestamp;
 use crate::version::RESTOCK_AT_SOURCE_SINCE;
 
@@ -25,9 +27,7 @@ impl Order {
         let Some(line) = self.lines.get(usize::from(position)).filter(|line| !line.is_gift_card()) else {
             return 0;
         };
-        let returns = self.returns.iter().zip(self.elsewhere(position));
-        let unrefunded: u32 =
-            returns.map(|(one, elsewhere)| self.unsettled(one, position) - elsewhere.refunded).sum();
+        let unrefunded: u32 = self.unrefunded(position).iter().sum();
         line.shipped().saturating_sub(self.refunded_units(position) + unrefunded)
     }
 
@@ -44,18 +44,16 @@ impl Order {
 
     /// Returns, for each of the order's returns, what other refunds have done with its units of a line.
     pub fn elsewhere(&self, position: u16) -> Vec<Elsewhere> {
+        if self.returns.is_empty() {
+            return Vec::new();
+        }
         let mut found = vec![Elsewhere::default(); self.returns.len()];
-        let settlements = || self.returns.iter().filter_map(|one| one.settlement.as_ref());
-        for (at, refund) in (0..=u8::MAX).zip(&self.refunds) {
-            let is_of_return = settlements().any(|settlement| settlement.refunds.contains(&at));
-            let Some(purpose) = refund.purpose.as_ref().filter(|_| !is_of_return) else { continue };
-            let mut refunded = if refund.state == RefundState::Failed { 0 } else { units(purpose, position) };
-            let of_line = purpose.restocked.iter().filter(|(line, _)| *line == position);
+        let unsettled = self.unsettled(position);
+        for credit in self.item_credits().iter().filter(|it| !matches!(it.source, CreditSource::Return(_))) {
+            let mut refunded = units(&credit.purpose, position);
+            let of_line = credit.purpose.restocked.iter().filter(|(line, _)| *line == position);
             let mut restocked: u32 = of_line.map(|(_, units)| units).sum();
-            for (one, found) in
-                self.returns.iter().zip(&mut found).filter(|(one, _)| one.earlier_refunds <= at)
-            {
-                let unsettled = self.unsettled(one, position);
+            for (unsettled, found) in unsettled.iter().zip(&mut found).take(credit.returns.into()) {
                 let part = refunded.min(unsettled - found.refunded);
                 found.refunded += part;
                 refunded -= part;
@@ -69,25 +67,22 @@ impl Order {
 
     /// Returns the units of a line that the return at `at` would refund.
     pub(super) fn units_to_refund(&self, at: usize, position: u16) -> u32 {
-        let (Some(one), Some(line)) = (self.returns.get(at), self.lines.get(usize::from(position))) else {
-            return 0;
-        };
+        let Some(line) = self.lines.get(usize::from(position)) else { return 0 };
         let left = line.shipped().saturating_sub(self.refunded_units(position));
-        left.min(self.unsettled(one, position) - self.elsewhere(position)[at].refunded)
+        left.min(self.unrefunded(position).get(at).copied().unwrap_or(0))
     }
 
     /// Returns the units of a line that have come back, and whose refund has failed and was not repeated.
     pub(crate) fn units_of_failed_returns(&self, position: u16) -> u32 {
-        let settled =
-            self.returns.iter().zip(self.elsewhere(position)).filter(|(one, _)| one.settlement.is_some());
-        settled.map(|(one, elsewhere)| self.unsettled(one, position) - elsewhere.refunded).sum()
+        let returns = self.returns.iter().zip(self.unrefunded(position));
+        returns.filter(|(one, _)| one.settlement.is_some()).map(|(_, units)| units).sum()
     }
 
     /// Returns the units of a line that returns and refunds have put back into stock.
     pub(crate) fn restocked_units(&self, position: u16) -> u32 {
         let lines = self.returns.iter().flat_map(|one| &one.lines);
-        let purposes = self.refunds.iter().filter_map(|refund| refund.purpose.as_ref());
-        let by_refunds = purposes.flat_map(|purpose| purpose.restocked.iter().copied());
+        let credits = self.item_credits();
+        let by_refunds = credits.iter().flat_map(|credit| credit.purpose.restocked.iter().copied());
         let all = lines.map(|line| (line.line, line.restocked)).chain(by_refunds);
         all.filter(|(line, _)| *line == position).map(|(_, units)| units).sum()
     }
@@ -115,15 +110,30 @@ impl Order {
         }
     }
 
-    /// Returns a return's units of a line that it has not refunded itself, or whose refund has failed.
-    fn unsettled(&self, one: &Return, position: u16) -> u32 {
-        let settled = one.settlement.as_ref().map_or(0, |settlement| {
-            let refunds = settlement.refunds.clone().filter_map(|at| self.refunds.get(usize::from(at)));
-            let counted = refunds.filter(|refund| refund.state != RefundState::Failed);
-            let purposes = counted.filter_map(|refund| refund.purpose.as_ref()).chain([&settlement.credit]);
-            purposes.map(|purpose| units(purpose, position)).sum()
-        });
-        one.units(position).saturating_sub(settled)
+    /// Returns, for each return, its units of a line that nothing has credited.
+    fn unrefunded(&self, position: u16) -> Vec<u32> {
+        let returns = self.unsettled(position).into_iter().zip(self.elsewhere(position));
+        returns.map(|(unsettled, elsewhere)| unsettled - elsewhere.refunded).collect()
+    }
+
+    /// Returns, for each return, its units of a line that it has not credited itself.
+    fn unsettled(&self, position: u16) -> Vec<u32> {
+        let mut left = Vec::from_iter(self.returns.iter().map(|one| one.units(position)));
+        for credit in self.item_credits().iter() {
+            if let CreditSource::Return(at) = credit.source
+                && let Some(left) = left.get_mut(usize::from(at))
+            {
+                *left = left.saturating_sub(units(&credit.purpose, position));
+            }
+        }
+        left
+    }
+
+    fn item_credits(&self) -> Cow<'_, [Credit]> {
+        match self.account {
+            Some(_) => Cow::Borrowed(self.credits()),
+            None => opening::credits(self).collect(),
+        }
     }
 }
 

@@ -5,7 +5,6 @@
 
 use crate::ledger::Subject;
 use crate::order::Order;
-use crate::payment::Purpose;
 use crate::pricing::half_up;
 
 impl Order {
@@ -30,16 +29,4 @@ impl Order {
         })
     }
 
-    /// Adds the delivery to units that were just taken out, if they were the last. What is not paid of it is no longer due.
-    pub(crate) fn cancel_delivery(&mut self, canceled: &mut Purpose) {
-        if !self.has_withdrawal {
-            return;
-        }
-        let delivery = self.delivery_with(&[]);
-        let unpaid = self.due().clamp(0, delivery);
-        if let Some(settlement) = self.returns.iter_mut().rev().find_map(|one| one.settlement.as_mut()) {
-            settlement.credit.shipping += unpaid;
-        }
-        canceled.shipping = delivery - unpaid;
-    }
 }

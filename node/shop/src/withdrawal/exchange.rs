@@ -8,7 +8,8 @@ use storage::{Fault, Read, ReadBytes};
 use crate::ids::OrderId;
 use crate::order::record::Draft;
 use crate::order::{Order, Orders, Status};
-use crate::payment::{self, MAX_REFUNDS, Purpose, RefundCause, RefundReason};
+use crate::payment::{CreditSource, MAX_REFUNDS, Payout, Purpose, RefundCause, RefundReason};
+use crate::replay::refunds as old;
 use crate::{Ctx, Halt};
 
 /// The maximum number of orders of one purchase that are read. With more, staff refund the delivery.
@@ -56,7 +57,13 @@ fn refund_delivery(ctx: &mut Ctx<'_, '_>, id: OrderId) -> Result<(), Halt> {
         return Ok(());
     }
     let mut purpose = Purpose { shipping, reason: Some(RefundReason::Returned), ..Purpose::default() };
-    let assigned = payment::assign(ctx, &mut draft, shipping, RefundCause::Requested, &mut purpose)?;
-    payment::refund_to(ctx, &mut draft, (shipping - assigned).max(0), None, purpose)?;
+    if draft.order.account.is_some() {
+        let before = draft.order.balance();
+        draft.order.credit(CreditSource::Request, purpose.clone());
+        Payout::since(&before, &draft.order).send(ctx, &mut draft, RefundCause::Requested, purpose)?;
+    } else {
+        let assigned = old::assign(ctx, &mut draft, shipping, RefundCause::Requested, &mut purpose)?;
+        old::settle::refund_to(ctx, &mut draft, (shipping - assigned).max(0), None, purpose)?;
+    }
     draft.save(ctx).map(drop)
 }

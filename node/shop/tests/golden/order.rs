@@ -130,6 +130,7 @@ pub fn order(status: Status, hold: Hold) -> Order {
         restore_hold: None,
         paid_lines: 0,
         is_confirmation_due: false,
+        account: None,
         withdrawal_waived_at: None,
         location_evidence: None,
         labels: Vec::new(),

@@ -14,13 +14,10 @@ use crate::order::lifecycle::complete_if_done;
 use crate::order::record::{Draft, erased};
 use crate::order::{self, Adjusted, Adjustment, Deliveries, Delivery, MAX_ADJUSTMENTS, Order, Status, notes};
 use crate::outcome::Outcome;
-use crate::payment::settle::give_back_of_all;
-use crate::payment::tax_correction::EnteredRefund;
-use crate::payment::{self, Provider, Purpose, RefundCause, RefundReason, Refundable};
+use crate::payment::{self, CreditSource, Payout, Provider, Purpose, RefundCause, RefundReason};
 use crate::pricing::tax::{Tax, TaxReason, VatCheck, VatResult};
 use crate::private::Private;
 use crate::rejection::{Halt, Rejection};
-use crate::version::{LEDGER_SINCE, PAYMENT_CORRECTIONS_SINCE};
 
 /// Lowers what the buyer pays for a confirmed order, and leaves its items as they are. The amount first comes off what is
 /// due, and the rest is refunded.
@@ -64,15 +61,47 @@ pub struct AdjustmentPlan {
     pub amount: i64,
     /// The part that lowers what is due.
     pub credit: i64,
-    /// The part that an earlier refund has returned already.
+    /// The part that an earlier refund or a dispute has returned already, or may have.
     pub refunded_before: i64,
+    /// The part of `refunded_before` that waits for an answer or for a dispute.
+    pub waiting: i64,
     /// The provider and the amount of each refund for the rest.
     pub refunds: Vec<(Provider, i64)>,
-    /// The part of `refunded_before` that is deducted from the classified refunds, oldest first.
-    deducted: i64,
-    entered_refund: Option<EnteredRefund>,
-    named: Purpose,
-    exemptions: Vec<(Subject, TaxReason)>,
+    pub(crate) named: Purpose,
+    pub(crate) exemptions: Vec<(Subject, TaxReason)>,
+}
+
+impl AdjustmentPlan {
+    /// Lowers the sale. A write-off credits nothing: the buyer still owes the money, and may pay it.
+    fn credit_to(&self, order: &mut Order, reason: Reason) -> Payout {
+        let before = order.balance();
+        if reason != Reason::WriteOff {
+            let goodwill = self.amount - self.named.total();
+            order.credit(CreditSource::Request, Purpose { goodwill, reason: label(reason).reason, ..self.named.clone() });
+        }
+        Payout::since(&before, order)
+    }
+
+    fn apply(self, ctx: &mut Ctx<'_, '_>, draft: &mut Draft, reason: Reason) -> Result<(), Halt> {
+        let first = draft.order.refunds.len() as u8;
+        let payout = self.credit_to(&mut draft.order, reason);
+        payout.send(ctx, draft, RefundCause::Requested, label(reason))?;
+        draft.order.adjustments.push(Adjustment {
+            at: ctx.now,
+            reason,
+            amount: self.amount,
+            credit: Purpose { goodwill: payout.off_due - self.named.total(), ..self.named },
+            refunds: first..draft.order.refunds.len() as u8,
+            exemptions: self.exemptions,
+            released: 0,
+        });
+        Ok(())
+    }
+}
+
+fn label(reason: Reason) -> Purpose {
+    let reason = if reason == Reason::TaxCorrection { RefundReason::TaxCorrection } else { RefundReason::PriceReduction };
+    Purpose { reason: Some(reason), ..Purpose::default() }
 }
 
 impl AdjustmentKind {
@@ -102,41 +131,15 @@ impl Execute for AdjustOrder {
         }
         let adjusted = Adjusted { order_id: self.order, number: draft.order.number, reason, amount };
         ctx.emit(Event::Order(order::Event::Adjusted(adjusted)));
-        self.keep_proof(ctx, &mut draft.order)?;
-
-        let first = draft.order.refunds.len() as u8;
-        let label = if reason == Reason::TaxCorrection {
-            RefundReason::TaxCorrection
-        } else {
-            RefundReason::PriceReduction
+        let old_plan = match draft.order.account {
+            Some(_) => None,
+            None => Some(self.plan_without_account(&*ctx.tx, &draft.order, ctx.active_version)?),
         };
-        let mut purpose = Purpose { reason: Some(label), ..Purpose::default() };
-        if let Some(refund) = plan.entered_refund {
-            refund.assign(ctx, &mut draft, &mut purpose)?;
-        } else if plan.deducted > 0 {
-            payment::deduct(ctx, &mut draft, plan.deducted, RefundCause::Requested, &mut purpose)?;
-        } else {
-            payment::assign(ctx, &mut draft, plan.refunded_before, RefundCause::Requested, &mut purpose)?;
+        self.keep_proof(ctx, &mut draft.order)?;
+        match old_plan {
+            Some(plan) => plan.apply(ctx, &mut draft, reason)?,
+            None => plan.apply(ctx, &mut draft, reason)?,
         }
-        if reason == Reason::TaxCorrection && ctx.active_version >= PAYMENT_CORRECTIONS_SINCE {
-            payment::tax_correction::set_aside(&mut draft.order);
-        }
-        let owed = plan.amount - plan.credit - plan.refunded_before;
-        give_back_of_all(ctx, &mut draft, owed, RefundCause::Requested, Some(purpose))?;
-        // A write-off credits nothing: the buyer still owes the money, and may pay it.
-        let credited = if reason == Reason::WriteOff { 0 } else { plan.credit };
-        let credit = Purpose { goodwill: credited - plan.named.total(), ..plan.named };
-        let refunds = first..draft.order.refunds.len() as u8;
-        let exemptions = plan.exemptions;
-        draft.order.adjustments.push(Adjustment {
-            at: ctx.now,
-            reason,
-            amount: plan.amount,
-            credit,
-            refunds,
-            exemptions,
-            released: 0,
-        });
         payment::ask_for_less(ctx, &mut draft);
         complete_if_done(ctx, &mut draft);
         Ok(order::Outcome::of(draft.save(ctx)?))
@@ -154,7 +157,7 @@ impl AdjustOrder {
             _ if order.adjustments.len() >= MAX_ADJUSTMENTS => {
                 "the order has reached its limit of adjustments"
             }
-            _ if payment::has_failed_refund(order) => return Err(failed_refund()),
+            _ if order.account.is_none() && payment::has_failed_refund(order) => return Err(failed_refund()),
             Status::Open | Status::Completed => return payment::check_at_rest(id, order),
         }))
     }
@@ -166,34 +169,23 @@ impl AdjustOrder {
         order: &Order,
         active_version: u32,
     ) -> Result<AdjustmentPlan, Halt> {
-        Self::check(self.order, order)?;
-        let sold = ledger::without_gift_cards(order, ledger::balance(&ledger::entries(order)));
-        let mut plan = match &self.kind {
-            AdjustmentKind::PriceReduction { line, amount } => reduction(order, &sold, *line, *amount)?,
-            AdjustmentKind::TaxCorrection(proof) => {
-                tax_correction(read, order, &sold, proof, active_version)?
-            }
-            AdjustmentKind::WriteOff => write_off(order)?,
-        };
-        let mut payments = Refundable::of(order, LEDGER_SINCE).by_amount();
-        plan.credit = order.due().clamp(0, plan.amount - plan.refunded_before);
-        let owed = plan.amount - plan.refunded_before - plan.credit;
-        let to_send = match self.kind {
-            // Refunds for items wait for those items. Otherwise the new invoice would be too high by the tax.
-            AdjustmentKind::TaxCorrection(_) => payments.after_matching(owed, &Purpose::default()),
-            _ if plan.entered_refund.is_some() => owed,
-            _ => payments.after_assigning(owed, &Purpose::default()),
-        };
-        if to_send > payments.left() {
-            let detail =
-                detail!("only {left} can be refunded", left = Money::new(payments.left(), order.currency));
-            return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
+        let mut order = order.at_version(active_version);
+        Self::check(self.order, &order)?;
+        if order.account.is_none() {
+            return Ok(self.plan_without_account(read, &order, active_version)?.shown());
         }
-        payments.take(to_send);
+        let sold = ledger::agreed_sale(&order);
+        let plan = match &self.kind {
+            AdjustmentKind::PriceReduction { line, amount } => reduction(&order, &sold, *line, *amount)?,
+            AdjustmentKind::TaxCorrection(proof) => tax_correction(read, &order, &sold, proof)?,
+            AdjustmentKind::WriteOff => return Ok(AdjustmentPlan { credit: order.due(), ..write_off(&order)? }),
+        };
+        let payout = plan.credit_to(order.to_mut(), self.kind.reason());
         Ok(AdjustmentPlan {
-            refunded_before: plan.refunded_before + owed - to_send,
-            deducted: payments.deducted,
-            refunds: payments.planned,
+            credit: payout.off_due,
+            refunded_before: payout.withheld,
+            waiting: payout.waiting,
+            refunds: payout.refunds(&order),
             ..plan
         })
     }
@@ -217,21 +209,10 @@ fn reduction(
     order: &Order,
     sold: &[Posting],
     line: Option<u16>,
-    entered: i64,
+    amount: i64,
 ) -> Result<AdjustmentPlan, Rejection> {
     let invalid = |detail: String| Err(Rejection::at(Code::InvalidValue, "/line", detail));
-    // A refund from the provider's dashboard has lowered the sale already, and may be this very reduction. If the tax was
-    // corrected since, only its net amount is left to move to the line.
-    let entered_refund = EnteredRefund::find(order, entered, line);
-    let amount = entered - entered_refund.map_or(0, |refund| refund.tax);
-    let assigned = match entered_refund {
-        Some(refund) => refund.paid,
-        None => {
-            amount
-                - Refundable::of(order, LEDGER_SINCE).by_amount().after_assigning(amount, &Purpose::default())
-        }
-    };
-    let mut most = ledger::total(sold) + assigned;
+    let mut most = ledger::total(sold);
     if let Some(position) = line {
         match order.lines.get(usize::from(position)) {
             None => return invalid(format!("the order has no line {position}")),
@@ -249,19 +230,11 @@ fn reduction(
             detail!("the price can be reduced by at most {most}", most = Money::new(most, order.currency));
         return Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
     }
-    let off = amount - (assigned - goodwill(sold)).max(0);
-    let named = Purpose { lines: Vec::from_iter(line.map(|line| off_line(line, off))), ..Purpose::default() };
-    let refunded_before = entered_refund.map_or(0, |refund| refund.tax + refund.paid);
-    Ok(AdjustmentPlan {
-        amount: entered,
-        refunded_before,
-        entered_refund,
-        named,
-        ..AdjustmentPlan::default()
-    })
+    let named = Purpose { lines: Vec::from_iter(line.map(|line| off_line(line, amount))), ..Purpose::default() };
+    Ok(AdjustmentPlan { amount, named, ..AdjustmentPlan::default() })
 }
 
-fn write_off(order: &Order) -> Result<AdjustmentPlan, Rejection> {
+pub(crate) fn write_off(order: &Order) -> Result<AdjustmentPlan, Rejection> {
     if order.is_paid() {
         return Err(conflict(detail!("the order is paid, so there is nothing to write off")));
     }
@@ -274,12 +247,11 @@ fn write_off(order: &Order) -> Result<AdjustmentPlan, Rejection> {
     Ok(AdjustmentPlan { amount: order.due(), ..AdjustmentPlan::default() })
 }
 
-fn tax_correction(
+pub(crate) fn tax_correction(
     read: &dyn ReadBytes,
     order: &Order,
     sold: &[Posting],
     proof: &ExemptionProof,
-    active_version: u32,
 ) -> Result<AdjustmentPlan, Halt> {
     let mut plan =
         AdjustmentPlan { amount: sold.iter().map(Posting::tax).sum(), ..AdjustmentPlan::default() };
@@ -300,25 +272,6 @@ fn tax_correction(
             }
         };
         plan.exemptions.push((posting.subject, proof.reason(read, order, delivery)?));
-    }
-    // Staff have refunded just the tax as a plain amount. The correction then only says what that refund was for.
-    let refunded = ledger::entries(order).iter().find_map(|entry| {
-        let amount = -ledger::total(&entry.postings);
-        let tax_without_it = plan.amount - entry.postings.iter().map(Posting::tax).sum::<i64>();
-        let is_plain = entry.reason == Reason::Refund && entry.postings.iter().all(is_goodwill);
-        (is_plain && amount == tax_without_it && (1..=goodwill(sold)).contains(&amount)).then_some(amount)
-    });
-    if let Some(amount) = refunded {
-        plan.amount = amount;
-        plan.refunded_before = amount;
-    }
-    if active_version >= PAYMENT_CORRECTIONS_SINCE
-        && payment::tax_correction::depends_on_items(order, sold, plan.refunded_before)
-    {
-        let detail = detail!(
-            "the tax depends on the items of an earlier refund: cancel or return them first, or classify it as goodwill"
-        );
-        return Err(conflict(detail).into());
     }
     Ok(plan)
 }
@@ -356,13 +309,7 @@ impl ExemptionProof {
     }
 }
 
-fn is_goodwill(posting: &Posting) -> bool {
-    posting.subject == Subject::Goodwill
-}
 
-fn goodwill(sold: &[Posting]) -> i64 {
-    sold.iter().filter(|posting| is_goodwill(posting)).map(|posting| -posting.total()).sum()
-}
 
 fn conflict(detail: &str) -> Rejection {
     Rejection::new(Code::Conflict, detail)

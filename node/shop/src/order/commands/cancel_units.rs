@@ -10,12 +10,12 @@ use crate::ids::OrderId;
 use crate::inventory::{self, Claim, Outstanding, Reason};
 use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
-use crate::order::{self, Adjustment, CancelOrder, Edit, Order, Status, UnitsCanceled, totals};
+use crate::order::{self, CancelOrder, Edit, Order, Status, UnitsCanceled, totals};
 use crate::outcome::Outcome;
-use crate::payment::{self, Purpose, Refundable, RefundedLine};
+use crate::payment::{self, CreditSource, Payout, Purpose, RefundCause, RefundedLine};
 use crate::rejection::{Halt, Rejection};
-use crate::version::{OUTSIDE_REFUNDS_SINCE, REQUOTE_SINCE};
-use crate::{Timestamp, ledger};
+use crate::replay::refunds as old;
+use crate::version::BALANCE_SINCE;
 
 /// All other causes of entries in the ledger have limits of their own.
 const MAX_ENTRIES: usize = 1_000;
@@ -37,6 +37,7 @@ impl Execute for CancelUnits {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.order)?;
         self.check(&draft.order)?;
+        let before = draft.order.account.is_some().then(|| draft.order.balance());
         let lines = if self.lines.is_empty() { all_left(&draft.order) } else { self.lines.clone() };
         let (rows, mut value) = take_out(&mut draft.order, &lines)?;
         if draft.order.all_shipped() && !draft.order.any_shipped() {
@@ -50,11 +51,13 @@ impl Execute for CancelUnits {
             units: lines.iter().map(|(_, units)| u64::from(*units)).sum(),
         })));
         let edit = Edit::of(&draft.order, ctx.now, &value);
-        draft.order.cancel_delivery(&mut value);
-        value.shipping = value.shipping.max(draft.order.unused_shipping());
-        draft.order.cancel_unused_shipping(&mut value, ctx.now, ctx.active_version);
-        draft.order.deduct_from_swap(&value, ctx.active_version);
-        payment::settle_lower_total(ctx, &mut draft, value)?;
+        if let Some(before) = before {
+            draft.order.credit_canceled(&mut value, true);
+            Payout::since(&before, &draft.order).send(ctx, &mut draft, RefundCause::UnitsCanceled, value)?;
+            payment::ask_for_less(ctx, &mut draft);
+        } else {
+            old::settle::refund_canceled_units(ctx, &mut draft, value)?;
+        }
         draft.order.record_cancellation(edit)?;
         complete_if_done(ctx, &mut draft);
         Ok(order::Outcome::of(draft.save(ctx)?))
@@ -87,56 +90,35 @@ impl Order {
         !self.any_shipped() && left.all(|units| units.1 == 0 || lines.contains(&units))
     }
 
-    /// Adds the shipping to units that were just taken out, if no parcel will leave. What is not paid of it is no longer due.
-    pub(crate) fn cancel_unused_shipping(
-        &mut self,
-        canceled: &mut Purpose,
-        at: Timestamp,
-        active_version: u32,
-    ) {
-        if active_version < REQUOTE_SINCE || !self.has_no_parcel() {
-            return;
+
+    /// Credits units that were just taken out. With `may_end_delivery`, it adds the shipping if no parcel will leave, or the
+    /// delivery of a withdrawn order of which the buyer keeps nothing.
+    pub(crate) fn credit_canceled(&mut self, canceled: &mut Purpose, may_end_delivery: bool) {
+        if may_end_delivery && self.has_no_parcel() {
+            canceled.shipping = self.refundable_shipping();
+        } else if may_end_delivery && self.has_withdrawal {
+            canceled.shipping = self.delivery_with(&[]);
         }
-        let shipping = self.refundable_shipping().max(0);
-        let unpaid = self.due().clamp(0, shipping);
-        canceled.shipping = shipping - unpaid;
-        if unpaid > 0 {
-            self.adjustments.push(Adjustment {
-                at,
-                reason: ledger::Reason::PriceReduction,
-                amount: unpaid,
-                credit: Purpose { shipping: unpaid, ..Purpose::default() },
-                refunds: 0..0,
-                exemptions: Vec::new(),
-                released: 0,
-            });
+        if *canceled != Purpose::default() {
+            self.credit(CreditSource::Request, canceled.clone());
         }
     }
 
-    fn has_no_parcel(&self) -> bool {
+    pub(crate) fn has_no_parcel(&self) -> bool {
         self.all_goods_shipped() && !self.any_goods_shipped()
     }
 
-    /// Returns the paid shipping of an order whose goods are all canceled, and that only its downloads keep open.
-    fn unused_shipping(&self) -> i64 {
-        if self.has_no_parcel() && self.is_partly_delivered() && self.due() <= 0 {
-            self.refundable_shipping()
-        } else {
-            0
-        }
-    }
 
-    /// Returns the minor units that canceling these units would refund.
-    pub fn refund_for_canceling(&self, lines: &[(u16, u32)]) -> i64 {
+    /// Returns what canceling these units would give back.
+    pub fn payout_of_canceling(&self, lines: &[(u16, u32)]) -> Payout {
         if self.has_only(lines) {
-            return self.refundable();
+            return self.cancellation_payout();
         }
-        let mut after = Self { labels: Vec::new(), ..self.clone() };
-        let mut items = take_out(&mut after, lines).map(|(_, items)| items).unwrap_or_default();
-        let withdrawn = if self.has_withdrawal { after.delivery_with(&[]) } else { 0 };
-        items.shipping += withdrawn.max(after.unused_shipping());
-        let mut payments = Refundable::of(self, OUTSIDE_REFUNDS_SINCE);
-        payments.after_assigning(items.total() - self.due().max(0), &items).min(self.refundable()).max(0)
+        let mut after = Self { labels: Vec::new(), ..self.at_version(BALANCE_SINCE).into_owned() };
+        let before = after.balance();
+        let Ok((_, mut canceled)) = take_out(&mut after, lines) else { return Payout::default() };
+        after.credit_canceled(&mut canceled, true);
+        Payout::since(&before, &after)
     }
 }
 

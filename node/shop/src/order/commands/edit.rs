@@ -18,7 +18,8 @@ use crate::order::quantities::Buyer;
 use crate::order::record::Draft;
 use crate::order::{self, Edit, Edited, MAX_EDITS, MAX_QUANTITY, Order, Status, customer_units};
 use crate::outcome::Outcome;
-use crate::payment::{self, Provider, Purpose, Refundable, State};
+use crate::payment::{self, Payout, Provider, Purpose, RefundCause, State};
+use crate::replay::refunds as old;
 use crate::pricing::{self, Change, KeptPrice, Occasion, Replaced, Rules};
 use crate::rejection::{Halt, Rejection};
 use crate::version::KEPT_PRICES_SINCE;
@@ -47,6 +48,10 @@ pub struct EditPlan {
     pub order: Order,
     /// The provider and the minor units of each refund.
     pub refunds: Vec<(Provider, i64)>,
+    /// The minor units that wait for an answer or for a dispute.
+    pub waiting: i64,
+    /// `None` below active version 12.
+    payout: Option<Payout>,
     released: Outstanding,
     removed: Purpose,
     added: Vec<LineRequest>,
@@ -59,7 +64,7 @@ impl Execute for EditOrder {
         order::check_revision(&draft.order, self.if_revision)?;
         let occasion = Occasion { now: ctx.now, active_version: ctx.active_version, actor: ctx.actor };
         let rules = ctx.rules.get(&*ctx.tx)?;
-        let EditPlan { order, released, removed, added, records, .. } =
+        let EditPlan { order, payout, released, removed, added, records, .. } =
             self.plan(&*ctx.tx, &rules, occasion, &draft.order)?;
         if let Some(expected) = self.expected_total.filter(|expected| *expected != order.total()) {
             let detail = detail!("the total is {total}, not {expected}", total = order.total(), expected);
@@ -94,7 +99,11 @@ impl Execute for EditOrder {
             total: draft.order.total(),
             due: Money::new(draft.order.due().max(0), draft.order.currency),
         })));
-        payment::settle_lower_total(ctx, &mut draft, removed)?;
+        match payout {
+            Some(payout) => payout.send(ctx, &mut draft, RefundCause::UnitsCanceled, removed)?,
+            None => old::settle::settle_lower_total(ctx, &mut draft, removed)?,
+        }
+        payment::ask_for_less(ctx, &mut draft);
         if !self.add.is_empty() {
             order::size::check(&draft.order)?;
         }
@@ -135,6 +144,7 @@ impl EditOrder {
         occasion: Occasion,
         before: &Order,
     ) -> Result<EditPlan, Halt> {
+        let before = &*before.at_version(occasion.active_version);
         Self::check(self.order, before)?;
         if self.add.is_empty() && self.remove.is_empty() {
             return Err(Rejection::at(
@@ -187,27 +197,24 @@ impl EditOrder {
             order.mark_services(before.lines.len(), records.iter(), occasion.active_version);
         }
         pricing::check_parcel(rules, now, before, &order)?;
-        let mut edit =
-            Edit { written_off: (-before.due()).max(0), ..Edit::of(before, occasion.now, &removed) };
+        let mut edit = Edit::of(before, occasion.now, &removed);
         edit.added.end = order.lines.len() as u16;
-        order.edits.push(edit);
-        if self.add.is_empty() {
-            order.cancel_delivery(&mut removed);
-        }
-        // The new lines have no stock yet, so they do not count as units to ship.
-        let adds_goods = order.lines[before.lines.len()..].iter().any(order::Line::needs_fulfilment);
-        if !adds_goods && !storage::planted!("edit-keeps-unused-shipping") {
-            order.cancel_unused_shipping(&mut removed, now, active_version);
-        }
-        order.deduct_from_swap(&removed, active_version);
-        let mut payments = Refundable::of(&order, occasion.active_version);
-        let owed =
-            payments.after_assigning(payment::owed_for(&order, &removed, occasion.active_version), &removed);
-        payments.take(owed);
-        let opened = payments.planned.len() + usize::from(payments.assigned > 0);
-        order.edits[before.edits.len()].refunds.end = (order.refunds.len() + opened) as u8;
+        let (refunds, payout) = if order.account.is_some() {
+            // The new lines have no stock yet, so they do not count as units to ship.
+            let adds_goods = order.lines[before.lines.len()..].iter().any(order::Line::needs_fulfilment);
+            order.credit_canceled(&mut removed, !adds_goods && !storage::planted!("edit-keeps-unused-shipping"));
+            let payout = Payout::since(&before.balance(), &order);
+            let refunds = payout.refunds(&order);
+            edit.refunds.end = (order.refunds.len() + refunds.len()) as u8;
+            order.edits.push(edit);
+            (refunds, Some(payout))
+        } else {
+            order.edits.push(Edit { written_off: (-before.due()).max(0), ..edit });
+            (old::settle::plan_edit(&mut order, &mut removed, occasion), None)
+        };
         ask_for_due(&mut order)?;
-        Ok(EditPlan { order, refunds: payments.planned, released, removed, added, records })
+        let waiting = payout.as_ref().map_or(0, |payout| payout.waiting);
+        Ok(EditPlan { order, refunds, waiting, payout, released, removed, added, records })
     }
 
     fn check_limits(

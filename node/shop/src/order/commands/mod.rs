@@ -73,6 +73,7 @@ mod place_tests;
 mod staff_tests;
 
 pub use adjust::{AdjustmentKind, AdjustmentPlan, ExemptionProof};
+pub(crate) use adjust::{tax_correction, write_off};
 pub(crate) use cancel_units::take_out;
 pub use claim_by_postal_code::MAX_CLAIMED;
 pub use correct_contact::Contact;

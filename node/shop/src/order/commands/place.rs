@@ -199,6 +199,7 @@ impl PlaceOrder {
             is_test_exchange: false,
             paid_lines: 0,
             is_confirmation_due: false,
+            account: None,
             withdrawal_waived_at: None,
             location_evidence: None,
             cancel_wanted: false,

@@ -2,11 +2,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::Execute;
 use crate::ids::RefundId;
+use crate::order::lifecycle::complete_if_done;
 use crate::order::record::Draft;
-use crate::payment::{self, Classification, RefundClass, classification};
-use crate::{Code, Ctx, Halt, Outcome, Rejection, detail};
+use crate::payment::{self, RefundClass, outside, queries};
+use crate::{Code, Ctx, Halt, Outcome, Rejection};
 
-/// Records what a refund at the provider was for. Staff can change their answer for the part that no items have used.
+/// Records what a refund at the provider was for, and sends the money that has waited for that. Staff can change their answer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClassifyRefund {
     pub refund: RefundId,
@@ -16,20 +17,20 @@ pub struct ClassifyRefund {
 impl Execute for ClassifyRefund {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let mut draft = Draft::load(ctx, self.refund.order())?;
-        let position = usize::from(self.refund.ordinal()).wrapping_sub(1);
-        let Some(refund) = draft.order.refunds.get_mut(position) else {
-            return Err(Rejection::new(Code::NotFound, format!("there is no refund {}", self.refund)).into());
-        };
-        if refund.is_unassigned() || refund.unused() != 0 {
-            let used = refund.classification.map_or(0, |earlier| earlier.used);
-            refund.classification = Some(Classification { class: self.class, used });
-        } else if self.class == RefundClass::Goodwill && draft.order.is_matched_with_items(position) {
-            classification::take_over_match(&mut draft.order, position)?;
-        } else {
-            let detail =
-                detail!("only a refund at the payment provider that has no items yet can be classified");
-            return Err(Rejection::new(Code::Conflict, detail).into());
+        if draft.order.account.is_none() {
+            return self.execute_without_account(ctx, draft);
         }
-        Ok(Outcome::Payment(payment::Outcome::Refund(self.refund, draft.save(ctx)?.1)))
+        if queries::refund(&draft.order, self.refund).is_none() {
+            return Err(Rejection::new(Code::NotFound, format!("there is no refund {}", self.refund)).into());
+        }
+        let beyond_sale = outside::answer(ctx, &mut draft, self.refund, self.class)?;
+        payment::ask_for_less(ctx, &mut draft);
+        complete_if_done(ctx, &mut draft);
+        let (id, mut order) = draft.save(ctx)?;
+        if beyond_sale > 0 {
+            outside::credit_exchanges(ctx, &order, beyond_sale)?;
+            order = Draft::load(ctx, id)?.unchanged().1;
+        }
+        Ok(Outcome::Payment(payment::Outcome::Refund(self.refund, order)))
     }
 }

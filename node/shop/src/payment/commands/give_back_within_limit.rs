@@ -4,7 +4,8 @@ use super::{IssueRefund, RefundOrder, RequestRefund};
 use crate::codes::Code;
 use crate::command::{Command, Execute};
 use crate::ctx::Ctx;
-use crate::order::{self, CancelOrder, CancelUnits, CancelWithOptions, EditOrder};
+use crate::order::{self, CancelOrder, CancelUnits, CancelWithOptions, EditOrder, Order};
+use crate::event::Event;
 use crate::outcome::Outcome;
 use crate::payment;
 use crate::rejection::{Halt, Rejection};
@@ -76,29 +77,31 @@ impl Execute for GiveBackWithinLimit {
             LimitedCommand::CancelWithdrawn(command) => command.execute(ctx),
             LimitedCommand::Adjust(command) => command.execute(ctx),
         }?;
+        // Money that waits goes back without a further request.
+        let waiting = |order: &Order| if order.account.is_some() { order.balance().waiting } else { 0 };
+        let promised = |order: &Order| order.refunding() + waiting(order);
+        let has_withheld = ctx.events.iter().any(|it| matches!(it, Event::Payment(payment::Event::RefundWithheld { .. })));
         let given_back = match &outcome {
-            Outcome::Payment(payment::Outcome::Refund(_, order)) => order.refunding(),
+            Outcome::Payment(payment::Outcome::Refund(_, order) | payment::Outcome::Credited(_, order)) => promised(order),
             Outcome::Payment(payment::Outcome::Attempt(id, order))
                 if order.refunds.iter().any(|refund| refund.payment == *id) =>
             {
-                order.refunding()
+                promised(order)
             }
             Outcome::Order(order::Outcome::Order(_, order))
                 if matches!(self.change, LimitedCommand::Edit(_)) =>
             {
-                order.edits.last().filter(|edit| !edit.refunds.is_empty()).map_or(0, |_| order.refunding())
+                order.edits.last().filter(|edit| has_withheld || !edit.refunds.is_empty()).map_or(0, |_| promised(order))
             }
             // Money that the shop no longer asks for is as gone as money that it sends.
             Outcome::Order(order::Outcome::Order(_, order))
                 if matches!(self.change, LimitedCommand::Adjust(_)) =>
             {
-                order.refunding() + order.credited() + order.bad_debt()
+                promised(order) + order.credited() + order.bad_debt()
             }
             Outcome::Return(returns::Outcome::Return(id, order)) => {
                 let settlement = order.find_return(*id)?.settlement.as_ref();
-                settlement
-                    .filter(|settlement| !settlement.refunds.is_empty())
-                    .map_or(0, |_| order.refunding())
+                settlement.filter(|it| has_withheld || !it.refunds.is_empty()).map_or(0, |_| promised(order))
             }
             // The shop refunds what was paid for a canceled order.
             Outcome::Order(order::Outcome::Order(_, order)) => order.captured(),

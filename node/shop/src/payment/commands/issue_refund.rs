@@ -4,14 +4,13 @@ use super::RefundOrder;
 use crate::codes::Code;
 use crate::command::Execute;
 use crate::ctx::Ctx;
-use crate::ids::RefundId;
 use crate::inventory::{self, Outstanding};
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::order::{self, CancelUnits, Order, Status, Totals};
 use crate::outcome::Outcome;
-use crate::payment::purpose::value_of;
-use crate::payment::{self, Provider, Purpose, RefundItems, RefundReason, Refundable};
+use crate::payment::request::Request;
+use crate::payment::{self, Payout, Provider, Purpose, RefundItems, RefundReason};
 use crate::pricing::half_up;
 use crate::rejection::{Halt, Rejection};
 use crate::{Detail, detail};
@@ -42,15 +41,18 @@ pub struct RefundPlan {
     pub shipping: i64,
     pub shipping_tax: i64,
     pub total: i64,
-    /// The provider and the amount of each refund that is sent. `total` also has those that are only assigned.
+    /// The provider and the amount of each refund that is sent. `total` also has what is withheld.
     pub refunds: Vec<(Provider, i64)>,
+    /// The part of `total` that waits for an answer or for a dispute.
+    pub waiting: i64,
     /// Whether the order has no other units, and is canceled.
     pub cancels_order: bool,
     /// The part that is not for unshipped units.
-    requested: i64,
-    /// What that part is for.
-    requested_items: RefundItems,
-    released: Outstanding,
+    pub(crate) request: Option<Request>,
+    /// The same below active version 12, and what it is for.
+    pub(crate) requested: i64,
+    pub(crate) requested_items: RefundItems,
+    pub(crate) released: Outstanding,
 }
 
 impl Execute for IssueRefund {
@@ -64,114 +66,117 @@ impl Execute for IssueRefund {
             let detail = detail!("the refund is {total}, not {expected}", total, expected);
             return Err(Rejection::at(Code::TotalChanged, "/expected_amount", detail).into());
         }
+        if before.account.is_none() {
+            return self.execute_without_account(ctx, &before, plan);
+        }
         if !self.unshipped.is_empty() {
             CancelUnits { order: id, lines: self.unshipped.clone() }.execute(ctx)?;
         }
-        if plan.requested > 0 {
-            let is_all = self.refund.amount.is_none() && plan.requested_items == RefundItems::default();
-            RefundOrder {
-                order: id,
-                amount: (!is_all).then_some(plan.requested),
-                items: plan.requested_items,
-            }
-            .issue(ctx, self.reason)?;
-        }
         let (restocked, rows) = match self.restock {
-            Some(true) => self.returned(&before, ctx.active_version),
+            Some(true) => self.returned(&before, &plan.newly_refunded(&self.refund.items), ctx.active_version),
             Some(false) => {
                 (Vec::new(), plan.released.into_iter().map(|(row, units)| (row, -units)).collect())
             }
             None => (Vec::new(), Vec::new()),
         };
-        inventory::adjust_for_refund(ctx, id, rows)?;
-
         let mut draft = Draft::load(ctx, id)?;
+        if let Some(mut request) = plan.request {
+            request.credit.restocked.clone_from(&restocked);
+            request.send(ctx, &mut draft)?;
+        }
+        inventory::adjust_for_refund(ctx, id, rows)?;
         let mut restocked = Some(restocked);
         let opened = draft.order.refunds.iter_mut().skip(before.refunds.len());
-        for purpose in opened.rev().filter_map(|refund| refund.purpose.as_mut()) {
-            purpose.reason = self.reason.or(purpose.reason);
-            purpose.restocked = restocked.take().unwrap_or_default();
+        for label in opened.rev().filter_map(|refund| refund.purpose.as_mut()) {
+            label.reason = self.reason.or(label.reason);
+            label.restocked = restocked.take().unwrap_or_default();
         }
-        let (_, order) = draft.save(ctx)?;
-        let last = RefundId::of(id, order.refunds.len() as u8);
-        Ok(Outcome::Payment(payment::Outcome::Refund(last, order)))
+        Ok(payment::Outcome::of_refund(draft.save(ctx)?, before.refunds.len()))
+    }
+}
+
+impl RefundPlan {
+    fn add(&mut self, order: &Order, payout: &Payout, withheld: i64) {
+        self.total += payout.refunded() + withheld;
+        self.waiting += payout.waiting;
+        self.refunds.extend(payout.refunds(order));
+    }
+
+    /// Returns the units of each of these lines that no failed refund has counted.
+    fn newly_refunded(&self, items: &RefundItems) -> Vec<(u16, u32)> {
+        let credited = || self.request.iter().flat_map(|request| &request.credit.lines);
+        let units = |line: u16| credited().filter(|it| it.line == line).map(|it| it.quantity).sum();
+        items.lines.iter().map(|&(line, _)| (line, units(line))).collect()
     }
 }
 
 impl IssueRefund {
     /// Returns what the command would do to this order.
     pub fn plan(&self, order: &Order, active_version: u32) -> Result<RefundPlan, Rejection> {
-        let RefundOrder { amount, items, .. } = &self.refund;
-        let money = |minor| Money::new(minor, order.currency);
+        let order = &*order.at_version(active_version);
+        let mut plan = match order.account {
+            Some(_) => self.plan_credits(order)?,
+            None => self.plan_without_account(order, active_version)?,
+        };
+        let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
+        plan.shipping_tax = charge.map_or(0, |charge| half_up(charge.tax, plan.shipping, charge.total));
+        Ok(plan)
+    }
+
+    fn plan_credits(&self, order: &Order) -> Result<RefundPlan, Rejection> {
         let wrong = |detail: Detail| Err(Rejection::at(Code::AmountExceeded, "/amount", detail));
-        Purpose::of_items(order, items)?;
-        let mut payments = Refundable::of(order, active_version);
-        let most = payments.left();
         let mut plan = RefundPlan::default();
         let mut after = order.clone();
+        let mut rest = self.refund.clone();
         if !self.unshipped.is_empty() {
-            let owed = match self.plan_cancellation(order, &mut after, active_version, &mut plan)? {
-                Some(units) => {
-                    payments.after_assigning(payment::owed_for(&after, &units, active_version), &units)
-                }
-                None => order.refundable(),
-            };
-            payments.take(owed);
-        }
-        let mut items = self.refund.with_delivery(&after, payments.left())?;
-        if !plan.cancels_order {
+            self.plan_cancellation(order, &mut after, &mut plan)?;
             // The cancellation may have given back the delivery already.
-            items.shipping = (items.shipping - plan.shipping).clamp(0, after.refundable_shipping());
-            plan.shipping += items.shipping;
+            rest.items.shipping = (rest.items.shipping - plan.shipping).max(0);
+            rest.amount = rest.amount.map(|amount| amount - plan.total);
         }
-        let mut priced = items.shipping;
-        for (position, units) in &items.lines {
-            let value = value_of(&after, *position, *units);
-            plan.items = plan.items.plus(value).unwrap_or(plan.items);
-            priced += value.total;
+        let least = i64::from(!rest.items.lines.is_empty());
+        if rest.amount.is_some_and(|amount| amount < least) {
+            let least = Money::new(plan.total + least, order.currency);
+            return wrong(detail!("the refund for these items must be at least {least}", least));
         }
-        let for_unshipped = payments.total();
-        let has_items = items != RefundItems::default();
-        plan.requested = match amount {
-            Some(amount) => amount - for_unshipped,
-            None if plan.cancels_order => 0,
-            None if has_items || !self.unshipped.is_empty() => priced,
-            None => most,
-        };
-        let to_send = if has_items {
-            payments.after_assigning(plan.requested, &Purpose::of_items(&after, &items).unwrap_or_default())
-        } else if amount.is_some() && order.has_unassigned_refund(plan.requested) {
-            payments = payments.by_amount();
-            payments.after_matching(plan.requested, &Purpose::default())
-        } else {
-            plan.requested
-        };
-        if to_send > payments.left() || most + payments.assigned == 0 {
-            return wrong(detail!("only {left} can be refunded", left = money(most)));
+        let has_rest = rest.items != RefundItems::default() || rest.amount.is_some_and(|amount| amount > 0);
+        if has_rest || self.unshipped.is_empty() {
+            let request = Request::of(&after, &rest, self.reason)?;
+            plan.items = request.items(&after, &rest.items).into_iter().fold(plan.items, |sum, value| sum.plus(value).unwrap_or(sum));
+            plan.shipping += if rest.items.lines.is_empty() { rest.items.shipping } else { rest.items.shipping.max(request.label().shipping) };
+            let payout = request.credit_to(&mut after)?;
+            plan.add(order, &payout, payout.withheld);
+            plan.request = Some(request);
         }
-        if plan.requested < 0 || (plan.requested == 0 && !items.lines.is_empty() && priced > 0) {
-            let least = for_unshipped + i64::from(!items.lines.is_empty());
-            return wrong(detail!(
-                "the refund for these items must be at least {least}",
-                least = money(least)
-            ));
-        }
-        payments.take(to_send);
-        plan.total = payments.total();
         if plan.total == 0 {
             return wrong(detail!("nothing was paid for these items, so there is nothing to refund").into());
         }
-        let charge = order.pricing.as_ref().and_then(|pricing| pricing.shipping.as_ref());
-        plan.shipping_tax = charge.map_or(0, |charge| half_up(charge.tax, plan.shipping, charge.total));
-        Ok(RefundPlan { refunds: payments.planned, requested_items: items, ..plan })
+        Ok(plan)
+    }
+
+    /// Changes `after` as [`CancelUnits`] would.
+    fn plan_cancellation(&self, order: &Order, after: &mut Order, plan: &mut RefundPlan) -> Result<(), Rejection> {
+        let payout = match self.take_out(order, after, plan)? {
+            Some(mut canceled) => {
+                after.credit_canceled(&mut canceled, true);
+                plan.shipping = canceled.shipping;
+                Payout::since(&order.balance(), after)
+            }
+            None => {
+                after.status = Status::Canceled;
+                order.cancellation_payout()
+            }
+        };
+        plan.add(order, &payout, if plan.cancels_order { payout.waiting } else { payout.withheld });
+        payout.assume(self.refund.order, after);
+        Ok(())
     }
 
     /// Takes the unshipped units out of `after`, and returns their price, unless that cancels the whole order.
-    fn plan_cancellation(
+    pub(crate) fn take_out(
         &self,
         order: &Order,
         after: &mut Order,
-        active_version: u32,
         plan: &mut RefundPlan,
     ) -> Result<Option<Purpose>, Rejection> {
         if order.status != Status::Open || order.cancel_wanted {
@@ -182,7 +187,7 @@ impl IssueRefund {
             ));
         }
         payment::check_at_rest(self.refund.order, order)?;
-        let (released, mut canceled) =
+        let (released, canceled) =
             order::take_out(after, &self.unshipped).map_err(|refused| refused.of_lines_in("/unshipped"))?;
         plan.released = released;
         for ((position, line), left) in (0..).zip(&order.lines).zip(&after.lines) {
@@ -198,19 +203,17 @@ impl IssueRefund {
             plan.shipping = order.refundable_shipping();
             return Ok(None);
         }
-        after.cancel_delivery(&mut canceled);
-        after.cancel_unused_shipping(&mut canceled, order.updated_at, active_version);
-        plan.shipping = canceled.shipping;
         Ok(Some(canceled))
     }
 
     /// Returns the shipped units that go back into stock, by line and by stock row. Those of a failed refund are there already.
-    fn returned(&self, order: &Order, active_version: u32) -> (Vec<(u16, u32)>, Outstanding) {
+    /// `new` has the units of each line that become refunded.
+    pub(crate) fn returned(&self, order: &Order, new: &[(u16, u32)], active_version: u32) -> (Vec<(u16, u32)>, Outstanding) {
         let mut lines = Vec::new();
         let mut rows = Outstanding::new();
-        for &(position, units) in &self.refund.items.lines {
+        for (&(position, named), &(_, new)) in self.refund.items.lines.iter().zip(new) {
             let earlier = order.restocked_units(position);
-            let units = (order.refunded_units(position) + units).saturating_sub(earlier).min(units);
+            let units = (order.refunded_units(position) + new).saturating_sub(earlier).min(named);
             if units > 0 && order.lines.get(usize::from(position)).is_some_and(|line| !line.is_gift_card()) {
                 lines.push((position, units));
                 order.add_to_sources(&mut rows, position, units, active_version);

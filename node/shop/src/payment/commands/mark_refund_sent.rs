@@ -9,9 +9,8 @@ use crate::ids::RefundId;
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
-use crate::payment::repetition::{payment_of, still_owed};
 use crate::payment::settle::{open_refund, refund_sequence, refundable};
-use crate::payment::{self, Destination, Refund, RefundCause, RefundState, manual_refunds, queries};
+use crate::payment::{self, Destination, Refund, RefundCause, RefundState, manual_refunds, payment_of, queries, still_owed};
 use crate::rejection::{Halt, Rejection};
 use crate::version::REPEATED_REFUNDS_SINCE;
 

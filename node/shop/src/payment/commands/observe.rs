@@ -10,8 +10,8 @@ use crate::lease::Fence;
 use crate::money::{Currency, Money};
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
-use crate::payment::adopt::{adopt, left_at_provider};
-use crate::payment::pass_back::refund_exchange;
+use crate::payment::outside::adopt;
+use crate::replay::refunds::adopt::adopt_or_match;
 use crate::payment::settle::settle;
 use crate::payment::transition::{doubted, merge, merge_refund};
 use crate::payment::{
@@ -22,7 +22,6 @@ use crate::payment::{connected, hosted, lost};
 use crate::rejection::Halt;
 use crate::settings::settings;
 use crate::time::Timestamp;
-use crate::version::PAYMENT_CORRECTIONS_SINCE;
 
 /// Reports the state of a provider's object, from a response, a webhook or a look-up. The report is merged
 /// into the stored state, which only moves forward. So repeated, late and misordered reports change nothing
@@ -278,6 +277,9 @@ impl Observer<'_> {
         }
         touch(&mut refund.sent, ctx.now, |sent| sent.answer = Answer::Pending);
         let payment = refund.payment;
+        if next == RefundState::Failed {
+            draft.order.note_failed_refund(position);
+        }
         release(ctx, self.account, &report.object)?;
         emit_refund_change(ctx, payment, refund_id, report, next);
         draft.save(ctx)?;
@@ -357,38 +359,21 @@ impl Observer<'_> {
         {
             return Ok(Err(Mismatch::OtherAmount));
         }
-        // Staff have entered it again before the shop learned of it, or the provider has dropped our id.
         let is_nameless = !tracks_refunds && report.refund.is_none();
-        // A refund that was sent may still succeed, unless the payment cannot cover both.
-        let covers_only_one = ctx.active_version >= PAYMENT_CORRECTIONS_SINCE
-            && left_at_provider(&draft.order, *payment) - report.amount.amount < report.amount.amount;
-        let repeated = refunds.iter().position(|refund| {
-            fits(refund) && (refund.state == RefundState::Created || is_nameless || covers_only_one)
-        });
         Ok(match queries::attempt(&draft.order, *payment) {
             None => Err(Mismatch::NoSuchPayment),
             Some(attempt) if !self.account.owns(attempt) || attempt.payment_object() != Some(object) => {
                 Err(Mismatch::OtherObject)
             }
             Some(_) if report.status == RefundStatus::Failed => Err(Mismatch::Unclaimed),
-            Some(_) => match repeated {
-                Some(position) => {
-                    let refund = &mut draft.order.refunds[position];
-                    // Otherwise it may be the shop's own refund without its id.
-                    let is_from_outside = tracks_refunds || refund.sent.is_none();
-                    if is_from_outside && ctx.active_version >= PAYMENT_CORRECTIONS_SINCE {
-                        refund.mark_made_at_provider();
-                    }
-                    Ok(position)
-                }
-                None => {
-                    let mut adopted = adopt(ctx, draft, *payment, report)?;
-                    if adopted.is_none() && refund_exchange(ctx, &draft.order, *payment, report.amount)? {
-                        *draft = Draft::load(ctx, draft.id)?;
-                        adopted = adopt(ctx, draft, *payment, report)?;
-                    }
-                    adopted.ok_or(Mismatch::OtherAmount)
-                }
+            Some(_) if draft.order.account.is_none() => {
+                let fitting = Vec::from_iter((0..refunds.len()).filter(|at| fits(&refunds[*at])));
+                adopt_or_match(ctx, draft, *payment, report, &fitting, tracks_refunds)?.ok_or(Mismatch::OtherAmount)
+            }
+            // The provider may have dropped the id of a refund that the shop has sent.
+            Some(_) => match refunds.iter().position(|refund| is_nameless && refund.sent.is_some() && fits(refund)) {
+                Some(position) => Ok(position),
+                None => adopt(ctx, draft, *payment, report)?.ok_or(Mismatch::OtherAmount),
             },
         })
     }
@@ -530,7 +515,7 @@ fn emit_refund_change(
             let code = report.failure.clone().unwrap_or_default();
             payment::Event::RefundFailed { order_id, payment_id, refund_id, amount, code }
         }
-        RefundState::Created | RefundState::Sending | RefundState::Pending | RefundState::Unknown => return,
+        RefundState::Created | RefundState::Sending | RefundState::Pending | RefundState::Unknown | RefundState::Canceled => return,
     };
     ctx.emit(Event::Payment(event));
 }

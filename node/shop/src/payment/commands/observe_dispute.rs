@@ -5,16 +5,13 @@ use super::quarantine::{Account, Stranger, quarantine};
 use crate::command::Execute;
 use crate::ctx::Ctx;
 use crate::event::Event;
-use crate::ids::{OrderId, PaymentId};
-use crate::ledger::Standing;
+use crate::ids::PaymentId;
 use crate::money::Money;
 use crate::order::record::Draft;
 use crate::outcome::Outcome;
-use crate::payment::settle::{give_back, give_back_of_all, refundable};
-use crate::payment::{
-    self, Dispute, DisputeChanged, DisputeLosses, Loss, MAX_REFUNDS, Mismatch, OpenDisputes, Provider,
-    Purpose, RefundCause, still_owed,
-};
+use crate::payment::payout::{lower_unsent, release};
+use crate::payment::{self, Dispute, DisputeChanged, DisputeLosses, Loss, Mismatch, OpenDisputes, Provider};
+use crate::replay::refunds::dispute::{refund_canceled, refund_returned};
 use crate::rejection::Halt;
 use crate::tables::Present;
 use crate::version::LEDGER_SINCE;
@@ -62,7 +59,9 @@ impl ObserveDispute {
         if dispute.amount.currency != draft.order.currency {
             return quarantine(ctx, Mismatch::OtherAmount, &stranger);
         }
+        let before = draft.order.account.is_some().then(|| draft.order.balance());
         let attempt = &mut draft.order.attempts[position];
+        let withdrawn_before = attempt.withdrawn();
         let known = attempt.disputes.iter().position(|known| known.object == dispute.object);
         if !account.owns(attempt)
             || attempt.payment_object().is_some_and(|object| object != self.payment_object)
@@ -97,6 +96,7 @@ impl ObserveDispute {
             }
         }
         let amount = Money::new(attempt.lost() - lost_before, dispute.amount.currency);
+        let taken = attempt.withdrawn() - withdrawn_before;
         if amount.amount != 0 {
             let mut losses = ctx.tx.get::<DisputeLosses>(&order_id)?.unwrap_or_default();
             losses.0.push(Loss { payment: payment_id, object: dispute.object.clone(), amount, at: ctx.now });
@@ -112,7 +112,15 @@ impl ObserveDispute {
         } else {
             ctx.tx.delete::<OpenDisputes>(&order_id)?;
         }
-        let is_regained = amount.amount < 0 && ctx.active_version >= LEDGER_SINCE;
+        if let Some(before) = before {
+            lower_unsent(ctx, &mut draft, taken.max(0), before.unpaid)?;
+            let after = draft.order.balance();
+            // Providers refuse refunds during a dispute, so its end also repeats those.
+            if taken < 0 || after.disputed < before.disputed {
+                release(ctx, &mut draft, after.owed)?;
+            }
+        }
+        let is_regained = before.is_none() && amount.amount < 0 && ctx.active_version >= LEDGER_SINCE;
         if is_regained {
             refund_canceled(ctx, &mut draft, position, -amount.amount)?;
         }
@@ -124,46 +132,4 @@ impl ObserveDispute {
     }
 }
 
-/// What was canceled while a dispute was lost got no refund. It is owed now that the bank has returned the money.
-fn refund_canceled(
-    ctx: &mut Ctx<'_, '_>,
-    draft: &mut Draft,
-    position: usize,
-    regained: i64,
-) -> Result<(), Halt> {
-    if draft.order.cancel_wanted {
-        return payment::undo(ctx, draft);
-    }
-    let beyond_sale = (-Standing::of(&draft.order).goodwill).min(regained).min(refundable(draft, position));
-    give_back(ctx, draft, position, beyond_sale, RefundCause::LateMoney).map(drop)
-}
 
-/// Refunds what returns have withheld. This is a change of its own, so that the buyer gets its credit note, while the
-/// reversal of the chargeback stays internal.
-fn refund_returned(ctx: &mut Ctx<'_, '_>, id: OrderId, regained: i64) -> Result<(), Halt> {
-    let mut draft = Draft::load(ctx, id)?;
-    let failed: i64 = still_owed(&draft.order).iter().map(Purpose::total).sum();
-    let first = draft.order.refunds.len();
-    let mut left = regained.min(draft.order.refundable() - failed);
-    for at in 0..draft.order.returns.len() {
-        let order = &mut draft.order;
-        // The report is a fact, so the limit of refunds must not reject it.
-        if left <= 0 || order.refunds.len() + order.attempts.len() > MAX_REFUNDS {
-            break;
-        }
-        let Some(settlement) = &mut order.returns[at].settlement else { continue };
-        let mut owed = settlement.withheld.take(left.min(settlement.withheld.total()));
-        // Staff may have refunded some of it from another payment.
-        owed.shipping = owed.shipping.min(order.refundable_shipping());
-        for part in &mut owed.lines {
-            let charged = order.lines.get(usize::from(part.line)).map_or(0, |line| line.total);
-            part.amount = part.amount.min((charged - order.refunded_amount(part.line)).max(0));
-        }
-        left -= owed.total();
-        give_back_of_all(ctx, &mut draft, owed.total(), RefundCause::Requested, Some(owed))?;
-    }
-    if draft.order.refunds.len() > first {
-        draft.save(ctx)?;
-    }
-    Ok(())
-}

@@ -8,10 +8,9 @@ use crate::detail;
 use crate::ids::PaymentId;
 use crate::money::Money;
 use crate::outcome::Outcome;
-use crate::payment::purpose::{self, Purpose};
-use crate::payment::repetition::{self, Repeat};
-use crate::payment::settle::{give_back, refundable, refundable_of_all};
-use crate::payment::{self, RefundCause};
+use crate::payment::request::Request;
+use crate::payment::settle::refundable;
+use crate::payment::{self, RefundOrder};
 use crate::rejection::{Halt, Rejection};
 
 /// Records the decision to refund a payment, in whole or in part. A worker makes the call.
@@ -25,13 +24,12 @@ pub struct RequestRefund {
 impl Execute for RequestRefund {
     fn execute(&self, ctx: &mut Ctx<'_, '_>) -> Result<Outcome, Halt> {
         let OfAttempt { mut draft, position } = OfAttempt::load(ctx, self.payment)?;
-        if self.amount.is_some_and(|amount| draft.order.has_unassigned_refund(amount)) {
-            return payment::RefundOrder { order: draft.id, amount: self.amount, items: Default::default() }
-                .execute(ctx);
+        if draft.order.account.is_none() {
+            return self.execute_without_account(ctx, draft, position);
         }
         let left = refundable(&draft, position);
         let amount = self.amount.unwrap_or(left);
-        if !(1..=left).contains(&amount) {
+        if !(1..=left + draft.order.paid_in_advance()).contains(&amount) {
             let left = Money::new(left, draft.order.currency);
             let detail = detail!(
                 "for payment {payment}, only {left} can be refunded",
@@ -40,15 +38,12 @@ impl Execute for RequestRefund {
             );
             return Err(Rejection::at(Code::AmountExceeded, "/amount", detail).into());
         }
-        let purpose = Purpose::of_amount(&draft.order, amount, amount == refundable_of_all(&draft));
-        let first = draft.order.refunds.len();
-        let refund = give_back(ctx, &mut draft, position, amount, RefundCause::Requested)?;
-        purpose::record(ctx, &mut draft.order, first, purpose);
-        repetition::record(&mut draft.order, first, Repeat::Amount);
-        let (_, order) = draft.save(ctx)?;
-        Ok(match refund {
-            Some(refund) => Outcome::Payment(payment::Outcome::Refund(refund, order)),
-            None => Outcome::Done,
-        })
+        let is_all = self.amount.is_none() && left == draft.order.refundable();
+        let refund = RefundOrder { order: draft.id, amount: (!is_all).then_some(amount), items: Default::default() };
+        let mut request = Request::of(&draft.order, &refund, None)?;
+        request.payment = Some(position);
+        let earlier = draft.order.refunds.len();
+        request.send(ctx, &mut draft)?;
+        Ok(payment::Outcome::of_refund(draft.save(ctx)?, earlier))
     }
 }

@@ -1,5 +1,3 @@
-use std::cmp::Reverse;
-
 use serde::{Deserialize, Serialize};
 
 use super::mark_paid::check_room;
@@ -8,12 +6,10 @@ use crate::command::Execute;
 use crate::ids::PaymentId;
 use crate::order::record::Draft;
 use crate::order::{Order, Status};
-use crate::payment::adopt::replace;
-use crate::payment::repetition::payment_of;
-use crate::payment::settle::{check_at_rest, give_back};
-use crate::payment::{
-    self, Attempt, Provider, Purpose, Refund, RefundCause, RefundState, State, is_to_send, is_wanted, purpose,
-};
+use crate::payment::payout::lower_unsent;
+use crate::payment::settle::check_at_rest;
+use crate::payment::{self, Attempt, Provider, Refund, RefundState, State, is_wanted};
+use crate::replay::refunds::reversal::lower_refunds;
 use crate::{Code, Ctx, Detail, Event, Halt, Money, Outcome, Rejection, detail, invoice};
 
 /// Takes back all or part of a manual payment that staff have recorded by mistake. No money moves.
@@ -42,11 +38,10 @@ impl Execute for ReversePayment {
         let payment_id = self.payment;
         ctx.emit(Event::Payment(payment::Event::Reversed { order_id, payment_id, amount }));
 
-        let excess = (-draft.order.unpaid()).max(0);
-        let dropped = drop_refunds(ctx, &mut draft, position, amount.amount)?;
-        credit_refunds(ctx, &mut draft, amount.amount - dropped)?;
-        self.check_refunds(&draft.order)?;
-        lower_written_off(&mut draft.order, dropped - excess);
+        let lowered = match draft.order.account {
+            Some(_) => None,
+            None => Some(lower_refunds(ctx, &mut draft, position, amount.amount)?),
+        };
         let attempt = &mut draft.order.attempts[position];
         attempt.authorized = self.received;
         attempt.captured = self.received;
@@ -57,7 +52,12 @@ impl Execute for ReversePayment {
             attempt.state = State::Canceled;
             attempt.failure = Some("reversed".to_owned());
         }
-        if dropped < amount.amount && is_sale(&draft.order) {
+        let (dropped, excess) = match lowered {
+            Some(lowered) => lowered,
+            None => (lower_unsent(ctx, &mut draft, amount.amount, 0)?, 0),
+        };
+        self.check_refunds(&draft.order)?;
+        if dropped < amount.amount && !draft.order.is_ended() {
             // The amount due would leave out the money that has gone back.
             if dropped < excess {
                 return Err(conflict(detail!(
@@ -104,83 +104,10 @@ impl ReversePayment {
     }
 }
 
-/// Takes up to `most` minor units off the unsent refunds of money beyond the total. Returns how much it took.
-fn drop_refunds(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, position: usize, most: i64) -> Result<i64, Halt> {
-    let order = &draft.order;
-    let can_drop = |refund: &Refund| match refund.cause {
-        _ if !is_sale(order) => payment_of(refund) == position,
-        RefundCause::Requested => false,
-        // The total still includes a delivery that goes back.
-        _ => refund.purpose.as_ref().is_none_or(|purpose| purpose.shipping == 0),
-    };
-    let mut unsent = Vec::from_iter(0..order.refunds.len());
-    unsent.retain(|at| is_to_send(order, &order.refunds[*at]) && can_drop(&order.refunds[*at]));
-    unsent.sort_by_key(|at| {
-        let refund = &order.refunds[*at];
-        (payment_of(refund) != position, refund.purpose.is_some(), Reverse(*at))
-    });
-    let mut dropped = 0;
-    for at in unsent {
-        if dropped == most {
-            break;
-        }
-        dropped += lower(ctx, draft, at, most - dropped)?.total();
-    }
-    Ok(dropped)
-}
 
-/// Lets returns and price reductions lower what is due by up to `most` minor units, instead of being refunded.
-fn credit_refunds(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, mut most: i64) -> Result<(), Halt> {
-    for at in 0..draft.order.refunds.len() {
-        let order = &mut draft.order;
-        if most == 0
-            || !is_sale(order)
-            || !is_to_send(order, &order.refunds[at])
-            || credit_of(order, at).is_none()
-        {
-            continue;
-        }
-        let part = lower(ctx, draft, at, most)?;
-        most -= part.total();
-        if let Some(credit) = credit_of(&mut draft.order, at) {
-            credit.lines.extend(part.lines);
-            credit.shipping += part.shipping;
-            credit.goodwill += part.goodwill;
-        }
-    }
-    Ok(())
-}
 
-/// Returns the credit of the return or the adjustment that has opened a refund.
-fn credit_of(order: &mut Order, at: usize) -> Option<&mut Purpose> {
-    let settlements = order.returns.iter_mut().filter_map(|one| one.settlement.as_mut());
-    let of_returns = settlements.map(|it| (&it.refunds, &mut it.credit));
-    let of_adjustments = order.adjustments.iter_mut().map(|it| (&it.refunds, &mut it.credit));
-    of_returns
-        .chain(of_adjustments)
-        .find(|(refunds, _)| refunds.contains(&(at as u8)))
-        .map(|(_, credit)| credit)
-}
 
-/// Replaces a refund with one that is up to `most` minor units smaller. Returns the part that it has lost.
-fn lower(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, at: usize, most: i64) -> Result<Purpose, Halt> {
-    let mut refund = replace(ctx, draft, at);
-    let part = refund.amount.min(most);
-    let first = draft.order.refunds.len();
-    let lost = refund.purpose.as_mut().unwrap_or(&mut Purpose::default()).take(part);
-    give_back(ctx, draft, payment_of(&refund), refund.amount - part, refund.cause)?;
-    purpose::record(ctx, &mut draft.order, first, refund.purpose);
-    Ok(lost)
-}
 
-/// An edit has set aside the money that was beyond the total then. What never arrived must not be due instead.
-fn lower_written_off(order: &mut Order, mut amount: i64) {
-    for edit in order.edits.iter_mut().rev() {
-        let part = edit.written_off.min(amount).max(0);
-        edit.written_off -= part;
-        amount -= part;
-    }
-}
 
 /// Asks for what is due, on the terms of the reversed payment.
 fn ask_again(ctx: &Ctx<'_, '_>, draft: &mut Draft, position: usize) -> Result<(), Halt> {
@@ -217,9 +144,6 @@ fn ask_again(ctx: &Ctx<'_, '_>, draft: &mut Draft, position: usize) -> Result<()
     Ok(())
 }
 
-fn is_sale(order: &Order) -> bool {
-    !matches!(order.status, Status::Canceled | Status::Expired)
-}
 
 fn conflict(detail: impl Into<Detail>) -> Halt {
     Rejection::new(Code::Conflict, detail.into()).into()

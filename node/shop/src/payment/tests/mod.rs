@@ -1,6 +1,5 @@
 //! Tests of payments, with success and with each failure in the API's table.
 
-mod adopt;
 mod by_state;
 mod cancel;
 mod connected;

@@ -193,7 +193,7 @@ fn undone_without_ledger(order: &Order, sold: &[Share]) -> (Vec<i64>, i64) {
         *part -= left;
     }
     let refunds = order.refunds.iter().filter(|refund| refund.state != RefundState::Failed);
-    let credits = order.credits().map(|(_, credit)| credit);
+    let credits = order.reductions_of_due();
     for purpose in refunds.filter_map(|refund| refund.purpose.as_ref()).chain(credits) {
         let lines = purpose.lines.iter().filter(|line| !line.is_removed);
         let lines = lines.map(|line| (usize::from(line.line), line.amount));

@@ -77,7 +77,7 @@ impl Handling {
         now: Timestamp,
         active_version: u32,
     ) -> Result<Plan, Halt> {
-        let mut order = order.clone();
+        let mut order = order.at_version(active_version).into_owned();
         let id = self.receive(&mut order, now, active_version)?;
         let Some(refund) = self.refund() else { return Ok(Plan::default()) };
         set_status(&mut order, id, Status::Closed, now)?;

@@ -7,8 +7,9 @@
 use crate::ledger::{self, Posting, Subject};
 use crate::order::Order;
 use crate::order::record::Draft;
-use crate::payment::adopt::assign_matching;
-use crate::payment::{Purpose, Refund, RefundCause, Refundable, classification};
+use super::adopt::assign_matching;
+use super::{Refundable, classification};
+use crate::payment::{Purpose, Refund, RefundCause};
 use crate::pricing::half_up;
 use crate::{Ctx, Halt};
 
@@ -64,7 +65,7 @@ impl EnteredRefund {
 }
 
 /// The lines and the shipping whose tax was corrected, each with that tax and its net price.
-pub(super) struct CorrectedRates(Vec<(Subject, i64, i64)>);
+pub(crate) struct CorrectedRates(Vec<(Subject, i64, i64)>);
 
 impl CorrectedRates {
     pub fn of(order: &Order) -> Self {
@@ -107,7 +108,7 @@ impl CorrectedRates {
 }
 
 /// Returns the minor units by which two calculations of a price can differ, as each line and shipping are rounded.
-pub(super) fn rounding(order: &Order) -> i64 {
+pub(crate) fn rounding(order: &Order) -> i64 {
     order.lines.len() as i64 / 2 + 2
 }
 

@@ -10,7 +10,7 @@ use crate::settings::settings;
 
 impl Order {
     /// Returns the latest payment, if it lets the order ship before its money arrives.
-    fn credit(&self) -> Option<&Attempt> {
+    fn payment_on_credit(&self) -> Option<&Attempt> {
         let latest = self.attempts.iter().rfind(|attempt| {
             attempt.provider != Provider::GiftCard
                 && !matches!(attempt.state, State::Declined | State::Canceled)
@@ -24,7 +24,7 @@ impl Order {
 
     /// Returns whether the carrier has to collect money. An edit can add to an order that was marked as paid.
     pub fn has_cash_due(&self) -> bool {
-        let terms = self.credit().and_then(|attempt| attempt.offline.as_ref());
+        let terms = self.payment_on_credit().and_then(|attempt| attempt.offline.as_ref());
         terms.is_some_and(|terms| terms.kind == OfflineKind::CashOnDelivery) && self.due() > 0
     }
 
@@ -33,7 +33,7 @@ impl Order {
         let is_unpaid = |warning: &Warning| {
             matches!(warning, Warning::AuthorizationEnded { .. } | Warning::BalanceDue { .. })
         };
-        self.credit().is_none() && Warning::all(id, self).iter().any(is_unpaid)
+        self.payment_on_credit().is_none() && Warning::all(id, self).iter().any(is_unpaid)
     }
 
     /// Returns whether staff have to confirm that the goods leave unpaid. Nobody can confirm that for a prepayment.
@@ -51,7 +51,7 @@ impl Order {
     /// Returns whether added items have taken the order past the highest total of its offline method.
     fn exceeds_credit(&self, read: &dyn ReadBytes) -> Result<bool, Fault> {
         let has_grown = self.edits.iter().any(|edit| !edit.added.is_empty());
-        let Some(credit) = self.credit().filter(|_| has_grown) else { return Ok(false) };
+        let Some(credit) = self.payment_on_credit().filter(|_| has_grown) else { return Ok(false) };
         let methods = settings(read)?.offline_methods;
         let method = methods.iter().find(|method| method.id.as_str() == credit.method);
         let most = method.and_then(|method| method.max_total);

@@ -10,13 +10,16 @@ use crate::ids::{PaymentId, RefundId};
 use crate::money::Money;
 use crate::order::Order;
 use crate::order::record::Draft;
-use crate::payment::purpose::{self, Purpose};
-use crate::payment::refundable::Unassigned;
-use crate::payment::repetition::{self, Repeat};
-use crate::payment::settle::{append, check_room, give_back, refundable, refundable_of_all};
+use super::settle::refundable_of_all;
+use super::{Refundable, classification, record_purpose};
+use crate::payment::Purpose;
+use crate::payment::outside::{is_adoptable, left_at_provider};
+use super::refundable::Unassigned;
+use super::repetition::{self, Repeat};
+use crate::payment::settle::{append, check_room, give_back, refundable};
 use crate::payment::{
-    self, Classification, MAX_REFUNDS, Operation, Refund, RefundCause, RefundClass, RefundOrigin,
-    RefundReason, RefundReport, RefundState, Refundable, classification, queries,
+    self, Classification, Refund, RefundCause, RefundClass, RefundOrigin,
+    RefundReason, RefundReport, RefundState,
 };
 use crate::rejection::Halt;
 use crate::version::PAYMENT_CORRECTIONS_SINCE;
@@ -35,17 +38,17 @@ impl Refund {
     }
 
     /// Returns whether it was adopted and assigned by its amount, and staff have not contradicted that.
-    pub(super) fn is_matched(&self) -> bool {
+    pub(crate) fn is_matched(&self) -> bool {
         self.origin == RefundOrigin::Provider && self.is_replaced() && self.classification.is_none()
     }
 
     /// Returns whether it was adopted, and has neither items nor a class yet.
-    pub fn is_unassigned(&self) -> bool {
+    pub(crate) fn is_unassigned(&self) -> bool {
         (self.state != RefundState::Failed || self.is_retried) && self.is_unexplained()
     }
 
     /// As [`Refund::is_unassigned`], also if it has failed.
-    pub(super) fn is_unexplained(&self) -> bool {
+    pub(crate) fn is_unexplained(&self) -> bool {
         self.origin == RefundOrigin::Provider
             && self.classification.is_none()
             && self
@@ -55,7 +58,7 @@ impl Refund {
     }
 
     /// Shows staff that the shop has sent nothing for their refund, because the provider had made it already.
-    pub(super) fn mark_made_at_provider(&mut self) {
+    pub(crate) fn mark_made_at_provider(&mut self) {
         self.origin = RefundOrigin::Provider;
         // Staff have entered it as a plain amount, so it must not be assigned to items as well.
         if self.is_unassigned()
@@ -68,7 +71,7 @@ impl Refund {
 
 impl Order {
     /// Returns whether this refund was matched with items or a price reduction, not with a plain amount or a tax correction.
-    pub(super) fn is_matched_with_items(&self, position: usize) -> bool {
+    pub(crate) fn is_matched_with_items(&self, position: usize) -> bool {
         let matched = &self.refunds[position];
         let mut successors = self.refunds[position..].iter().filter(|refund| {
             (refund.origin, refund.amount, refund.created_at)
@@ -81,24 +84,48 @@ impl Order {
     }
 
     /// Returns whether a refund of this amount would repeat an adopted one, rather than a failed one.
-    pub(super) fn has_unassigned_refund(&self, amount: i64) -> bool {
+    pub(crate) fn has_unassigned_refund(&self, amount: i64) -> bool {
         self.refunds.iter().any(|refund| refund.is_unassigned() && refund.amount == amount)
             && !payment::has_failed_refund(self)
     }
 }
 
-/// Returns the minor units of a payment that the provider has not refunded, as far as the order knows.
-pub(super) fn left_at_provider(order: &Order, payment: PaymentId) -> i64 {
-    let is_made = |refund: &&Refund| {
-        refund.payment == payment && refund.object.is_some() && refund.state != RefundState::Failed
-    };
-    let made: i64 = order.refunds.iter().filter(is_made).map(|refund| refund.amount).sum();
-    queries::attempt(order, payment).map_or(0, |attempt| attempt.captured) - made
+
+/// Returns the position of a refund that the order does not know by its id. `fitting` are the open refunds of its amount.
+pub(crate) fn adopt_or_match(
+    ctx: &mut Ctx<'_, '_>,
+    draft: &mut Draft,
+    payment: PaymentId,
+    report: &RefundReport,
+    fitting: &[usize],
+    tracks_refunds: bool,
+) -> Result<Option<usize>, Halt> {
+    let has_corrections = ctx.active_version >= PAYMENT_CORRECTIONS_SINCE;
+    // Staff have entered it again before the shop learned of it, or the provider has dropped our id.
+    let is_nameless = !tracks_refunds && report.refund.is_none();
+    // A refund that was sent may still succeed, unless the payment cannot cover both.
+    let covers_only_one =
+        has_corrections && left_at_provider(&draft.order, payment) - report.amount.amount < report.amount.amount;
+    let is_repeated = |at: &&usize| draft.order.refunds[**at].state == RefundState::Created || is_nameless || covers_only_one;
+    if let Some(&position) = fitting.iter().find(is_repeated) {
+        let refund = &mut draft.order.refunds[position];
+        // Otherwise it may be the shop's own refund without its id.
+        if has_corrections && (tracks_refunds || refund.sent.is_none()) {
+            refund.mark_made_at_provider();
+        }
+        return Ok(Some(position));
+    }
+    let adopted = adopt(ctx, draft, payment, report)?;
+    if adopted.is_none() && super::exchange::refund_exchange(ctx, &draft.order, payment, report.amount)? {
+        *draft = Draft::load(ctx, draft.id)?;
+        return adopt(ctx, draft, payment, report);
+    }
+    Ok(adopted)
 }
 
 /// Adds the reported refund to the order, and returns its position. Returns `None`, and changes nothing, if the payment has
 /// no room for it.
-pub(super) fn adopt(
+fn adopt(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
     payment: PaymentId,
@@ -106,16 +133,10 @@ pub(super) fn adopt(
 ) -> Result<Option<usize>, Halt> {
     let amount = report.amount.amount;
     let first = draft.order.refunds.len();
-    let Some(attempt) = queries::attempt(&draft.order, payment) else { return Ok(None) };
-    let position = usize::from(payment.ordinal()) - 1;
-    // Stripe shows the part that was not captured as a refund, unless the capture used API version 2025-03-31, as ours do.
-    let is_our_capture = attempt.sent.is_some_and(|sent| sent.operation == Operation::Capture);
-    let is_release =
-        !is_our_capture && report.refund.is_none() && amount == attempt.authorized - attempt.captured;
-    if amount <= 0 || is_release || first + 2 > MAX_REFUNDS || report.amount.currency != draft.order.currency
-    {
+    if !is_adoptable(&draft.order, payment, report) {
         return Ok(None);
     }
+    let position = usize::from(payment.ordinal()) - 1;
     let left_at_provider = left_at_provider(&draft.order, payment) - amount;
     // A refund that was sent may still succeed, unless the provider has too little left for it.
     let can_be_replaced = |refund: &Refund| {
@@ -163,7 +184,7 @@ pub(super) fn adopt(
     if is_before_cancellation {
         draft.order.refunds[first].purpose = Some(Purpose::default().take(amount));
     }
-    purpose::record(ctx, &mut draft.order, first + usize::from(is_before_cancellation), purpose);
+    record_purpose(ctx, &mut draft.order, first + usize::from(is_before_cancellation), purpose);
     let how = if is_all || replaced.is_empty() || was_repetition { Repeat::Amount } else { Repeat::Return };
     repetition::record(&mut draft.order, first, how);
     Ok(Some(first))
@@ -199,7 +220,7 @@ pub(crate) fn deduct(
 }
 
 /// As [`assign`], with one unclassified refund whose amount matches.
-pub(super) fn assign_matching(
+pub(crate) fn assign_matching(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
     found: Option<Unassigned>,
@@ -239,7 +260,7 @@ pub(super) fn assign_matching(
 }
 
 /// Ends a refund, and returns it as it was. Reports and documents of past days keep it.
-pub(super) fn replace(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, at: usize) -> Refund {
+pub(crate) fn replace(ctx: &mut Ctx<'_, '_>, draft: &mut Draft, at: usize) -> Refund {
     let refund = &mut draft.order.refunds[at];
     let before = refund.clone();
     refund.state = RefundState::Failed;

@@ -5,12 +5,12 @@
 
 use crate::order::Order;
 use crate::payment::{
-    Attempt, Purpose, Refund, RefundCause, RefundOrigin, RefundReason, RefundState, RefundedLine,
+    Attempt, Purpose, Refund, RefundCause, RefundOrigin, RefundState, RefundedLine, payment_of,
 };
 
 /// How new refunds can repeat failed ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Repeat {
+pub(crate) enum Repeat {
     /// Staff named only an amount. The refunds take over the purposes of those that they repeat.
     Amount,
     /// As `Amount`, but staff called it goodwill, so it repeats only other goodwill.
@@ -23,7 +23,7 @@ pub(super) enum Repeat {
 }
 
 /// Returns, for each refund of the order, the part that has failed and that the buyer is still owed.
-pub fn still_owed(order: &Order) -> Vec<Purpose> {
+pub(crate) fn still_owed(order: &Order) -> Vec<Purpose> {
     // Refunding what a dispute has taken would pay the customer twice.
     owed_after(order, Attempt::withdrawn)
 }
@@ -53,7 +53,7 @@ pub(crate) fn owed_after(order: &Order, taken: fn(&Attempt) -> i64) -> Vec<Purpo
 }
 
 /// Records what the refunds from position `first` on repeat. They have their purposes already.
-pub(super) fn record(order: &mut Order, first: usize, how: Repeat) {
+pub(crate) fn record(order: &mut Order, first: usize, how: Repeat) {
     if !order.refunds.iter().any(Refund::has_failed) {
         return;
     }
@@ -75,7 +75,7 @@ pub(super) fn record(order: &mut Order, first: usize, how: Repeat) {
                 Repeat::Cancellation if failed.payment != new.payment || failed.cause == new.cause => {
                     continue;
                 }
-                Repeat::Goodwill if !is_goodwill(&whole(failed)) => continue,
+                Repeat::Goodwill if !whole(failed).is_goodwill() => continue,
                 Repeat::Amount | Repeat::Goodwill | Repeat::Cancellation => debt.take(left.min(debt.total())),
                 Repeat::Items => common(&debt, &items),
                 Repeat::Return => common(&without_other_units(order, debt), &items),
@@ -99,14 +99,6 @@ pub(super) fn record(order: &mut Order, first: usize, how: Repeat) {
     }
 }
 
-/// Removes the items that a cancellation's failed refunds still owe. Staff repeat those refunds, which then have the items.
-pub(super) fn leave_to_failed_cancellations(order: &Order, items: &mut Purpose) {
-    for (debt, failed) in not_repeated(order).iter().zip(&order.refunds) {
-        if failed.cause == RefundCause::OrderCanceled {
-            subtract(items, &common(debt, items));
-        }
-    }
-}
 
 /// Connects the shop's refunds from position `first` on with failed ones from the provider's dashboard, whose items are
 /// unknown. A refund for items repeats one of its amount. After a retry by amount, the failed one waits for its items again.
@@ -156,18 +148,11 @@ fn not_repeated(order: &Order) -> Vec<Purpose> {
     debts
 }
 
-pub(super) fn payment_of(refund: &Refund) -> usize {
-    usize::from(refund.payment.ordinal()).saturating_sub(1)
-}
 
 fn whole(refund: &Refund) -> Purpose {
     refund.purpose.clone().unwrap_or_default().take(refund.amount + refund.deducted())
 }
 
-/// Returns whether staff called it goodwill, or named neither items nor a reason.
-fn is_goodwill(purpose: &Purpose) -> bool {
-    purpose.reason.map_or(purpose.goodwill == purpose.total(), |reason| reason == RefundReason::Goodwill)
-}
 
 fn is_same(one: &RefundedLine, other: &RefundedLine) -> bool {
     (one.line, one.is_removed) == (other.line, other.is_removed)

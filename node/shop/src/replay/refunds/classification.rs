@@ -9,20 +9,12 @@ use crate::ids::PaymentId;
 use crate::ledger::Subject;
 use crate::order::Order;
 use crate::order::record::Draft;
-use crate::payment::settle::{append, check_room, owed_for};
-use crate::payment::{Purpose, Refund, RefundCause, RefundOrigin, RefundState, tax_correction};
+use super::settle::owed_for;
+use super::tax_correction;
+use crate::payment::settle::{append, check_room};
+use crate::payment::{Purpose, Refund, RefundCause, RefundClass, RefundOrigin, RefundState};
 use crate::{Code, Ctx, Halt, Rejection, detail};
 
-// Append-only.
-/// What a refund at the payment provider was for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum RefundClass {
-    /// It is deducted from the refunds of the next returns, cancellations and price reductions.
-    Items,
-    /// It is deducted from nothing.
-    Goodwill,
-}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Classification {
@@ -33,37 +25,37 @@ pub struct Classification {
 
 impl Refund {
     /// Returns the minor units of a classified refund that no items have used.
-    pub fn unused(&self) -> i64 {
+    pub(crate) fn unused(&self) -> i64 {
         self.classification.map_or(0, |classification| self.amount - self.corrected_tax - classification.used)
     }
 
     /// Returns the minor units that are still to be deducted. A failed refund counts too, because it stays owed.
-    pub fn deductible(&self) -> i64 {
+    pub(crate) fn deductible(&self) -> i64 {
         let is_for_items = self.classification.is_some_and(|it| it.class == RefundClass::Items);
         if is_for_items { self.unused() } else { 0 }
     }
 
     /// Returns the minor units that it moves from earlier refunds to its own lines and shipping.
-    pub(super) fn deducted(&self) -> i64 {
+    pub(crate) fn deducted(&self) -> i64 {
         let purpose = self.purpose.as_ref().filter(|_| self.origin == RefundOrigin::Assigned);
         purpose.map_or(0, |purpose| (-purpose.goodwill).max(0))
     }
 }
 
 /// Items for which too little money was left have used such refunds already, so only the ledger's goodwill can be deducted.
-pub(super) fn deductible(order: &Order) -> i64 {
+pub(crate) fn deductible(order: &Order) -> i64 {
     let classified: i64 = order.refunds.iter().map(Refund::deductible).sum();
     classified.min(goodwill(order)).max(0)
 }
 
 /// Returns the minor units that have come off the sale without items.
-pub(super) fn goodwill(order: &Order) -> i64 {
+pub(crate) fn goodwill(order: &Order) -> i64 {
     let postings = order.ledger.iter().flat_map(|entry| &entry.postings);
     postings.filter(|it| it.subject == Subject::Goodwill).map(|it| -it.total()).sum()
 }
 
 /// Lets the classified refunds from position `first` on pay for `purpose`. The caller has checked that they suffice.
-pub(super) fn deduct(
+pub(crate) fn deduct(
     ctx: &mut Ctx<'_, '_>,
     draft: &mut Draft,
     first: usize,
@@ -82,7 +74,7 @@ pub(super) fn deduct(
 
 /// Lets the classified refunds pay for the items that the refund at `position` was matched with, because that one was
 /// goodwill. The ledger stays as it is: the same amount of goodwill only has another origin.
-pub(super) fn take_over_match(order: &mut Order, position: usize) -> Result<(), Rejection> {
+pub(crate) fn take_over_match(order: &mut Order, position: usize) -> Result<(), Rejection> {
     let refund = &order.refunds[position];
     let value = refund.amount - refund.corrected_tax;
     let rounding = if refund.corrected_tax > 0 { tax_correction::rounding(order) } else { 0 };

@@ -2,8 +2,9 @@
 
 use crate::order::Order;
 use crate::payment::settle::{refund_sequence, refundable_of};
-use crate::payment::tax_correction::{self, CorrectedRates};
-use crate::payment::{CurrencyRule, Provider, Purpose, classification};
+use super::tax_correction::{self, CorrectedRates};
+use super::classification;
+use crate::payment::{CurrencyRule, Provider, Purpose};
 
 /// What each payment of an order has left, and the refunds that were planned so far.
 pub(crate) struct Refundable {
@@ -24,7 +25,7 @@ pub(crate) struct Refundable {
 }
 
 /// An adopted refund without items.
-pub(super) struct Unassigned {
+pub(crate) struct Unassigned {
     pub position: usize,
     pub amount: i64,
     /// What it pays of items: its amount without the tax that was corrected since.
@@ -33,12 +34,6 @@ pub(super) struct Unassigned {
     payment: usize,
 }
 
-impl Order {
-    /// Returns the captured minor units that neither a refund nor a lost dispute has taken.
-    pub fn refundable(&self) -> i64 {
-        (0..self.attempts.len()).map(|position| refundable_of(self, position)).sum()
-    }
-}
 
 impl Refundable {
     pub fn of(order: &Order, active_version: u32) -> Self {
@@ -79,10 +74,7 @@ impl Refundable {
 
     /// Finds an adopted refund that is just what the shop would have sent for `owed` minor units of these items: that amount,
     /// the same with the tax that was corrected since, or all that its payment had left if another has the rest.
-    pub(super) fn assign(&mut self, owed: i64, items: &Purpose) -> Option<Unassigned> {
-        if storage::planted!("refund-paid-twice") {
-            return None;
-        }
+    pub(crate) fn assign(&mut self, owed: i64, items: &Purpose) -> Option<Unassigned> {
         let is_first_part = |refund: &Unassigned| {
             refund.value < owed && self.payments[refund.payment].2 == 0 && self.left() > 0
         };
@@ -126,7 +118,7 @@ impl Refundable {
 
     /// Returns the part of `owed` minor units that classified refunds have paid.
     pub fn deduct(&mut self, owed: i64) -> i64 {
-        let amount = if storage::planted!("refund-paid-twice") { 0 } else { owed.clamp(0, self.deductible) };
+        let amount = owed.clamp(0, self.deductible);
         self.deductible -= amount;
         self.assigned += amount;
         self.deducted += amount;
