@@ -32,6 +32,8 @@ struct Books {
     payments: Vec<Observed>,
     captures: usize,
     disputes: Vec<Dispute>,
+    /// The payments that are listed as refunded.
+    refunded: Vec<Hint>,
     /// Whether the next refund never arrives.
     drops_refund: bool,
     fails_next_look_up: bool,
@@ -111,6 +113,10 @@ impl HostedPayments for Wallet {
         Box::pin(
             async move { Ok(self.books().disputes.iter().map(|_| Hint::Reference("0".into())).collect()) },
         )
+    }
+
+    fn refunded_since(&self, _: Timestamp) -> Call<'_, Vec<Hint>> {
+        Box::pin(async move { Ok(self.books().refunded.clone()) })
     }
 }
 
@@ -261,6 +267,21 @@ async fn no_refund_is_sent_before_the_provider_has_listed_its_own() {
     node.refund(id, 50, RefundState::Succeeded).await;
     assert!(!node.wallet.books().fails_next_look_up);
     assert_eq!(node.wallet.books().payment("0").refunds.len(), 1);
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_sweep_finds_a_refund_from_the_dashboard() {
+    let mut node = Node::new().await;
+    let id = node.buy().await;
+    node.stop().await;
+    let amount = shop::Money::new(50, Currency::EUR);
+    let in_dashboard = ObservedRefund::new("by-hand".into(), None, RefundStatus::Succeeded, amount);
+    node.wallet.books().payment("0").refunds.push(in_dashboard);
+    node.wallet.books().refunded.push(Hint::Attempt(PaymentId::of(id, 1)));
+
+    node.resume_later().await;
+    until("the refund is found", || node.order(id).refunds.iter().any(|it| it.amount == 50)).await;
     node.stop().await;
 }
 

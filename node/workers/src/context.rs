@@ -43,7 +43,7 @@ pub enum WorkerError {
     /// An order names a payment provider that this node's configuration lacks.
     #[error("payment provider `{0}` is not configured on this node")]
     NoProvider(&'static str),
-    #[error("a refund waits until the provider lists the earlier ones: {0}")]
+    #[error("a refund waits until the provider lists the earlier ones and the disputes: {0}")]
     RefundsNotListed(String),
     #[error("a read was interrupted")]
     Interrupted,

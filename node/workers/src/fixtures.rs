@@ -22,8 +22,7 @@ use tracing::level_filters::LevelFilter;
 use tracing::subscriber::DefaultGuard;
 
 use crate::WorkerContext;
-use crate::payments::connected::FindConnected;
-use crate::payments::{Payments, ReturnUrls};
+use crate::payments::{FindConnected, Payments, ReturnUrls};
 use crate::supervisor::Supervisor;
 
 /// Starts the payment worker of a cluster's first node, without a card processor.

@@ -60,7 +60,7 @@ pub struct Resources {
     pub node: u64,
     pub settings: Settings,
     pub providers: payments::FindProvider,
-    pub connected_providers: payments::connected::FindConnected,
+    pub connected_providers: payments::FindConnected,
     pub return_urls: payments::ReturnUrls,
     pub mail: FindMail,
     /// Opens the mails about accounts.

@@ -1,12 +1,14 @@
 //! Reads a payment at its connected provider when a webhook, a callback or a returning browser says that it has changed.
 //! Nothing that they say is recorded.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use shop::{Actor, Code};
 use shopnode_gateway::{Call, Problem};
 pub use shopnode_integrations::payment::Hint;
-use shopnode_workers::payments::connected::{Reread, is_news};
+use shopnode_integrations::payment::HostedPayments;
+use shopnode_workers::payments::reread::{Account, Reread};
 
 const LOOK_UP_WITHIN: Duration = Duration::from_secs(5);
 
@@ -27,18 +29,30 @@ pub(super) async fn reread(call: &Call, name: &str, hint: Hint) -> Result<Option
     let Some(connection) = call.app.connection(name).filter(|it| it.payments.is_some()) else {
         return Ok(None);
     };
-    let Some(reread) = call.app.read_now(|view| Ok(Reread::of(view, name, hint)?))?.value else {
+    let account = Account::Connected(name.to_owned());
+    let Some(reread) = call.app.read_now(|view| Ok(Reread::of(view, &account, hint)?))?.value else {
         return Ok(None);
     };
     // With the deadline, this also bounds the running calls, without the permits that other providers need.
     call.app.rate_limits.charge_payment_hint(name, &reread.reference)?;
     let client = call.app.connections.hosted(&connection).map_err(|error| unavailable(&error.to_string()))?;
+    record(call, reread, client, &unavailable).await
+}
+
+/// Reads a payment, and commits what is new. Returns the index of the last command. `unavailable` makes the problem for a
+/// call that has failed.
+pub(super) async fn record(
+    call: &Call,
+    reread: Reread,
+    client: Arc<dyn HostedPayments>,
+    unavailable: &(dyn Fn(&str) -> Problem + Sync),
+) -> Result<Option<u64>, Problem> {
     let mut found = Vec::new();
     let mut index = None;
     let result = tokio::time::timeout(LOOK_UP_WITHIN, reread.run(client, &mut found)).await;
-    for command in found {
-        if call.app.read_now(|view| Ok(is_news(view, &command)?))?.value {
-            index = Some(call.execute_further_as(Actor::Provider, command).await?.index);
+    for seen in found {
+        if call.app.read_now(|view| Ok(seen.is_news(view)?))?.value {
+            index = Some(call.execute_further_as(Actor::Provider, seen.command()).await?.index);
         }
     }
     result.map_err(|_| unavailable("timeout"))?.map_err(|error| unavailable(error.code()))?;

@@ -153,6 +153,10 @@ impl HostedPayments for Checked {
     fn changed_since(&self, since: Timestamp) -> Call<'_, Vec<Hint>> {
         Box::pin(async move { in_time(self.client()?.changed_since(since)).await })
     }
+
+    fn refunded_since(&self, since: Timestamp) -> Call<'_, Vec<Hint>> {
+        Box::pin(async move { in_time(self.client()?.refunded_since(since)).await })
+    }
 }
 
 async fn in_time<T>(call: Call<'_, T>) -> Result<T, CallError> {

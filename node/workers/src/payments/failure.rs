@@ -13,7 +13,7 @@
 //! | `requires_confirmation` | reports it as processing; if a look-up shows this state, confirms the payment | the same |
 //! | 400, 404 and other 4xx | refused: reports a payment as declined, a refund as failed; after any other call, looks the payment up | /api/errors |
 //! | the same for a refund, while the payment's refunds cannot be listed | repeats the call, because one from the dashboard may be the cause; gives up at the first try after 5 minutes | /api/idempotent_requests |
-//! | any error but 404 to the list of refunds that comes before a new one | leaves the refund unsent, and lists them again later | /api/errors |
+//! | any error but 404 to the lists of refunds and disputes that come before a new refund | leaves the refund unsent, and lists them again later | /api/errors |
 //! | 401, 403, no connection | repeats the call later: the API key or the network is wrong, not the card | /api/errors |
 //! | 409, 429 | repeats the call later, under the same key | /rate-limits, /api/idempotent_requests |
 //! | a time-out, a broken connection, an unreadable response | the same; after 23 hours, only looks the payment up | /error-low-level |

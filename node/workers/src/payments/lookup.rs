@@ -2,7 +2,7 @@
 
 use shop::ids::RefundId;
 use shop::order::Orders;
-use shop::payment::{Call, MarkSending, Provider, ReportAbsent, ReportNoAnswer, Step};
+use shop::payment::{Call, MarkSending, Outcome, Provider, ReportAbsent, ReportNoAnswer, Step};
 use shopnode_integrations::payment::{
     CallError, Cancel, Confirm, Find, HostedPayments, IdempotencyKey, Observed, ObservedRefund,
     PaymentProvider, PaymentStatus, RefundStatus, Retrieve, codes,
@@ -14,6 +14,7 @@ use super::super::context::WorkerError;
 use super::call_context::seconds;
 use super::failure::Failure;
 use super::perform::{Answer, CONNECTION_REMOVED, Work};
+use super::reread::{self, Account};
 
 /// How long after the first request an unconfirmed payment may still be confirmed.
 const CONFIRMED_FOR_MS: u64 = 60 * 60 * 1_000;
@@ -22,7 +23,7 @@ const CONFIRMED_FOR_MS: u64 = 60 * 60 * 1_000;
 pub(super) enum EarlierCall {
     /// The call was not made. `namesakes` counts the lost refunds that had the same id as this one.
     NotMade { namesakes: usize },
-    /// This call or another one was made, and its result is now committed.
+    /// This call or another one was made, or a dispute has changed, and that is now committed.
     Recorded,
     /// The provider's response does not decide it.
     Unknown,
@@ -43,9 +44,13 @@ impl Work<'_> {
     ) -> Result<EarlierCall, WorkerError> {
         let mut namesakes = 0;
         let seen = match (step, &self.call_context.hosted) {
-            (Step::Refund { .. }, _) => match self.refunds(adapter, call).await {
-                Ok(refunds) if self.adopt(provider, &refunds).await? => return Ok(EarlierCall::Recorded),
-                Ok(mut refunds) => {
+            (Step::Refund { .. }, _) => match self.payments_and_refunds(adapter, call).await {
+                Ok((payments, mut refunds)) => {
+                    if self.adopt(provider, &refunds).await?
+                        || self.learn_disputes(adapter, provider, &payments).await?
+                    {
+                        return Ok(EarlierCall::Recorded);
+                    }
                     refunds.retain(|refund| self.is_named(refund, call));
                     namesakes = refunds.len();
                     refunds.retain(|refund| !has_failed(refund));
@@ -297,6 +302,33 @@ impl Work<'_> {
         Ok(taken)
     }
 
+    /// Records the disputes before a refund is first sent, because they may leave less to refund. Returns whether the
+    /// order has changed.
+    async fn learn_disputes(
+        &self,
+        adapter: &dyn HostedPayments,
+        provider: Provider,
+        payments: &[Observed],
+    ) -> Result<bool, WorkerError> {
+        if self.call_context.was_refund_sent {
+            return Ok(false);
+        }
+        let account =
+            self.call_context.connection.clone().map_or(Account::Cards(provider), Account::Connected);
+        let mut has_changed = false;
+        for payment in payments {
+            let listed = reread::disputes(&account, adapter, payment).await;
+            self.count("payment.retrieve", &listed);
+            for seen in listed.map_err(|error| WorkerError::RefundsNotListed(error.to_string()))? {
+                if self.context.read_blocking(|view| seen.is_news(view))? {
+                    let outcome = self.context.submit_and_see(seen.command(), self.trace).await?;
+                    has_changed |= matches!(outcome, shop::Outcome::Payment(Outcome::Changed(_)));
+                }
+            }
+        }
+        Ok(has_changed)
+    }
+
     fn is_on_order(&self, answer: &Answer) -> Result<bool, WorkerError> {
         let Answer::Refund(reported) = answer else { return Ok(false) };
         let order = self.context.read_blocking(|view| view.get::<Orders>(&self.order))?;
@@ -320,6 +352,14 @@ impl Work<'_> {
         provider: &dyn HostedPayments,
         call: Call,
     ) -> Result<Vec<ObservedRefund>, CallError> {
+        Ok(self.payments_and_refunds(provider, call).await?.1)
+    }
+
+    async fn payments_and_refunds(
+        &self,
+        provider: &dyn HostedPayments,
+        call: Call,
+    ) -> Result<(Vec<Observed>, Vec<ObservedRefund>), CallError> {
         let payments = match &self.call_context.payment {
             Some(payment) => {
                 let traceparent = self.traceparent();
@@ -351,7 +391,7 @@ impl Work<'_> {
                 && !self.call_context.refunds.contains(&refund.provider_refund_id)
         };
         if payments.iter().all(|payment| payment.refunds_complete) || refunds.iter().any(is_sought) {
-            return Ok(refunds);
+            return Ok((payments, refunds));
         }
         Err(unknown("the provider did not list all refunds"))
     }

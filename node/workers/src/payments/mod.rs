@@ -9,7 +9,7 @@
 #[cfg(test)]
 mod answers;
 mod call_context;
-pub mod connected;
+mod card_lists;
 mod due_orders;
 pub mod failure;
 mod health;
@@ -20,7 +20,9 @@ mod perform;
 mod rate_limited;
 mod reconcile;
 mod recorder;
+pub mod reread;
 pub(super) mod restored;
+mod sweep;
 #[cfg(test)]
 mod tests;
 pub mod translate;
@@ -31,8 +33,10 @@ use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use shop::ids::OrderId;
+use shop::providers::Connection;
+use shop::restore::PROCESSORS;
 use shopnode_cluster::peers::ExternalService;
-use shopnode_integrations::payment::PaymentProvider;
+use shopnode_integrations::payment::{HostedPayments, PaymentProvider};
 use tokio_util::task::AbortOnDropHandle;
 use tracing::warn;
 
@@ -40,7 +44,6 @@ use super::context::{WorkerContext, WorkerError};
 use super::pipeline::Pipeline;
 use super::supervisor::{Fences, Pass, Reconciler};
 
-use connected::FindConnected;
 use due_orders::Candidates;
 pub(super) use due_orders::is_due;
 pub use hosted::ReturnUrls;
@@ -63,6 +66,9 @@ pub type Providers = Arc<BTreeMap<String, Arc<dyn PaymentProvider>>>;
 
 /// Returns a provider as it is now, by the name that orders carry.
 pub type FindProvider = Arc<dyn Fn(&str) -> Option<Arc<dyn PaymentProvider>> + Send + Sync>;
+
+/// Returns the client of a connection, or why it has none.
+pub type FindConnected = Arc<dyn Fn(&Connection) -> Result<Arc<dyn HostedPayments>, String> + Send + Sync>;
 
 /// Returns the providers by their names.
 pub fn by_name(providers: Vec<Arc<dyn PaymentProvider>>) -> Providers {
@@ -90,8 +96,8 @@ pub struct Payments {
     lanes: BTreeMap<Lane, Jobs>,
     /// Orders whose work failed: how often in a row, and until when they rest.
     resting: BTreeMap<OrderId, (u32, Instant)>,
-    /// The task of [`reconcile`]. It runs on the node with the first queue.
-    reconciling: Option<AbortOnDropHandle<()>>,
+    /// The tasks of [`reconcile`] and [`sweep`]. They run on the node with the first queue.
+    reconciling: Option<Vec<AbortOnDropHandle<()>>>,
 }
 
 /// Each connection has its own limits of calls, so that a slow one delays no other. `None` has all other steps.
@@ -204,6 +210,12 @@ impl Payments {
     }
 }
 
+fn start_reconciling(shared: &Arc<Performer>) -> Vec<AbortOnDropHandle<()>> {
+    let comparisons = PROCESSORS.map(|processor| tokio::spawn(reconcile::run(shared.clone(), processor)));
+    let sweeps = tokio::spawn(sweep::run(shared.clone()));
+    comparisons.into_iter().chain([sweeps]).map(AbortOnDropHandle::new).collect()
+}
+
 impl Reconciler for Payments {
     fn name(&self) -> &'static str {
         "payments"
@@ -246,7 +258,7 @@ impl Reconciler for Payments {
                 self.lanes.values().for_each(Jobs::drop_waiting);
                 self.fences = fences.clone();
                 self.scanned_at = None;
-                let start = || AbortOnDropHandle::new(tokio::spawn(reconcile::run(performer.clone())));
+                let start = || start_reconciling(performer);
                 self.reconciling =
                     fences.of(&partition::name(0)).map(|_| self.reconciling.take().unwrap_or_else(start));
             }

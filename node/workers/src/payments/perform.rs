@@ -27,13 +27,12 @@ use tracing::{Instrument, error, info, info_span};
 use super::super::context::{WorkerContext, WorkerError, trace_of};
 use super::super::pace::Load;
 use super::call_context::CallContext;
-use super::connected::FindConnected;
 use super::failure::{Failure, PASSING_MS};
 use super::health::{self, Signals};
 use super::lookup::{EarlierCall, cards, unknown};
 use super::rate_limited::RateLimited;
 use super::recorder::Recorder;
-use super::{FindProvider, Lane, ReturnUrls, restored, return_path, translate};
+use super::{FindConnected, FindProvider, Lane, ReturnUrls, restored, return_path, translate};
 
 /// Steps executed for one order before other orders continue.
 const MAX_STEPS: usize = 8;

@@ -1,34 +1,26 @@
-//! Finds what a restore has lost, or no webhook has brought. Orders take what is theirs, and the rest is listed as unmatched.
-//!
-//! A provider that can list its whole account is compared after a restore. Any other is asked for its changes all the time.
+//! Finds what a restore has lost at a card processor, which can list its whole account. Orders take what is theirs, and the
+//! rest is listed as unmatched.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use shop::Timestamp;
 use shop::ids::PaymentId;
-use shop::order::queries::{Filter, list};
-use shop::order::{Orders, Status, payment_id};
+use shop::order::Orders;
 use shop::payment::{
     Mismatch, Observe, ObserveDispute, OpenDisputes, Provider, Source, State, UnmatchedObjects, is_wanted,
     queries,
 };
-use shop::providers::{connection, connections};
-use shop::restore::{LastRestore, PROCESSORS, Reconciliations, ReportReconciled};
-use shopnode_integrations::checked::Checked;
+use shop::restore::{Reconciliations, ReportReconciled};
 use shopnode_integrations::payment::{
-    CallError, Hint, HostedPayments, ListSince, Observed, ObservedDispute, PaymentProvider, PaymentStatus,
-    Retrieve,
+    CallError, ListSince, Observed, ObservedDispute, PaymentProvider, PaymentStatus, Retrieve,
 };
 use storage::{Fault, Read, Span, View};
-use tokio_util::task::AbortOnDropHandle;
 use tracing::{info, warn};
 
 use super::call_context::seconds;
-use super::connected::{Reread, if_found, is_news};
-use super::health::failure_of;
 use super::perform::Performer;
+use super::reread::if_found;
 use super::translate;
 use crate::context::{WorkerContext, WorkerError};
 
@@ -38,14 +30,6 @@ const ORDERS_PER_READ: usize = 100;
 /// An order must take its lost payment before the customer can follow a new payment link.
 const EVERY: Duration = Duration::from_secs(5);
 const MAX_UNMATCHED: usize = 10_000;
-/// How often a provider is asked for its changes.
-const SWEEP_EVERY: Duration = Duration::from_secs(15 * 60);
-/// How far a node's first sweep goes back.
-const FIRST_SWEEP_MILLIS: u64 = 7 * 24 * 60 * 60 * 1_000;
-/// Sweeps overlap by this much, because clocks differ and lists lag.
-const OVERLAP_MILLIS: u64 = 60 * 60 * 1_000;
-const MAX_SWEPT: usize = 10_000;
-const MAX_RESTORED_ORDERS: usize = 1_000;
 
 #[derive(Debug, thiserror::Error)]
 enum Failure {
@@ -57,141 +41,22 @@ enum Failure {
     Worker(#[from] WorkerError),
 }
 
-/// Gives each account a task of its own, so that none waits for another.
-pub(super) async fn run(shared: Arc<Performer>) {
-    let mut tasks = BTreeMap::new();
+/// Compares one card processor whenever a restore asks for that.
+pub(super) async fn run(shared: Arc<Performer>, processor: Provider) {
+    let context = &shared.context;
+    let mut failures = 0_u32;
     loop {
-        let since = first_sweep_since(&shared.context);
-        let mut before = std::mem::take(&mut tasks);
-        for (provider, name) in shared.context.read_blocking(accounts).unwrap_or_default() {
-            let key = (provider.as_str(), name.clone());
-            let account = Account { shared: shared.clone(), provider, name, since, has_swept: false };
-            let start = || AbortOnDropHandle::new(tokio::spawn(account.reconcile()));
-            let task = before.remove(&key).unwrap_or_else(start);
-            tasks.insert(key, task);
-        }
-        drop(before);
-        tokio::time::sleep(Duration::from_secs(60)).await;
-    }
-}
-
-/// Returns the provider and the name of each account that needs reconciling.
-fn accounts(view: &View<'_>) -> Result<Vec<(Provider, String)>, Fault> {
-    let connected = connections(view)?.into_iter().filter(|it| it.payments.is_some());
-    let mut accounts = Vec::from_iter(connected.map(|it| (Provider::Connected, it.name.to_string())));
-    for processor in PROCESSORS {
-        let name = processor.as_str().to_owned();
-        accounts.extend(view.contains::<Reconciliations>(&name)?.then_some((processor, name)));
-    }
-    Ok(accounts)
-}
-
-fn first_sweep_since(context: &WorkerContext) -> Timestamp {
-    let since = context.wall_time().minus_millis(FIRST_SWEEP_MILLIS);
-    match context.read_blocking(|view| view.get::<LastRestore>(&())) {
-        Ok(Some(restore)) if restore.at >= since => since.min(restore.moment),
-        _ => since,
-    }
-}
-
-struct Account {
-    shared: Arc<Performer>,
-    provider: Provider,
-    name: String,
-    /// The next sweep reads the changes from this time on.
-    since: Timestamp,
-    has_swept: bool,
-}
-
-impl Account {
-    async fn reconcile(mut self) {
-        let mut failures = 0_u32;
-        loop {
-            let result = self.pass().await;
-            failures = if result.is_ok() { 0 } else { failures.saturating_add(1) };
-            let pause = result.unwrap_or_else(|error| {
-                warn!(provider = self.name, %error, "cannot reconcile the payments");
-                self.shared.context.backoff(failures)
-            });
-            tokio::time::sleep(pause).await;
-        }
-    }
-
-    /// Returns the pause before the next pass.
-    async fn pass(&mut self) -> Result<Duration, Failure> {
-        let context = &self.shared.context;
-        let stored =
-            context.read_blocking(|view| connection(view, &self.name)).map_err(WorkerError::Fault)?;
-        let adapter = match self.provider {
-            Provider::Connected => stored.as_ref().and_then(|it| (self.shared.connected)(it).ok()),
-            _ => (self.shared.providers)(&self.name).map(|it| it as Arc<dyn HostedPayments>),
-        };
         // The admin may configure the provider later.
-        let Some(adapter) = adapter else { return Ok(EVERY) };
-        if let Some(adapter) = adapter.cards() {
-            Comparison { context, adapter, processor: self.provider }.run().await?;
-            return Ok(EVERY);
-        }
-        let began_at = context.wall_time();
-        let failure = self.sweep(adapter).await?.as_ref().map(failure_of);
-        if let Some(report) =
-            stored.and_then(|it| it.report("payment.list", failure.as_deref(), context.now()))
-        {
-            context.submit(report, None).await?;
-        }
-        if failure.is_none() {
-            self.since = began_at;
-            self.has_swept = true;
-        }
-        Ok(SWEEP_EVERY)
-    }
-
-    /// Rereads the payments that may have changed. Returns the last failure of a call.
-    async fn sweep(&self, client: Arc<dyn HostedPayments>) -> Result<Option<CallError>, WorkerError> {
-        let context = &self.shared.context;
-        let since = self.since.minus_millis(OVERLAP_MILLIS);
-        let provider = Checked { client: Ok(client.clone()), attempt: None };
-        let (mut hints, mut failure) = match provider.changed_since(since).await {
-            Ok(hints) => (hints, None),
-            Err(error) => (Vec::new(), Some(error)),
+        let result = match (shared.providers)(processor.as_str()) {
+            Some(adapter) => Comparison { context, adapter: adapter.as_ref(), processor }.run().await,
+            None => Ok(()),
         };
-        if !self.has_swept {
-            let now = context.now();
-            hints.extend(context.read(move |view| restored_payments(view, now)).await?);
+        failures = if result.is_ok() { 0 } else { failures.saturating_add(1) };
+        if let Err(error) = &result {
+            warn!(provider = processor.as_str(), %error, "cannot reconcile the payments");
         }
-        for hint in hints.into_iter().take(MAX_SWEPT) {
-            let Some(reread) = context.read_blocking(|view| Reread::of(view, &self.name, hint))? else {
-                continue;
-            };
-            let mut found = Vec::new();
-            failure = reread.run(client.clone(), &mut found).await.err().or(failure);
-            for command in found {
-                if context.read_blocking(|view| is_news(view, &command))? {
-                    context.submit(command, None).await?;
-                }
-            }
-            if matches!(failure, Some(CallError::RetryLater { .. })) {
-                break;
-            }
-        }
-        Ok(failure)
+        tokio::time::sleep(if failures == 0 { EVERY } else { context.backoff(failures) }).await;
     }
-}
-
-/// Returns the payments of the open orders that a recent restore has brought back. Staff would ship one whose refund is
-/// lost, and a provider need not list refunds.
-fn restored_payments(view: &View<'_>, now: Timestamp) -> Result<Vec<Hint>, Fault> {
-    let mut hints = Vec::new();
-    if let Some(restore) = view.get::<LastRestore>(&())?.filter(|restore| restore.is_recent(now)) {
-        let status = Some(Status::Open);
-        let until = Some(restore.at);
-        let filter = Filter { status, until, newest_first: true, ..Filter::default() };
-        for (id, order) in list(view, filter, None, MAX_RESTORED_ORDERS)?.items {
-            let paid = order.attempts.iter().enumerate().filter(|(_, attempt)| attempt.captured > 0);
-            hints.extend(paid.map(|(position, _)| Hint::Attempt(payment_id(id, position))));
-        }
-    }
-    Ok(hints)
 }
 
 /// Returns the processor's ids of the disputes that the shop has as undecided.
@@ -236,8 +101,8 @@ impl Comparison<'_> {
     async fn run(&self) -> Result<(), Failure> {
         let Self { context, processor, .. } = *self;
         let began_at = context.now();
-        let open = context.read(move |view| view.get::<Reconciliations>(&processor.as_str().to_owned()));
-        let Some(open) = open.await? else { return Ok(()) };
+        let open = context.read_blocking(|view| view.get::<Reconciliations>(&processor.as_str().to_owned()));
+        let Some(open) = open.map_err(WorkerError::Fault)? else { return Ok(()) };
         if began_at < open.due_at {
             return self.wanted_payments().await;
         }

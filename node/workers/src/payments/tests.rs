@@ -5,6 +5,7 @@
 mod dashboard_refunds;
 mod hosted;
 mod kept_errors;
+mod sweeps;
 
 use std::sync::Arc;
 
@@ -96,6 +97,17 @@ impl Harness {
         self.order(id).attempts[0].state
     }
 
+    fn context(&self) -> WorkerContext {
+        let mut settings = Config::default().workers;
+        settings.interval_ms = 100;
+        WorkerContext::new(self.replica().clone(), self.cluster.clock(1), Metrics::new().unwrap(), settings)
+    }
+
+    /// Returns a client of the sandbox under this name.
+    fn processor(&self, name: &str) -> Stripe {
+        Stripe::new(StripeConfig::new(name, self.sandbox.base_url(), SecretString::from(KEY))).unwrap()
+    }
+
     /// Starts the worker.
     fn work(&self) -> (CancellationToken, JoinHandle<()>) {
         let replica = self.replica();
@@ -104,15 +116,10 @@ impl Harness {
             unready: Vec::new(),
             ..Condition::starting()
         });
-        let mut settings = Config::default().workers;
-        settings.interval_ms = 100;
         let stop = CancellationToken::new();
-        let context =
-            WorkerContext::new(replica.clone(), self.cluster.clock(1), Metrics::new().unwrap(), settings);
-        let supervisor = Supervisor::for_test(1, replica, context, &stop);
-        let config = StripeConfig::new("sandbox", self.sandbox.base_url(), SecretString::from(KEY));
-        let stripe = Stripe::new(StripeConfig { name: "stripe".into(), ..config.clone() }).unwrap();
-        let providers = by_name(vec![Arc::new(Stripe::new(config).unwrap()), Arc::new(stripe)]);
+        let supervisor = Supervisor::for_test(1, replica, self.context(), &stop);
+        let providers =
+            by_name(vec![Arc::new(self.processor("sandbox")), Arc::new(self.processor("stripe"))]);
         let payments = Payments::new(
             Arc::new(move |name| providers.get(name).cloned()),
             Arc::new(|_| Err(String::new())),

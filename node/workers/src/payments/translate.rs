@@ -53,7 +53,7 @@ pub(super) fn capture_mode(mode: CaptureMode) -> payment::CaptureMode {
     }
 }
 
-fn report(observed: &payment::Observed) -> PaymentReport {
+pub(super) fn report(observed: &payment::Observed) -> PaymentReport {
     let (status, next_action, failure) = status(&observed.status, &observed.source);
     PaymentReport {
         payment: observed.attempt_id.as_deref().and_then(|id| id.parse().ok()),

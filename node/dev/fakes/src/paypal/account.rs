@@ -20,6 +20,8 @@ pub struct Account {
     pub tokens: Keys<()>,
     /// Whether the app has the feature "Customer disputes".
     pub shows_disputes: bool,
+    /// Whether the app has the feature "Transaction search".
+    pub shows_transactions: bool,
     /// Whether an order can lose its address. The documents leave that open.
     pub removes_addresses: bool,
     /// After this time, an order that was not captured is not found.
@@ -148,6 +150,7 @@ impl Account {
             secret: SECRET.to_owned(),
             tokens: Keys::new(9 * HOUR),
             shows_disputes: true,
+            shows_transactions: true,
             removes_addresses: true,
             order_lifetime: 6 * HOUR,
             orders: BTreeMap::new(),

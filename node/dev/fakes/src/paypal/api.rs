@@ -18,7 +18,7 @@ use crate::harness::lock;
 const MAX_ORDERS: usize = 100_000;
 
 /// A status with a body, or with the name of an issue.
-type Outcome = Result<(u16, Value), (u16, &'static str)>;
+pub(super) type Outcome = Result<(u16, Value), (u16, &'static str)>;
 const NOT_FOUND: (u16, &str) = (404, "INVALID_RESOURCE_ID");
 
 pub(super) async fn respond(
@@ -52,6 +52,8 @@ pub(super) async fn respond(
             .find(|order| order.dispute.as_ref().is_some_and(|dispute| dispute.id == *id))
             .map(|order| (200, objects::dispute(order, true)))
             .ok_or(NOT_FOUND),
+        ("GET", ["v1", "reporting", "transactions"]) => account.list_transactions(&query),
+        ("GET", ["v1", "notifications", "webhooks-events"]) => account.list_events(&query),
         ("GET", ["v1", "notifications", "webhooks"]) => Ok((200, json!({"webhooks": account.webhooks}))),
         ("POST", ["v1", "notifications", "webhooks"]) => account.create_webhook(body),
         ("DELETE", ["v1", "notifications", "webhooks", id]) => {
@@ -94,7 +96,7 @@ fn error(status: u16, issue: &str) -> Value {
     json!({"name": name, "message": message, "debug_id": "fake", "details": details})
 }
 
-fn require(holds: bool, status: u16, issue: &'static str) -> Result<(), (u16, &'static str)> {
+pub(super) fn require(holds: bool, status: u16, issue: &'static str) -> Result<(), (u16, &'static str)> {
     if holds { Ok(()) } else { Err((status, issue)) }
 }
 

@@ -1,5 +1,5 @@
-//! PayPal, for development and tests: tokens, Orders v2, Payments v2, Disputes v1 and Webhooks v1, as far as a shop
-//! needs them. Its rules are those of PayPal's OpenAPI documents, and of "Currency codes".
+//! PayPal, for development and tests: tokens, Orders v2, Payments v2, Disputes v1, Webhooks v1 and Transaction Search v1,
+//! as far as a shop needs them. Its rules are those of PayPal's OpenAPI documents, and of "Currency codes".
 //!
 //! It has one account, and accepts every client ID with the secret [`SECRET`]. `/fake/` lists the orders. On an order's
 //! page, a person chooses what the buyer or PayPal does next.
@@ -8,6 +8,7 @@ mod account;
 mod api;
 mod objects;
 mod pages;
+mod refund_lists;
 
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};

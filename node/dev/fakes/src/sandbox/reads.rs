@@ -217,7 +217,7 @@ pub(super) async fn dispute(
     .await
 }
 
-/// Lists disputes, newest first. Source: <https://docs.stripe.com/api/disputes/list>.
+/// Lists the disputes of one payment, or all, newest first. Source: <https://docs.stripe.com/api/disputes/list>.
 pub(super) async fn disputes(
     State(app): State<App>,
     Extension(disconnect): Extension<Disconnect>,
@@ -225,11 +225,15 @@ pub(super) async fn disputes(
     headers: HeaderMap,
 ) -> Response {
     answer_read(&app, &disconnect, &headers, query, |store, mut form| {
+        let payment = form.take("payment_intent");
         let from_s = form.take_i64("created[gte]")?;
         let limit = limit(&mut form)?;
         let after = form.take("starting_after");
         form.finish()?;
-        let mut found: Vec<Value> = store.intents.values().filter_map(disputes::object).collect();
+        let mut found: Vec<Value> = match payment {
+            Some(id) => disputes::object(store.intent(&id)?).into_iter().collect(),
+            None => store.intents.values().filter_map(disputes::object).collect(),
+        };
         found.sort_by_cached_key(|dispute| (dispute["created"].as_i64(), dispute["id"].to_string()));
         if let Some(after) = after {
             let place = found.iter().position(|dispute| dispute["id"] == after);

@@ -59,7 +59,7 @@ pub trait HostedPayments: Send + Sync + 'static {
         Box::pin(async move { self.retrieve_session(&Retrieve { provider_id, traceparent }).await })
     }
 
-    /// Returns the disputes of a connected provider's captured payment.
+    /// Returns the disputes of a captured payment; none if the shop may not read them.
     fn disputes<'a>(&'a self, _request: &'a Retrieve) -> Call<'a, Vec<Dispute>> {
         Box::pin(async { Ok(Vec::new()) })
     }
@@ -69,13 +69,19 @@ pub trait HostedPayments: Send + Sync + 'static {
         Box::pin(async { Ok(Vec::new()) })
     }
 
+    /// Returns further payments that were refunded since then, if a connected provider lists those apart. One list then
+    /// works while the other is refused.
+    fn refunded_since(&self, _since: Timestamp) -> Call<'_, Vec<Hint>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
     /// Returns the further calls of a card processor.
     fn cards(&self) -> Option<&dyn PaymentProvider> {
         None
     }
 }
 
-/// Names a payment that may have changed at a connected provider.
+/// Names a payment that may have changed at its provider.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Hint {
     /// Our id. An unknown one causes no call.

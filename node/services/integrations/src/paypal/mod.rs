@@ -5,6 +5,7 @@
 mod client;
 mod disputes;
 mod objects;
+mod refunded;
 pub mod webhooks;
 
 use reqwest::Method;
@@ -26,6 +27,8 @@ use crate::payment::{
 pub const NAME: &str = "paypal";
 
 const ORDERS: &str = "/v2/checkout/orders";
+/// PayPal refuses to list disputes from more than 180 days ago.
+const REACH_MILLIS: u64 = 179 * 24 * 60 * 60 * 1_000;
 const ADDRESS_ISSUES: [&str; 4] =
     [codes::ADDRESS_INVALID, "city_required", "postal_code_required", "invalid_country_code"];
 /// Refusals of a capture that say nothing against the merchant's account. So do all that start with `payer_`.
@@ -118,10 +121,21 @@ impl HostedPayments for PayPal {
         self.within_deadline(self.disputes_of(&request.provider_id))
     }
 
-    /// Only disputes can be listed.
     fn changed_since(&self, since: Timestamp) -> Call<'_, Vec<Hint>> {
-        self.within_deadline(self.disputed_since(since))
+        self.within_deadline(self.disputed_since(within_reach(since)))
     }
+
+    fn refunded_since(&self, since: Timestamp) -> Call<'_, Vec<Hint>> {
+        Box::pin(self.refunds_since(within_reach(since), now()))
+    }
+}
+
+fn now() -> Timestamp {
+    Timestamp::from_millis(shopnode_base::clock::wall_us() / 1_000)
+}
+
+fn within_reach(since: Timestamp) -> Timestamp {
+    since.max(now().minus_millis(REACH_MILLIS))
 }
 
 impl PayPal {

@@ -55,11 +55,12 @@ pub fn attempt_of_event(body: &[u8]) -> Option<PaymentId> {
     attempt_of(&serde_json::from_slice::<Value>(body).ok()?["resource"])
 }
 
-/// Returns the attempt of an order, a capture, a dispute, or a refund from PayPal's website.
+/// Returns the attempt of an order, a capture, a dispute, a transaction, or a refund from PayPal's website.
 pub(super) fn attempt_of(resource: &Value) -> Option<PaymentId> {
     let places = [
         "/purchase_units/0/custom_id",
         "/custom_id",
+        "/custom_field",
         "/invoice_id",
         "/disputed_transactions/0/custom",
         "/disputed_transactions/0/invoice_number",

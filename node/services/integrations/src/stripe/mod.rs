@@ -31,6 +31,7 @@ mod tax_sandbox;
 pub mod testing;
 
 use secrecy::{ExposeSecret, SecretString};
+use shop::payment::Dispute;
 
 use crate::payment::{
     Authorize, Call, Cancel, Capture, Confirm, CreateSession, Find, Found, HostedPayments, ListSince, Listed,
@@ -98,6 +99,10 @@ impl HostedPayments for Stripe {
 
     fn find_session<'a>(&'a self, request: &'a Find) -> Call<'a, Option<ObservedSession>> {
         Box::pin(find::find_session(&self.client, request))
+    }
+
+    fn disputes<'a>(&'a self, request: &'a Retrieve) -> Call<'a, Vec<Dispute>> {
+        Box::pin(disputes::of_payment(&self.client, request))
     }
 
     fn cards(&self) -> Option<&dyn PaymentProvider> {
