@@ -10,6 +10,7 @@ use shopnode_integrations::tax::Purpose;
 
 use super::order_not_found;
 use crate::payments::execute_refund;
+use crate::payments::look_up::{Way, before_preview};
 use crate::pricing::tax_services::check_vat_id;
 
 /// Adjusts an order. The outcome has the order.
@@ -36,6 +37,7 @@ pub async fn preview_adjustment(
     input: OrderAdjustmentInput,
 ) -> Result<ReadResult<OrderAdjustmentPreview>, Problem> {
     let command = command(call, id, input, &Purpose::Quote).await?;
+    before_preview(call, id, Way::ToPayments).await;
     let active_version = call.app.health.active_version();
     call.read(move |view| {
         let order = queries::get(view, id)?.ok_or_else(order_not_found)?;

@@ -10,6 +10,7 @@ use storage::{Fault, View};
 
 use super::order_not_found;
 use crate::payments::execute_refund;
+use crate::payments::look_up::{Way, before_preview};
 
 /// Edits an order, and refunds the difference or asks the customer for it. The outcome has the order.
 ///
@@ -36,6 +37,7 @@ pub async fn preview_edit(
     input: EditInput,
 ) -> Result<ReadResult<EditPreview>, Problem> {
     let command = input.command(id)?;
+    before_preview(call, id, Way::ToPayments).await;
     let app = call.app.clone();
     let actor = call.principal.actor();
     call.read(move |view| {

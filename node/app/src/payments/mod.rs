@@ -2,19 +2,21 @@
 
 pub mod gift_cards;
 pub mod hints;
+pub(crate) mod look_up;
 pub mod online;
 pub mod receivables;
 pub mod returning;
 pub mod webhooks;
 
 use shop::Code;
-use shop::ids::{OrderId, PaymentId};
+use shop::ids::{OrderId, PaymentId, RefundId};
 use shop::order::{Order, queries as orders};
-use shop::payment::{GiveBackWithinLimit, IssueRefund, LimitedCommand, queries};
+use shop::payment::{GiveBackWithinLimit, IssueRefund, LimitedCommand, MarkRefundSent, RefundState, queries};
 use shop::user::Scope;
 use shopnode_api_types::payment::{CaptureInput, OrderRefundInput, RefundInput, RefundPreview};
 use shopnode_gateway::{Call, CommandResult, Problem, ReadResult, recent_staff};
 
+use self::look_up::Way;
 use crate::orders::order_not_found;
 
 pub fn payment_not_found() -> Problem {
@@ -83,6 +85,7 @@ pub async fn preview_refund(
     input: OrderRefundInput,
 ) -> Result<ReadResult<RefundPreview>, Problem> {
     let command = refund_command(call, id, input).await?;
+    look_up::before_preview(call, id, Way::ToPayments).await;
     let active_version = call.app.health.active_version();
     call.read_records(|view| {
         let order = orders::get(view, id)?.ok_or_else(order_not_found)?;
@@ -107,13 +110,43 @@ async fn order_of_payment(call: &Call, id: PaymentId) -> Result<Order, Problem> 
     Ok(call.read(move |view| queries::get(view, id)?.ok_or_else(payment_not_found)).await?.value)
 }
 
-/// Submits a change that causes a refund. A staff member who has not signed in recently can refund at most the limit,
-/// counting all refunds of the order. Apply checks the limit after it has looked for a stored response, so a repeated
-/// request gets the first one.
+/// Records that staff have sent a refund themselves. For one that has failed, that is a new way of giving its money back.
+///
+/// # Errors
+/// `provider_unavailable`, and as [`Call::execute`].
+pub async fn mark_refund_sent(
+    call: &Call,
+    refund: RefundId,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    let order = call.read_records(|view| Ok(orders::get(view, refund.order())?)).await?.value;
+    let state = order.as_ref().and_then(|order| queries::refund(order, refund)).map(|refund| refund.state);
+    if state == Some(RefundState::Failed) {
+        look_up::before_giving_back(call, refund.order(), Way::Elsewhere).await?;
+    }
+    call.execute(MarkRefundSent { refund }, fingerprint).await
+}
+
+/// Submits a change that causes a refund, after a look-up at the providers if the order needs one.
+///
+/// # Errors
+/// `provider_unavailable`, `recent_sign_in_needed`, and as [`Call::execute`].
+pub async fn execute_refund(
+    call: &Call,
+    change: LimitedCommand,
+    fingerprint: [u8; 32],
+) -> Result<CommandResult, Problem> {
+    look_up::before_change(call, &change).await?;
+    execute_within_limit(call, change, fingerprint).await
+}
+
+/// As [`execute_refund`], for a caller that has made the look-up. A staff member who has not signed in recently can refund
+/// at most the limit, counting all refunds of the order. Apply checks the limit after it has looked for a stored response,
+/// so a repeated request gets the first one.
 ///
 /// # Errors
 /// `recent_sign_in_needed`, and as [`Call::execute`].
-pub async fn execute_refund(
+pub(crate) async fn execute_within_limit(
     call: &Call,
     change: LimitedCommand,
     fingerprint: [u8; 32],

@@ -16,8 +16,9 @@ use shopnode_gateway::{Call, CommandResult, Problem, ReadResult};
 use super::with_return;
 use crate::drafts::has_order_pages;
 use crate::orders::order_not_found;
-use crate::payments::execute_refund;
+use crate::payments::execute_within_limit;
 use crate::payments::gift_cards::card_for_refund;
+use crate::payments::look_up::{Way, before_giving_back, before_preview};
 use crate::pricing::quotes::{quote, quote_order};
 use crate::pricing::tax_services::apply_tax_services;
 
@@ -36,6 +37,14 @@ impl ReturnStep {
             Self::Receive(id, input) => (id.order(), input.refund.as_ref()),
             Self::Close(id, input) => (id.order(), input.refund.as_ref()),
         }
+    }
+
+    /// Returns the order and where its value goes, if the step gives any back and the caller may do that.
+    fn giving_back(&self, call: &Call) -> Option<(OrderId, Way)> {
+        let (order, refund) = self.order_and_refund();
+        let refund = refund.filter(|_| call.principal.has(Scope::PaymentsWrite))?;
+        let stays_in_shop = refund.to == RefundTarget::GiftCard || refund.exchange.is_some();
+        Some((order, if stays_in_shop { Way::Elsewhere } else { Way::ToPayments }))
     }
 
     fn command(self, order: &Order) -> Result<Handling, Problem> {
@@ -146,6 +155,9 @@ fn exchange_of(handling: &mut Handling) -> Option<&mut Exchange> {
 /// # Errors
 /// As [`handle_return`].
 pub async fn preview_return(call: &Call, step: ReturnStep) -> Result<ReadResult<ReturnPreview>, Problem> {
+    if let Some((order, way)) = step.giving_back(call) {
+        before_preview(call, order, way).await;
+    }
     let prepared = Prepared::of(call, step).await?;
     let mut total = prepared.exchange_total(call)?;
     if let Some(new_order) = prepared.new_order.clone() {
@@ -174,13 +186,17 @@ pub async fn preview_return(call: &Call, step: ReturnStep) -> Result<ReadResult<
 ///
 /// # Errors
 /// `forbidden` for entering or closing without `orders:edit`, a refund without `payments:write` or an exchange without
-/// `orders:place`, `not_found`, `invalid_value`, `conflict`, and as [`execute_refund`].
+/// `orders:place`, `not_found`, `invalid_value`, `conflict`, and as [`execute_refund`](crate::payments::execute_refund).
 pub async fn handle_return(
     call: &Call,
     step: ReturnStep,
     fingerprint: [u8; 32],
 ) -> Result<(CommandResult, ReturnView), Problem> {
     let to_gift_card = step.order_and_refund().1.is_some_and(|refund| refund.to == RefundTarget::GiftCard);
+    // This comes first, because the amount of a gift card is planned here.
+    if let Some((order, way)) = step.giving_back(call) {
+        before_giving_back(call, order, way).await?;
+    }
     let mut prepared = Prepared::of(call, step).await?;
     if let Some((exchange, new_order)) = exchange_of(&mut prepared.handling).zip(prepared.new_order.as_mut())
     {
@@ -202,6 +218,6 @@ pub async fn handle_return(
         let amount = Money::new(plan.refund(), order.currency);
         refund.gift_card = Some(card_for_refund(call, &order, amount, fingerprint).await?);
     }
-    let done = execute_refund(call, LimitedCommand::Return(Box::new(handling)), fingerprint).await?;
+    let done = execute_within_limit(call, LimitedCommand::Return(Box::new(handling)), fingerprint).await?;
     with_return(call, done).await
 }

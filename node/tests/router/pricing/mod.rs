@@ -18,6 +18,7 @@ mod large_order;
 mod late_payments;
 mod limits;
 mod line_fields;
+mod look_up;
 mod messages;
 mod names;
 mod order_pages;

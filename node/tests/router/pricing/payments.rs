@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use shop::payment::{Step, next_step_at};
 use shop::providers::health::{ReportStripe, StripeSignal};
 use shop::{Currency, Money};
+use shopnode_base::config::Config;
 use shopnode_fakes::sandbox::{self, Handle, Options};
 use shopnode_gateway::testing::{TestResponse, WEBHOOK_SECRET};
 use shopnode_integrations::payment::{Authorize, CaptureMode, IdempotencyKey, Operation};
@@ -263,12 +264,16 @@ async fn the_merchant_chooses_who_may_pay_later() {
 
 /// Returns a shop whose Stripe is the sandbox, an order that is paid there, and the id of its PaymentIntent.
 async fn paid_at_the_sandbox() -> (Handle, Shop, Value, String) {
+    paid_at_the_sandbox_with(|_| {}).await
+}
+
+pub(super) async fn paid_at_the_sandbox_with(change: fn(&mut Config)) -> (Handle, Shop, Value, String) {
     let key = || SecretString::from("sk_sandbox");
     let options = Options { webhook_urls: Vec::new(), webhook_secret: key(), api_key: key() };
     let sandbox = sandbox::serve(TcpListener::bind("127.0.0.1:0").await.unwrap(), options).unwrap();
     let stripe = Stripe::new(StripeConfig::new("stripe", sandbox.base_url(), key())).unwrap();
     let providers = by_name(vec![Arc::new(stripe)]);
-    let shop = Shop::open(Harness::with_payments(|_| {}, providers.clone()), "EUR", &[(1000, 2)]).await;
+    let shop = Shop::open(Harness::with_payments(change, providers.clone()), "EUR", &[(1000, 2)]).await;
     let order = shop.place(card(None)).await.expect(201);
     let request = Authorize {
         key: IdempotencyKey::new("pay_1", Operation::Authorize, 1),

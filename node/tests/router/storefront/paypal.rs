@@ -413,6 +413,44 @@ async fn a_dispute_reaches_the_order_and_its_money_counts_once() {
 }
 
 #[tokio::test]
+async fn a_refund_on_the_website_is_listed_as_an_event_or_later_as_a_transaction() {
+    let it = Connected::open().await;
+    let sale = it.paid_order().await;
+    assert!(it.fake.act(&sale.id, Action::Refund));
+    // Newer refunds of another shop fill the first page.
+    let mut foreign = it.fake.ledger().remove(0);
+    foreign.refunds[0].custom_id.clear();
+    foreign.refunds[0].invoice_id.clear();
+    foreign.refunds = vec![foreign.refunds[0].clone(); 100];
+    it.fake.account().orders.insert("Z".to_owned(), foreign);
+    // This is more than one search may cover.
+    let since = it.shop.harness.app.clock.now().minus_millis(400 * 24 * 3_600_000);
+    let listed = async || it.client().refunded_since(since).await.unwrap();
+    assert!(it.client().changed_since(since).await.unwrap().is_empty());
+
+    it.fake.account().shows_transactions = false;
+    assert_eq!(listed().await, [Hint::Attempt(sale.attempt)]);
+    it.fake.account().webhooks.clear();
+    it.fake.account().shows_transactions = true;
+    assert!(listed().await.is_empty());
+    it.fake.account().orders.get_mut(&sale.id).unwrap().refunds[0].created_s -= 3 * 3_600;
+    assert_eq!(listed().await, [Hint::Attempt(sale.attempt)]);
+}
+
+#[tokio::test]
+async fn the_preview_of_a_gift_card_finds_a_dispute_without_its_webhook() {
+    let it = Connected::open().await;
+    let sale = it.paid_order().await;
+    let order = format!("POST /admin/v1/orders/{}", sale.attempt.order());
+    it.shop.admin(&format!("{order}/fulfilments"), json!({})).await;
+    assert!(it.fake.act(&sale.id, Action::Dispute));
+    let back = json!({"lines": [{"line": 0, "quantity": 1}], "receive": {}, "refund": {"to": "gift_card"}});
+    it.shop.admin(&format!("{order}/returns/preview"), back).await;
+    let payment = it.get(&format!("payments/{}", sale.attempt)).await;
+    assert_eq!(payment["disputes"][0]["status"], "warning_needs_response");
+}
+
+#[tokio::test]
 async fn returns_cause_few_look_ups_and_the_buyer_can_give_the_page_up() {
     let it = Connected::open().await;
     let sale = it.order().await;

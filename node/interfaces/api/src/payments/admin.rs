@@ -78,7 +78,7 @@ pub fn routes(api: &mut Api) {
         Ok(receivables::send_reminder(&call, order, body.fingerprint).await?.no_content())
     });
     api.add(op::MarkRefundSent, async |call, (refund, body)| {
-        let done = call.execute(payment::MarkRefundSent { refund }, body.fingerprint).await?;
+        let done = payments::mark_refund_sent(&call, refund, body.fingerprint).await?;
         changed_refund(&done)
     });
     api.add(op::ClassifyRefund, async |call, (refund, body)| {

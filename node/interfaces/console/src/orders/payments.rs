@@ -6,12 +6,12 @@ use axum::response::Response;
 use serde_json::json;
 use shop::ids::OrderId;
 use shop::order::Order;
-use shop::payment::{ClassifyRefund, MarkRefundSent, RefundState};
+use shop::payment::{ClassifyRefund, RefundState};
 use shop::{Code, detail};
 use shopnode_api_types::from_value;
 use shopnode_api_types::order::{CancelInput, MarkPaidInput};
 use shopnode_api_types::payment::{CaptureInput, ClassifyRefundInput, ReversalInput};
-use shopnode_app::payments::{capture_payment, execute_refund, receivables};
+use shopnode_app::payments::{self, capture_payment, execute_refund, receivables};
 use shopnode_gateway::{Call, PathId, Problem};
 use tokio::time::{sleep, timeout};
 
@@ -93,7 +93,7 @@ pub async fn mark_paid(page: Page, PathId(id): PathId<OrderId>, form: Form) -> R
 
 pub async fn mark_refund_sent(page: Page, PathId(id): PathId<OrderId>, form: Form) -> Response {
     let marked = async {
-        form.call.execute(MarkRefundSent { refund: form.parse("refund")? }, form.fingerprint).await?;
+        payments::mark_refund_sent(&form.call, form.parse("refund")?, form.fingerprint).await?;
         Ok("saved")
     };
     submit(page, id, &form, marked).await
