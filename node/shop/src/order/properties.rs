@@ -37,7 +37,7 @@ use crate::payment::{
 };
 use crate::pricing::{Occasion, Rules};
 use crate::testing::Harness;
-use crate::version::{OWED_ITEMS_SINCE, VERSIONS};
+use crate::version::{BALANCE_SINCE, VERSIONS};
 
 const SKUS: [&str; 3] = ["TEA-1", "POT-1", "CUP-1"];
 
@@ -849,10 +849,12 @@ fn a_late_payment_does_not_take_the_items_of_a_failed_refund() {
     let refunded_units = |version| {
         let mut world = World::new(version);
         actions.iter().for_each(|action| world.act(action));
-        world.desk.order(world.orders[0]).refunded_units(0)
+        let refunds = world.desk.order(world.orders[0]).refunds.into_iter();
+        let labels = refunds.filter(|it| it.state != RefundState::Failed).filter_map(|it| it.purpose);
+        labels.flat_map(|label| label.lines).map(|line| line.quantity).sum::<u32>()
     };
-    assert_eq!(refunded_units(OWED_ITEMS_SINCE), 1);
-    assert_eq!(refunded_units(OWED_ITEMS_SINCE - 1), 2, "old logs keep their result");
+    assert_eq!(refunded_units(BALANCE_SINCE), 1);
+    assert_eq!(refunded_units(BALANCE_SINCE - 1), 2, "old logs keep their result");
 }
 
 proptest::proptest! {

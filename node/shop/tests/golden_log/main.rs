@@ -15,6 +15,7 @@ mod applications;
 mod apps;
 mod articles;
 mod audit;
+mod balance;
 mod bought_cards;
 mod cancel_units;
 mod certificate;
@@ -200,6 +201,7 @@ const LOGS: &[(&str, Script)] = &[
     ("from7_webhook_headers", webhooks::play_headers),
     ("from7_token_salt", token_salt::play),
     ("from7_traffic", traffic::play),
+    ("from7_balance", balance::play),
 ];
 
 /// Logs whose first orders are at versions below 7, at which no release sells. Only their entries are pinned.

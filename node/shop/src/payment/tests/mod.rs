@@ -1,5 +1,8 @@
 //! Tests of payments, with success and with each failure in the API's table.
 
+mod account;
+mod balance;
+mod balance_properties;
 mod by_state;
 mod cancel;
 mod connected;
@@ -13,6 +16,7 @@ mod observe;
 mod offline;
 mod once;
 mod refund;
+mod restored;
 mod reversal;
 mod steps;
 mod unknown;

@@ -1,15 +1,12 @@
-//! Tests of refunds and payments that the provider has and the order lacks.
+//! How version 11 matches the refunds from a provider's dashboard.
 
-use storage::Read;
-
-use super::ordered;
 use crate::actor::Caller;
 use crate::ids::{OrderId, PaymentId, RefundId};
 use crate::invoice::IssueOn;
 use crate::invoice::tests::{buy, german_tax, sell, shop, to_berlin};
 use crate::order::testing::{Desk, card, dashboard_refund, edit, lines, refund, refund_report, report};
 use crate::order::{
-    AdjustOrder, AdjustmentKind, CancelOrder, CancelUnits, ExemptionProof, FulfilOrder, scenario,
+    AdjustOrder, AdjustmentKind, CancelOrder, CancelUnits, ExemptionProof, FulfilOrder, Order, scenario,
 };
 use crate::payment::RefundState::{self, Created, Failed, Sending, Succeeded};
 use crate::payment::{
@@ -17,17 +14,25 @@ use crate::payment::{
     RefundClass, RefundOrder, RefundOrigin, RefundReport, RefundStatus, Report, RequestRefund,
     ResolveUnmatched, Source, has_failed_refund, not_given_back, queries,
 };
-use crate::restore::{Reconciliations, RecordRestore, ReportReconciled};
 use crate::returns::{CreateReturn, Receipt, ReturnRefund, WantedLine};
-use crate::{Code, Command, VERSIONS};
+use crate::{Code, Command};
+
+const VERSION: u32 = 11;
+
+impl Order {
+    /// Returns what the preview sends for canceling these units.
+    fn refund_for_canceling(&self, lines: &[(u16, u32)]) -> i64 {
+        let plan = refund(OrderId([0; 16]), &[], lines).plan(self, VERSION);
+        plan.unwrap().refunds.iter().map(|(_, amount)| amount).sum()
+    }
+}
 
 /// Returns a payment of 19.98.
 fn paid() -> (Desk, PaymentId) {
     let mut desk = Desk::new();
-    desk.harness.active_version = VERSIONS.most;
-    let (order, payment) = ordered(&mut desk);
-    desk.pay(order);
-    (desk, payment)
+    desk.harness.active_version = VERSION;
+    let order = buy(&mut desk, lines(&[("TEA-1", 2)]));
+    (desk, PaymentId::of(order, 1))
 }
 
 /// Reports a refund twice. `ordinal` is that in its metadata.
@@ -76,7 +81,7 @@ fn after_a_tax_correction_an_earlier_refund_pays_only_its_net_amount() {
     // The refund of 11.90 is the first line's price with tax, and the second's without.
     for (is_classified, line, sent) in [(false, 0, 0), (false, 1, 190), (true, 0, 0), (true, 1, 190)] {
         let mut desk = shop(IssueOn::Payment, german_tax(false));
-        desk.harness.active_version = VERSIONS.most;
+        desk.harness.active_version = VERSION;
         sell(&mut desk, "CUP", 1_000, None);
         sell(&mut desk, "JUG", 1_190, None);
         let order = buy(&mut desk, to_berlin(&[("CUP", 1), ("JUG", 1), ("MUG", 1)]));
@@ -96,7 +101,7 @@ fn after_a_tax_correction_an_earlier_refund_pays_only_its_net_amount() {
 #[test]
 fn after_a_tax_correction_each_earlier_refund_finds_its_item() {
     let mut desk = shop(IssueOn::Payment, german_tax(false));
-    desk.harness.active_version = VERSIONS.most;
+    desk.harness.active_version = VERSION;
     sell(&mut desk, "CUP", 1_000, None);
     let order = buy(&mut desk, to_berlin(&[("CUP", 4)]));
     for object in ["re_1", "re_2"] {
@@ -118,7 +123,7 @@ const REDUCED: Option<&str> = Some("reduced");
 /// Returns a paid order with these refunds from the dashboard.
 fn refunded_outside(lines: [Line; 2], refunds: &[i64]) -> (Desk, OrderId) {
     let mut desk = shop(IssueOn::Payment, german_tax(true));
-    desk.harness.active_version = VERSIONS.most;
+    desk.harness.active_version = VERSION;
     for (name, (price, category, _)) in ["CUP", "JUG"].into_iter().zip(lines) {
         sell(&mut desk, name, price, category);
     }
@@ -381,8 +386,8 @@ fn a_refund_that_nobody_has_classified_counts_as_goodwill_in_a_tax_correction() 
     };
     // Clients of 0.4.0 cannot classify, and get what they got then.
     let released = corrected(10, None);
-    let goodwill = corrected(VERSIONS.most, Some(RefundClass::Goodwill));
-    assert_eq!(corrected(VERSIONS.most, None).refundable(), released.refundable());
+    let goodwill = corrected(VERSION, Some(RefundClass::Goodwill));
+    assert_eq!(corrected(VERSION, None).refundable(), released.refundable());
     assert_eq!(goodwill.refundable(), released.refundable());
     assert_eq!(goodwill.refund_for_canceling(&[(0, 1)]), 10_000);
 }
@@ -687,7 +692,7 @@ fn an_unsent_refund_takes_a_lost_one_of_its_amount() {
 
 #[test]
 fn a_refund_that_the_dashboard_had_made_says_so_and_pays_for_nothing_else() {
-    for (version, origin) in [(10, RefundOrigin::Shop), (VERSIONS.most, RefundOrigin::Provider)] {
+    for (version, origin) in [(10, RefundOrigin::Shop), (VERSION, RefundOrigin::Provider)] {
         for has_items in [false, true] {
             let (mut desk, payment) = paid();
             desk.harness.active_version = version;
@@ -738,89 +743,3 @@ fn a_sent_refund_that_may_still_succeed_does_not_take_one_of_its_amount() {
     check(&desk, payment, &[(999, Sending), (999, Succeeded)], 0);
 }
 
-#[test]
-fn the_second_comparison_covers_the_same_time_and_lists_nothing_that_was_resolved() {
-    let (mut desk, payment) = paid();
-    let moment = desk.harness.now();
-    desk.harness.ok(RecordRestore { moment, report: String::new() });
-    hear(&mut desk, payment, None, "re_too_much", 5_000);
-    let unmatched = queries::unmatched(&desk.harness.view(), None, 1).unwrap().items[0].0;
-    desk.harness.ok(ResolveUnmatched { unmatched });
-    for (hours, since) in [(1, Some(moment)), (26, None)] {
-        let began_at = moment.plus_millis(hours * 3_600_000);
-        desk.harness.ok(ReportReconciled { processor: Provider::Sandbox, began_at });
-        let next = desk.harness.view().get::<Reconciliations>(&"sandbox".to_owned()).unwrap();
-        assert_eq!(next.map(|next| next.since), since);
-    }
-    hear(&mut desk, payment, None, "re_too_much", 5_000);
-    check(&desk, payment, &[], 0);
-}
-
-/// Returns the first payment of a restored order of 19.98, which was declined.
-fn declined_and_restored() -> (Desk, PaymentId) {
-    let (mut desk, _) = paid();
-    let (_, payment) = ordered(&mut desk);
-    desk.see(payment, PaymentStatus::Declined);
-    desk.harness.ok(RecordRestore { moment: desk.harness.now(), report: String::new() });
-    (desk, payment)
-}
-
-#[test]
-fn an_order_takes_a_lost_attempt_that_pays_it() {
-    let (mut desk, first) = declined_and_restored();
-    for (ordinal, status) in
-        [(3, PaymentStatus::Captured), (2, PaymentStatus::Declined), (3, PaymentStatus::Captured)]
-    {
-        desk.observe(report(PaymentId::of(first.order(), ordinal), status, 1_998), Source::Webhook);
-    }
-    assert!(desk.order(first.order()).is_paid());
-    desk.harness.ok(CancelOrder { order: first.order(), caller: Caller::Staff });
-    check(&desk, first, &[(1_998, Created)], 0);
-}
-
-#[test]
-fn a_new_attempt_never_gets_the_id_of_a_lost_one() {
-    for (status, amount, unmatched) in
-        [(PaymentStatus::Declined, 1_998, 0), (PaymentStatus::Captured, 490, 1)]
-    {
-        let (mut desk, first) = declined_and_restored();
-        let order = first.order();
-        desk.observe(report(PaymentId::of(order, 2), status, amount), Source::Webhook);
-        desk.harness.ok(OpenAttempt { order, caller: Caller::Staff, choice: card(CaptureMode::Automatic) });
-        assert_eq!(
-            desk.order(order).open_attempt().map(|(at, attempt)| (at, attempt.amount)),
-            Some((2, 1_998))
-        );
-        check(&desk, first, &[], unmatched);
-    }
-}
-
-#[test]
-fn a_new_refund_does_not_take_the_failure_of_a_lost_one() {
-    let (mut desk, payment) = paid();
-    let refund = Some(RefundId::of(payment.order(), 1));
-    let failed =
-        RefundReport { refund, status: RefundStatus::Failed, ..dashboard_refund(payment, "re_lost", 500) };
-    desk.observe(Report::Refund(failed.clone()), Source::Webhook);
-    desk.harness.ok(RequestRefund { payment, amount: Some(500) });
-    desk.observe(Report::Refund(failed), Source::Poll);
-    check(&desk, payment, &[(500, Created)], 1);
-}
-
-#[test]
-fn a_repeated_edit_takes_its_lost_payment_unless_that_was_refunded() {
-    for (is_refunded, due, unmatched) in [(false, 0, 0), (true, 4_500, 2)] {
-        let (mut desk, first) = paid();
-        let order = first.order();
-        let lost = PaymentId::of(first.order(), 2);
-        desk.harness.ok(RecordRestore { moment: desk.harness.now(), report: String::new() });
-        desk.observe(report(lost, PaymentStatus::Captured, 4_500), Source::Webhook);
-        if is_refunded {
-            hear(&mut desk, lost, None, "re_lost", 4_500);
-        }
-        desk.harness.ok(edit(order, &[("POT-1", 1)], &[]));
-        desk.observe(report(lost, PaymentStatus::Captured, 4_500), Source::Webhook);
-        assert_eq!(desk.order(order).due(), due);
-        check(&desk, first, &[], unmatched);
-    }
-}

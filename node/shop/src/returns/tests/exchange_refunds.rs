@@ -55,7 +55,7 @@ fn refunds_of_a_chain_of_exchanges_reach_the_card_and_leave_earlier_documents_al
     let planned = [(Provider::Manual, 500)];
     let shown =
         payment::final_refunds(&desk.harness.view(), (third, &desk.order(third)), &planned, 0, 10).unwrap();
-    assert_eq!(shown, [(Provider::Sandbox, 500)]);
+    assert_eq!(shown.refunds, [(Provider::Sandbox, 500)]);
     desk.harness.ok(goodwill(third, 500));
     assert_eq!(desk.documents(third).len(), 2);
     desk.harness.ok(edit(third, &[("TEA-1", 1)], &[(0, 1)]));
