@@ -198,6 +198,8 @@ pub const LOCKED_API_SINCE: u32 = 12;
 pub const TAX_GAPS_SINCE: u32 = 12;
 /// Items that an edit adds are exempt if a certificate or a proof of export has exempted their order.
 pub const KEPT_EXEMPTION_SINCE: u32 = 12;
+/// The XML of an invoice says that its goods have not shipped.
+pub const UNSHIPPED_NOTE_SINCE: u32 = 12;
 /// An invoice waits for the exchange rate of its month, and for the seller's numbers.
 pub const WAITING_INVOICES_SINCE: u32 = 12;
 /// Pricing reads exchange rates, so a change of them ends the cached rules.

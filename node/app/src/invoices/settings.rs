@@ -182,7 +182,7 @@ pub(super) fn sample(view: &View<'_>, now: Timestamp) -> Result<Invoice, Problem
         replaces: Vec::new(),
         exchange_rate: None,
         prepaid_on: None,
-        rendering: Rendering::Third,
+        rendering: Rendering::Fourth,
         reason: None,
         warnings: Vec::new(),
         notes: Vec::new(),

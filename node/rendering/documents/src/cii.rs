@@ -4,7 +4,7 @@
 use shop::Money;
 use shop::calendar::Date;
 use shop::catalog::FilledField;
-use shop::invoice::{Buyer, Invoice, Kind, Line, Note, NumberKind, PaymentMeans, Seller};
+use shop::invoice::{Buyer, Invoice, Kind, Line, Note, NumberKind, PaymentMeans, Rendering, Seller};
 use shop::pricing::Percent;
 use shop::user::Address;
 use shopnode_theme::format::{self, Escaped};
@@ -131,6 +131,17 @@ impl Cii<'_> {
         self.breakdowns.iter().any(|part| part.category == category)
     }
 
+    /// Returns whether the XML has to make up for a missing date of supply.
+    fn is_before_supply(&self) -> bool {
+        self.invoice.rendering >= Rendering::Fourth && self.invoice.supplied_on.is_none()
+    }
+
+    /// Between German parties, BR-FX-EN-04 demands a day of delivery, or else a period and a country. It exempts type 386,
+    /// but that announces a final invoice, and none follows.
+    fn needs_german_period(&self) -> bool {
+        self.is_before_supply() && self.invoice.seller.address.country == "DE" && self.country == "DE"
+    }
+
     fn decimal(&self, amount: i64) -> String {
         format::decimal(Money::new(amount, self.invoice.currency))
     }
@@ -152,12 +163,15 @@ impl Cii<'_> {
                 group.taxes.iter().map(|tax| format!("{}: {}", wording.tax(tax), wording.money(tax.amount)));
             note(&taxes.collect::<Vec<_>>().join("; "))
         });
+        let not_shipped = (self.is_before_supply() && invoice.kind == Kind::Invoice)
+            .then(|| note(&wording.labelled(wording.get("supplied_on"), wording.get("not_shipped"))));
         let parts = [
             text("ID", &invoice.number),
             text("TypeCode", if invoice.kind == Kind::Invoice { "380" } else { "381" }),
             date("IssueDateTime", "udt", Some(invoice.date)),
             note(if invoice.is_test { wording.get("test") } else { "" }),
             note(wording.reason().unwrap_or_default()),
+            not_shipped.unwrap_or_default(),
             side_by_side.collect(),
             note(&FilledField::join(&self.buyer.checkout_fields)),
             note(invoice.seller.footer.as_deref().unwrap_or_default()),
@@ -297,6 +311,7 @@ impl Cii<'_> {
             None if self.has(Category::IntraCommunity) => {
                 postal(None, vat_country(self.buyer).unwrap_or(self.country))
             }
+            None if self.needs_german_period() => postal(None, self.country),
             None => String::new(),
         };
         let supplied = ram(
@@ -330,7 +345,8 @@ impl Cii<'_> {
             ram("ApplicableTradeTax", parts)
         });
         // BR-IC-11 demands a day of delivery or a period. Before the shipment, there is only the time since the order.
-        let period = (self.has(Category::IntraCommunity) && invoice.supplied_on.is_none()).then(|| {
+        let needs_period = self.has(Category::IntraCommunity) && invoice.supplied_on.is_none();
+        let period = (needs_period || self.needs_german_period()).then(|| {
             let start = date("StartDateTime", "udt", Some(invoice.ordered_on.min(invoice.date)));
             ram("BillingSpecifiedPeriod", [start, date("EndDateTime", "udt", Some(invoice.date))])
         });

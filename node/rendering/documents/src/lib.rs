@@ -68,8 +68,10 @@ pub fn pdf(document: &Document, read: &ReadPiece) -> Result<Vec<u8>, Error> {
     }
     match document.invoice.rendering {
         Rendering::First => krilla_writer::write(document, &fonts, &layout, xml.ok()),
-        Rendering::Second | Rendering::Third => writer::write(document, &fonts, &layout, xml.as_deref().ok())
-            .ok_or_else(|| Error::Pdf("a font is unreadable, or its time is invalid".into())),
+        Rendering::Second | Rendering::Third | Rendering::Fourth => {
+            writer::write(document, &fonts, &layout, xml.as_deref().ok())
+                .ok_or_else(|| Error::Pdf("a font is unreadable, or its time is invalid".into()))
+        }
     }
 }
 

@@ -569,6 +569,23 @@ fn pages_say_what_the_directive_demands_in_the_language_of_the_record() {
 }
 
 #[test]
+fn only_new_xml_says_that_the_goods_have_not_shipped() {
+    let marks = |invoice: &Invoice| {
+        let xml = xml(invoice).unwrap();
+        ["Date of supply: Not yet shipped", "<ram:BillingSpecifiedPeriod>", "<ram:ShipToTradeParty>"]
+            .map(|mark| xml.contains(mark))
+    };
+    let mut early = Invoice { rendering: Rendering::Fourth, supplied_on: None, ..invoice() };
+    buyer(&mut early).shipping_address = None;
+    assert_eq!(marks(&early), [true; 3]);
+    assert_eq!(marks(&Invoice { kind: Kind::CreditNote, ..early.clone() }), [false, true, true]);
+    assert_eq!(marks(&Invoice { supplied_on: Some(DAY), ..early.clone() }), [false; 3]);
+    assert_eq!(marks(&Invoice { rendering: Rendering::Third, ..early.clone() }), [false; 3]);
+    early.seller.address.country = "AT".into();
+    assert_eq!(marks(&early), [true, false, false]);
+}
+
+#[test]
 fn only_new_documents_follow_the_seller_s_tax_system() {
     let mut sold = Invoice { language: "en".into(), ..example("quebec") };
     sold.seller.address.country = "AU".into();

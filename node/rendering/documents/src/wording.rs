@@ -51,7 +51,7 @@ impl<'a> Wording<'a> {
             Rendering::First | Rendering::Second => {
                 address::lines_with_code(of, of.postal_code.as_deref(), self.texts)
             }
-            Rendering::Third => address::lines(of, self.texts),
+            Rendering::Third | Rendering::Fourth => address::lines(of, self.texts),
         }
     }
 
@@ -204,7 +204,7 @@ impl<'a> Wording<'a> {
     pub fn tax(self, tax: &Tax) -> String {
         let name = if tax.name == "VAT" { self.get("vat") } else { &tax.name };
         let national = self.texts.national_tax(tax.area.country(), &tax.name);
-        let name = national.filter(|_| self.invoice.rendering == Rendering::Third).unwrap_or(name);
+        let name = national.filter(|_| self.invoice.rendering >= Rendering::Third).unwrap_or(name);
         format!("{name} {}", self.percent(tax.percent))
     }
 

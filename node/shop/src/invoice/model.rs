@@ -20,7 +20,7 @@ use crate::storefront::FileHash;
 use crate::table;
 use crate::time::Timestamp;
 use crate::user::Address;
-use crate::version::{INVOICE_DETAILS_SINCE, TAX_SYSTEMS_SINCE};
+use crate::version::{INVOICE_DETAILS_SINCE, TAX_SYSTEMS_SINCE, UNSHIPPED_NOTE_SINCE};
 
 table!(
     /// Invoices and credit notes, in the order in which they were issued.
@@ -135,7 +135,7 @@ pub struct Invoice {
 storage::versioned!(Invoice, 1);
 
 /// The way in which a record becomes a PDF. An issued document keeps its bytes, so each new way has a name. Append-only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Rendering {
     #[default]
     First,
@@ -143,13 +143,16 @@ pub enum Rendering {
     Second,
     /// From active version 11 on. It follows the seller's `TaxSystem`, and shows postal codes in their country's form.
     Third,
+    /// From active version 12 on. Its XML says that the goods have not shipped.
+    Fourth,
 }
 
 impl Rendering {
     /// Returns that of a new document.
     pub const fn at(active_version: u32) -> Self {
         match active_version {
-            TAX_SYSTEMS_SINCE.. => Self::Third,
+            UNSHIPPED_NOTE_SINCE.. => Self::Fourth,
+            TAX_SYSTEMS_SINCE => Self::Third,
             INVOICE_DETAILS_SINCE => Self::Second,
             _ => Self::First,
         }

@@ -109,7 +109,7 @@ impl Buyer {
 impl Invoice {
     /// Returns the rules of the seller's country, if the document follows them.
     pub fn tax_system(&self) -> Option<&'static TaxSystem> {
-        TaxSystem::of(&self.seller.address.country).filter(|_| self.rendering == Rendering::Third)
+        TaxSystem::of(&self.seller.address.country).filter(|_| self.rendering >= Rendering::Third)
     }
 
     /// Returns the name of the text that heads the document.

@@ -206,6 +206,7 @@ fn invoice() {
         part("notes on supplies", &[Note::Goods, Note::Services, Note::GoodsAndServices]),
         part("notes on payment", &[Note::LatePayment, Note::RecoveryCosts, Note::EarlyPayment]),
         part("third rendering", &Rendering::Third),
+        part("fourth rendering", &Rendering::Fourth),
         part("warning of a company number", &Warning::MissingCompanyNumber),
         value("Invoice of version 10", &detailed),
         value("Invoice with a reason", &Invoice { reason: Some(Reason::Dispute), ..credit_note() }),
